@@ -14,10 +14,9 @@ export const UNKNOWN = -1;
 export const NO_VALUES: FieldValue[] = [];
 
 const ZERO = 48;
-const NINE = 57;
 
 export function isDigit(byte: number | undefined): boolean {
-  return byte !== undefined && byte >= ZERO && byte <= NINE;
+  return byte !== undefined && (byte - ZERO) >>> 0 <= 9;
 }
 
 /**

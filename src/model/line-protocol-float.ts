@@ -7,6 +7,7 @@
 
 import { ascii, isDigit, NO_VALUES, UNKNOWN } from "./line-protocol-bytes.ts";
 import { longDecimal, MANTISSA_ROOM, POWERS } from "./line-protocol-number.ts";
+import { digitsBefore, nonDigits } from "./reading/words.ts";
 import type { FieldValue } from "./shape.ts";
 
 const PLUS = 43;
@@ -138,8 +139,28 @@ function readExponent(
   return i;
 }
 
-/** The check of `readFloat` without the conversion. */
-export function checkFloat(body: Uint8Array, at: number): number {
+/**
+ * The check of `readFloat` without the conversion. Decimals are many and are checked four at a time; the few digits before the dot
+ * are faster one by one. Other forms are left to `checkAnyFloat`.
+ */
+export function checkFloat(body: Uint8Array, view: DataView, at: number, end: number): number {
+  let i = at;
+  while (isDigit(body[i])) i += 1;
+  if (i === at) return checkAnyFloat(body, at);
+  if (body[i] === DOT) {
+    for (i += 1; ; i += 4) {
+      if (i + 4 > end) return checkAnyFloat(body, at);
+      const found = nonDigits(view.getInt32(i, true));
+      if (found === 0) continue;
+      i += digitsBefore(found);
+      break;
+    }
+  }
+  const mayHaveExponent = (body[i] as number) >= UPPER_E;
+  return mayHaveExponent || i - at > FLOAT_DIGITS_MAX ? checkAnyFloat(body, at) : i;
+}
+
+function checkAnyFloat(body: Uint8Array, at: number): number {
   let i = at;
   if (body[i] === MINUS) i += 1;
   const first = i;
