@@ -35,7 +35,14 @@ const name = fc.oneof(
   { weight: 6, arbitrary: fc.stringMatching(/^[a-c_]{1,26}$/) },
   fc.constantFrom(`a${"\0".repeat(17)}`, "abcdef\xf0\x7f", "abcdefg\xc3\xbc"),
 );
-const number = fc.stringMatching(/^-?[0-9]{1,3}(\.[0-9]{0,18})?(e-?[0-9])?$/);
+const float = fc.oneof(
+  { weight: 20, arbitrary: fc.stringMatching(/^-?[0-9]{1,3}(\.[0-9]{0,18})?(e-?[0-9])?$/) },
+  fc.constant("9".repeat(310)),
+);
+const int = fc.oneof(
+  fc.stringMatching(/^-?[0-9]{1,12}i$/),
+  fc.constantFrom("9223372036854775807i", "9223372036854775808i"),
+);
 const stamp = fc.constantFrom("", " 7", " 1700000000123456789", " 1700000000123456788", " 7\r");
 /** The neighbours of digits, and the bytes that mean something in a number or between fields. */
 const oddByte = fc.constantFrom(...Buffer.from("/:.eE-+i, =0a\0\x80\xb0\xb9\xff", "latin1"));
@@ -45,7 +52,7 @@ const lines = fc
   .tuple(name, fc.uniqueArray(name, { minLength: 1, maxLength: 4 }))
   .chain(([host, keys]) => {
     const line = fc
-      .tuple(fc.tuple(...keys.map(() => number)), stamp, change)
+      .tuple(fc.tuple(...keys.map((key) => (key.startsWith("b") ? int : float))), stamp, change)
       .map(([values, time, changed]) => {
         const fields = keys.map((key, i) => `${key}=${values[i]}`).join(",");
         const bytes = Buffer.from(`m,h=${host} ${fields}${time}`, "latin1");
