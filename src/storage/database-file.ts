@@ -288,6 +288,8 @@ function openOwn(path: string, kinds: readonly AnyKind[], nowText: string): Data
     database.run("PRAGMA journal_mode = WAL");
     // Commits are in the log, and `LogFile` sees to it that they are on disk.
     database.run("PRAGMA synchronous = NORMAL");
+    // A savepoint keeps the pages that its commit changes; by default they go to a file in /var/tmp from 64 KiB on.
+    database.run("PRAGMA temp_store = MEMORY");
     database.run(`PRAGMA journal_size_limit = ${WAL_BYTES_KEPT}`);
     database.run(`PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
     const version = readVersion(database);

@@ -218,7 +218,7 @@ export class PackedRows {
     const id = this.#nextId++;
     this.#sql.run(`INSERT INTO "${this.#kind}_packs" (id, rows) VALUES (?, ?)`, [
       String(id),
-      `${JSON.stringify([keys, lengths])}\n${texts.join("")}`,
+      [JSON.stringify([keys, lengths]), "\n", ...texts].join(""),
     ]);
     for (const key of keys) this.#remove(key);
     this.#steps.push({ kind: "packed", pack: this.#add(id, keys, lengths, []) });

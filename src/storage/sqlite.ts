@@ -67,7 +67,7 @@ export class SqliteStore implements Store {
   readonly #copier: DatabaseCopier;
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #kinds: ReadonlySet<string>;
+  readonly #kinds: ReadonlyMap<string, WriteSql>;
   readonly #packed: ReadonlyMap<string, PackedRows>;
   readonly #statements = new Map<string, Statement<Row, string[]>>();
   readonly #counters = { commits: 0, flushes: 0, writes: 0, rejected: 0, flushFailures: 0 };
@@ -98,7 +98,7 @@ export class SqliteStore implements Store {
     services: { database: Database; clock: Clock; log: Log },
   ) {
     this.#path = path;
-    this.#kinds = new Set(kinds.map((kind) => kind.name));
+    this.#kinds = new Map(kinds.map(({ name }) => [name, writeSql(name)]));
     this.#database = services.database;
     this.#logFile = new LogFile(path);
     this.#copier = new DatabaseCopier(path, services.database, services.clock);
@@ -238,19 +238,20 @@ export class SqliteStore implements Store {
 
   #apply(writes: readonly EncodedWrite[]): void {
     for (const packed of this.#packed.values()) packed.begin();
+    // One statement is atomic by itself, and the first commit of a group is undone with the transaction.
+    const needsSavepoint = writes.length > 1 && this.#waiting.length > 0;
     try {
       if (!this.#inTransaction) {
         this.#run("BEGIN IMMEDIATE");
         this.#inTransaction = true;
       }
-      // One statement is atomic by itself; several need a point to go back to.
-      if (writes.length > 1) this.#run("SAVEPOINT one_commit");
+      if (needsSavepoint) this.#run("SAVEPOINT one_commit");
       for (const write of writes) this.#write(write);
       for (const packed of this.#packed.values()) packed.apply();
-      if (writes.length > 1) this.#run("RELEASE one_commit");
+      if (needsSavepoint) this.#run("RELEASE one_commit");
     } catch (cause) {
       const error = this.#failure("write failed", cause);
-      if (this.#inTransaction) this.#undo(writes.length > 1, error);
+      if (this.#inTransaction) this.#undo(needsSavepoint, error);
       throw error;
     }
   }
@@ -281,13 +282,11 @@ export class SqliteStore implements Store {
   #write({ table, key, text }: EncodedWrite): void {
     const packed = this.#packed.get(table);
     if (packed !== undefined) packed.write(key, text);
-    else if (text === undefined) this.#run(`DELETE FROM "${table}" WHERE key = ?`, [key]);
-    else
-      this.#run(
-        `INSERT INTO "${table}" (key, value) VALUES (?, ?)
-           ON CONFLICT (key) DO UPDATE SET value = excluded.value`,
-        [key, text],
-      );
+    else {
+      const { put, remove } = this.#kinds.get(table) as WriteSql;
+      if (text === undefined) this.#run(remove, [key]);
+      else this.#run(put, [key, text]);
+    }
   }
 
   /** With patience nobody waits for it, so it joins what others flush; alone it is flushed when that is over. */
@@ -483,6 +482,20 @@ export class SqliteStore implements Store {
     }
     return statement;
   }
+}
+
+/** The statements that change a table. Their texts are made once, because statements are looked up by them. */
+interface WriteSql {
+  readonly put: string;
+  readonly remove: string;
+}
+
+function writeSql(table: string): WriteSql {
+  return {
+    put: `INSERT INTO "${table}" (key, value) VALUES (?, ?)
+            ON CONFLICT (key) DO UPDATE SET value = excluded.value`,
+    remove: `DELETE FROM "${table}" WHERE key = ?`,
+  };
 }
 
 /**

@@ -208,12 +208,14 @@ describe("group commit", () => {
     );
     raw.close(true);
     const store = open();
+    const first = store.commit([put(things, "z", 0), put(things, "bad", 3)]);
     const good = store.commit([put(things, "a", 1)]);
     const bad = store.commit([put(things, "b", 2), put(things, "bad", 3)]);
     const lone = store.commit([put(things, "bad", 3)]);
     const late = store.commit([put(things, "c", 4)]);
-    const outcomes = await Promise.allSettled([good, bad, lone, late]);
+    const outcomes = await Promise.allSettled([first, good, bad, lone, late]);
     expect(outcomes.map((outcome) => outcome.status)).toEqual([
+      "rejected",
       "fulfilled",
       "rejected",
       "rejected",
@@ -225,7 +227,7 @@ describe("group commit", () => {
       ["a", 1],
       ["c", 4],
     ]);
-    expect(store.counters()).toMatchObject({ commits: 2, rejected: 2, flushFailures: 0 });
+    expect(store.counters()).toMatchObject({ commits: 2, rejected: 3, flushFailures: 0 });
     await store.close();
   });
 });
