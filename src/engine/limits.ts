@@ -40,6 +40,8 @@ export const UNSAFE_LINES_LENGTH_MAX = 64 * 1024 * 1024;
 
 /** One in about this many points entering the engine is timed for `avg_exec_time_ns`. */
 export const TIMED_MESSAGE_EVERY = 256;
+/** Under load a point is timed at most this often, ms: it goes through all tasks alone, at the cost of a whole run. */
+export const TIMED_MESSAGE_GAP_MS = 20;
 
 /** Error lines one node may log within `ERROR_LINES_WINDOW_MS`; the rest is counted and named in the next line. */
 export const ERROR_LINES_MAX = 100;

@@ -7,7 +7,7 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { TIMED_MESSAGE_EVERY } from "../limits.ts";
+import { TIMED_MESSAGE_EVERY, TIMED_MESSAGE_GAP_MS } from "../limits.ts";
 
 export class NodeTimer {
   #messages = 0;
@@ -30,6 +30,8 @@ export class MessageTimer {
   readonly #clock: Clock;
   /** Messages until the next timed one. */
   #left = 1;
+  /** No message of a run is timed before this, monotonic ms. */
+  #restsUntil = Number.NEGATIVE_INFINITY;
   /** Time spent in finished calls below the current one. */
   #belowMs = 0;
 
@@ -46,9 +48,13 @@ export class MessageTimer {
 
   /** Counts messages that come together; true when one of them should come alone first, through `next`. */
   isDue(messages: number): boolean {
-    const due = messages >= this.#left;
-    this.#left = due ? 1 : this.#left - messages;
-    return due;
+    this.#left -= messages;
+    if (this.#left > 0) return false;
+    const now = this.#clock.monoMs();
+    const isDue = now >= this.#restsUntil;
+    if (isDue) this.#restsUntil = now + TIMED_MESSAGE_GAP_MS;
+    this.#left = isDue ? 1 : TIMED_MESSAGE_EVERY;
+    return isDue;
   }
 
   /** The message has left all tasks; messages of their timers from now on are not timed. */
