@@ -7,7 +7,7 @@
 
 import { encodeJson, encodePlainJson, isPlainNumber } from "#lib/formats/json.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
-import type { Cell, Row } from "#model/result.ts";
+import { type Cell, everyCell, type Row } from "#model/result.ts";
 import type { FieldType } from "#model/shape.ts";
 import { GoDuration, GoFloat, GoNamedInt, GoStruct, GoTime, stringMap } from "#template/values.ts";
 import type { AlertEvent } from "./event.ts";
@@ -18,22 +18,25 @@ import { type Level, levelName } from "./level.ts";
 const ENCODED_MAX = 64;
 
 interface Encoded {
-  readonly event: AlertEvent;
   readonly previousLevel: Level;
   readonly json: string;
 }
 
-const encoded: (Encoded | undefined)[] = new Array(ENCODED_MAX).fill(undefined);
+/** A ring of events, and their texts at the same places. */
+const encodedEvents: AlertEvent[] = [];
+const encoded: Encoded[] = [];
 let nextEncoded = 0;
 
 /** The event's JSON without a final newline. */
 export function encodeAlertData(delivery: Delivery): string {
   const { event, previousLevel } = delivery;
-  const known = encoded.find((one) => one?.event === event && one.previousLevel === previousLevel);
-  if (known !== undefined) return known.json;
+  const at = encodedEvents.indexOf(event);
+  const known = at < 0 ? undefined : encoded[at];
+  if (known?.previousLevel === previousLevel) return known.json;
   const data = alertData(delivery);
   const json = isPlain(event) ? encodePlainJson(data) : encodeJson(data);
-  encoded[nextEncoded] = { event, previousLevel, json };
+  encodedEvents[nextEncoded] = event;
+  encoded[nextEncoded] = { previousLevel, json };
   nextEncoded = (nextEncoded + 1) % ENCODED_MAX;
   return json;
 }
@@ -41,20 +44,16 @@ export function encodeAlertData(delivery: Delivery): string {
 /** Is the runtime's own encoder enough? An event whose JSON shows only numbers may need more. */
 function isPlain({ duration, parts, series }: AlertEvent): boolean {
   if (parts?.every(({ event }) => isPlain(event)) === false) return false;
-  if (typeof duration === "bigint" || !isPlainNumber(duration)) return false;
-  return series === null || series.every(({ values = [] }) => values.every(areCellsPlain));
+  return isPlainCell(duration) && (series === null || everyCell(series, isPlainCell));
 }
 
-function areCellsPlain(cells: readonly Cell[]): boolean {
-  for (const cell of cells) {
-    if (typeof cell === "number" ? !isPlainNumber(cell) : typeof cell === "bigint") return false;
-  }
-  return true;
+function isPlainCell(cell: Cell): boolean {
+  return typeof cell === "number" ? isPlainNumber(cell) : typeof cell !== "bigint";
 }
 
 /** The object behind it, keys in wire order. */
 export function alertData({ event, previousLevel }: Delivery): Readonly<Record<string, unknown>> {
-  return {
+  const data: Record<string, unknown> = {
     id: event.id,
     message: event.message,
     details: event.details,
@@ -64,8 +63,9 @@ export function alertData({ event, previousLevel }: Delivery): Readonly<Record<s
     data: resultData(event),
     previousLevel: levelName(previousLevel),
     recoverable: event.recoverable,
-    ...(event.parts === undefined ? {} : { events: event.parts.map(partData) }),
   };
+  if (event.parts !== undefined) data["events"] = event.parts.map(partData);
+  return data;
 }
 
 /** An event that a digest names, as it would be sent alone but for its data: all rows are the digest's. */

@@ -7,7 +7,7 @@
 
 import { type DurationNs, fromBigInt, type Int64 } from "#lib/int64.ts";
 import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
-import type { Row } from "#model/result.ts";
+import { type Cell, everyCell, type Row } from "#model/result.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
 import type { Incident } from "./incidents/incident.ts";
 import type { Level } from "./level.ts";
@@ -142,17 +142,29 @@ type WordlessFields = Readonly<Record<string, string>>;
 
 export function encodeEvent(event: AlertEvent): EncodedEvent {
   const { time, toldTime, duration, fields, series } = event;
-  const wordless = wordlessFields(fields);
-  return {
-    ...event,
-    ...(wordless === undefined ? {} : { wordless }),
-    time: nanosText(time.ms, time.ns),
-    ...(toldTime === undefined ? {} : { toldTime: nanosText(toldTime.ms, toldTime.ns) }),
-    duration: big(duration),
-    fields: hasBig(Object.values(fields)) ? bigMembers(fields) : fields,
-    // Every event is written to disk, and hardly any holds a large integer: nothing is copied for the others.
-    series: series?.map((row) => (row.values?.some(hasBig) === true ? bigCells(row) : row)) ?? null,
-  };
+  const encoded: Record<string, unknown> = { ...event };
+  encoded["time"] = nanosText(time.ms, time.ns);
+  if (toldTime !== undefined) encoded["toldTime"] = nanosText(toldTime.ms, toldTime.ns);
+  encoded["duration"] = big(duration);
+  // Every event is written to disk, and hardly any holds a number that JSON lacks: nothing is copied for the others.
+  if (!fitJson(fields)) {
+    encoded["fields"] = bigMembers(fields);
+    const wordless = wordlessFields(fields);
+    if (wordless !== undefined) encoded["wordless"] = wordless;
+  }
+  if (series !== null && !everyCell(series, isSmall)) encoded["series"] = series.map(bigCells);
+  return encoded;
+}
+
+const isSmall = (cell: Cell): boolean => typeof cell !== "bigint";
+
+function fitJson(fields: Readonly<Record<string, FieldValue>>): boolean {
+  for (const name in fields) {
+    const value = fields[name];
+    if (typeof value === "number" ? !Number.isFinite(value) : typeof value === "bigint")
+      return false;
+  }
+  return true;
 }
 
 /** NaN and infinities, as texts; `undefined` when there are none, as for nearly every event. */
@@ -167,11 +179,6 @@ export function wordlessFields(
     found[name] = String(value);
   }
   return found;
-}
-
-function hasBig(values: readonly unknown[]): boolean {
-  for (let i = 0; i < values.length; i++) if (typeof values[i] === "bigint") return true;
-  return false;
 }
 
 function bigMembers(fields: Readonly<Record<string, FieldValue>>): unknown {

@@ -52,9 +52,8 @@ export class Point {
   /** Fields as a plain object in shape order. For templates and results, not for hot paths. */
   fields(): Record<string, FieldValue> {
     const out: Record<string, FieldValue> = {};
-    this.shape.names.forEach((name, i) => {
-      out[name] = this.values[i] as FieldValue;
-    });
+    const { names } = this.shape;
+    for (let i = 0; i < names.length; i++) out[names[i] as string] = this.values[i] as FieldValue;
     return out;
   }
 }

@@ -31,8 +31,23 @@ export function rowOfPoint(point: Point): Row {
   if (columnsOfPoint?.shape !== shape) columnsOfPoint = columnsOf(shape);
   const { columns, slots } = columnsOfPoint;
   const cells: Cell[] = [formatTime(point.timeMs, point.timeNs)];
-  for (const slot of slots) cells.push(values[slot] ?? null);
-  return { ...heading(series.name, series.tags()), columns, values: [cells] };
+  for (let i = 0; i < slots.length; i++) cells.push(values[slots[i] as number] ?? null);
+  const { name, tagKeys } = series;
+  const tags = series.tags();
+  if (name !== "" && tagKeys.length > 0) return { name, tags, columns, values: [cells] };
+  return { ...heading(name, tags), columns, values: [cells] };
+}
+
+/** Does the test hold for all cells of these rows? */
+export function everyCell(rows: readonly Row[], holds: (cell: Cell) => boolean): boolean {
+  for (let r = 0; r < rows.length; r++) {
+    const { values = [] } = rows[r] as Row;
+    for (let v = 0; v < values.length; v++) {
+      const cells = values[v] as readonly Cell[];
+      for (let c = 0; c < cells.length; c++) if (!holds(cells[c] as Cell)) return false;
+    }
+  }
+  return true;
 }
 
 /** Columns of a shape's points, and the slots of all but the first. */

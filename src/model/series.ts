@@ -73,9 +73,8 @@ export class Series {
   /** The tags as a plain object in key order. For templates and results, not for hot paths. */
   tags(): Record<string, string> {
     const out: Record<string, string> = {};
-    this.tagKeys.forEach((key, i) => {
-      out[key] = this.tagValues[i] as string;
-    });
+    const { tagKeys, tagValues } = this;
+    for (let i = 0; i < tagKeys.length; i++) out[tagKeys[i] as string] = tagValues[i] as string;
     return out;
   }
 }
@@ -132,4 +131,12 @@ export class TagValues {
   count(key: string): number {
     return this.#values.get(key)?.size ?? 0;
   }
+}
+
+/** Are these the same tag keys, or the same tag values, in the same order? */
+export function sameTexts(a: readonly string[], b: readonly string[]): boolean {
+  if (a === b) return true;
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return true;
 }

@@ -353,9 +353,9 @@ export class OwedDelivery {
    * was away.
    */
   #tellPresent(event: AlertEvent, handlerId: string): void {
+    if (!this.#host.isShared(event.topic)) return;
     const now = this.#missedAfter(event);
-    if (now === undefined || !this.#host.isShared(event.topic)) return;
-    if (this.#host.isTelling(event, handlerId)) return;
+    if (now === undefined || this.#host.isTelling(event, handlerId)) return;
     const handler = this.#host.find(event.topic, handlerId);
     const isPlain = handler?.external === true && !handler.keepsAll && handler.steps === undefined;
     if (isPlain && !this.isOwed(event, handlerId)) this.missed(now, handlerId, event.level);

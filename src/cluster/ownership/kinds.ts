@@ -35,7 +35,7 @@ export const pendingAlerts: Kind<PendingAlert> = {
       event: encodeAlert(event),
       left,
       // Nearly all are new; absent in rows of earlier releases, too.
-      ...(before === OK ? {} : { before }),
+      before: before === OK ? undefined : before,
     }),
   decode(text) {
     const raw = wireRecord(JSON.parse(text), "pending alert");

@@ -44,6 +44,7 @@ export class Outputs {
 
   /** Puts these before what waits already, but for the sends it begins with, at most so many. */
   putBehindSends(outputs: readonly Output[], most: number): void {
+    if (outputs.length === 0) return;
     this.#sweep();
     let sends = 0;
     while (sends < most && this.#waiting[sends]?.kind === "start") sends++;
@@ -54,7 +55,7 @@ export class Outputs {
     this.#sweep();
     const taken = this.#waiting;
     this.#waiting = [];
-    this.#starts.clear();
+    if (this.#starts.size > 0) this.#starts.clear();
     return taken;
   }
 

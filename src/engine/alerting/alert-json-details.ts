@@ -10,9 +10,9 @@ import { levelName } from "#alert/level.ts";
 import { compareBytes, encodeJsonString } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
 import type { Point } from "#model/point.ts";
+import { sameTexts } from "#model/series.ts";
 import type { FieldValue, Shape } from "#model/shape.ts";
 import { htmlText } from "#template/html/html-escapers.ts";
-import { mapKeys } from "#template/values.ts";
 import type { AlertSubject } from "./alert-texts.ts";
 
 /** The template that this stands for. */
@@ -21,11 +21,19 @@ export const JSON_DETAILS = "{{ json . }}";
 /** Characters that are escaped in JSON or in HTML. */
 const SPECIAL = /[\u0000-\u001f"\\<>&'+\u2028\u2029\ud800-\udfff]/;
 
-/** Fields in ascending byte order of their names, each with what stands before its value. */
+/** The members of an object in ascending byte order of their names, each with the text before its value. */
 interface Heads {
-  readonly shape: Shape;
-  readonly fields: readonly { readonly slot: number; readonly head: string }[];
+  /** In the order of the values. */
+  readonly names: readonly string[];
+  readonly members: readonly Member[];
 }
+
+interface Member {
+  readonly slot: number;
+  readonly head: string;
+}
+
+const QUOTE = "&#34;";
 
 export interface ServerNames {
   readonly hostname: string;
@@ -39,7 +47,6 @@ export class JsonDetails {
   /** Written when the first event needs them: most tasks of many have none. */
   #task = "";
   #server = "";
-  #heads: Heads | undefined;
 
   constructor(task: string, server: ServerNames) {
     this.#taskId = task;
@@ -48,68 +55,95 @@ export class JsonDetails {
 
   #begin(): void {
     const { hostname, clusterId, serverId } = this.#names;
-    this.#task = `${key("TaskName")}${quoted(this.#taskId)}`;
+    this.#task = piece(QUOTE, ",", key("TaskName"), quoted(this.#taskId), ",", key("Group"), QUOTE);
     const names =
       `${key("Hostname")}${quoted(hostname)},${key("ClusterID")}${quoted(clusterId)},` +
       `${key("ServerID")}${quoted(serverId)}`;
-    this.#server = `${key("ServerInfo")}{${names}}`;
+    this.#server = piece("},", key("ServerInfo"), "{", names, "},", key("ID"), QUOTE);
   }
 
   /** `group` and `message` are the subject's texts. */
   render(subject: AlertSubject, group: string, message: string): string {
     const { id, name, tags, point, level, time, duration } = subject;
-    const fields = this.#fieldsOf(point);
     if (this.#task === "") this.#begin();
     return (
-      `{${NAME}${quoted(name)},${this.#task},${GROUP}${quoted(group)},` +
-      `${TAGS}${tagsText(tags)},${this.#server},${ID}${quoted(id)},${FIELDS}${fields},` +
-      `${LEVEL}${quoted(levelName(level))},${TIME}${quoted(formatTime(time.ms, time.ns))},` +
-      `${DURATION}${String(duration)},${MESSAGE}${quoted(message)}}\n`
+      `${NAME}${escaped(name)}${this.#task}${escaped(group)}${TAGS}${tagsText(tags)}` +
+      `${this.#server}${escaped(id)}${FIELDS}${fieldsText(point)}${LEVEL}${levelName(level)}` +
+      `${TIME}${escaped(formatTime(time.ms, time.ns))}${DURATION}${String(duration)}` +
+      `${MESSAGE}${escaped(message)}${END}`
     );
   }
+}
 
-  #fieldsOf({ shape, values }: Point): string {
-    if (this.#heads?.shape !== shape) this.#heads = headsOf(shape);
-    let text = "{";
-    for (const { slot, head } of this.#heads.fields) {
-      const value = values[slot];
-      const shown = typeof value === "number" ? numberText(value) : valueText(value);
-      text += (text === "{" ? head : `,${head}`) + shown;
-    }
-    return `${text}}`;
+/** Shared by all nodes: many tasks raise alerts of the same points. */
+const fieldHeads = new WeakMap<Shape, Heads>();
+let lastTagHeads: Heads = { names: [], members: [] };
+
+function fieldsText({ shape, values }: Point): string {
+  let heads = fieldHeads.get(shape);
+  if (heads === undefined) {
+    heads = headsOf(shape.names);
+    fieldHeads.set(shape, heads);
   }
+  const { members } = heads;
+  let text = "";
+  for (let i = 0; i < members.length; i++) {
+    const { slot, head } = members[i] as Member;
+    const value = values[slot];
+    text += head + (typeof value === "number" ? numberText(value) : valueText(value));
+  }
+  return text;
+}
+
+function tagsText(tags: AlertSubject["tags"]): string {
+  const names = Object.keys(tags);
+  if (!sameTexts(names, lastTagHeads.names)) lastTagHeads = headsOf(names);
+  const { members } = lastTagHeads;
+  let text = "";
+  for (let i = 0; i < members.length; i++) {
+    const { slot, head } = members[i] as Member;
+    text += head + quoted(tags[names[slot] as string] ?? "");
+  }
+  return text;
 }
 
 function key(name: string): string {
   return `${quoted(name)}:`;
 }
 
-const NAME = key("Name");
-const GROUP = key("Group");
-const TAGS = key("Tags");
-const ID = key("ID");
-const FIELDS = key("Fields");
-const LEVEL = key("Level");
-const TIME = key("Time");
-const DURATION = key("Duration");
-const MESSAGE = key("Message");
+/** Makes one string of the parts. The runtime keeps the parts of `a + b`, and would join them again for every event. */
+function piece(...parts: readonly string[]): string {
+  return parts.join("");
+}
+
+// The texts between the values.
+const NAME = piece("{", key("Name"), QUOTE);
+const TAGS = piece(QUOTE, ",", key("Tags"), "{");
+const FIELDS = piece(QUOTE, ",", key("Fields"), "{");
+const LEVEL = piece("},", key("Level"), QUOTE);
+const TIME = piece(QUOTE, ",", key("Time"), QUOTE);
+const DURATION = piece(QUOTE, ",", key("Duration"));
+const MESSAGE = piece(",", key("Message"), QUOTE);
+const END = piece(QUOTE, "}\n");
 
 /** A JSON string, escaped. */
 function quoted(text: string): string {
-  return SPECIAL.test(text) ? htmlText(encodeJsonString(text)) : `&#34;${text}&#34;`;
+  return `${QUOTE}${escaped(text)}${QUOTE}`;
 }
 
-function headsOf(shape: Shape): Heads {
-  const names = [...shape.names].sort(compareBytes);
-  return { shape, fields: names.map((name) => ({ slot: shape.slot(name), head: key(name) })) };
+/** The same without its quotes. */
+function escaped(text: string): string {
+  return SPECIAL.test(text) ? htmlText(encodeJsonString(text).slice(1, -1)) : text;
 }
 
-function tagsText(tags: Readonly<Record<string, string>>): string {
-  let text = "{";
-  for (const name of mapKeys(tags)) {
-    text += `${text === "{" ? "" : ","}${key(name)}${quoted(tags[name] ?? "")}`;
-  }
-  return `${text}}`;
+function headsOf(names: readonly string[]): Heads {
+  const ordered = names.map((name, slot) => ({ name, slot }));
+  ordered.sort((a, b) => compareBytes(a.name, b.name));
+  const members = ordered.map(({ name, slot }, i) => ({
+    slot,
+    head: piece(i === 0 ? "" : ",", key(name)),
+  }));
+  return { names, members };
 }
 
 /** From here on numbers are written with an exponent: `1e+21`. */

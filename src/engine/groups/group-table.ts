@@ -7,7 +7,7 @@
  */
 
 import { type Dimensions, Group } from "#model/group.ts";
-import type { Series } from "#model/series.ts";
+import { type Series, sameTexts } from "#model/series.ts";
 import type { Expiring } from "../node.ts";
 
 /** Limits the number of groups of a task. */
@@ -184,17 +184,10 @@ function isSame(
   tagValues: readonly string[],
 ): boolean {
   if (dimensions.byName && group.name !== name) return false;
-  if (!areEqual(group.tagValues, tagValues)) return false;
+  if (!sameTexts(group.tagValues, tagValues)) return false;
   return (
-    group.dimensions === dimensions || areEqual(group.dimensions.tagNames, dimensions.tagNames)
+    group.dimensions === dimensions || sameTexts(group.dimensions.tagNames, dimensions.tagNames)
   );
-}
-
-function areEqual(a: readonly string[], b: readonly string[]): boolean {
-  if (a === b) return true;
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
 }
 
 function hashOfGroup({ name, dimensions, tagValues }: Group): number {

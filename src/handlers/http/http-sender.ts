@@ -132,18 +132,20 @@ export async function fetchGuarded(
   signal: AbortSignal,
 ): Promise<Response> {
   const { method = "POST", tls } = request;
-  const sending = method === "GET" ? { method } : { method, body: request.body };
-  const connection = { signal, ...(tls === undefined ? {} : { tls }) };
+  const body = method === "GET" ? null : request.body;
   let { url, headers = {} } = request;
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
     const target = isRestricted(services) ? await pinned(services, new URL(url)) : { url };
     const sent = target.headers === undefined ? headers : { ...headers, ...target.headers };
-    const answer = await fetch(target.url, {
-      ...sending,
+    const init: BunFetchRequestInit = {
+      method,
+      body,
       headers: sendableHeaders(sent),
       redirect: "manual",
-      ...connection,
-    });
+      signal,
+    };
+    if (tls !== undefined) init.tls = tls;
+    const answer = await fetch(target.url, init);
     const next = redirection(answer, url);
     if (next === undefined) return answer;
     await answer.body?.cancel();

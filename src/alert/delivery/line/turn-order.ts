@@ -26,19 +26,15 @@ class Row {
   #head = 0;
 
   first(): Turn | undefined {
-    for (;;) {
-      const turn = this.#turns[this.#head];
-      if (turn === undefined) {
-        this.#turns = [];
-        this.#head = 0;
-        return undefined;
-      }
+    while (this.#head < this.#turns.length) {
+      const turn = this.#turns[this.#head] as Turn;
       if (!turn.isOver) return turn;
       this.#head++;
-      if (this.#head < COMPACT_AT) continue;
+      if (this.#head < COMPACT_AT && this.#head < this.#turns.length) continue;
       this.#turns = this.#turns.slice(this.#head);
       this.#head = 0;
     }
+    return undefined;
   }
 
   add(turn: Turn): void {
@@ -68,7 +64,8 @@ export class TurnOrder {
   }
 
   get isEmpty(): boolean {
-    return this.#rows.every((row) => row.first() === undefined);
+    const rows = this.#rows;
+    return (rows[3].first() ?? rows[2].first() ?? rows[1].first() ?? rows[0].first()) === undefined;
   }
 
   take(): Turn | undefined {

@@ -145,7 +145,7 @@ export function removeSource(held: Held, member: MemberId): void {
 
 /** Notes handlers that have sent the event. */
 export function addTold(held: Held, ...handlers: readonly string[]): void {
-  if (handlers.length > 0) held.done = [...held.done, ...handlers];
+  if (handlers.length > 0) held.done = held.done.concat(handlers);
 }
 
 /** Lanes by key; empty ones are removed. */
@@ -184,7 +184,7 @@ export class Lanes {
     let at = lane.works.length;
     while (!held.solo && at > 0 && mustFollow(lane.works[at - 1], held)) at--;
     lane.works.splice(at, 0, work);
-    held.works = [...held.works, work];
+    held.works = held.works.concat(work);
     return work;
   }
 

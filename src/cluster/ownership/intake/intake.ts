@@ -168,8 +168,9 @@ export class Intake {
     this.#placePublished(held, "take");
   }
 
+  /** An event that only this member has is no copy of another one, so a number is enough. */
   #key(event: AlertEvent, solo: boolean): string {
-    return solo ? `${eventKey(event)}#${++this.#solo}` : eventKey(event);
+    return solo ? `#${++this.#solo}` : eventKey(event);
   }
 
   #placePublished(held: Held, verdict: Verdict): void {
