@@ -131,6 +131,11 @@ export class GroupLambda {
     return this.#shared === undefined ? this.lambda.test(point, state) : this.#shared.test(point);
   }
 
+  /** Judges the points of a run in one loop, before `test` is asked about each. */
+  prepare(points: readonly Point[], count: number): void {
+    this.#shared?.answers(points, count);
+  }
+
   /**
    * Moves the points of a run for which the condition holds to the front of both lists; returns their number. `failed` gets the
    * error of each point that cannot be judged.

@@ -47,6 +47,7 @@ class Where extends Immediate {
 
   override points(groups: Group[], points: Point[], count: number): void {
     if (this.#tells) {
+      this.#predicate.prepare(points, count);
       super.points(groups, points, count);
       return;
     }
@@ -56,6 +57,7 @@ class Where extends Immediate {
 
   override run(group: Group, points: readonly Point[], count: number): void {
     if (this.#tells) {
+      this.#predicate.prepare(points, count);
       super.run(group, points, count);
       return;
     }
