@@ -179,12 +179,14 @@ class PostHandler implements Handler {
   readonly #services: HandlerServices;
   /** Where there is no endpoint, whose configuration may change. */
   #ownHeaders: Headers | undefined;
+  readonly #ownReceiver: string;
   /** Parsed templates by source, so that a changed configuration is noticed. */
   readonly #templates = new Map<string, Template>();
 
   constructor(given: PostOptions, services: HandlerServices) {
     this.#options = given;
     this.#services = services;
+    this.#ownReceiver = receiverName(given.url ?? "", "");
   }
 
   send(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
@@ -216,8 +218,8 @@ class PostHandler implements Handler {
   /** The whole URL, as its path may hold the credentials. */
   receiver(): string {
     const endpoint = this.#endpoint();
-    const url = endpoint?.text("url") ?? this.#options.url ?? "";
-    return url === "" ? "" : `${url} ${endpoint?.table("basic-auth").text("username") ?? ""}`;
+    if (endpoint === undefined) return this.#ownReceiver;
+    return receiverName(endpoint.text("url"), endpoint.table("basic-auth").text("username"));
   }
 
   receivers(): readonly string[] {
@@ -291,6 +293,10 @@ class PostHandler implements Handler {
     }
     return template.render(postTemplateData(delivery));
   }
+}
+
+function receiverName(url: string, user: string): string {
+  return url === "" ? "" : `${url} ${user}`;
 }
 
 /**

@@ -183,7 +183,8 @@ export class Lanes {
     };
     let at = lane.works.length;
     while (!held.solo && at > 0 && mustFollow(lane.works[at - 1], held)) at--;
-    lane.works.splice(at, 0, work);
+    if (at === lane.works.length) lane.works.push(work);
+    else lane.works.splice(at, 0, work);
     held.works = held.works.concat(work);
     return work;
   }
@@ -191,7 +192,9 @@ export class Lanes {
   remove(work: Work): void {
     const { lane, held } = work;
     const at = lane.works.indexOf(work);
-    if (at >= 0) lane.works.splice(at, 1);
+    // Thousands may wait behind the head: `splice` would move them all, `shift` does not.
+    if (at === 0) lane.works.shift();
+    else if (at > 0) lane.works.splice(at, 1);
     const left = held.works.filter((one) => one !== work);
     held.works = left.length === 0 ? NO_WORKS : left;
   }

@@ -191,7 +191,8 @@ export class Journal {
 
   /** Events whose rows a commit puts. */
   eventsOf(number: number): readonly Held[] {
-    return [...(this.#committing.get(number)?.events.values() ?? [])];
+    const events = this.#committing.get(number)?.events;
+    return events === undefined || events.size === 0 ? [] : [...events.values()];
   }
 
   /**
