@@ -9,7 +9,6 @@
  */
 
 import { createCipheriv, createDecipheriv } from "node:crypto";
-import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { AckClaim } from "#alert/incidents/ack-address.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -116,7 +115,7 @@ export class AckLinks {
   #seal(claim: AckClaim, { secret }: AckKey): string | undefined {
     const plain = claimBytes(claim);
     if (plain.length > ACK_CLAIM_BYTES_MAX) return undefined;
-    const packed = plain.length < PACKED_MIN ? plain : deflateRawSync(plain);
+    const packed = plain.length < PACKED_MIN ? plain : zlib().deflateRawSync(plain);
     const [one, body] = packed.length < plain.length ? [PACKED, packed] : [PLAIN, plain];
     const form = claim.tags === undefined ? one : one + GROUPED;
     const nonce = this.#parts.random.bytes(NONCE_BYTES);
@@ -173,7 +172,7 @@ function readClaim(body: Buffer, form: number | undefined): AckClaim | undefined
   const isGrouped = form === PLAIN + GROUPED || form === PACKED + GROUPED;
   const one = isGrouped ? form - GROUPED : form;
   if (one !== PLAIN && one !== PACKED) return undefined;
-  const bytes = one === PACKED ? inflateRawSync(body) : body;
+  const bytes = one === PACKED ? zlib().inflateRawSync(body) : body;
   let at = TIME_BYTES;
   const next = (): string => {
     let length = 0;
@@ -235,4 +234,9 @@ function numberOf(letters: string): number {
   let value = 0;
   for (const letter of letters) value = value * LETTERS.length + LETTERS.indexOf(letter);
   return value;
+}
+
+/** Loaded when it is first needed, because a start would take a millisecond longer. */
+function zlib() {
+  return process.getBuiltinModule("node:zlib");
 }

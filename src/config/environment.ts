@@ -64,11 +64,13 @@ export function idleVariables(
   environment: Environment,
   sections: readonly Section[],
 ): readonly string[] {
+  const names = ownNames(environment);
+  if (names.length === 0) return [];
   return sections.flatMap(({ name, list }) => {
     const value = draft.get(name);
     if (list === undefined || !Array.isArray(value)) return [];
     const indexed = new RegExp(`^${PREFIX}_${variable(name)}_(\\d+)_`);
-    return Object.keys(environment)
+    return names
       .filter((key) => Number(indexed.exec(key)?.[1] ?? -1) >= value.length)
       .map(
         (key) => `${key} has no effect: [[${name}]] has ${value.length} elements, counted from 0`,
@@ -81,11 +83,13 @@ export function misspeltVariables(
   environment: Environment,
   sections: readonly Section[],
 ): readonly string[] {
+  const names = ownNames(environment);
+  if (names.length === 0) return [];
   return sections.flatMap(({ name, list, fields }) => {
     if (list !== undefined) return [];
     const prefix = `${prefixOf(name)}_`;
     const keys = Object.keys(fields).map(variable);
-    return Object.keys(environment).flatMap((given) => {
+    return names.flatMap((given) => {
       const key = given.startsWith(prefix) ? given.slice(prefix.length) : "";
       // Lists and tables go on behind their name.
       if (key === "" || keys.some((one) => key === one || key.startsWith(`${one}_`))) return [];
@@ -93,6 +97,11 @@ export function misspeltVariables(
       return near === undefined ? [] : [`${given} has no effect; did you mean ${prefix}${near}?`];
     });
   });
+}
+
+/** Most daemons have none, and their start need not look at each key of each section. */
+function ownNames(environment: Environment): readonly string[] {
+  return Object.keys(environment).filter((name) => name.startsWith(`${PREFIX}_`));
 }
 
 const prefixOf = (section: string): string =>

@@ -256,6 +256,8 @@ function createFile(
     const database = new Database(building, { readwrite: true, create: false });
     try {
       database.run(`PRAGMA synchronous = FULL`);
+      // The file gets its name only when it is complete, so a journal on disk would protect nothing.
+      database.run("PRAGMA journal_mode = MEMORY");
       database.run("BEGIN IMMEDIATE");
       database.run(`PRAGMA application_id = ${APPLICATION_ID}`);
       migrate(database, 0, nowText);

@@ -7,12 +7,12 @@
  */
 
 import { promisify } from "node:util";
-import { gzip } from "node:zlib";
 import type { Clock } from "#lib/clock.ts";
 import { overloaded } from "../errors.ts";
 import { ANSWER_PIECE_BYTES, READER_STALLED_MS, WAITING_ANSWERS_BYTES_MAX } from "../limits.ts";
 
-const packed = promisify(gzip);
+/** The module is loaded with the first long answer, and not at the start. */
+const packer = () => promisify(process.getBuiltinModule("node:zlib").gzip);
 
 interface Reader {
   /** The time at which the reader last asked for a piece, ms. */
@@ -119,5 +119,5 @@ export async function wireBytes(
   isPacked: boolean,
 ): Promise<Uint8Array<ArrayBuffer>> {
   const bytes = typeof body === "string" ? encoder.encode(body) : body;
-  return isPacked ? new Uint8Array(await packed(bytes, { level: 1 })) : bytes;
+  return isPacked ? new Uint8Array(await packer()(bytes, { level: 1 })) : bytes;
 }
