@@ -2,8 +2,8 @@
  * Measures the time that nodes work, on a sample of messages.
  *
  * Reading a clock twice per node and point would cost as much as the nodes themselves, so only one in
- * `TIMED_MESSAGE_EVERY` messages entering the engine is timed, in all tasks. A node's time excludes the nodes below it: the
- * time spent in a child is subtracted when the child's call returns.
+ * `TIMED_MESSAGE_EVERY` messages entering the engine is timed, in all tasks, and fewer under load. A node's time excludes the
+ * nodes below it: the time spent in a child is subtracted when the child's call returns.
  */
 
 import type { Clock } from "#lib/clock.ts";
