@@ -9,7 +9,7 @@ import type { ConfigService } from "#config/overrides/overrides.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { openScrapers } from "#daemon/scrapers.ts";
 import { Closers } from "#lib/closers.ts";
-import { silentLog } from "#lib/log.ts";
+import { logTo, silentLog } from "#lib/log.ts";
 import { readChunk } from "#test/ingest/support/sent-points.ts";
 import { TestEngine } from "#test/support/engine.ts";
 import { until } from "#test/support/until.ts";
@@ -115,7 +115,9 @@ test("a scraper and its targets can come with the same change", async () => {
     },
   } as unknown as ConfigService;
   const errors: string[] = [];
-  const log = { ...silentLog, with: () => log, error: (text: string) => void errors.push(text) };
+  const log = logTo(({ level, message }) => {
+    if (level === "error") errors.push(message);
+  });
   const { engine } = new TestEngine();
   const parts = { memberId: "a", clock: systemClock, log, takesPart: () => true, engine };
   await openScrapers(overrides, parts as Parameters<typeof openScrapers>[1], closers);
