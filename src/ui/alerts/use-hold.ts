@@ -39,20 +39,35 @@ export function useHold(box: RefObject<HTMLElement | null>): boolean {
       for (const type of ["focusin", "focusout"]) current.removeEventListener(type, later);
     };
   }, [box]);
+  useFixedTop(box, isHeld);
+  return isHeld;
+}
 
-  // Parts that come or go above the rows must not move them either.
-  const top = useRef<number>(undefined);
+/** Parts that come or go above the rows must not move them either. */
+function useFixedTop(box: RefObject<HTMLElement | null>, isHeld: boolean): void {
+  const follow = useRef<() => void>(undefined);
   useLayoutEffect(() => {
     const { current } = box;
+    if (current === null || !isHeld) return undefined;
+    const topNow = (): number => current.getBoundingClientRect().top + scrollY;
+    let top = topNow();
+    const keep = (): void => {
+      const now = topNow();
+      if (now !== top) scrollBy(0, now - top);
+      top = now;
+    };
+    follow.current = keep;
+    // The frame shows its warnings without rendering the list.
+    const observer = new ResizeObserver(keep);
+    observer.observe(document.body);
     // The browser keeps rows in place by itself, but not at the top of the page; both together would be too much.
-    document.documentElement.style.overflowAnchor = isHeld ? "none" : "";
-    if (current === null || !isHeld) {
-      top.current = undefined;
-      return;
-    }
-    const now = current.getBoundingClientRect().top + scrollY;
-    if (top.current !== undefined && now !== top.current) scrollBy(0, now - top.current);
-    top.current = now;
-  });
-  return isHeld;
+    const { style } = document.documentElement;
+    style.overflowAnchor = "none";
+    return () => {
+      follow.current = undefined;
+      observer.disconnect();
+      style.overflowAnchor = "";
+    };
+  }, [box, isHeld]);
+  useLayoutEffect(() => follow.current?.());
 }

@@ -20,6 +20,8 @@ interface Left {
 const left = new Map<number, Left>();
 /** Lists come late and in parts; whoever waits longer looks for himself, ms. */
 const PATIENCE_MS = 3000;
+/** Rows get their real height only when they come near the window, so the link must rest for some frames. */
+const RESTING_FRAMES = 5;
 
 const stepNow = (): Step | null => history.state as Step | null;
 
@@ -66,15 +68,19 @@ async function restore({ scrolled, link, top }: Left): Promise<void> {
   const { signal } = moved;
   for (const event of ["wheel", "touchstart", "keydown", "pointerdown", "hashchange"])
     addEventListener(event, () => moved.abort(), { signal, passive: true });
-  while (!signal.aborted && performance.now() < until) {
+  let resting = 0;
+  let shown: HTMLElement | undefined;
+  while (resting < RESTING_FRAMES && performance.now() < until) {
     await new Promise(requestAnimationFrame);
     if (signal.aborted) return;
-    scrollTo(0, scrolled);
     const found = document.querySelector<HTMLElement>(`main a[href="${CSS.escape(link)}"]`);
+    if (shown === undefined) scrollTo(0, scrolled);
     if (found === null) continue;
+    const before = scrollY;
     scrollBy(0, found.getBoundingClientRect().top - top);
-    found.focus({ preventScroll: true });
-    break;
+    resting = found === shown && scrollY === before ? resting + 1 : 0;
+    if (found !== shown) found.focus({ preventScroll: true });
+    shown = found;
   }
   moved.abort();
 }

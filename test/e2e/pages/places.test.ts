@@ -50,18 +50,27 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
     await page.getByLabel("Filter").fill("warning");
     await page.getByRole("radio", { name: "topic" }).check({ force: true });
     const link = page.getByRole("link", { name: "h17 is full", exact: true });
-    await link.scrollIntoViewIfNeeded();
-    const top = await topOf(page, "h17 is full");
+    // Rows far from the window do not exist, so the test scrolls as people do.
+    await until("the row is in the lower half of the window", async () => {
+      const [box] = await link.evaluateAll((all) => all.map((one) => one.getBoundingClientRect()));
+      if (box !== undefined && box.height > 0 && box.y < 400) return true;
+      await page.evaluate("scrollBy(0, 100), new Promise(requestAnimationFrame)");
+      return box;
+    });
+    await page.evaluate(`addEventListener("click", ({ target }) => {
+      window.pressedAt ??= target.getBoundingClientRect().top;
+    }, true)`);
     expect(await page.evaluate("scrollY")).toBeGreaterThan(0);
     const address = page.url();
     await link.click();
     await page.getByRole("heading", { name: "h17 is full" }).waitFor();
     expect(await page.evaluate("scrollY")).toBe(0);
     await page.getByRole("link", { name: "← Alerts" }).click();
-    await until(
-      "it is where it was",
-      async () => Math.abs((await topOf(page, "h17 is full")) - top) < 3,
-    );
+    const top = Number(await page.evaluate("pressedAt"));
+    await until(`it is where it was, at ${top}`, async () => {
+      const now = await topOf(page, "h17 is full");
+      return Math.abs(now - top) < 3 || now;
+    });
     expect(page.url()).toBe(address);
 
     const other = await openPage(world.browser, world.daemon.url);
@@ -71,6 +80,26 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
     expect(await other.page.getByRole("radio", { name: "topic" }).isChecked()).toBe(true);
     expect([...faults, ...other.faults]).toEqual([]);
     await Promise.all([page.close(), other.page.close()]);
+  });
+
+  test("the warning that the server is late does not move the row under the pointer", async () => {
+    const { page } = await openPage(world.browser, world.daemon.url);
+    await page.goto(`${world.daemon.url}/`);
+    const row = page.locator(".event", { hasText: "h10 is full" });
+    await row.getByRole("button", { name: "Silence" }).hover();
+    await page.waitForFunction("document.documentElement.style.overflowAnchor === 'none'");
+    const top = await topOf(page, "h10 is full");
+    await page.route("**/kapacitor/v1/**", () => {});
+    // The page measures right after the warning is drawn: a later rendering of the list would hide the jump.
+    const after = await page.evaluate(`(async () => {
+      const frame = () => new Promise(requestAnimationFrame);
+      while (!document.body.textContent.includes("answers late")) await frame();
+      await frame();
+      const link = [...document.links].find(({ textContent }) => textContent === "h10 is full");
+      return link.getBoundingClientRect().top;
+    })()`);
+    expect(Math.abs(Number(after) - top)).toBeLessThan(2);
+    await page.close();
   });
 
   test("rows stay while the pointer is in the list; what is new is counted, and leads up", async () => {
