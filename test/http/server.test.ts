@@ -11,7 +11,8 @@ const never = (): Promise<void> => new Promise(() => {});
 function raw(port: number, bytes: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let answer = "";
-    const socket = connect(port, "127.0.0.1", () => socket.end(bytes));
+    // The runtime takes a client that closes its side for one that has hung up, and drops a late answer.
+    const socket = connect(port, "127.0.0.1", () => socket.write(bytes));
     socket.on("data", (chunk) => {
       answer += chunk;
     });
