@@ -3,8 +3,7 @@
  * requests and their times, and a hundred clients send exactly the same.
  */
 
-import { openBrowser, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { BenchDaemon } from "./bench-daemon.ts";
 import type { Figures, Measurement } from "./bench-figures.ts";
 import { WRITE_PATH } from "./bench-load.ts";
@@ -138,7 +137,7 @@ export const PAGE_BENCHES: readonly Measurement[] = [
   {
     name: "browsers",
     what: `${BROWSERS} open start pages with ${ALERTS} alerts, one of which changes every ten seconds`,
-    missing: () => missingProgram("chromium"),
+    missing: () => browserMissing(),
     targets: { "% of a core": 5 },
     run: browsers,
   },

@@ -5,7 +5,7 @@
  */
 
 const PACKAGES: Readonly<Record<string, string>> = {
-  chromium: "chromium",
+  "chromium-headless-shell": "chromium-headless-shell",
   collectd: "collectd-core",
   exim4: "exim4-daemon-light",
   faketime: "faketime",
@@ -38,9 +38,9 @@ export function installServers(withHosts = false): readonly string[] {
   if (missing.length === 0) return [];
   const names = missing.map((program) => packages[program] ?? program);
   if (process.getuid?.() !== 0 || Bun.which("apt-get") === null) {
-    return missing.map(
-      (program) => `skip  ${program} is not installed, and only root may: apt-get install`,
-    );
+    return missing
+      .filter(isNeeded)
+      .map((program) => `skip  ${program} is not installed, and only root may: apt-get install`);
   }
   const quiet = { stdout: "ignore", stderr: "pipe", stdin: "ignore" } as const;
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
@@ -50,7 +50,12 @@ export function installServers(withHosts = false): readonly string[] {
     { ...quiet, env },
   );
   const absent = missing.filter((program) => Bun.which(program) === null);
-  return absent.map(
-    (program) => `skip  ${program}: ${install.stderr.toString().trim().split("\n").at(-1)}`,
-  );
+  return absent
+    .filter(isNeeded)
+    .map((program) => `skip  ${program}: ${install.stderr.toString().trim().split("\n").at(-1)}`);
+}
+
+/** Tests use a whole Chromium where its headless shell is missing; they only take longer. */
+function isNeeded(program: string): boolean {
+  return program !== "chromium-headless-shell" || Bun.which("chromium") === null;
 }

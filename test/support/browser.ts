@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { type Browser, chromium, type Page } from "playwright-core";
+import { missingProgram } from "./real-server.ts";
 
 const FLAGS = [
   "--disable-gpu",
@@ -11,7 +12,13 @@ const FLAGS = [
   "--disable-sync",
 ];
 
-export const CHROMIUM = Bun.which("chromium");
+/** The shell has the same engine without the browser around it, and the tests take little more than half the time. */
+export const CHROMIUM = Bun.which("chromium-headless-shell") ?? Bun.which("chromium");
+
+/** The reason why tests with a browser cannot run here, or `undefined`. */
+export function browserMissing(): string | undefined {
+  return CHROMIUM === null ? missingProgram("chromium") : undefined;
+}
 
 /** The font size of people who need letters twice as large; widths in `em` know it. */
 export const LARGE_FONT = "--blink-settings=defaultFontSize=32";

@@ -8,12 +8,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
-import { barriers, openBrowser, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { found, until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const PHONE = { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true };
 
 describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {

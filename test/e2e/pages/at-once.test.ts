@@ -8,12 +8,11 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { LARGE_FONT, openBrowser, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { browserMissing, LARGE_FONT, openBrowser, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const API = /\/kapacitor\/v1\//;
 
 const long = (word: string): string => `${word}-`.repeat(60).slice(0, 200);

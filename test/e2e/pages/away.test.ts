@@ -5,12 +5,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
-import { openBrowser, openPage } from "#test/support/browser.ts";
+import { browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { FULL } from "#test/support/full.ts";
-import { missingProgram } from "#test/support/real-server.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const AWAY = "kapacitor does not answer";
 const RULE = "stream|from().measurement('disk')|alert().crit(lambda: \"used\" > 95.0)";
 

@@ -6,12 +6,11 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Browser, Page } from "playwright-core";
-import { openBrowser } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { browserMissing, openBrowser } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const HOUR_MS = 3_600_000;
 const WITH_USERS = ["env", "KAPACITOR_HTTP_AUTH_ENABLED=true", "KAPACITOR_AUTH_ENABLED=true"];
 

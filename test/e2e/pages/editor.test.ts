@@ -6,12 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
-import { barriers, openBrowser, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const HOSTILE = `<img src=x onerror="document.title='run'">`;
 
 let daemon: LoneDaemon;

@@ -4,11 +4,10 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { barriers, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
 import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const TASK = `stream|from().measurement('disk').groupBy('host')|alert().id('{{ .Group }}')
   .message('{{ index .Tags "host" }} is full').crit(lambda: "v" > 90.0).topic('disk')`;
 

@@ -5,13 +5,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { barriers, openBrowser, openPage } from "#test/support/browser.ts";
+import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
-import { missingProgram } from "#test/support/real-server.ts";
 import { until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
-const missing = missingProgram("chromium") ?? influxdMissing();
+const missing = browserMissing() ?? influxdMissing();
 const HOUR = 3_600_000;
 
 let daemon: LoneDaemon;

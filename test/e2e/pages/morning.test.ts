@@ -4,12 +4,11 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { barriers, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const MINUTE = 60_000;
 
 const SCRIPT = `dbrp "telegraf"."autogen"

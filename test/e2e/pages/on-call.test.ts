@@ -5,12 +5,17 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { barriers, LARGE_FONT, openBrowser, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import {
+  barriers,
+  browserMissing,
+  LARGE_FONT,
+  openBrowser,
+  openPage,
+} from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const PHONE = { width: 390, height: 844 };
 const ROTAS = ["network", "payments", "search", "storage", "support", "web"];
 

@@ -5,12 +5,11 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { browserMissing, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 
 describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
   let world: PagesWorld;

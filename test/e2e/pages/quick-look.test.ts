@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { CHROMIUM, openBrowser, openPage } from "#test/support/browser.ts";
+import { browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
-const missing = influxdMissing() ?? (CHROMIUM === null ? "no chromium on the PATH" : undefined);
+const missing = influxdMissing() ?? browserMissing();
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-quick-"));
 const MINUTE = 60_000;
 const HOSTS = 10;

@@ -5,11 +5,10 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { barriers, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
 import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const PHONE = { width: 390, height: 844 };
 
 let world: PagesWorld | undefined;

@@ -5,12 +5,17 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { barriers, openBrowser, openPage, type Watched } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import {
+  barriers,
+  browserMissing,
+  openBrowser,
+  openPage,
+  type Watched,
+} from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const HOSTILE = `<img src=x onerror="document.title='run'">'"\u202egnp`;
 const SHOWN = HOSTILE.replace("\u202e", "[U+202E]");
 const ADMIN = { name: "ann", password: "secret" };

@@ -2,12 +2,11 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Browser } from "playwright-core";
-import { barriers, openBrowser, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { cli } from "../../../scripts/lab/lab.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const SECRET = "/services/T0/very-secret";
 
 let cluster: TestCluster;

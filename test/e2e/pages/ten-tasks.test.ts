@@ -2,12 +2,11 @@
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import type { Browser, Locator, Page } from "playwright-core";
-import { openBrowser, openPage } from "#test/support/browser.ts";
-import { missingProgram } from "#test/support/real-server.ts";
+import { browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 const CLICKS_MAX = 3;
 
 const SCRIPT = `dbrp "telegraf"."autogen"

@@ -5,13 +5,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { barriers, openBrowser, openPage } from "#test/support/browser.ts";
+import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
 import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
-import { missingProgram } from "#test/support/real-server.ts";
 import { until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
-const missing = missingProgram("chromium");
+const missing = browserMissing();
 
 describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`, () => {
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-prom-page-"));
