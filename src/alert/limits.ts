@@ -274,7 +274,7 @@ export const OWED_LOOK_MS = 500;
 export const OWED_PAUSE_MS = 1_000;
 export const OWED_PAUSE_MAX_MS = 60_000;
 
-/** An event that was refused so often no longer goes out with the others when the receiver takes events again. */
+/** An event that failed so often while others were accepted is a suspect (`owed/troubles.ts`). */
 export const OWED_TRIES_TOGETHER = 3;
 
 /** An owed event whose outcome is not known after so long is sent again, ms: twice as long as anybody goes on trying. */

@@ -13,13 +13,13 @@ import { compareTime } from "#lib/time.ts";
 import type { WaitReason } from "../delivery/reports/waits.ts";
 import type { AlertEvent } from "../event.ts";
 import { type Level, OK } from "../level.ts";
-import { OWED_AGE_MAX_MS, OWED_EVENTS_MAX, OWED_LOOK_MS, OWED_TRIES_TOGETHER } from "../limits.ts";
+import { OWED_AGE_MAX_MS, OWED_EVENTS_MAX, OWED_LOOK_MS } from "../limits.ts";
 import { PEOPLE_TOPIC } from "../oncall/notices/notice-event.ts";
 import type { OwedEvent, OwedStore, SendEnd } from "../ports.ts";
 import { KeptEvents } from "./kept-events.ts";
 import { keyOf } from "./owed-rows.ts";
 import { Places } from "./places.ts";
-import { type Tried, Troubles, keyOf as troubleKey } from "./troubles.ts";
+import { isSuspect, type Tried, Troubles, keyOf as troubleKey } from "./troubles.ts";
 import { isUnderWay, type Sendable, sendOff } from "./under-way.ts";
 
 export interface OwedHost {
@@ -217,7 +217,7 @@ export class OwedEvents {
     }
     if (end === "told") {
       if (entry !== undefined) this.#told(entry, event);
-      this.#troubles.works(event.topic, handler);
+      this.#troubles.works(event.topic, handler, entry);
       if (this.#kept.size === 0) this.#troubles.clear();
       return;
     }
@@ -297,13 +297,13 @@ export class OwedEvents {
     if (oldest !== undefined) this.#drop(oldest, "given up");
   }
 
-  /** Sends events that were silenced when silences have changed, and tries a handler that was in trouble with one event. */
+  /** Sends events that were silenced when silences have changed, and tries a handler that was in trouble with a few events. */
   #look(): void {
     const changedAt = this.#host.silencesChangedAt();
     const mayBeFree = changedAt !== this.#lookedAt;
     this.#lookedAt = changedAt;
     if (!mayBeFree && this.#troubles.isNone) return;
-    const tried = new Map<string, Entry>();
+    const tried = new Map<string, Entry[]>();
     const failing = new Set<string>();
     const places = new Places((topic, handler) => this.#host.freePlaces(topic, handler));
     for (const entry of [...this.#kept.all()]) {
@@ -317,8 +317,7 @@ export class OwedEvents {
       }
       const key = troubleKey(topic, handler);
       const areTogether = this.#host.areTogether(topic, handler);
-      // An event that the receiver refuses again and again goes on alone.
-      const isUsual = areTogether || entry.tries < OWED_TRIES_TOGETHER;
+      const isUsual = areTogether || !isSuspect(entry);
       if (isUsual && this.#troubles.isOver(topic, handler)) {
         this.#release(entry, places);
         continue;
@@ -328,13 +327,17 @@ export class OwedEvents {
         this.#release(entry, places);
         continue;
       }
-      const other = tried.get(key);
-      if (other === undefined || entry.tries < other.tries) tried.set(key, entry);
+      const others = tried.get(key);
+      if (others === undefined) tried.set(key, [entry]);
+      else others.push(entry);
     }
+    const chosen = [...tried].flatMap(([key, entries]) =>
+      entries.sort((a, b) => a.tries - b.tries).slice(0, this.#troubles.triedAtOnce(key)),
+    );
     // Events that found no place go with the next look.
     if (mayBeFree && places.full.size > 0) this.#lookedAt = Number.NaN;
     this.#troubles.looked(failing, places.full);
-    for (const entry of tried.values()) this.#release(entry, places);
+    for (const entry of chosen) this.#release(entry, places);
   }
 
   #release(entry: Entry, places: Places): void {

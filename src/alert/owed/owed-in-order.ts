@@ -14,7 +14,7 @@ import type { OwedEvent, SendEnd } from "../ports.ts";
 import { KeptEvents } from "./kept-events.ts";
 import type { HeldUp, OwedHost, Waiting } from "./owed-events.ts";
 import { Places } from "./places.ts";
-import { type Tried, Troubles, keyOf as troubleKey } from "./troubles.ts";
+import { isSuspect, type Tried, Troubles, keyOf as troubleKey } from "./troubles.ts";
 import { isUnderWay, type Sendable, sendOff } from "./under-way.ts";
 
 interface Entry extends OwedEvent, Tried, Sendable {
@@ -206,7 +206,7 @@ export class OwedInOrder {
   ended(event: AlertEvent, handler: string, end: SendEnd, told: Level): void {
     const known = this.#find(event, handler);
     if (end === "told") {
-      this.#troubles.works(event.topic, handler);
+      this.#troubles.works(event.topic, handler, known);
       if (known !== undefined) this.#remove(known);
       const lane = this.#laneOf(event, handler);
       for (let first = lane[0]; first?.obstacle === "refused"; first = lane[0]) {
@@ -312,9 +312,9 @@ export class OwedInOrder {
     return new Places((topic, handler) => this.#host.freePlaces(topic, handler));
   }
 
-  /** Sends events that nothing holds up any more, and tries a handler that failed with one ID. */
+  /** Sends events that nothing holds up any more, and tries a handler that failed with a few IDs. */
   #look(): void {
-    const tried = new Set<string>();
+    const tried = new Map<string, number>();
     const failing = new Set<string>();
     const changedAt = this.#host.silencesChangedAt();
     const mayBeFree = changedAt !== this.#lookedAt;
@@ -327,14 +327,15 @@ export class OwedInOrder {
       const key = troubleKey(event.topic, handler);
       if (tries > 0) failing.add(key);
       if (this.#isUnderWay(first)) continue;
-      const isBack = tries < OWED_TRIES_TOGETHER && this.#troubles.isOver(event.topic, handler);
+      const isBack = !isSuspect(first) && this.#troubles.isOver(event.topic, handler);
       if (obstacle !== "refused" || isBack) {
         if (mayBeFree || obstacle !== "silenced") this.#release(lane, places);
         continue;
       }
-      if (tried.has(key) || this.#troubles.isResting(first)) continue;
+      const count = tried.get(key) ?? 0;
+      if (count >= this.#troubles.triedAtOnce(key) || this.#troubles.isResting(first)) continue;
       if (!this.#troubles.mayTry(event.topic, handler)) continue;
-      tried.add(key);
+      tried.set(key, count + 1);
       // Where the next one is taken, this one never will be.
       this.#release(lane, places, first.refusals < OWED_TRIES_TOGETHER ? 1 : 2);
     }

@@ -1,10 +1,13 @@
 /**
  * Handlers whose receivers could not be reached, and when each is tried again: after pauses that double until the receiver
  * accepts something. An event that fails while others are accepted has pauses of its own.
+ *
+ * An event that failed several times in that way is a *suspect*: the receiver may never accept it. Suspects are tried one at a time.
+ * An overloaded receiver makes suspects of many good events, so each suspect that it accepts lets two others go.
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { OWED_PAUSE_MAX_MS, OWED_PAUSE_MS } from "../limits.ts";
+import { OWED_PAUSE_MAX_MS, OWED_PAUSE_MS, OWED_TRIES_TOGETHER } from "../limits.ts";
 
 /** An event that is tried. */
 export interface Tried {
@@ -25,6 +28,8 @@ interface Trouble {
   workedAt: number;
   /** Pauses so far. */
   count: number;
+  /** Suspects that the receiver accepted since the last look. */
+  cleared: number;
 }
 
 /** Where one message can hold all events, one attempt in so many has a single event: the receiver may refuse another one. */
@@ -53,7 +58,8 @@ export class Troubles {
     if (known !== undefined && !known.isOver && now < known.nextAt) return;
     const pauseMs = Math.min(OWED_PAUSE_MAX_MS, Math.max(OWED_PAUSE_MS, 2 * (known?.pauseMs ?? 0)));
     const count = (known?.count ?? 0) + 1;
-    this.#troubles.set(key, { pauseMs, nextAt: now + pauseMs, isOver: false, workedAt, count });
+    const [nextAt, cleared] = [now + pauseMs, known?.cleared ?? 0];
+    this.#troubles.set(key, { pauseMs, nextAt, isOver: false, workedAt, count, cleared });
   }
 
   /** Does it have a pause of its own? */
@@ -62,10 +68,11 @@ export class Troubles {
     return this.#clock.monoMs() < failedAt + pauseMs;
   }
 
-  /** The receiver takes events again. */
-  works(topic: string, handler: string): void {
+  /** The receiver takes events again. `accepted`: the event, if it was owed. */
+  works(topic: string, handler: string, accepted: Tried | undefined): void {
     const trouble = this.#troubles.get(keyOf(topic, handler));
     if (trouble === undefined) return;
+    if (accepted !== undefined && isSuspect(accepted)) trouble.cleared++;
     trouble.isOver = true;
     trouble.workedAt = this.#clock.monoMs();
     this.retry(topic, handler);
@@ -86,6 +93,11 @@ export class Troubles {
   mayTry(topic: string, handler: string): boolean {
     const nextAt = this.#troubles.get(keyOf(topic, handler))?.nextAt ?? 0;
     return this.#clock.monoMs() >= nextAt;
+  }
+
+  /** The number of events with which the present look tries a handler. `key`: see `keyOf`. */
+  triedAtOnce(key: string): number {
+    return Math.max(1, 2 * (this.#troubles.get(key)?.cleared ?? 0));
   }
 
   /** The time until the handler is tried again, ms. */
@@ -114,10 +126,15 @@ export class Troubles {
   looked(failing: ReadonlySet<string>, full: ReadonlySet<string>): void {
     for (const [key, trouble] of this.#troubles) {
       if (full.has(key)) continue;
+      trouble.cleared = 0;
       trouble.isOver = false;
       if (!failing.has(key)) this.#troubles.delete(key);
     }
   }
+}
+
+export function isSuspect({ tries }: Tried): boolean {
+  return tries >= OWED_TRIES_TOGETHER;
 }
 
 export function keyOf(topic: string, handler: string): string {

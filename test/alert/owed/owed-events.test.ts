@@ -392,6 +392,65 @@ describe("a receiver that refuses", () => {
   });
 });
 
+describe.each([[{}], [{ keep: "all" }]] as const)(
+  "200 events that failed three times while the receiver accepted others, %j",
+  (how) => {
+    async function overload() {
+      const made = begin();
+      const { fake, service, pass } = made;
+      service.handlers.set(spec(how));
+      let fails = (id: string): boolean => id.startsWith("late");
+      const arrived = new Set<string>();
+      fake.answer = async ({ event: { id } }) => {
+        if (fails(id)) return { kind: "rejected", error: "400" };
+        arrived.add(id);
+        return SENT;
+      };
+      for (let i = 0; i < 200; i++) service.publish(event({ id: `late${i}` }), "cluster");
+      let others = 0;
+      /** Other alerts go on, and are accepted. */
+      const goOn = async (ms: number): Promise<void> => {
+        for (let left = ms; left > 0; left -= OWED_LOOK_MS) {
+          service.publish(event({ id: `other${others++}` }), "cluster");
+          await quiet();
+          await pass(OWED_LOOK_MS);
+        }
+      };
+      await goOn(10_000);
+      fake.sent.length = 0;
+      return {
+        goOn,
+        requests: () => fake.ids().filter((id) => id.startsWith("late")).length,
+        arrived: () => [...arrived].filter((id) => id.startsWith("late")).length,
+        failOnly(wanted: typeof fails) {
+          fails = wanted;
+        },
+      };
+    }
+
+    test("follow within seconds when it accepts them again", async () => {
+      const { goOn, arrived, requests, failOnly } = await overload();
+      failOnly(() => false);
+      // Those that were tried last have a pause of eight seconds.
+      await goOn(10_000);
+      expect([arrived(), requests()]).toEqual([200, 200]);
+    });
+
+    test("are tried one at a time while it refuses them", async () => {
+      const { goOn, requests } = await overload();
+      await goOn(10_000);
+      expect(requests()).toBe(10_000 / OWED_LOOK_MS);
+    });
+
+    test("do not wait for a few among them that it never accepts", async () => {
+      const { goOn, arrived, failOnly } = await overload();
+      failOnly((id) => /^late\d*7$/.test(id));
+      await goOn(30_000);
+      expect(arrived()).toBe(180);
+    });
+  },
+);
+
 describe("a service that is switched on after hours", () => {
   test.each([
     ["the newest", "rejected", {}],
