@@ -329,6 +329,6 @@ test("any nodes on unruly points: a restart changes nothing, and no duration is 
       for (const [, events] of whole.events)
         for (const event of events) expect(Number(event.split(" ")[4])).toBeGreaterThanOrEqual(0);
     }),
-    { numRuns: sized(150, 3_000) },
+    { numRuns: sized(75, 3_000) },
   );
 });

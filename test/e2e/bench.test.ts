@@ -20,10 +20,14 @@ import { FULL } from "../support/full.ts";
 
 const TRIAL = 0.01;
 
+/** These take long at any size, and only the full run tries them. */
+const LONG: ReadonlySet<string> = new Set(["prometheus", "browsers", "kafka"]);
+
 /** In CI, one of those that differ only in a number. */
 const TRIED = MEASUREMENTS.filter(({ name }, place) => {
   const family = (other: string): string => other.replace(/-\d+$/, "");
-  return FULL || MEASUREMENTS.findIndex((one) => family(one.name) === family(name)) === place;
+  const isFirst = MEASUREMENTS.findIndex((one) => family(one.name) === family(name)) === place;
+  return FULL || (isFirst && !LONG.has(family(name)));
 });
 
 describe("every bench completes at a hundredth of its size", () => {

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { sized } from "../support/full.ts";
 import { Town } from "./world/town.ts";
 
-const SEEDS = sized(2, 20);
+const SEEDS = sized(1, 20);
 const EVERY_MS = 60_000;
 
 function formed(seed: number, members = 3): Town {

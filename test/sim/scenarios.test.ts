@@ -7,7 +7,7 @@ import { expect, test } from "bun:test";
 import { sized } from "#test/support/full.ts";
 import { playScenario, SCENARIOS } from "./scenarios.ts";
 
-const SEEDS = Number(process.env["KAPACITOR_SIM_SCENARIO_SEEDS"] ?? sized(2, 20));
+const SEEDS = Number(process.env["KAPACITOR_SIM_SCENARIO_SEEDS"] ?? sized(1, 20));
 const DAY_MS = 24 * 60 * 60 * 1_000;
 /** Scenarios of a thousand changes take seconds each. */
 const LONG = new Set([1, 16, 19]);

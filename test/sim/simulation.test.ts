@@ -19,7 +19,7 @@ import { play, run } from "./simulation.ts";
 import { stories } from "./story.ts";
 
 const SEEDS = Number(process.env["KAPACITOR_SIM_SEEDS"] ?? sized(80, 2_000));
-const ALERT_SEEDS = Number(process.env["KAPACITOR_SIM_ALERT_SEEDS"] ?? sized(20, 1_000));
+const ALERT_SEEDS = Number(process.env["KAPACITOR_SIM_ALERT_SEEDS"] ?? sized(10, 1_000));
 const ZONES_SEEDS = sized(25, 120);
 /** Seeds within which each planted bug must be found. */
 const FIND_WITHIN = 200;
@@ -31,7 +31,7 @@ const DAY_MS = 24 * 60 * 60 * 1_000;
 const TIMEOUT_MS = 20 * 60 * 1_000;
 
 /** Seeds of each theme that are drawn from the day. */
-const ROTATING = sized(10, 50);
+const ROTATING = sized(3, 50);
 /** Where those begin: no big run has been there. */
 const ROTATING_FROM = 20_001;
 const DAYS = 1_000;

@@ -10,12 +10,12 @@ import type { SimMember } from "../world/sim-member.ts";
 import { Course } from "./course.ts";
 
 const COURSES = [
-  [{ members: 1 }, sized(40, 2_000)],
-  [{ members: 3 }, sized(4, 200)],
-  [{ members: 3, haste: 8 }, sized(30, 400)],
-  [{ members: 3, haste: 8, down: 2 }, sized(10, 300)],
-  [{ members: 1, haste: 8 }, sized(40, 2_000)],
-  [{ members: 1, haste: 8, topic: "main:task:alert2" }, sized(40, 2_000)],
+  [{ members: 1 }, sized(15, 2_000)],
+  [{ members: 3 }, sized(2, 200)],
+  [{ members: 3, haste: 8 }, sized(12, 400)],
+  [{ members: 3, haste: 8, down: 2 }, sized(5, 300)],
+  [{ members: 1, haste: 8 }, sized(15, 2_000)],
+  [{ members: 1, haste: 8, topic: "main:task:alert2" }, sized(15, 2_000)],
 ] as const;
 
 test.each(

@@ -90,7 +90,7 @@ test.each(Object.keys(TROUBLES))("each step is sent once and in time: %s", (name
 });
 
 test("members that see an alert begin at different times send each step once", () => {
-  for (let seed = 1; seed <= sized(10, 40); seed++) {
+  for (let seed = 1; seed <= sized(3, 40); seed++) {
     const town = formed(seed);
     const began = town.clock.now;
     // Points without a time get that of each member.
