@@ -161,7 +161,8 @@ export const SCENARIOS: readonly Scenario[] = [
       const owners = new Set(town.arrivals().map(({ member }) => member));
       town.expect("nobody takes over before", owners.size === 1 && owners.has(first?.index ?? -1));
       first?.crash(false);
-      town.run(90_000);
+      // The next owner may begin at half the pace, if its first requests are refused.
+      town.run(120_000);
       each(town, 100);
       const extra = town.arrivals().length - 100;
       town.expect(`${extra} arrived twice`, extra <= 1);

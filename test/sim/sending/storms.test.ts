@@ -37,7 +37,9 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     const town = storm(seed);
     const [first = town.at(0)] = town.ranked();
     town.run(2 * DELAY_MS);
-    const underWay = town.endpoints.sends.filter(({ answeredAt }) => answeredAt === undefined);
+    // The others learn of an answer a moment after it has come.
+    const known = town.clock.now - 50;
+    const underWay = town.endpoints.sends.filter(({ answeredAt = known }) => answeredAt >= known);
     first.crash(false);
     town.run(3 * DELAY_MS);
     first.start();
