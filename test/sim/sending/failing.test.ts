@@ -16,6 +16,23 @@ function formed(seed: number, mood: "refuses" | "hangs" | "rejects"): Town {
   return town;
 }
 
+/** The alert changes each second while the receiver hangs. Gives the times of its events, and of those that arrived. */
+function flap(seed: number, seconds: number, thenMs: number) {
+  const town = formed(seed, "hangs");
+  const raised: number[] = [];
+  for (let i = 0; i < seconds; i++) {
+    raised.push(town.raise({ id: "a", level: i % 2 === 0 ? 3 : 1 }));
+    town.run(1_000);
+  }
+  town.run(thenMs);
+  town.endpoints.heal();
+  const arrived = () => town.arrivals().map(({ time }) => time - 1_700_000_000_000);
+  town.until("it is told", 150_000, () => arrived().at(-1) === raised.at(-1));
+  town.run(120_000);
+  expect(town.wrong).toEqual([]);
+  return { raised, arrived: arrived() };
+}
+
 describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %i", (seed) => {
   test.each([
     [1_000, 3_000],
@@ -37,20 +54,22 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     expect(town.wrong).toEqual([]);
   });
 
-  test("an alert that flaps meanwhile is told as it is", () => {
-    const town = formed(seed, "hangs");
-    let at = 0;
-    for (let i = 0; i < 180; i++) {
-      at = town.raise({ id: "a", level: i % 2 === 0 ? 3 : 1 });
-      town.run(1_000);
-    }
-    town.endpoints.heal();
-    town.until("it is told", 150_000, () =>
-      town.arrivals().some(({ time }) => time - 1_700_000_000_000 === at),
-    );
-    town.run(120_000);
-    expect(town.arrivals().length).toBeLessThanOrEqual(3);
-    expect(town.arrivals().at(-1)?.level).toBe(1);
-    expect(town.wrong).toEqual([]);
+  test("an alert that flapped is sent as it is when all owners have failed since", () => {
+    const { raised, arrived } = flap(seed, 180, 600_000);
+    expect(arrived).toEqual(raised.slice(-1));
   });
+
+  test("an alert that flaps while an owner still tries sends its changes since all had failed, in order", () => {
+    // Three owners have failed after 90 seconds.
+    const { raised, arrived } = flap(seed, 140, 0);
+    expect(arrived.length).toBeGreaterThan(40);
+    expect(arrived.length).toBeLessThanOrEqual(140 - 89);
+    expect(arrived).toEqual(raised.slice(-arrived.length));
+  });
+});
+
+test("owners that replaced different events find that all have failed, and send only the newest", () => {
+  // With this seed an event comes when the pause is over at the first owner alone.
+  const { raised, arrived } = flap(24, 180, 600_000);
+  expect(arrived).toEqual(raised.slice(-1));
 });

@@ -98,10 +98,28 @@ export class NoticeInbox {
     const held = events.get(key);
     if (held === undefined) {
       dispatch.letGo(notice);
+      this.#declined(key, notice);
       return;
     }
     if (held.role === "watcher") acceptance.takeOver(held);
     dispatch.passed(held, notice);
+  }
+
+  /**
+   * This owner has settled the event without sending it, mostly because it owes the handler a newer one. The others must know
+   * that: they would wait for it with each event of the ID, and never find that all owners have failed.
+   */
+  #declined(key: string, notice: PassNotice): void {
+    const { outbox, rankings, recent, self } = this.#host;
+    const { acting } = rankings.of(notice.event.topic);
+    // A member that leaves passes events on without trying them, and names no `never`.
+    if (notice.never === undefined || notice.failed.includes(self)) return;
+    if (!acting.includes(self) || !recent.has(key)) return;
+    const told = recent.toldOf(key);
+    const handlers = notice.handlers?.filter((handler) => !told.includes(handler)) ?? [];
+    if (handlers.length === 0) return;
+    const answer = { ...notice, handlers, failed: [...notice.failed, self] };
+    for (const member of acting) if (member !== self) outbox.tell(member, answer);
   }
 
   /** Another producer is believed, and no handler sends the event. */
