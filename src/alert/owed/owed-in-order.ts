@@ -239,13 +239,15 @@ export class OwedInOrder {
   /** Finds an event that is kept. A late one counts as raised a moment after itself: it is the last one before that. */
   #find(event: AlertEvent, handler: string): Entry | undefined {
     const lane = this.#laneOf(event, handler);
+    if (lane.length === 0) return undefined;
     for (let at = placeAfter(lane, event) - 1; at >= 0; at--) {
       const entry = lane[at];
       if (entry === undefined) break;
       if (event.owedTo === undefined && isBefore(entry.event, event)) break;
       if (entry.event.level === event.level) return entry;
     }
-    return undefined;
+    // Failed attempts move an entry to a later time, and another owner may still bring the event as it was raised.
+    return this.#kept.get(rowOf(event, handler));
   }
 
   #add(given: AlertEvent, handler: string, told: Level): Entry {
@@ -254,8 +256,7 @@ export class OwedInOrder {
       if (oldest !== undefined) this.#giveUp(oldest);
     }
     const event = plain(given);
-    const { topic, id, level, time } = event;
-    const row = JSON.stringify([topic, handler, id, time.ms, time.ns, level]);
+    const row = rowOf(event, handler);
     const since = this.#host.clock.now().ms;
     const entry: Entry = {
       event,
@@ -398,6 +399,10 @@ function placeAfter(lane: Lane, event: AlertEvent): number {
     else low = middle + 1;
   }
   return low;
+}
+
+function rowOf({ topic, id, level, time }: AlertEvent, handler: string): string {
+  return JSON.stringify([topic, handler, id, time.ms, time.ns, level]);
 }
 
 function laneKey(topic: string, id: string, handler: string): string {

@@ -26,6 +26,12 @@ test.each(
   expect(course.settle()).toEqual([]);
 });
 
+test("an owed event that comes again after a restart does not hold up those behind it", () => {
+  const course = new Course(183, { members: 3, haste: 8, down: 2 });
+  course.play();
+  expect(course.settle()).toEqual([]);
+});
+
 const MOMENT = { downMs: 200, thenMs: 300 };
 const LONG = { downMs: 6_000 };
 
