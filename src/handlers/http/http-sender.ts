@@ -30,8 +30,8 @@ export interface HttpRequest extends AnswerRules {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string;
   readonly tls?: TlsSettings;
-  /** Texts that must not show in errors, besides what the URL holds. */
-  readonly secrets?: readonly string[];
+  /** Texts that must not show in errors, besides what the URL holds. A function is called when there is an error. */
+  readonly secrets?: readonly string[] | (() => readonly string[]);
   /** The request in another form, when the receiver refuses this one for good. Ends by itself. */
   again?(said: Said): HttpRequest | undefined;
   /**
@@ -72,14 +72,11 @@ export async function sendHttp(
   request: HttpRequest,
   signal: AbortSignal,
 ): Promise<Outcome> {
-  const hideText = (text: string): string =>
-    withoutSecrets(text, [...(request.secrets ?? []), ...secretsOfUrl(request.url)]);
-  const hide = (outcome: Outcome): Outcome =>
-    outcome.kind === "sent" ? outcome : { ...outcome, error: hideText(outcome.error) };
   const { service, url } = request;
   const { protocol, origin } = aimOf(url);
   if (protocol !== "http:" && protocol !== "https:") {
-    return hide({ kind: "rejected", error: `${service}: invalid url ${JSON.stringify(url)}` });
+    const error = `${service}: invalid url ${JSON.stringify(url)}`;
+    return { kind: "rejected", error: hidden(request, error) };
   }
   let hasPlace = false;
   let result: Outcome;
@@ -89,8 +86,9 @@ export async function sendHttp(
     if (turn !== undefined) await turn;
     hasPlace = true;
     const answer = await fetchGuarded(services, request, signal);
-    const body = await readStart(answer);
     const { status } = answer;
+    // There can be no body, and looking for it costs a stream.
+    const body = status === 204 ? "" : await readStart(answer);
     const isPlain = request.refusal === undefined && request.refusesPages !== true;
     // Headers are made when somebody asks for them.
     if (isPlain && request.after === undefined && isAccepted(status, request)) return SENT;
@@ -100,12 +98,13 @@ export async function sendHttp(
         said,
         retryAfter: answer.headers.get("Retry-After"),
         location: status >= 300 && status < 400 ? answer.headers.get("Location") : null,
-        hide: hideText,
+        hide: (text) => hidden(request, text),
       },
       request,
       services.clock.now().ms,
     );
-    result = hide(outcome);
+    result =
+      outcome.kind === "sent" ? outcome : { ...outcome, error: hidden(request, outcome.error) };
     if (outcome.kind === "rejected") next = request.again?.(said);
     if (outcome.kind === "sent") {
       const more = request.after?.(said);
@@ -115,11 +114,19 @@ export async function sendHttp(
     if (error instanceof BlockedAddress) {
       return { kind: "rejected", error: `${service}: ${error.message}` };
     }
-    return hide({ kind: "retry", error: `${service}: ${connectionError(error, signal)}` });
+    return {
+      kind: "retry",
+      error: hidden(request, `${service}: ${connectionError(error, signal)}`),
+    };
   } finally {
     if (hasPlace) gate.leave(origin);
   }
   return next === undefined ? result : sendHttp(services, next, signal);
+}
+
+function hidden({ secrets = [], url }: HttpRequest, text: string): string {
+  const own = typeof secrets === "function" ? secrets() : secrets;
+  return withoutSecrets(text, [...own, ...secretsOfUrl(url)]);
 }
 
 /**
@@ -191,8 +198,6 @@ function withoutCredentials(
 }
 
 async function readStart(answer: Response): Promise<string> {
-  // There can be none, and looking for it costs a stream.
-  if (answer.status === 204) return "";
   if (isShort(answer.headers)) return answer.text();
   if (answer.body === null) return "";
   const reader = answer.body.getReader();

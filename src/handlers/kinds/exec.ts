@@ -17,7 +17,7 @@ import {
 import { optionsSchema, textOption, textsOption } from "#alert/options.ts";
 import { strings } from "#engine/calls.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { withEventJson } from "../event-json.ts";
+import { eventJson } from "../event-json.ts";
 import { EXEC_MS_MAX, EXEC_OUTPUT_MAX, EXEC_WAIT_MS } from "../limits.ts";
 import { defined } from "../options/tick-options.ts";
 import { noteProgram } from "../programs.ts";
@@ -62,27 +62,26 @@ class Program implements Handler {
     this.#services = services;
   }
 
-  send(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
-    return withEventJson(delivery, async (json) => {
-      const over = Promise.withResolvers<"late" | "aborted">();
-      const cancel = this.#services.clock.after(EXEC_WAIT_MS, () => over.resolve("late"));
-      const abort = (): void => over.resolve("aborted");
-      signal.addEventListener("abort", abort, { once: true });
-      try {
-        const before = await Promise.race([this.#ended, over.promise]);
-        if (signal.aborted) return { kind: "retry", error: errorMessage(signal.reason) };
-        if (before === "late") return { kind: "retry", error: EARLIER_RUNS };
-        const outcome = this.#run(json);
-        const first = await Promise.race([outcome, over.promise]);
-        if (first === "aborted") return { kind: "retry", error: errorMessage(signal.reason) };
-        if (first !== "late") return first;
-        void outcome.then((late) => this.#logFailure(late));
-        return SENT;
-      } finally {
-        cancel();
-        signal.removeEventListener("abort", abort);
-      }
-    });
+  async send(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
+    const json = eventJson(delivery);
+    const over = Promise.withResolvers<"late" | "aborted">();
+    const cancel = this.#services.clock.after(EXEC_WAIT_MS, () => over.resolve("late"));
+    const abort = (): void => over.resolve("aborted");
+    signal.addEventListener("abort", abort, { once: true });
+    try {
+      const before = await Promise.race([this.#ended, over.promise]);
+      if (signal.aborted) return { kind: "retry", error: errorMessage(signal.reason) };
+      if (before === "late") return { kind: "retry", error: EARLIER_RUNS };
+      const outcome = this.#run(json);
+      const first = await Promise.race([outcome, over.promise]);
+      if (first === "aborted") return { kind: "retry", error: errorMessage(signal.reason) };
+      if (first !== "late") return first;
+      void outcome.then((late) => this.#logFailure(late));
+      return SENT;
+    } finally {
+      cancel();
+      signal.removeEventListener("abort", abort);
+    }
   }
 
   async #run(input: string): Promise<Outcome> {

@@ -19,7 +19,7 @@ import { JSON_FUNCTIONS } from "#template/functions.ts";
 import type { Template } from "#template/template.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import { clientOutcome } from "../client-outcome.ts";
-import { withEventJson } from "../event-json.ts";
+import { eventJson } from "../event-json.ts";
 import { optionTemplate, rejectingTemplateErrors, renderOr } from "../options/option-template.ts";
 import { NOT_ENABLED, type SectionReader, sectionElements } from "../options/section-reader.ts";
 import { defined, handlerProperty } from "../options/tick-options.ts";
@@ -156,7 +156,7 @@ function withBody(
   send: (body: string) => Promise<Outcome>,
 ): Promise<Outcome> {
   const body = template && renderOr(template, postTemplateData(delivery), delivery, undefined);
-  return body === undefined ? withEventJson(delivery, send) : send(body);
+  return send(body ?? eventJson(delivery));
 }
 
 /** The element a handler names; without a name the only one, else the one named `default`. */

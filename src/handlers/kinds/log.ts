@@ -12,7 +12,7 @@ import { Calls, strings } from "#engine/calls.ts";
 import { value } from "#engine/properties.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { AppendedFile } from "../appended-file.ts";
-import { withEventJson } from "../event-json.ts";
+import { eventJson } from "../event-json.ts";
 import { defined } from "../options/tick-options.ts";
 
 /** Mode of a new file unless one is given: owner reads and writes. */
@@ -53,15 +53,15 @@ export const log = defineHandler<Static<typeof options>>({
   open({ path = "", mode = DEFAULT_MODE }) {
     const file = new AppendedFile(path, mode);
     return {
-      send: (delivery, signal) =>
-        withEventJson(delivery, async (line) => {
-          try {
-            await file.append(line, signal);
-            return SENT;
-          } catch (error) {
-            return { kind: "retry", error: `cannot write log file: ${errorMessage(error)}` };
-          }
-        }),
+      async send(delivery, signal) {
+        const line = eventJson(delivery);
+        try {
+          await file.append(line, signal);
+          return SENT;
+        } catch (error) {
+          return { kind: "retry", error: `cannot write log file: ${errorMessage(error)}` };
+        }
+      },
     };
   },
 });

@@ -32,8 +32,8 @@ import { headerProblem, mergeHeaders } from "#lib/http/http-headers.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 import { parseTextTemplate, type Template } from "#template/template.ts";
 import type { PropertyCall } from "#tick/environment.ts";
-import { withEventJson } from "../event-json.ts";
-import { JSON_HEADERS, sendHttp } from "../http/http-sender.ts";
+import { eventJson } from "../event-json.ts";
+import { type HttpRequest, JSON_HEADERS, sendHttp } from "../http/http-sender.ts";
 import { TEMPLATE_FILE_MAX } from "../limits.ts";
 import { rejectingTemplateErrors } from "../options/option-template.ts";
 import { secretsOfHeaders, tokensIn } from "../options/secrets.ts";
@@ -174,12 +174,19 @@ function inlineOptions(call: PropertyCall): Readonly<Record<string, unknown>> {
 
 type Headers = Readonly<Record<string, string>>;
 
+/** A body that an endpoint's template made, and the text of the template. */
+interface OwnBody {
+  readonly body: string;
+  readonly source: string;
+}
+
 class PostHandler implements Handler {
   readonly #options: PostOptions;
   readonly #services: HandlerServices;
   /** Where there is no endpoint, whose configuration may change. */
   #ownHeaders: Headers | undefined;
   readonly #ownReceiver: string;
+  readonly #shows: (typeof SHOWN)[keyof typeof SHOWN];
   /** Parsed templates by source, so that a changed configuration is noticed. */
   readonly #templates = new Map<string, Template>();
 
@@ -187,28 +194,30 @@ class PostHandler implements Handler {
     this.#options = given;
     this.#services = services;
     this.#ownReceiver = receiverName(given.url ?? "", "");
+    this.#shows = SHOWN[`${given["capture-response"]}`];
   }
 
   send(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
-    return rejectingTemplateErrors(async () => {
+    return rejectingTemplateErrors(() => {
       const endpoint = this.#endpoint();
+      if (endpoint !== undefined) {
+        return this.#ownBody(endpoint, delivery).then((own) =>
+          this.#post(endpoint, delivery, own, signal),
+        );
+      }
       const problem = endpointProblem(this.#options, this.#services);
-      if (problem !== undefined) return { kind: "rejected", error: problem };
-      const content = endpoint && (await this.#ownBody(endpoint, delivery));
-      if (content !== undefined) return this.#post(endpoint, delivery, content, signal);
-      return withEventJson(delivery, (body) =>
-        this.#post(endpoint, delivery, { body, isJson: true }, signal),
-      );
+      if (problem !== undefined) return Promise.resolve({ kind: "rejected", error: problem });
+      return this.#post(undefined, delivery, undefined, signal);
     });
   }
 
   /** Renders the endpoint's template for the event; `undefined` where there is none, or it does not fit. */
-  async #ownBody(endpoint: SectionReader, delivery: Delivery) {
+  async #ownBody(endpoint: SectionReader, delivery: Delivery): Promise<OwnBody | undefined> {
     try {
       const template = await bodyTemplate(endpoint);
       if (template === undefined) return undefined;
       const { source, hasJson } = template;
-      return { body: this.#render(source, hasJson, delivery), isJson: false, source };
+      return { body: this.#render(source, hasJson, delivery), source };
     } catch (error) {
       delivery.misfit?.(errorMessage(error));
       return undefined;
@@ -234,39 +243,34 @@ class PostHandler implements Handler {
   #post(
     endpoint: SectionReader | undefined,
     delivery: Delivery,
-    content: { readonly body: string; readonly isJson: boolean; readonly source?: string },
+    own: OwnBody | undefined,
     signal: AbortSignal,
   ): Promise<Outcome> {
-    const { timeout = 0 } = this.#options;
-    const headers = this.#headers(endpoint, content.isJson);
+    const services = this.#services;
+    const body = own?.body ?? eventJson(delivery);
+    const headers = this.#headers(endpoint, own === undefined);
     const address = endpoint?.text("url") ?? this.#options.url ?? "";
-    const url = this.#render(address, true, delivery, "url");
-    const skips = this.#options["skip-ssl-verification"] === true;
-    const limit = Number(timeout) / 1e6;
     const key = endpoint?.text("signing-key") ?? "";
-    const signed =
-      key === ""
-        ? headers
-        : { ...headers, ...signatureOf(content.body, key, this.#services.clock.now().ms) };
-    const known = (): readonly string[] => configuredSecrets(this.#services);
-    return withTimeLimit(this.#services, limit, signal, (limited) =>
-      sendHttp(
-        this.#services,
-        {
-          service: "post",
-          accepts: [],
-          url,
-          body: content.body,
-          headers: signed,
-          shows: SHOWN[`${this.#options["capture-response"]}`],
-          ...(skips ? { tls: NO_VERIFICATION } : {}),
-          // Looked for when there is an error to show.
-          get secrets() {
-            return [...secretsOfHeaders(headers), ...tokensIn(content.source ?? ""), ...known()];
-          },
-        },
-        limited,
-      ),
+    const plain: HttpRequest = {
+      service: "post",
+      accepts: [],
+      url: this.#render(address, true, delivery, "url"),
+      body,
+      headers:
+        key === "" ? headers : { ...headers, ...signatureOf(body, key, services.clock.now().ms) },
+      shows: this.#shows,
+      secrets: () => [
+        ...secretsOfHeaders(headers),
+        ...tokensIn(own?.source ?? ""),
+        ...configuredSecrets(services),
+      ],
+    };
+    const skips = this.#options["skip-ssl-verification"] === true;
+    const request = skips ? { ...plain, tls: NO_VERIFICATION } : plain;
+    const limitMs = Number(this.#options.timeout ?? 0) / 1e6;
+    if (limitMs <= 0) return sendHttp(services, request, signal);
+    return withTimeLimit(services, limitMs, signal, (limited) =>
+      sendHttp(services, request, limited),
     );
   }
 
@@ -339,14 +343,13 @@ function basicAuth(endpoint: SectionReader): Headers {
   return { Authorization: `Basic ${token}` };
 }
 
-/** Runs with a signal that also fires after `limitMs`; 0 = no limit of its own. */
+/** Runs with a signal that also fires after `limitMs`. */
 async function withTimeLimit(
   services: HandlerServices,
   limitMs: number,
   signal: AbortSignal,
   run: (signal: AbortSignal) => Promise<Outcome>,
 ): Promise<Outcome> {
-  if (limitMs <= 0) return run(signal);
   const abort = new AbortController();
   const cancel = services.clock.after(limitMs, () =>
     abort.abort(new Error(`no answer within ${limitMs / 1000}s`)),

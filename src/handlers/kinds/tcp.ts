@@ -7,7 +7,7 @@ import type { Static } from "@sinclair/typebox";
 import { defineHandler } from "#alert/handler.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
 import { strings } from "#engine/calls.ts";
-import { withEventJson } from "../event-json.ts";
+import { eventJson } from "../event-json.ts";
 import { defined } from "../options/tick-options.ts";
 import { hostAndPort, sendTcp } from "../tcp-sender.ts";
 
@@ -35,6 +35,6 @@ export const tcp = defineHandler<Static<typeof options>>({
       : undefined,
   open: ({ address = "" }, services) => ({
     send: (delivery, signal) =>
-      withEventJson(delivery, (json) => sendTcp(services, { address, data: `${json}\n` }, signal)),
+      sendTcp(services, { address, data: `${eventJson(delivery)}\n` }, signal),
   }),
 });
