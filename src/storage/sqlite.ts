@@ -77,8 +77,6 @@ export class SqliteStore implements Store {
   #waitingLength = 0;
   #inTransaction = false;
   #cancelFlush: Cancel | undefined;
-  /** When `#cancelFlush` would flush, in monotonic ms. */
-  #flushAt = 0;
   /** No flush before this time, in monotonic ms. */
   #restUntil = 0;
   #flushing: Flushing | undefined;
@@ -186,7 +184,7 @@ export class SqliteStore implements Store {
         const encoded = encodeWrites(writes, (table) => this.#kinds.has(table));
         this.#apply(encoded);
         this.#counters.writes += encoded.length;
-        this.#enqueue({ resolve, reject }, encoded, patienceMs(writes));
+        this.#enqueue({ resolve, reject }, encoded, waitsForDisk(writes));
       } catch (error) {
         this.#counters.rejected++;
         throw error;
@@ -289,27 +287,23 @@ export class SqliteStore implements Store {
     }
   }
 
-  /** With patience nobody waits for it, so it joins what others flush; alone it is flushed when that is over. */
-  #enqueue(waiting: Waiting, writes: readonly EncodedWrite[], patience: number): void {
+  #enqueue(waiting: Waiting, writes: readonly EncodedWrite[], needsDisk: boolean): void {
     this.#waiting.push(waiting);
-    if (patience === 0) this.#isAwaited = true;
+    if (needsDisk) this.#isAwaited = true;
     for (const { key, text } of writes) this.#waitingLength += key.length + (text?.length ?? 0);
     if (this.#waiting.length >= GROUP_COMMITS_MAX || this.#waitingLength >= GROUP_LENGTH_MAX) {
       this.#flushNow();
       return;
     }
-    if (this.#flushing !== undefined && patience === 0) this.#isOverdue = true;
-    else this.#flushIn(patience);
+    if (this.#flushing !== undefined) this.#isOverdue = true;
+    else this.#flushSoon();
   }
 
-  /** ms; later while the disk rests, and not at all when it is to happen sooner anyway. */
-  #flushIn(patience: number): void {
-    const now = this.#clock.monoMs();
-    const at = Math.max(now + patience, this.#restUntil);
-    if (this.#cancelFlush !== undefined && this.#flushAt <= at) return;
-    this.#cancelFlush?.();
-    this.#flushAt = at;
-    this.#cancelFlush = this.#clock.after(at - now, () => this.#flush());
+  /** On the next turn of the event loop, or when the disk has rested. */
+  #flushSoon(): void {
+    if (this.#cancelFlush !== undefined) return;
+    const pauseMs = Math.max(0, this.#restUntil - this.#clock.monoMs());
+    this.#cancelFlush = this.#clock.after(pauseMs, () => this.#flush());
   }
 
   /** Commits the open transaction. Its callers go on when it is on disk, or at once when none of them waits for the disk. */
@@ -407,7 +401,7 @@ export class SqliteStore implements Store {
     const took = end - start;
     const pauses = took >= FLUSH_PAUSE_MIN_MS && (group.length > 1 || this.#isOverdue);
     this.#restUntil = pauses ? end + Math.min(FLUSH_PAUSE_MAX_MS, took) : end;
-    if (this.#isOverdue && this.#inTransaction) this.#flushIn(0);
+    if (this.#isOverdue && this.#inTransaction) this.#flushSoon();
     this.#isOverdue = false;
   }
 
@@ -498,16 +492,10 @@ function writeSql(table: string): WriteSql {
   };
 }
 
-/**
- * The longest time that a commit may wait for the flush of others, ms. An empty one waits for earlier commits, which may
- * be urgent.
- */
-function patienceMs(writes: readonly Write[]): number {
-  if (writes.length === 0) return 0;
-  const areRemovals = writes.every(
-    ({ kind, value }) => value === undefined && kind.removalsMayWait === true,
-  );
-  return areRemovals ? FLUSH_PAUSE_MAX_MS : 0;
+/** Does the caller wait until the commit is on disk? An empty one waits for earlier commits. */
+function waitsForDisk(writes: readonly Write[]): boolean {
+  const mayWait = ({ kind, value }: Write) => value === undefined && kind.removalsMayWait === true;
+  return writes.length === 0 || !writes.every(mayWait);
 }
 
 function rangeQuery(select: string, range: RangeOptions): [string, string[]] {

@@ -14,7 +14,7 @@ export interface Kind<T> {
   decode(text: string): T;
   /**
    * Nobody waits for removals to be on disk, and one that a crash undoes costs some work and nothing else: they join the
-   * flushes of others, or are committed some milliseconds later and flushed later still.
+   * flushes of others, or are committed at once and flushed later.
    */
   readonly removalsMayWait?: boolean;
   /** Values come many at a time and go soon: those of a commit may be stored together. Few at a time are read. */

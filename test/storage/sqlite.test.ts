@@ -89,7 +89,7 @@ describe("group commit", () => {
     expect(store.counters().flushes).toBe(1);
   });
 
-  test("removals that may wait are committed after the longest pause, and flushed with others or late", async () => {
+  test("removals that may wait are committed at once, and flushed with others or late", async () => {
     const clock = new VirtualClock();
     const store = SqliteStore.open(path, [things, patient], clock, silentLog);
     const flushes = (): number => store.counters().flushes;
@@ -98,11 +98,9 @@ describe("group commit", () => {
     await kept;
     expect(flushes()).toBe(1);
     const alone = store.commit([remove(patient, "a")]);
-    clock.advance(FLUSH_PAUSE_MAX_MS - 1);
-    expect([flushes(), store.table(patient).has("a")]).toEqual([1, false]);
-    clock.advance(1);
+    clock.advance(0);
     await alone;
-    expect(flushes()).toBe(1);
+    expect([flushes(), store.table(patient).has("a")]).toEqual([1, false]);
     clock.advance(LATE_FLUSH_MS);
     await store.commit([]);
     expect(flushes()).toBe(2);

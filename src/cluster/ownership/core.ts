@@ -53,8 +53,8 @@ export class OwnershipCore {
   }
 
   #putWrites(): void {
-    const { journal, outputs } = this.parts;
-    if (journal.isCollecting && !this.#isClosing) return;
+    const { journal, outputs, persistence } = this.parts;
+    if (!this.#isClosing && persistence.collects()) return;
     const writes = journal.take(++this.#number);
     if (writes !== undefined) outputs.push({ kind: "write", number: this.#number, writes });
   }

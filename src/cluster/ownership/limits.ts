@@ -65,6 +65,8 @@ export const SAFE_WAIT_MS = 250;
 export const TOLD_WITHIN_MS = 1000;
 /** Rows that are collected while others are being written; a larger commit would hold up points. */
 export const ROWS_COLLECTED_MAX = 256;
+/** The time for which removals of settled events are collected, ms. A kill in this time lets their events be sent again. */
+export const REMOVAL_WAIT_MS = 5;
 /** Writes that the disk refused are tried again after this, ms. */
 export const DISK_RETRY_MS = 1000;
 /** Rows of completions that others know, too, kept back to be written together; at this number they are. */

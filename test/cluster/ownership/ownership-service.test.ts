@@ -9,6 +9,7 @@ import { alertCompletions, pendingAlerts } from "#cluster/ownership/kinds.ts";
 import {
   DISK_RETRY_MS,
   NOTICES_PAUSE_MS,
+  REMOVAL_WAIT_MS,
   ROWS_COLLECTED_MAX,
   SHARED_ROWS_MAX,
 } from "#cluster/ownership/limits.ts";
@@ -275,9 +276,11 @@ describe("a member alone", () => {
       site.service.sendFinished(told?.ticket ?? 0, { kind: "sent" });
       site.service.sendFinished(refusing?.ticket ?? 0, { kind: "rejected", error: "no" });
       await promises();
-      const next = alone(store, 2n).site;
+      const { clock, site: next } = alone(store, 2n);
       next.handlers = [...site.handlers, "new"];
       next.service.recover();
+      await promises();
+      clock.advance(REMOVAL_WAIT_MS);
       await promises();
       expect(next.sends.map(({ handler }) => handler)).toEqual(["hanging"]);
       expect(store.table(pendingAlerts).count()).toBe(0);
@@ -364,14 +367,65 @@ describe("a member alone", () => {
   });
 
   test("a failed send is given up, and the next event of the ID goes on", async () => {
-    const { site, store } = alone();
+    const { clock, site, store } = alone();
     site.outcome = { kind: "rejected", error: "no" };
     site.service.publish(alert("a", 1), "cluster");
     site.service.publish(alert("a", 2), "cluster");
     await promises();
     expect(site.sends.map(({ ms }) => ms)).toEqual([1, 2]);
     expect(site.count("all_refused")).toBe(2);
+    clock.advance(REMOVAL_WAIT_MS);
+    await promises();
     expect(store.table(pendingAlerts).count()).toBe(0);
+  });
+
+  describe("removals of settled events", () => {
+    /** Three events are on disk, and two of them are sent since. */
+    async function twoSettled() {
+      const { clock, site, store } = alone();
+      site.outcome = undefined;
+      for (const id of ["a", "b", "c"]) site.service.publish(alert(id), "local");
+      await site.service.settled();
+      for (const { ticket } of site.sends.slice(0, 2)) {
+        site.service.sendFinished(ticket, { kind: "sent" });
+        await promises();
+        clock.advance(1);
+      }
+      const stored = async (): Promise<readonly string[]> => {
+        await promises();
+        const rows = store.table(pendingAlerts).entries();
+        return rows.map(([, { event }]) => event.id);
+      };
+      return { clock, site, stored };
+    }
+
+    test("are written together when the first has waited its time", async () => {
+      const { clock, stored } = await twoSettled();
+      clock.advance(REMOVAL_WAIT_MS - 3);
+      expect(await stored()).toEqual(["a", "b", "c"]);
+      clock.advance(1);
+      expect(await stored()).toEqual(["c"]);
+    });
+
+    test("join the write of a new event, which does not wait", async () => {
+      const { site, stored } = await twoSettled();
+      site.service.publish(alert("d"), "local");
+      expect(await stored()).toEqual(["c", "d"]);
+    });
+
+    test("do not wait when their topic is deleted", async () => {
+      const { site, stored } = await twoSettled();
+      site.service.forgetTopic("t");
+      // The send that is under way ends first.
+      expect(await stored()).toEqual(["c"]);
+    });
+
+    test("are written when the member stops", async () => {
+      const { site, stored } = await twoSettled();
+      site.service.sendFinished(site.sends[2]?.ticket ?? 0, { kind: "sent" });
+      await site.service.close();
+      expect(await stored()).toEqual([]);
+    });
   });
 
   test("forgetting a topic drops what waits for it and its completions", async () => {

@@ -38,6 +38,8 @@ export class Journal {
   readonly #levelBefore: (event: AlertEvent) => Level;
   #rows = 0;
   #writes = new Map<string, StoredWrite>();
+  /** Some of `#writes` must not wait. Removals of events' rows may, until `releaseRemovals`. */
+  #isUrgent = false;
   /** Completions that other members know, too; kept back to be written together. */
   readonly #shared = new Map<string, StoredWrite>();
   /** Events whose rows are among `#writes`, by row. */
@@ -178,8 +180,19 @@ export class Journal {
     return this.#eventCommits > 0 && this.#writes.size < ROWS_COLLECTED_MAX;
   }
 
+  /** Are only removals of events' rows collected, which wait for more? */
+  get holdsRemovals(): boolean {
+    return !this.#isUrgent && this.#writes.size > 0;
+  }
+
+  /** The removals that are collected wait no longer. */
+  releaseRemovals(): void {
+    this.#isUrgent = true;
+  }
+
   /** The collected writes, to be committed together under this number; `undefined` when there are none. */
   take(number: number): readonly StoredWrite[] | undefined {
+    this.#isUrgent = false;
     if (this.#writes.size === 0) return undefined;
     const writes = [...this.#writes.values()];
     this.#committing.set(number, { writes: this.#writes, events: this.#unwritten });
@@ -224,6 +237,7 @@ export class Journal {
 
   /** Writes that were refused are tried again. */
   retry(): void {
+    this.#isUrgent = true;
     for (const [key, write] of this.#refused) this.#writes.set(key, write);
     for (const [key, held] of this.#refusedEvents) this.#unwritten.set(key, held);
     this.#refused.clear();
@@ -232,6 +246,7 @@ export class Journal {
 
   #write(key: string, write: StoredWrite): void {
     if (this.hasRefused) this.#refused.delete(key);
+    if (write.kind !== "remove-pending") this.#isUrgent = true;
     this.#writes.set(key, write);
   }
 

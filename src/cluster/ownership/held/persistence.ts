@@ -8,7 +8,13 @@
 
 import { BEAT_MS } from "../../limits.ts";
 import type { Host } from "../core-parts.ts";
-import { DISK_RETRY_MS, SAFE_WAIT_MS, SHARED_ROWS_MAX, TOLD_WITHIN_MS } from "../limits.ts";
+import {
+  DISK_RETRY_MS,
+  REMOVAL_WAIT_MS,
+  SAFE_WAIT_MS,
+  SHARED_ROWS_MAX,
+  TOLD_WITHIN_MS,
+} from "../limits.ts";
 import type { CompletionEntry } from "../talk/notices.ts";
 import type { HeapTimer } from "../timer-heap.ts";
 import type { Held, Work } from "./held.ts";
@@ -23,6 +29,7 @@ export class Persistence {
   #timer: HeapTimer | undefined;
   /** Events that this member became an owner of and that `storeWaiting` has not seen. */
   #taken: Held[] = [];
+  #removalTimer: HeapTimer | undefined;
   #releasing = false;
   #retrying = false;
 
@@ -75,6 +82,17 @@ export class Persistence {
     journal.removeCompletions(evicted.topic, evicted.id);
   }
 
+  /** Do the collected writes wait for more? A storm settles its events one by one, and many removals cost little more than one. */
+  collects(): boolean {
+    const { journal, now, timers } = this.#host;
+    if (journal.isCollecting) return true;
+    if (!journal.holdsRemovals) return false;
+    if (this.#removalTimer?.live !== true) {
+      this.#removalTimer = timers.set(now() + REMOVAL_WAIT_MS, () => journal.releaseRemovals());
+    }
+    return true;
+  }
+
   /** A commit ended; returns the first generation that it should have made safe and did not. */
   written(number: number, end: WriteEnd): number | undefined {
     const { counts, journal, now, timers } = this.#host;
@@ -111,6 +129,8 @@ export class Persistence {
   forgetTopic(topic: string): void {
     const { completions, journal } = this.#host;
     for (const id of completions.forget(topic)) journal.removeCompletions(topic, id);
+    // A kill after the answer to the deletion must not bring the events back.
+    journal.releaseRemovals();
   }
 
   #store(held: Held): void {
