@@ -246,7 +246,10 @@ export class OwedDelivery {
   /** The level that the handler knows of the event's ID; `known`: what the topic says, where nothing is owed. */
   levelBefore(event: AlertEvent, handlerId: string, known: Level): Level {
     const owed = this.#before(event, handlerId);
-    return owed === undefined ? known : toldBefore(owed, event);
+    if (owed === undefined) return known;
+    // The receiver is about to learn another level, so a return to the one that it knows is a change.
+    const coming = this.#newest.levelUnderWay(event, handlerId) ?? event.level;
+    return coming === event.level ? toldBefore(owed, event) : coming;
   }
 
   /** The same of an event that is sent late. */

@@ -170,6 +170,12 @@ export class OwedEvents {
     return !this.#troubles.mayTry(event.topic, handler);
   }
 
+  /** The level of the event of this ID that is on its way to the handler in place of an owed one. */
+  levelUnderWay(event: AlertEvent, handler: string): Level | undefined {
+    const entry = this.#kept.get(keyOf(event, handler));
+    return entry !== undefined && this.#isUnderWay(entry) ? entry.event.level : undefined;
+  }
+
   /** An event of an ID that is owed is on its way. */
   underWay(event: AlertEvent, handler: string): void {
     const entry = this.#kept.get(keyOf(event, handler));

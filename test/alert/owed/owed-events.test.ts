@@ -110,6 +110,29 @@ describe("when a silence ends", () => {
     },
   );
 
+  test.each<[readonly Level[], Level, Level, Level]>([
+    [[WARNING], INFO, CRITICAL, WARNING],
+    [[CRITICAL], WARNING, OK, CRITICAL],
+  ])(
+    "a return to the level that the receiver knows is a change while another level is being sent: %j",
+    async (before, silenced, slow, back) => {
+      const { service, fake, raise, pass, told } = begin("changed() == TRUE");
+      await raise(...before);
+      service.silences.put(silence);
+      await raise(silenced);
+      // The next event comes between the end of the silence and the next look.
+      await pass(HOUR_MS - 100);
+      await pass(101);
+      const answer = Promise.withResolvers<Outcome>();
+      fake.answer = () => answer.promise;
+      await raise(slow, back);
+      answer.resolve(SENT);
+      await pass(0);
+      await pass(HOUR_MS);
+      expect(told()).toEqual([...before, slow, back]);
+    },
+  );
+
   test("it is told after a restart, too", async () => {
     const first = begin();
     first.service.silences.put(silence);
