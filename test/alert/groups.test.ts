@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { readGroup } from "#alert/delivery/groups/group-policy.ts";
 import type { Outcome } from "#alert/delivery/outcome.ts";
+import { stateOf } from "#alert/event.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { bench, event, FakeKind, quiet, spec } from "./support.ts";
 
@@ -321,6 +322,21 @@ describe("a group", () => {
     raise(CRITICAL, 4);
     await pass(300);
     expect(fake.sent.length).toBe(1);
+  });
+
+  test("has an alert that is back, though another owner reports an older event of that level as sent", async () => {
+    const { fake, pass, service, ownership } = storm({});
+    service.handlers.set(spec({ group: { wait: "10s" }, match: "changed() == TRUE" }));
+    const at = (second: number) => ({ ms: second * 1000, ns: 0 });
+    const older = event({ level: CRITICAL, time: at(1) });
+    service.mergeState("t", stateOf(event({ level: OK, time: at(2) })));
+    ownership.tellLate(event({ level: OK, time: at(2) }), "h1");
+    // The other owner's message ended this event, but showed the recovery.
+    service.accept(older, "data time");
+    service.ended(older, "h1", "told", "the other owner");
+    ownership.publish(event({ level: CRITICAL, time: at(3) }), "cluster");
+    await pass(300);
+    expect(fake.sent.map((one) => one.event.level)).toEqual([CRITICAL]);
   });
 
   test("stays at the level of what was told before, also where match asks for fields", async () => {

@@ -145,7 +145,8 @@ export class KnownGroups {
     if (group === undefined || member === undefined) return;
     const isOwn = this.numberOf(event) <= member.toldNumber;
     if (end === "told" && !isOwn) {
-      member.known = event.level;
+      // The message that ended an older event may have shown a newer one, so a doubt stays.
+      if (member.known !== undefined || member.newest.event === event) member.known = event.level;
       group.toldAt = this.#host.clock.monoMs();
     }
     if (member.newest.event === event) member.isOver = true;
