@@ -19,7 +19,7 @@ import { Reports } from "./delivery/reports/reports.ts";
 import { RunningSends } from "./delivery/running-sends.ts";
 import { ToldElsewhere } from "./delivery/told-elsewhere.ts";
 import { Wanted } from "./delivery/wanted.ts";
-import { type AlertEvent, type EventState, stateOf } from "./event.ts";
+import { type AlertEvent, type EventState, stateOf, stateShownBy } from "./event.ts";
 import type { HandlerKind, HandlerServices } from "./handler.ts";
 import { HandlerKinds } from "./handler-kinds.ts";
 import type { HistoryEvent } from "./history/entry.ts";
@@ -227,6 +227,7 @@ export class AlertService implements EventReceiver, TopicStates {
       holderOf: (topic, id) => this.#acks.of(topic, id),
       isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
       isOwed: (event, handler) => this.#owed.isOwed(event, handler),
+      isTelling: (event, handler) => this.#ownership?.isTelling(event, handler) === true,
       mayBeSent: (event) => this.#levels.mayBeSent(event),
       isOwner: (topic) => this.#ownership?.isHomeOwner(topic) ?? true,
       lastTold: (event, handler) => this.#ownership?.lastTold(event, handler),
@@ -521,10 +522,7 @@ export class AlertService implements EventReceiver, TopicStates {
 
   /** Owners took care of an event that this member raised; `told`: the handlers that have sent it. */
   settledByOwners(event: AlertEvent, told: readonly string[]): void {
-    // An event that was sent late to one handler happened at its own time.
-    const { owedTo, time, toldTime = time } = event;
-    const state = stateOf(owedTo === undefined ? event : { ...event, time: toldTime });
-    this.mergeState(event.topic, state);
+    this.mergeState(event.topic, stateShownBy(event));
     // When all of them die, this member goes on with the steps.
     for (const handler of told) this.#steps.ended(event, handler, "told");
   }

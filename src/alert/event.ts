@@ -118,6 +118,11 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   return state;
 }
 
+/** As `stateOf`, but an event that is sent late to one handler happened at its own time. */
+export function stateShownBy(event: AlertEvent): EventState {
+  return stateOf(event.owedTo === undefined ? event : { ...event, time: toldTimeOf(event) });
+}
+
 /** The time that people see: the one of the data. */
 export function toldTimeOf({ time, toldTime = time }: Pick<EventState, "time" | "toldTime">): Time {
   return toldTime;

@@ -1,7 +1,7 @@
 /** An owner takes an event: its topic learns of it, and the handlers that want it are named. */
 
 import type { Clock } from "#lib/clock.ts";
-import { type AlertEvent, stateOf } from "../event.ts";
+import { type AlertEvent, stateOf, stateShownBy } from "../event.ts";
 import type { HistoryRecorder } from "../history/recorder.ts";
 import type { Acknowledgements } from "../incidents/acknowledgement.ts";
 import type { Steps } from "../incidents/steps.ts";
@@ -44,6 +44,7 @@ export class Intake {
     if (order === "own") return this.#acceptCopy(event, only);
     if (this.#parts.topics.isDiscarded(event.topic, event.raisedAt)) return this.#discard(event);
     this.#endAck(event);
+    if (event.owedTo !== undefined && isShared) this.#learnFromLate(event);
     const previousLevel =
       event.owedTo === undefined
         ? this.#recorded(event, order, isShared)
@@ -57,6 +58,15 @@ export class Intake {
   #endAck(event: AlertEvent): void {
     const ack = this.#parts.acks.endBy(event);
     if (ack !== undefined) this.#parts.steps.restart(event.topic, event.id, ack.via);
+  }
+
+  /** A late event of another owner can show a change that this one missed. Steps must not repeat the level before it. */
+  #learnFromLate(event: AlertEvent): void {
+    const { steps, topics } = this.#parts;
+    const known = topics.event(event.topic, event.id);
+    if (known === undefined || known.level === event.level) return;
+    const state = stateShownBy(event);
+    if (topics.merge(event.topic, state)) steps.learned(event.topic, state);
   }
 
   /** Stores the topic's state; returns the level before. */

@@ -46,6 +46,8 @@ export interface StepsHost {
   mayBeSent(event: AlertEvent): boolean;
   /** Something of the ID waits to be sent to the handler anyway. */
   isOwed(event: AlertEvent, handlerId: string): boolean;
+  /** Is a notification of the event's ID by the handler on its way? */
+  isTelling(event: AlertEvent, handlerId: string): boolean;
   /** Does this member say when steps of the topic are due? See `Ownership.isHomeOwner`. */
   isOwner(topic: string): boolean;
   /** The newest event of an ID that a handler has sent, on whatever member. */
@@ -288,7 +290,12 @@ export class Steps {
   ended(event: AlertEvent, handler: string, end: SendEnd): void {
     if (this.#kept.size === 0) return;
     const entry = this.#kept.get(keyOf(event, handler));
-    if (entry === undefined || this.#isOfBefore(event)) return;
+    if (entry === undefined) return;
+    if (this.#isOfBefore(event)) {
+      // The entry may have waited for this very event.
+      if (!this.#host.isTelling(event, handler)) entry.underWayUntil = 0;
+      return;
+    }
     entry.underWayUntil = 0;
     if (event.level === OK) {
       if (entry.isOver) this.#forget(entry);

@@ -227,6 +227,38 @@ describe("repeat", () => {
     expect(told()).toEqual([CRITICAL, OK]);
   });
 
+  test("an event of an earlier alert that comes again holds up no later alert", async () => {
+    const { clock, pass, raise, service, told } = begin({ repeat: "1h" });
+    const earlier = event({ id: "i", time: clock.now() });
+    for (const level of [CRITICAL, OK, CRITICAL, OK] as const) {
+      await raise(level);
+      await pass(1);
+    }
+    told();
+    // A member that was away sends it again, and the owners find that the handler has sent newer ones.
+    for (const handler of service.accept(earlier, "data time")) {
+      service.ended(earlier, handler, "overtaken");
+    }
+    await raise(CRITICAL);
+    await pass(2);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("an owner that missed the recovery learns of it from the late notification, and repeats nothing", async () => {
+    const { clock, pass, raise, service, told } = begin({ repeat: "1m" });
+    await raise(CRITICAL);
+    expect(told()).toEqual([CRITICAL]);
+    await pass(30);
+    const toldTime = clock.now();
+    const time = { ...toldTime, ns: 1 };
+    const late = event({ id: "i", level: OK, time, toldTime, owedTo: "h1" });
+    expect(service.accept(late, "data time", true)).toEqual(["h1"]);
+    service.ended(late, "h1", "told", "the other owner");
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([]);
+    expect(service.event("t", "i")).toMatchObject({ level: OK, time: toldTime });
+  });
+
   test("a repeat says why nothing ends the alert, also in a group", async () => {
     for (const more of [{}, { group: { by: "topic", wait: "5s", interval: "5s" } }]) {
       const { service, raise, pass, fake } = begin({ repeat: "10m", ...more });
