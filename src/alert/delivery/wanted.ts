@@ -92,6 +92,7 @@ export class Wanted {
     if (event.owedTo !== undefined && event.owedTo !== id) return "no";
     const { owed, steps, topics } = this.#host;
     const { groups } = handler;
+    owed.asked(event, id);
     // An event that waits in a group is news as long as nobody was notified.
     const known = groups?.known.levelOf(event) ?? owed.levelBefore(event, id, previousLevel);
     const asked = event.level === OK && steps.hasAnswered(event, id);

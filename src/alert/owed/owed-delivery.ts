@@ -9,6 +9,7 @@ import type { Log } from "#lib/log.ts";
 import type { AttachedHandler } from "../delivery/attached-handler.ts";
 import type { StopReason } from "../delivery/deliver.ts";
 import type { AlertEvent, EventState } from "../event.ts";
+import { isLater } from "../incidents/incident.ts";
 import { eventOf } from "../incidents/steps.ts";
 import { CRITICAL, type Level, OK } from "../level.ts";
 import { PEOPLE_TOPIC } from "../oncall/notices/notice-event.ts";
@@ -243,6 +244,11 @@ export class OwedDelivery {
     return true;
   }
 
+  /** The handler is asked about an event. If an earlier start or another owner may have sent it, the known level is in doubt. */
+  asked(event: AlertEvent, handlerId: string): void {
+    if (this.#newest.size > 0 && this.#host.mayBeSent(event)) this.#newest.doubt(event, handlerId);
+  }
+
   /** The level that the handler knows of the event's ID; `known`: what the topic says, where nothing is owed. */
   levelBefore(event: AlertEvent, handlerId: string, known: Level): Level {
     const owed = this.#before(event, handlerId);
@@ -273,7 +279,7 @@ export class OwedDelivery {
     if (stop === "silenced") {
       const told = this.#toldBefore(event, id, previousLevel);
       if (handler.steps !== undefined) this.#withholdEnd(event, id, told);
-      else if (this.#host.topics.isNewest(event)) this.#newest.withhold(event, id, told);
+      else if (this.#isLastWanted(event, id)) this.#newest.withhold(event, id, told);
       return false;
     }
     const owed = this.#before(event, id);
@@ -286,6 +292,17 @@ export class OwedDelivery {
     }
     this.#newest.forget(event, id);
     return stop === undefined;
+  }
+
+  /**
+   * May it be the last event of its ID that the handler wants? After a start, newer ones may be known that the handler did not want,
+   * because they repeat the level.
+   */
+  #isLastWanted(event: AlertEvent, handlerId: string): boolean {
+    const { lastTold, topics } = this.#host;
+    if (topics.isNewest(event)) return true;
+    const known = [this.#newest.of(event, handlerId)?.event, lastTold(event, handlerId)];
+    return known.every((other) => other === undefined || isLater(event.time, other.time));
   }
 
   /**

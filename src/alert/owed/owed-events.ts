@@ -186,6 +186,12 @@ export class OwedEvents {
     sendOff(entry, this.#host.clock);
   }
 
+  /** The receiver may know another level of this ID than was noted. */
+  doubt(event: AlertEvent, handler: string): void {
+    const entry = this.#kept.get(keyOf(event, handler));
+    if (entry !== undefined) this.#learn(entry, undefined);
+  }
+
   /** The handler is not owed the event of this ID any more. */
   forget(event: Pick<AlertEvent, "topic" | "id">, handler: string): void {
     this.#kept.forget(keyOf(event, handler));

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
+import { stateOf } from "#alert/event.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { DELETED_HANDLER_KEPT_MS, OWED_LOOK_MS } from "#alert/limits.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
@@ -145,6 +146,39 @@ describe("when a silence ends", () => {
       tags: { host: "h1" },
       message: event().message,
     });
+  });
+
+  test("a change that a crash interrupted is sent, though the newest event only repeats its level", async () => {
+    const { service, pass, told } = begin("changed() == TRUE");
+    const change = event({ time: { ms: 1_000, ns: 0 } });
+    service.mergeState("t", stateOf(event({ time: { ms: 2_000, ns: 0 } })));
+    service.silences.put(silence);
+    service.acceptedEarlier(change, OK);
+    expect(service.accept(change, "data time", false, ["h1"])).toEqual([]);
+    await pass(HOUR_MS + 1_000);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("a return to the known level is sent when a crash interrupted the event before it", async () => {
+    const first = begin("changed() == TRUE");
+    await first.raise(WARNING);
+    first.service.silences.put(silence);
+    await first.raise(CRITICAL);
+    await first.pass(HOUR_MS - 100);
+    await first.pass(101);
+    first.fake.answer = () => new Promise(() => {});
+    await first.raise(CRITICAL, WARNING);
+    const fake = new FakeKind();
+    const { ownership, service } = bench([fake.kind()], { owed: first.owed, store: first.store });
+    service.handlers.set(spec({ match: "changed() == TRUE" }));
+    for (const { event: pending } of first.ownership.published.slice(2)) {
+      service.acceptedEarlier(pending, CRITICAL);
+      for (const id of service.accept(pending, "data time", false, ["h1"])) {
+        ownership.takeUp(pending, id);
+      }
+    }
+    await quiet();
+    expect(fake.sent.map((one) => one.event.level)).toEqual([WARNING]);
   });
 
   test.each(["newest", "all"] as const)(

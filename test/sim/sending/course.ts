@@ -34,6 +34,8 @@ export interface CourseOptions {
   readonly topic?: string;
   /** The number of members that may be down at the same time. */
   readonly down?: number;
+  /** Alerts are WARNING, too, and tasks raise an event for each point that is not OK. */
+  readonly repeats?: boolean;
 }
 
 /** `silent`: the member is killed with its host. */
@@ -45,15 +47,18 @@ interface Kill {
 
 export class Course {
   readonly town: Town;
-  readonly #levels = new Map<Id, 0 | 3>();
+  readonly #levels = new Map<Id, 0 | 2 | 3>();
   readonly #silences: SilenceChange[] = [];
   /** The level that the task of a process has judged last. */
   readonly #judged = new Map<string, number>();
   readonly #haste: number;
   readonly #topic: string;
   readonly #down: number;
+  readonly #repeats: boolean;
 
-  constructor(seed: number, { members = 1, haste = 1, topic = "t", down = 1 }: CourseOptions) {
+  constructor(seed: number, options: CourseOptions) {
+    const { members = 1, haste = 1, topic = "t", down = 1, repeats = false } = options;
+    this.#repeats = repeats;
     this.#haste = haste;
     this.#topic = topic;
     this.#down = down;
@@ -96,7 +101,10 @@ export class Course {
     const wrong = Object.keys(HANDLERS).flatMap((handler) =>
       IDS.flatMap((id) => {
         const [sent, level] = [this.#lastSent(handler, id), this.#levels.get(id) ?? 0];
-        return sent === level ? [] : [`${handler} sent that ${id} is ${sent}, not ${level}`];
+        // A handler with steps does not say that an alert got better, only that it is over.
+        const { after, repeat = after } = HANDLERS[handler] ?? {};
+        const isRight = sent === level || (repeat !== undefined && sent > level && level > 0);
+        return isRight ? [] : [`${handler} sent that ${id} is ${sent}, not ${level}`];
       }),
     );
     return [...wrong, ...town.wrong];
@@ -115,9 +123,11 @@ export class Course {
     return list[this.town.random.below(list.length)] as T;
   }
 
-  /** An alert comes or goes. */
+  /** An alert comes, goes, or changes its level. */
   change(id: Id): void {
-    this.#levels.set(id, this.#levels.get(id) === 3 ? 0 : 3);
+    const before = this.#levels.get(id) ?? 0;
+    const others = ([0, 2, 3] as const).filter((level) => level !== before);
+    this.#levels.set(id, this.#repeats ? this.#one(others) : before === 3 ? 0 : 3);
     this.data();
   }
 
@@ -127,7 +137,8 @@ export class Course {
     const ready = town.members.filter((member) => isReady(member));
     for (const id of IDS) {
       const level = this.#levels.get(id) ?? 0;
-      const raising = ready.filter((member) => this.#judge(member, id, level) !== level);
+      const isRepeated = this.#repeats && level !== 0;
+      const raising = ready.filter((one) => this.#judge(one, id, level) !== level || isRepeated);
       if (raising.length === 0) continue;
       town.raise({ topic: this.#topic, id, level }, raising);
       town.run(6);

@@ -15,6 +15,8 @@ const COURSES = [
   [{ members: 3, haste: 8 }, sized(12, 400)],
   [{ members: 3, haste: 8, down: 2 }, sized(5, 300)],
   [{ members: 1, haste: 8 }, sized(15, 2_000)],
+  [{ members: 1, haste: 8, repeats: true }, sized(10, 2_000)],
+  [{ members: 3, haste: 8, down: 2, repeats: true }, sized(2, 300)],
   [{ members: 1, haste: 8, topic: "main:task:alert2" }, sized(15, 2_000)],
 ] as const;
 
