@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
+import { CRITICAL, WARNING } from "#alert/level.ts";
 import {
   beforeLate,
   lateEvent,
@@ -29,6 +30,15 @@ test("an owed event is no news for who was told it, after any number of attempts
     expect(late.toldTime).toEqual(time);
     expect(isNewsAfter({ ...event, time: { ms: time.ms - 1, ns: 0 } }, late)).toBe(true);
   }
+});
+
+test("a worse level is news after a step that was placed at the same time", () => {
+  const [warning, critical] = [
+    lateEvent({ ...sampleAlert, level: WARNING }, "h"),
+    lateEvent({ ...sampleAlert, level: CRITICAL }, "h"),
+  ];
+  expect(isNewsAfter(warning, critical)).toBe(true);
+  expect(isNewsAfter(critical, critical)).toBe(false);
 });
 
 test("what repeats an alert is news for who was told it, also when the first attempts fail", () => {

@@ -48,6 +48,8 @@ function movesOf(
 export function wasToldBefore({ event, stamp }: Late, last: Stamp): boolean {
   const { owedTo, toldTime } = event;
   if (owedTo === undefined) return false;
+  // Two owners can place steps of different levels at the same time.
+  if (last.ms === stamp.ms && last.ns === stamp.ns) return last.level >= stamp.level;
   const isRetried = toldTime !== undefined && movesOf(event, owedTo) % 2 === 1;
   const before = isRetried ? { ...toldTime, level: stamp.level } : stampBefore(stamp, owedTo);
   return compareStamps(before, last) <= 0;
