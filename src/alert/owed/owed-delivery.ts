@@ -377,8 +377,9 @@ export class OwedDelivery {
     const now = this.#missedAfter(event);
     if (now === undefined || this.#host.isTelling(event, handlerId)) return;
     const handler = this.#host.find(event.topic, handlerId);
-    const isPlain = handler?.external === true && !handler.keepsAll && handler.steps === undefined;
-    if (isPlain && !this.isOwed(event, handlerId)) this.missed(now, handlerId, event.level);
+    if (handler?.external !== true || handler.keepsAll || this.isOwed(event, handlerId)) return;
+    // An alert that goes on has its steps.
+    if (handler.steps === undefined || now.level === OK) this.missed(now, handlerId, event.level);
   }
 
   /** After a crash the state of an event that is sent late may be missing, and its recovery would be no change. */

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
+import { stateOf } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { Acknowledgement } from "#alert/incidents/acknowledgement.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
@@ -257,6 +258,19 @@ describe("repeat", () => {
     await pass(2 * MINUTE);
     expect(told()).toEqual([]);
     expect(service.event("t", "i")).toMatchObject({ level: OK, time: toldTime });
+  });
+
+  test("the recovery follows an alert that was sent after another owner had seen its end", async () => {
+    const { clock, fake, ownership, pass, raise, service, told } = begin({ repeat: "1h" });
+    ownership.isShared = () => true;
+    const answer = Promise.withResolvers<Outcome>();
+    fake.answer = () => answer.promise;
+    await raise(CRITICAL);
+    await pass(1);
+    service.mergeState("t", stateOf(event({ id: "i", level: OK, time: clock.now() })));
+    answer.resolve(SENT);
+    await pass(2);
+    expect(told()).toEqual([CRITICAL, OK]);
   });
 
   test("a repeat says why nothing ends the alert, also in a group", async () => {
