@@ -3,7 +3,7 @@
  *
  * Methods × paths × parameters, bodies, headers and transports between valid and absurd. No answer is a 5xx that
  * the route does not name, errors have the API's shape, nothing unforeseen is in the log, resident memory
- * levels off, and after every 500 a normal request works. CI sends 1,500, `KAPACITOR_TEST_FULL=1` 20,000.
+ * levels off, and after every 500 a normal request works. CI sends 1,000, `KAPACITOR_TEST_FULL=1` 20,000.
  * Request `i` of a run depends on `KAPACITOR_TEST_SEED` and `i` alone.
  */
 
@@ -17,7 +17,7 @@ import { type Random, SeededRandom } from "#lib/random.ts";
 import { FULL } from "#test/support/full.ts";
 import { Member, until } from "../../scripts/lab/lab.ts";
 
-const REQUESTS = FULL ? 20_000 : 800;
+const REQUESTS = FULL ? 20_000 : 1_000;
 const SEED = Number(process.env["KAPACITOR_TEST_SEED"] ?? Date.now() % 1_000_000_000);
 const STEP = 500;
 const LANES = 8;
