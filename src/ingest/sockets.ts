@@ -1,6 +1,6 @@
 /** Addresses that listeners are given, and sockets for datagrams on them. */
 
-import { createSocket, type Socket } from "node:dgram";
+import type { Socket } from "node:dgram";
 import { isIP } from "node:net";
 import { binding } from "#lib/bind-error.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -40,6 +40,7 @@ export async function bindDatagrams({ bind, readBuffer, log }: DatagramOptions):
 }
 
 async function bindSocket({ host, port }: BindAddress): Promise<Socket> {
+  const { createSocket } = process.getBuiltinModule("node:dgram");
   const type = isIP(host) === 6 || host === "" ? "udp6" : "udp4";
   try {
     return await bound(createSocket(type), { host, port });

@@ -4,7 +4,7 @@
  * Small messages are handed over together, so that a point does not cost a system call.
  */
 
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { connect } from "node:net";
 import type { Readable, Writable } from "node:stream";
 import { errorMessage } from "#lib/errors.ts";
@@ -99,6 +99,7 @@ function startProgram(
   { command: [prog, ...args], env, said }: Extract<Address, { readonly kind: "program" }>,
   events: ChannelEvents,
 ): Opened {
+  const { spawn } = process.getBuiltinModule("node:child_process");
   const child = spawn(prog, args, { env, stdio: "pipe" });
   const { stdin, stdout, stderr } = child;
   // A failed write needs no report: the way in which the program ended says more.

@@ -7,7 +7,6 @@
 
 import { fdatasync } from "node:fs";
 import { promisify } from "node:util";
-import { Worker } from "node:worker_threads";
 
 /**
  * The program of the thread. It is a text because a compiled program has no files beside it. The thread sleeps until the
@@ -74,6 +73,7 @@ class FlushThread {
 
   #start(): void {
     this.#state = "starting";
+    const { Worker } = process.getBuiltinModule("node:worker_threads");
     const worker = new Worker(PROGRAM, { eval: true, env: {}, workerData: this.#shared });
     worker.on("message", (failure?: Failure) => this.#answered(failure));
     worker.on("error", () => this.#breakDown());
