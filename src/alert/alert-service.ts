@@ -282,6 +282,7 @@ export class AlertService implements EventReceiver, TopicStates {
       owed: this.#owed,
       wanted: this.#wanted,
       history: options.history,
+      mergeState: (topic, state) => this.mergeState(topic, state),
       raised: options.raised,
     });
     this.#sends = new RunningSends({

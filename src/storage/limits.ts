@@ -21,8 +21,8 @@ export const GROUP_LENGTH_MAX = 16 * 1024 * 1024;
 export const FLUSH_PAUSE_MAX_MS = 5;
 
 /**
- * Commits that consist only of removals that may wait are handed to the system at once, so that a kill
- * does not undo them, and flushed to the disk after this at the latest, ms: only a power failure undoes so much.
+ * Commits that consist only of removals that may wait are handed to the system at once, so that a kill does not undo
+ * them, and flushed to the disk after this at the latest, ms: only a power failure undoes so much.
  */
 export const LATE_FLUSH_MS = 250;
 

@@ -1,7 +1,7 @@
 /** An owner takes an event: its topic learns of it, and the handlers that want it are named. */
 
 import type { Clock } from "#lib/clock.ts";
-import { type AlertEvent, stateOf, stateShownBy } from "../event.ts";
+import { type AlertEvent, type EventState, stateOf, stateShownBy } from "../event.ts";
 import type { HistoryRecorder } from "../history/recorder.ts";
 import type { Acknowledgements } from "../incidents/acknowledgement.ts";
 import type { Steps } from "../incidents/steps.ts";
@@ -23,6 +23,8 @@ export interface IntakeParts {
   readonly wanted: Wanted;
   readonly trace: Trace;
   readonly history: HistoryRecorder | undefined;
+  /** Takes over what another member knows of an ID, if that is newer. */
+  mergeState(topic: string, state: EventState): void;
   /** Called once for each event, with the level before it. */
   readonly raised: ((event: AlertEvent, previousLevel: Level) => void) | undefined;
 }
@@ -62,11 +64,9 @@ export class Intake {
 
   /** A late event of another owner can show a change that this one missed. Steps must not repeat the level before it. */
   #learnFromLate(event: AlertEvent): void {
-    const { steps, topics } = this.#parts;
-    const known = topics.event(event.topic, event.id);
+    const known = this.#parts.topics.event(event.topic, event.id);
     if (known === undefined || known.level === event.level) return;
-    const state = stateShownBy(event);
-    if (topics.merge(event.topic, state)) steps.learned(event.topic, state);
+    this.#parts.mergeState(event.topic, stateShownBy(event));
   }
 
   /** Stores the topic's state; returns the level before. */

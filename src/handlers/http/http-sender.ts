@@ -87,7 +87,7 @@ export async function sendHttp(
     hasPlace = true;
     const answer = await fetchGuarded(services, request, signal);
     const { status } = answer;
-    // There can be no body, and looking for it costs a stream.
+    // A 204 has no body, and looking for one costs a stream.
     const body = status === 204 ? "" : await readStart(answer);
     const isPlain = request.refusal === undefined && request.refusesPages !== true;
     // Headers are made when somebody asks for them.

@@ -186,7 +186,6 @@ class PostHandler implements Handler {
   /** Where there is no endpoint, whose configuration may change. */
   #ownHeaders: Headers | undefined;
   readonly #ownReceiver: string;
-  readonly #shows: (typeof SHOWN)[keyof typeof SHOWN];
   /** Parsed templates by source, so that a changed configuration is noticed. */
   readonly #templates = new Map<string, Template>();
 
@@ -194,7 +193,6 @@ class PostHandler implements Handler {
     this.#options = given;
     this.#services = services;
     this.#ownReceiver = receiverName(given.url ?? "", "");
-    this.#shows = SHOWN[`${given["capture-response"]}`];
   }
 
   send(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
@@ -258,7 +256,7 @@ class PostHandler implements Handler {
       body,
       headers:
         key === "" ? headers : { ...headers, ...signatureOf(body, key, services.clock.now().ms) },
-      shows: this.#shows,
+      shows: SHOWN[`${this.#options["capture-response"]}`],
       secrets: () => [
         ...secretsOfHeaders(headers),
         ...tokensIn(own?.source ?? ""),

@@ -102,8 +102,9 @@ export class Course {
       IDS.flatMap((id) => {
         const [sent, level] = [this.#lastSent(handler, id), this.#levels.get(id) ?? 0];
         // A handler with steps does not say that an alert got better, only that it is over.
-        const { after, repeat = after } = HANDLERS[handler] ?? {};
-        const isRight = sent === level || (repeat !== undefined && sent > level && level > 0);
+        const { after, repeat } = HANDLERS[handler] ?? {};
+        const hasSteps = after !== undefined || repeat !== undefined;
+        const isRight = sent === level || (hasSteps && sent > level && level > 0);
         return isRight ? [] : [`${handler} sent that ${id} is ${sent}, not ${level}`];
       }),
     );

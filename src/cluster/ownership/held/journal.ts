@@ -185,7 +185,7 @@ export class Journal {
     return !this.#isUrgent && this.#writes.size > 0;
   }
 
-  /** The removals that are collected wait no longer. */
+  /** Makes the collected removals due. */
   releaseRemovals(): void {
     this.#isUrgent = true;
   }

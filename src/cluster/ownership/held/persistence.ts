@@ -82,7 +82,10 @@ export class Persistence {
     journal.removeCompletions(evicted.topic, evicted.id);
   }
 
-  /** Do the collected writes wait for more? A storm settles its events one by one, and many removals cost little more than one. */
+  /**
+   * Do the collected writes wait for more? Starts the timer of removals that do: a storm settles its events one by one, and many
+   * removals cost little more than one.
+   */
   collects(): boolean {
     const { journal, now, timers } = this.#host;
     if (journal.isCollecting) return true;
