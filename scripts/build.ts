@@ -10,10 +10,10 @@
 import { existsSync, rmSync, statSync, symlinkSync } from "node:fs";
 import manifest from "../package.json" with { type: "json" };
 import { scriptArguments } from "./arguments.ts";
-import { bundlePages, pagesPlugin } from "./parts/bundle-pages.ts";
-import { ORDER_PATH, recordStart } from "./parts/record-start.ts";
+import { bundlePages, pagesPlugin } from "./lib/bundle-pages.ts";
+import { ORDER_PATH, recordStart } from "./lib/record-start.ts";
 
-/** The factor by which code is compiled later than usual until the program changes it (src/cli/process/compile-policy.ts). */
+/** The factor by which code is compiled later than usual until the program changes it (src/cli/process/jit-policy.ts). */
 const JIT_POLICY = 50;
 
 export interface BuildResult {
@@ -107,7 +107,7 @@ if (import.meta.main) {
   const built = await build();
   console.log(`${built.path} ${(built.bytes / 1e6).toFixed(1)} MB`);
   if (flags.has("--pictures")) {
-    const { takePictures } = await import("./parts/pictures.ts");
+    const { takePictures } = await import("./lib/pictures.ts");
     console.log((await takePictures()).join("\n"));
   }
 }

@@ -44,7 +44,7 @@ const daemon = Bun.spawn(
     process.execPath,
     "--watch",
     "--preload",
-    "./scripts/parts/dev-pages.ts",
+    "./scripts/lib/dev-pages.ts",
     "src/main.ts",
     "kapacitord",
     "-config",

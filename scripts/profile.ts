@@ -18,7 +18,7 @@ import {
   type Heap,
   heapLines,
   profileLines,
-} from "./parts/profile-summary.ts";
+} from "./lib/profile-summary.ts";
 
 const SECONDS = 10;
 /** Load before the profile begins, so that it shows compiled code, s. */
@@ -35,7 +35,7 @@ const { PAGE_BENCHES } = await import("./benches/bench-pages.ts");
 const { MEASUREMENTS } = await import("./benches/bench-run.ts");
 const { SCENARIOS } = await import("./benches/bench-scenarios.ts");
 const { until } = await import("./lab/lab.ts");
-const { installServers } = await import("./parts/servers.ts");
+const { installServers } = await import("./lib/servers.ts");
 
 /** One process that was profiled. */
 interface Profiled {
@@ -88,7 +88,7 @@ function refuse(why: string): never {
 /** Words that launch the daemon under the probe, which writes to this path. */
 function launched(path: string, ...more: readonly string[]): readonly string[] {
   for (const end of ["", ".started", ".heap"]) rmSync(`${path}${end}`, { force: true });
-  const probe = join(import.meta.dir, "parts/profile-probe.ts");
+  const probe = join(import.meta.dir, "lib/profile-probe.ts");
   return ["env", `KAPACITOR_PROFILE=${path}`, ...more, process.execPath, "--preload", probe];
 }
 

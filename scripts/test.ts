@@ -13,9 +13,9 @@ import { availableParallelism } from "node:os";
 import { logsOf } from "#test/support/daemon-log.ts";
 import { scriptArguments } from "./arguments.ts";
 import { build } from "./build.ts";
-import { installServers } from "./parts/servers.ts";
-import { readReport, slowest, type TestReport } from "./parts/test-report.ts";
-import { tidy } from "./tidy.ts";
+import { tidy } from "./check-structure.ts";
+import { installServers } from "./lib/servers.ts";
+import { readReport, slowest, type TestReport } from "./lib/test-report.ts";
 
 const { flags, rest } = scriptArguments({
   name: "test",

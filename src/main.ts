@@ -4,7 +4,7 @@
  */
 
 import { basename } from "node:path";
-import { compileAsUsual } from "#cli/process/compile-policy.ts";
+import { compileAsUsual } from "#cli/process/jit-policy.ts";
 import { beginAsDaemon, runsDaemon } from "#cli/process/runtime-environment.ts";
 
 type Role = "kapacitord" | "kapacitorctl" | "kapacitor";

@@ -10,7 +10,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
 import { BINARY } from "../lab/lab.ts";
-import { installServers } from "../parts/servers.ts";
+import { installServers } from "../lib/servers.ts";
 import { DATABASE_BENCHES } from "./bench-databases.ts";
 import {
   type Figures,

@@ -9,7 +9,7 @@ import { type DurationNs, fromBigInt, type Int64 } from "#lib/int64.ts";
 import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
 import { type Cell, everyCell, type Row } from "#model/result.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
-import type { Incident } from "./incidents/incident.ts";
+import type { Incident } from "./incident.ts";
 import type { Level } from "./level.ts";
 
 export interface AlertEvent {

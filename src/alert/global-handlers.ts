@@ -1,7 +1,7 @@
 /**
  * Handlers that the configuration adds to every alert node: kinds whose section says `global = true` and that the
  * node does not name itself: `.email('boss@example.com')` stands in place of the section's receiver. With `global-once` each
- * event decides whether they are needed (`delivery/told-elsewhere.ts`). `state-changes-only` makes the whole node report changes only.
+ * event decides whether they are needed (`delivery/global-handler-dedup.ts`). `state-changes-only` makes the whole node report changes only.
  * Evaluated when a task starts.
  */
 

@@ -6,17 +6,17 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
+import { nearestName } from "#lib/did-you-mean.ts";
 import { assert, errorMessage } from "#lib/errors.ts";
-import { maskedAddress } from "#lib/http/masked-address.ts";
-import { meantService } from "#lib/meant-services.ts";
-import { nearestName } from "#lib/nearest-name.ts";
+import { maskedAddress } from "#lib/http/redact-url.ts";
+import { meantService } from "#lib/service-aliases.ts";
 import { TickError } from "#tick/diagnostic.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import { type GroupPolicy, readGroup } from "./delivery/groups/group-policy.ts";
+import { readSteps, type StepPolicy } from "./escalation-policy.ts";
+import { splitSteps, withRecoveries, withSteps } from "./escalation-properties.ts";
+import { type GroupPolicy, readGroup } from "./group-policy.ts";
 import type { HandlerKind, HandlerServices, HandlerSpec } from "./handler.ts";
 import { templateFlaws, templateProblem } from "./handler-templates.ts";
-import { readSteps, type StepPolicy } from "./incidents/step-policy.ts";
-import { splitSteps, withRecoveries, withSteps } from "./incidents/step-properties.ts";
 import { compileEventMatch, type EventMatch, type IsTaken, MATCHES_ALL } from "./match.ts";
 import { decodeOptions } from "./options.ts";
 

@@ -8,13 +8,13 @@
 import type { TSchema } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import type { OnCall } from "#oncall/oncall-handlers.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import type { Outcome } from "./delivery/outcome.ts";
+import type { AnswerableAlert } from "./acks/ack-url.ts";
 import type { AlertEvent } from "./event.ts";
 import type { HandlerTemplates } from "./handler-templates.ts";
-import type { AnswerableAlert } from "./incidents/ack-address.ts";
 import type { Level } from "./level.ts";
-import type { OnCall } from "./oncall/oncall-handlers.ts";
+import type { Outcome } from "./outcome.ts";
 
 /** A topic handler as users define it. `options` is kept as given (unknown keys are refused at creation). */
 export interface HandlerSpec {
@@ -23,7 +23,7 @@ export interface HandlerSpec {
   readonly kind: string;
   readonly match: string;
   readonly options: Readonly<Record<string, unknown>> | null;
-  /** Puts events together in one message; kept as given, read by `delivery/groups/group-policy.ts`. */
+  /** Puts events together in one message; kept as given, read by `alert/group-policy.ts`. */
   readonly group?: unknown;
   /** The events that are kept behind an obstacle: `all`, or the `newest` of each ID; default the kind's. */
   readonly keep?: unknown;

@@ -25,7 +25,7 @@ export const DELIVERY_LIMITS: DeliveryLimits = {
   drainMs: 10_000,
 };
 
-/** The numbers by which `delivery/line/pace.ts` finds the rate that a receiver accepts. */
+/** The numbers by which `delivery/queue/rate-limiter.ts` finds the rate that a receiver accepts. */
 export const PACE_LIMITS = {
   /**
    * Requests side by side to a receiver that nothing is known of. One that takes few refuses these of a burst and no more; one
@@ -274,7 +274,7 @@ export const OWED_LOOK_MS = 500;
 export const OWED_PAUSE_MS = 1_000;
 export const OWED_PAUSE_MAX_MS = 60_000;
 
-/** An event that failed so often while others were accepted is a suspect (`owed/troubles.ts`). */
+/** An event that failed so often while others were accepted is a suspect (`delivery/retry/receiver-backoff.ts`). */
 export const OWED_TRIES_TOGETHER = 3;
 
 /** An owed event whose outcome is not known after so long is sent again, ms: twice as long as anybody goes on trying. */

@@ -6,10 +6,10 @@
  */
 
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "@sinclair/typebox";
+import { suggest } from "#lib/did-you-mean.ts";
 import { isTinyDuration, parseGoDuration } from "#lib/duration.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { DurationNs } from "#lib/int64.ts";
-import { suggest } from "#lib/nearest-name.ts";
 import { typeName } from "#template/values.ts";
 
 /** The Go type an option decodes to; kept in the schema, because JSON Schema has no durations. */

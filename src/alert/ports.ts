@@ -8,14 +8,14 @@
  * owned by itself.
  */
 
+import type { HandlerCondition, HandlerReport } from "#delivery/active-handler.ts";
+import type { Wait } from "#delivery/reports/waits.ts";
 import type { Time } from "#lib/time.ts";
-import type { HandlerCondition, HandlerReport } from "./delivery/attached-handler.ts";
-import type { Outcome } from "./delivery/outcome.ts";
-import type { Wait } from "./delivery/reports/waits.ts";
 import type { AlertEvent, EventState } from "./event.ts";
 import type { HandlerSpec } from "./handler.ts";
-import type { AlertStory } from "./history/alert-story.ts";
+import type { AlertStory } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
+import type { Outcome } from "./outcome.ts";
 import type { Silence, SilenceDraft } from "./silences/silence.ts";
 import type { TraceEvaluation } from "./trace.ts";
 

@@ -14,7 +14,7 @@ import { compileGlob } from "#lib/glob.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime } from "#lib/time.ts";
 import { type AlertEvent, type EventState, stateOf } from "./event.ts";
-import { beganEarlier, incidentAfter, joinedIncident, levelBefore } from "./incidents/incident.ts";
+import { beganEarlier, incidentAfter, joinedIncident, levelBefore } from "./incident.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "./level.ts";
 import { DELETED_TOPICS_MAX } from "./limits.ts";
 import type { EventOrder, Told, TopicDeletion, TopicInfo, TopicStore } from "./ports.ts";

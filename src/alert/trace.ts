@@ -10,7 +10,7 @@
 import { NS_PER_MS, type Time } from "#lib/time.ts";
 import type { AlertEvent } from "./event.ts";
 import type { HistoryEvent } from "./history/entry.ts";
-import { joinEvaluations } from "./history/recalled.ts";
+import { joinEvaluations } from "./history/trace-merge.ts";
 import type { Level } from "./level.ts";
 import {
   TRACE_ALL_STEPS_MAX,

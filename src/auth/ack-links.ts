@@ -9,7 +9,7 @@
  */
 
 import { createCipheriv, createDecipheriv } from "node:crypto";
-import type { AckClaim } from "#alert/incidents/ack-address.ts";
+import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { ACK_PATH } from "#lib/http/ack-path.ts";

@@ -4,17 +4,17 @@
  * bcrypt is slow on purpose, and clients send their password with every request; so a password that was
  * right is remembered for an hour as a salted SHA-256, in memory only. Changing or deleting a user forgets
  * it at once. Equal checks that wait together share one, a wrong password is remembered for a minute, and what is
- * left is checked one after the other (`password-line.ts`).
+ * left is checked one after the other (`password-check-queue.ts`).
  *
  * One administrator always remains: the last one can be neither deleted nor made a normal user. While there is none, a request
- * from this machine may create a user without credentials (`http/request/authenticate.ts`), so that nobody is locked out.
+ * from this machine may create a user without credentials (`http/middleware/authenticate.ts`), so that nobody is locked out.
  */
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { Clock } from "#lib/clock.ts";
-import { suggest } from "#lib/nearest-name.ts";
+import { suggest } from "#lib/did-you-mean.ts";
 import type { Random } from "#lib/random.ts";
 import { jsonKind, put, remove, StorageError, type Store } from "#storage/store.ts";
 import {
@@ -26,7 +26,7 @@ import {
   USER_PERMISSIONS_MAX,
   USERS_MAX,
 } from "./limits.ts";
-import { PasswordLine } from "./password-line.ts";
+import { PasswordLine } from "./password-check-queue.ts";
 import {
   collapse,
   isPermission,

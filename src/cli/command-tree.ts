@@ -7,7 +7,7 @@
 
 import { defineCommand, runCommand } from "citty";
 import { cittyArgs, cittyWords, flagsIn, type Line, unknownFlag } from "./arguments/flags.ts";
-import { NO_WORDS, type WordOrder } from "./arguments/words.ts";
+import { NO_WORDS, type WordOrder } from "./arguments/positionals.ts";
 import {
   type Command,
   type CommandContext,

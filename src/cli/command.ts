@@ -1,12 +1,12 @@
 /** The definition of a command. Each file in `commands/` makes one with `command`, and `commands/registry.ts` lists it. */
 
 import type { CommandDef } from "citty";
+import type { ApiClient } from "./api-client/api.ts";
+import type { DryRun } from "./api-client/dry-run.ts";
 import type { FlagSpec, Flags } from "./arguments/flags.ts";
-import type { CommandWords, Word, WordOrder } from "./arguments/words.ts";
+import type { CommandWords, Word, WordOrder } from "./arguments/positionals.ts";
 import type { CliEnvironment } from "./environment.ts";
 import type { OutputForm } from "./output/output-form.ts";
-import type { ApiClient } from "./server/api.ts";
-import type { DryRun } from "./server/dry-run.ts";
 
 export interface CommandContext {
   readonly environment: CliEnvironment;

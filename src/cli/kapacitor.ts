@@ -6,6 +6,10 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { commandFor } from "./aliases.ts";
+import type { ApiClient } from "./api-client/api.ts";
+import { CONNECTION_FLAGS, connect } from "./api-client/connection.ts";
+import { DryRun, readingOnly, shownSteps } from "./api-client/dry-run.ts";
 import {
   type FlagSpec,
   type Flags,
@@ -37,13 +41,9 @@ import {
 } from "./exit-codes.ts";
 import { helpOf, synopsisOf } from "./help.ts";
 import { mentionsOf, showManual } from "./manual.ts";
-import { commandFor } from "./other-words.ts";
+import { nextStep } from "./output/hints.ts";
 import { say } from "./output/messages.ts";
-import { nextStep } from "./output/next-step.ts";
 import { errorLine, type OutputForm, takeDryRun, takeOutputForm } from "./output/output-form.ts";
-import type { ApiClient } from "./server/api.ts";
-import { CONNECTION_FLAGS, connect } from "./server/connection.ts";
-import { DryRun, readingOnly, shownSteps } from "./server/dry-run.ts";
 
 /** Runs one command line (without the program's name) and returns the exit code. Never rejects. */
 export async function runKapacitor(

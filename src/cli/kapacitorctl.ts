@@ -6,6 +6,8 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { CONNECTION_FLAGS, connect } from "./api-client/connection.ts";
+import { DryRun, readingOnly, shownSteps } from "./api-client/dry-run.ts";
 import { type FlagSpec, type Flags, meant, parsed, readLine } from "./arguments/flags.ts";
 import { type Command, type CommandContext, FaultsFound, UsageError } from "./command.ts";
 import { runLine } from "./command-tree.ts";
@@ -19,8 +21,6 @@ import { EXIT_OK } from "./exit-codes.ts";
 import { MEMBER_HELP } from "./member.ts";
 import { say } from "./output/messages.ts";
 import { errorLine, type OutputForm, takeDryRun, takeOutputForm } from "./output/output-form.ts";
-import { CONNECTION_FLAGS, connect } from "./server/connection.ts";
-import { DryRun, readingOnly, shownSteps } from "./server/dry-run.ts";
 
 const EXIT_CTL_FAILED = 1;
 

@@ -14,9 +14,9 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Random } from "#lib/random.ts";
 import type { DaemonShell } from "./kapacitord.ts";
-import { CompilePolicy } from "./process/compile-policy.ts";
+import { CompilePolicy } from "./process/jit-policy.ts";
+import { RETURNS_MS, returnStartPages } from "./process/release-startup-memory.ts";
 import { serviceManager } from "./process/service-notify.ts";
-import { RETURNS_MS, returnStartPages } from "./process/start-pages.ts";
 
 export interface ServeOptions {
   readonly shell: DaemonShell;

@@ -256,7 +256,7 @@ async function config(flags: Flags, shell: DaemonShell): Promise<number> {
 
 /** Says everything that a start would refuse, and what it would say of it in its log. */
 async function check(path: string, flags: Flags, shell: DaemonShell): Promise<number> {
-  const { startMistakes } = await import("#daemon/start-mistakes.ts");
+  const { startMistakes } = await import("#daemon/preflight.ts");
   try {
     const { notes } = load(flags, path, { shell, rooted: false, judge: startMistakes });
     for (const note of notes) shell.err(`note: ${note}\n`);
@@ -315,7 +315,7 @@ async function run(flags: Flags, shell: DaemonShell): Promise<number> {
   let blocked: BlockList | undefined;
   const cidrs = flags.text("blacklist-cidrs");
   if (cidrs !== undefined) {
-    const { parseCidrs } = await import("#daemon/outside/cidrs.ts");
+    const { parseCidrs } = await import("#daemon/adapters/cidrs.ts");
     try {
       blocked = parseCidrs(cidrs);
     } catch (error) {
@@ -361,7 +361,7 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
       ? "No configuration provided, using default settings"
       : `Using configuration at: ${path}`;
   shell.err(`${startupLine(systemClock.now().ms, using)}\n`);
-  const { startMistakes } = await import("#daemon/start-mistakes.ts");
+  const { startMistakes } = await import("#daemon/preflight.ts");
   const read = (): LoadedConfig =>
     load(flags, path, { shell, rooted: false, judge: startMistakes });
   let loaded: LoadedConfig;

@@ -6,8 +6,8 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { type JsonRecord, records, text } from "./api-client/api.ts";
 import type { CommandContext } from "./command.ts";
-import { type JsonRecord, records, text } from "./server/api.ts";
 
 /** Between two questions, milliseconds. */
 const EVERY_MS = 1_000;

@@ -4,11 +4,6 @@
  * Shared by `kapacitorctl` and `kapacitor member`.
  */
 
-import type { Flags } from "./arguments/flags.ts";
-import { NO_WORDS } from "./arguments/words.ts";
-import { type CommandContext, UsageError, type Verb } from "./command.ts";
-import { watchMembers } from "./member-watch.ts";
-import { left, report } from "./output/output.ts";
 import {
   ApiClient,
   ApiFailure,
@@ -17,7 +12,12 @@ import {
   record,
   records,
   text,
-} from "./server/api.ts";
+} from "./api-client/api.ts";
+import type { Flags } from "./arguments/flags.ts";
+import { NO_WORDS } from "./arguments/positionals.ts";
+import { type CommandContext, UsageError, type Verb } from "./command.ts";
+import { watchMembers } from "./member-watch.ts";
+import { left, report } from "./output/output.ts";
 
 export const MEMBER_HELP = `Usage: kapacitorctl member list [-watch]
        kapacitorctl member add RPC_ADDRESS [-token TOKEN]

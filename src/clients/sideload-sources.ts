@@ -6,7 +6,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import type { SideloadFiles, SideloadSource } from "#engine/outside-ports.ts";
+import type { SideloadFiles, SideloadSource } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { SIDELOAD_SLICE_MS } from "./limits.ts";

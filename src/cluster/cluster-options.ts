@@ -1,11 +1,11 @@
 /** The configuration of a member, and what the membership core makes of it. */
 
 import type { Log } from "#lib/log.ts";
+import { rolesWithWords } from "./capabilities/peer-capabilities.ts";
 import { rolesWithData } from "./data-role.ts";
 import { BEAT_MS } from "./limits.ts";
 import type { Address } from "./ports.ts";
 import { LAN, type SwimOptions, soundOptions } from "./swim/options.ts";
-import { rolesWithWords } from "./words/known-words.ts";
 import { rolesWithZone } from "./zone-role.ts";
 
 /** Packet size when an address is IPv6: its smallest link carries 1,280 bytes. */

@@ -10,20 +10,20 @@
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type ClusterOptions, rolesToTell, swimOptions } from "./cluster-options.ts";
+import { PathInquiry } from "./connectivity-check.ts";
 import { Join } from "./join.ts";
 import { HANDOVER_MS } from "./limits.ts";
 import { loadSwim, type SwimSetup } from "./load-swim.ts";
 import { clusterView, RANK_WORDS } from "./member-view.ts";
+import { StepWaits } from "./membership-waiters.ts";
 import { splitHostPort } from "./messages/ip.ts";
 import { DEAD, REMOVED } from "./messages/message.ts";
 import { OwnAddress } from "./own-address.ts";
-import { PathInquiry } from "./path-inquiry.ts";
 import type { ClusterView, MemberId, Membership, Rpc } from "./ports.ts";
-import { Runner } from "./runner.ts";
-import { StepWaits } from "./step-waits.ts";
 import type { Action, PathOutcome } from "./swim/io.ts";
 import type { KeyReport } from "./swim/packets/key-ring.ts";
 import type { Swim } from "./swim/swim.ts";
+import { Runner } from "./swim-driver.ts";
 
 /** For LEFT to be on its way, milliseconds; the core needs at most a second. */
 const DEPART_MS = 1_500;

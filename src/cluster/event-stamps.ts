@@ -9,19 +9,24 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { TopicDeletion } from "#alert/ports.ts";
-import type { Clock } from "#lib/clock.ts";
-import { errorMessage } from "#lib/errors.ts";
-import type { Log } from "#lib/log.ts";
-import { put, type Store } from "#storage/store.ts";
-import { HybridClock, type HybridTime, lastOf, millisOf } from "./ownership/hybrid-clock.ts";
-import { HYBRID_CLOCK_ROW, hybridClock } from "./ownership/kinds.ts";
+import {
+  HybridClock,
+  type HybridTime,
+  lastOf,
+  millisOf,
+} from "#delivery/ownership/hybrid-clock.ts";
 import {
   DISK_RETRY_MS,
   HLC_FLOORS_MAX,
   HLC_RESERVE_MS,
   HLC_WARN_EVERY_MS,
-} from "./ownership/limits.ts";
-import type { Batch } from "./ownership/talk/notices.ts";
+} from "#delivery/ownership/limits.ts";
+import type { Batch } from "#delivery/ownership/protocol/peer-messages.ts";
+import { HYBRID_CLOCK_ROW, hybridClock } from "#delivery/ownership/tables.ts";
+import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import { put, type Store } from "#storage/store.ts";
 import type { ClusterView } from "./ports.ts";
 
 export interface EventStampsParts {

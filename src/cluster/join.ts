@@ -12,9 +12,9 @@ import type { Log } from "#lib/log.ts";
 import { ADD_WAIT_MS, HANDOVER_MS } from "./limits.ts";
 import { ALIVE, DEAD, LEFT, REMOVED } from "./messages/message.ts";
 import type { MemberId, Rpc } from "./ports.ts";
-import { entryFromJson, entryToJson } from "./swim/image.ts";
 import type { Input } from "./swim/io.ts";
 import { decideJoin, idOf, type JoinAnswer, makeOffer, parseOffer } from "./swim/join-rules.ts";
+import { entryFromJson, entryToJson } from "./swim/snapshot.ts";
 import type { Swim } from "./swim/swim.ts";
 import { parseMemberId } from "./transport/hello.ts";
 

@@ -7,16 +7,16 @@ import type { Random } from "#lib/random.ts";
 import { type ClusterOptions, rolesToTell, swimOptions } from "./cluster-options.ts";
 import type { Profile } from "./messages/message.ts";
 import type { MemberId } from "./ports.ts";
-import { type ClusterStore, MEMBERS_FILE } from "./runner.ts";
+import type { Crypto } from "./swim/packets/crypto.ts";
 import {
   decodeImage,
   encodeImage,
   type Image,
   nextStart,
   type StartNumbers,
-} from "./swim/image.ts";
-import type { Crypto } from "./swim/packets/crypto.ts";
+} from "./swim/snapshot.ts";
 import { Swim } from "./swim/swim.ts";
+import { type ClusterStore, MEMBERS_FILE } from "./swim-driver.ts";
 import { systemCrypto } from "./transport/crypto.ts";
 import { PROTOCOL_MAX, PROTOCOL_MIN, parseMemberId } from "./transport/hello.ts";
 

@@ -1,11 +1,11 @@
 /** The membership core's table as the rest of the daemon sees it. */
 
+import { splitWords } from "./capabilities/peer-capabilities.ts";
 import { splitData } from "./data-role.ts";
 import { ALIVE, DEAD, LEFT, type Rank, REMOVED } from "./messages/message.ts";
 import type { ClusterView, MemberStatus, MemberView } from "./ports.ts";
 import type { Swim } from "./swim/swim.ts";
 import type { Entry } from "./swim/table.ts";
-import { splitWords } from "./words/known-words.ts";
 import { splitRoles } from "./zone-role.ts";
 
 export const RANK_WORDS: Readonly<Record<Rank, MemberStatus>> = {

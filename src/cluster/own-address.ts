@@ -10,9 +10,9 @@ import type { Log } from "#lib/log.ts";
 import type { ClusterOptions } from "./cluster-options.ts";
 import { formatHostPort, isWildcard, splitHostPort } from "./messages/ip.ts";
 import type { Address } from "./ports.ts";
-import type { Runner } from "./runner.ts";
 import { addressProblem } from "./swim/join-rules.ts";
 import type { Swim } from "./swim/swim.ts";
+import type { Runner } from "./swim-driver.ts";
 import { nearestAddress, resolveAll } from "./transport/tcp.ts";
 
 const RESOLVE_EVERY_MS = 60_000;

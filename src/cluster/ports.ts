@@ -33,7 +33,7 @@ export interface MemberView {
   readonly roles: readonly string[];
   /** `[cluster] zone`, empty for none; absent from members of releases without zones. */
   readonly zone?: string;
-  /** The number of entries of `words/new-words.ts` that the member knows; absent: none. */
+  /** The number of entries of `cluster/capabilities/capabilities.ts` that the member knows; absent: none. */
   readonly words?: number;
   /** Addresses to which InfluxDBs send it their points, `host:port`; absent from older members. */
   readonly dataAddresses?: readonly string[];

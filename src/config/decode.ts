@@ -7,10 +7,10 @@
 
 import type { TSchema } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import { knownName } from "#lib/any-case.ts";
+import { knownName } from "#lib/case-insensitive.ts";
+import { suggest } from "#lib/did-you-mean.ts";
 import { parseGoDuration } from "#lib/duration.ts";
 import { type DurationNs, fromBigInt, INT64_MAX, INT64_MIN } from "#lib/int64.ts";
-import { suggest } from "#lib/nearest-name.ts";
 import { type ConfigPath, FieldError } from "./config-error.ts";
 import type { Field, Fields } from "./field.ts";
 

@@ -5,7 +5,7 @@
  * nanoseconds, so numbers from a millisecond on still work, with a note in the log.
  */
 
-import { knownName } from "#lib/any-case.ts";
+import { knownName } from "#lib/case-insensitive.ts";
 import { MILLISECOND } from "#lib/duration.ts";
 import { type ConfigPath, FieldError } from "./config-error.ts";
 import { isTable } from "./decode.ts";

@@ -6,8 +6,8 @@
  * The error texts are the original's, Go type and field names included, because people search for them.
  */
 
+import { nearestName } from "#lib/did-you-mean.ts";
 import { parseGoDuration } from "#lib/duration.ts";
-import { nearestName } from "#lib/nearest-name.ts";
 import { ConfigError, FieldError } from "./config-error.ts";
 import { type Draft, decodeField, isTable } from "./decode.ts";
 import type { Field, Fields } from "./field.ts";

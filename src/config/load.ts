@@ -5,9 +5,9 @@
  * the API has stored to sections that it may override.
  */
 
-import { idleSettings, portProblems } from "./between-sections.ts";
 import { ConfigError, throwMistakes } from "./config-error.ts";
 import { contradiction } from "./contradiction.ts";
+import { idleSettings, portProblems } from "./cross-validation.ts";
 import type { DaemonConfig } from "./daemon-config.ts";
 import type { Draft } from "./decode.ts";
 import {
@@ -27,11 +27,11 @@ import {
   readConfigText,
 } from "./read-file.ts";
 import { isOff, type Section, sectionProblems } from "./section.ts";
-import { placeData, rootPaths } from "./sections/data-places.ts";
+import { placeData, rootPaths } from "./sections/data-paths.ts";
 import { globals } from "./sections/globals.ts";
+import { keepSilentGroups } from "./sections/idle-groups.ts";
 import { moveForInstance } from "./sections/instance.ts";
 import { SECTIONS } from "./sections/registry.ts";
-import { keepSilentGroups } from "./sections/silent-groups.ts";
 import type { Place } from "./toml/locate.ts";
 
 /** Settings of the command line; they win over everything in file and environment. */

@@ -6,8 +6,8 @@
  * `parse config: FILE:LINE:COLUMN: section [S], key K: expected …, found …`.
  */
 
-import { knownName } from "#lib/any-case.ts";
-import { nearestName, suggest } from "#lib/nearest-name.ts";
+import { knownName } from "#lib/case-insensitive.ts";
+import { nearestName, suggest } from "#lib/did-you-mean.ts";
 import {
   ConfigError,
   type ConfigErrorOptions,

@@ -2,8 +2,8 @@
 
 import { Resolver } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
-import type { Asking } from "#clients/clouds/ask.ts";
-import { GoogleToken } from "#clients/clouds/google-credentials.ts";
+import { GoogleToken } from "#clients/cloud/google-credentials.ts";
+import type { Asking } from "#clients/cloud/request.ts";
 import { OauthToken } from "#clients/oauth-token.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -27,13 +27,13 @@ import { parseJson } from "#lib/formats/json.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { parseYaml } from "#lib/formats/yaml.ts";
 import type { DurationNs } from "#lib/int64.ts";
+import { awsOf, kubernetesOf } from "./adapters/cloud-access.ts";
+import { tlsOf } from "./adapters/tls-of.ts";
 import {
   DISCOVERY_SECTIONS,
   type DiscoveryConfig,
   type DiscoveryService as Service,
 } from "./discovery-sections.ts";
-import { awsOf, kubernetesOf } from "./outside/cloud-access.ts";
-import { tlsOf } from "./outside/tls-of.ts";
 
 type Element<S extends Service> = DaemonConfig[S][number];
 type Find = (asking: Asking, told: (problem: string) => void) => Promise<readonly TargetGroup[]>;

@@ -8,7 +8,7 @@
  */
 
 import type { RefusedPoints, SentChunk, WriteOutcome } from "#engine/ports.ts";
-import { goMemory } from "#http/counters/go-memory.ts";
+import { goMemory } from "#http/metrics/go-memory.ts";
 import type { ProcessMemory, Statistic } from "#http/services.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -18,7 +18,7 @@ import {
   type SentPoint,
   SentPointsCursor,
   SentSeries,
-} from "#model/reading/sent-points.ts";
+} from "#model/line-protocol/structured-points.ts";
 import { makeSeries, type Series } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape } from "#model/shape.ts";
 import { STATISTICS_PER_WRITE } from "./limits.ts";

@@ -17,7 +17,7 @@ import type { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { LoadDirectory } from "#tasks/load/load-directory.ts";
-import { holdingsOf, sharedDefinitions } from "./cluster/holdings.ts";
+import { holdingsOf, sharedDefinitions } from "./cluster/local-inventory.ts";
 import { type OpenCluster, openCluster } from "./cluster/open-cluster.ts";
 import { changeOwnSettings } from "./cluster/own-settings.ts";
 import { openPointInputs, type PointInputs } from "./inputs/point-inputs.ts";
@@ -30,7 +30,7 @@ import { type Alerting, openAlerting } from "./start/alerting.ts";
 import { openApi } from "./start/api.ts";
 import { type Base, openBase } from "./start/base.ts";
 import { askUserFunctions, openEngine } from "./start/engine.ts";
-import { openSelfAlerts } from "./start/self-alerts.ts";
+import { openSelfAlerts } from "./start/self-monitoring.ts";
 import { openSubscriptions, ownAddress, type Subscribing } from "./start/subscriptions.ts";
 import { openTasks, type Tasks } from "./start/tasks.ts";
 

@@ -17,8 +17,8 @@ import { type EdgeType, outputType } from "./node.ts";
 import { NodeError } from "./node-error.ts";
 import type { PointRing } from "./points/point-ring.ts";
 import { type BatchBegin, nextTimeOf, type Receiver, sendRun } from "./receiver.ts";
-import type { RunningNode } from "./running/pipeline/running-node.ts";
-import type { MessageTimer } from "./running/timer.ts";
+import type { RunningNode } from "./runtime/pipeline/running-node.ts";
+import type { MessageTimer } from "./runtime/timer.ts";
 
 export interface EdgeOptions {
   readonly from: RunningNode;

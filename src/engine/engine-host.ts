@@ -11,16 +11,16 @@ import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import { LineProtocolReader } from "#model/line-protocol.ts";
+import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
+import type { PointCursor } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
-import type { PointCursor } from "#model/reading/point-cursor.ts";
 import type { Result } from "#model/result.ts";
 import type { Series } from "#model/series.ts";
 import type { KnownMeasurement, SeriesTable } from "#model/series-table.ts";
 import type { ScriptResult } from "#tick/environment.ts";
-import { PartSeries } from "./groups/part-series.ts";
+import { SilentGroups } from "./groups/idle-groups.ts";
+import { PartSeries } from "./groups/partition-series.ts";
 import { SeriesRenewal } from "./groups/series-renewal.ts";
-import { SilentGroups } from "./groups/silent-groups.ts";
 import {
   BACKLOG_BYTES_MAX,
   BACKLOG_WRITES_MAX,
@@ -47,14 +47,14 @@ import type {
   WriteOutcome,
 } from "./ports.ts";
 import { RULE_REPORT } from "./prometheus/rule-report.ts";
-import { dotOfTask } from "./running/dot.ts";
-import type { ForkTarget } from "./running/fork.ts";
-import { RunLength } from "./running/run-length.ts";
-import { type EdgeCount, edgeCountsOf, nodeErrorsOf, RateMeter, statsOf } from "./running/stats.ts";
-import type { TaskBatch } from "./running/task.ts";
-import { TaskMaster, type TaskMasterOptions } from "./running/task-master.ts";
-import { UnsafeLines } from "./running/unsafe-lines.ts";
-import { arrivalsOf, waitsInVain } from "./running/waits-in-vain.ts";
+import { RunLength } from "./runtime/batch-size.ts";
+import { dotOfTask } from "./runtime/dot.ts";
+import type { ForkTarget } from "./runtime/fork.ts";
+import { arrivalsOf, waitsInVain } from "./runtime/no-data-diagnosis.ts";
+import { UnsafeLines } from "./runtime/retried-writes.ts";
+import { type EdgeCount, edgeCountsOf, nodeErrorsOf, RateMeter, statsOf } from "./runtime/stats.ts";
+import type { TaskBatch } from "./runtime/task.ts";
+import { TaskMaster, type TaskMasterOptions } from "./runtime/task-master.ts";
 
 export interface EngineOptions extends TaskMasterOptions {
   /** True for replays: no other member raises the same events, so this one sends them by itself. */

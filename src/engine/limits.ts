@@ -23,7 +23,7 @@ export const SLICE_CHECK_POINTS = 64;
  */
 export const RUN_POINTS_MIN = 16;
 export const RUN_POINTS_MAX = 256;
-/** The time that such a run should take, ms; see run-length.ts. */
+/** The time that such a run should take, ms; see batch-size.ts. */
 export const RUN_MS = 2;
 
 /** Bytes of bodies accepted and not yet answered. Beyond, `write` answers `overloaded` and takes nothing. */

@@ -22,7 +22,7 @@ import type {
   TaskType,
 } from "#tick/environment.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
-import type { Inhibitors } from "./alerting/inhibitors.ts";
+import type { Inhibitors } from "./alert-node/inhibitors.ts";
 import type { OutgoingBatch } from "./batches/batch-gate.ts";
 import type { PointFilter } from "./filters/point-filters.ts";
 import type { GroupCounts } from "./groups/group-counts.ts";
@@ -30,8 +30,8 @@ import type { GroupState } from "./groups/group-state.ts";
 import type { GroupTable } from "./groups/group-table.ts";
 import type { EngineServices } from "./ports.ts";
 import type { Receiver } from "./receiver.ts";
-import type { FieldNeeds } from "./running/field-needs.ts";
-import type { HeldPoints } from "./running/task-budget.ts";
+import type { FieldNeeds } from "./runtime/projection.ts";
+import type { HeldPoints } from "./runtime/task-budget.ts";
 import type { SavedPart, StateCodec } from "./snapshots/snapshot.ts";
 
 export type EdgeType = "stream" | "batch";

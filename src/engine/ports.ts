@@ -10,12 +10,12 @@ import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import type { PartTimes } from "#model/line-protocol.ts";
-import type { PointCursor, PointReading } from "#model/reading/point-cursor.ts";
+import type { PartTimes } from "#model/line-protocol/line-protocol.ts";
+import type { PointCursor, PointReading } from "#model/line-protocol/point-cursor.ts";
 import type { Result } from "#model/result.ts";
 import type { KnownMeasurement } from "#model/series-table.ts";
 import type { PropertyCall, TaskType, TickValue } from "#tick/environment.ts";
-import type { OutsidePorts } from "./outside-ports.ts";
+import type { OutsidePorts } from "./io-ports.ts";
 import type { TaskSnapshot } from "./snapshots/snapshot.ts";
 
 /** The part of a task's definition that is kept while the task runs. */

@@ -5,8 +5,8 @@
  * decision and worth repeating. Secrets are removed from the text.
  */
 
-import type { Outcome } from "#alert/delivery/outcome.ts";
-import { SENT } from "#alert/delivery/outcome.ts";
+import type { Outcome } from "#alert/outcome.ts";
+import { SENT } from "#alert/outcome.ts";
 import { SendError } from "#clients/send-error.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { ERROR_BODY_MAX } from "./limits.ts";

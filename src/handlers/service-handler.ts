@@ -4,13 +4,13 @@
  * every answer are dealt with here.
  */
 
-import type { Outcome } from "#alert/delivery/outcome.ts";
 import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
 import { levelName } from "#alert/level.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import type { AnswerRules } from "./http/http-outcome.ts";
 import { type HttpRequest, JSON_HEADERS, sendHttp } from "./http/http-sender.ts";
-import type { Said } from "./http/said.ts";
+import type { Said } from "./http/response.ts";
 import { SHORT_TEXT_MAX } from "./limits.ts";
 import { rejectingTemplateErrors } from "./options/option-template.ts";
 import {
@@ -20,9 +20,9 @@ import {
   sectionElements,
 } from "./options/section-reader.ts";
 import { tlsSettings } from "./options/tls-settings.ts";
-import { cutText } from "./text/cut.ts";
+import { cutText } from "./text/truncate.ts";
 
-export { cutBytes } from "./text/cut.ts";
+export { cutBytes } from "./text/truncate.ts";
 
 /** The documented rules of a service, as far as sending depends on them. */
 export interface Contract extends AnswerRules {

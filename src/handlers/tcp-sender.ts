@@ -2,8 +2,8 @@
  * Sends bytes over one TCP connection and, where the protocol wants it, reads a short answer.
  */
 
-import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
 import type { HandlerServices } from "#alert/handler.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
 import { allowedAddress, BlockedAddress, isRestricted } from "./http/allowed-address.ts";
 import { connectionError } from "./http/http-sender.ts";
 import { ANSWER_BYTES_MAX } from "./limits.ts";

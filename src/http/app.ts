@@ -10,25 +10,37 @@ import { administrator, type Principal } from "#auth/permissions.ts";
 import { ACK_PATH } from "#lib/http/ack-path.ts";
 import { formatTime } from "#lib/time.ts";
 import { TimeUuids } from "#lib/uuid.ts";
-import type { AckAnswerer } from "./ack/answer-ack.ts";
-import { API_ROOT, answerNothing, longBodyOf, PREVIEW_ROOT, UNPACKED, WRITTEN } from "./answer.ts";
-import { httpCounters } from "./counters/http-counters.ts";
+import type { AckAnswerer } from "./ack/ack-route.ts";
 import { type Direct, DirectRoutes } from "./direct-routes.ts";
 import { ApiError, asCoded, badRequest, errorResponse, isUnexpected, notFound } from "./errors.ts";
 import { HEADERS_LENGTH_MAX, URL_LENGTH_MAX } from "./limits.ts";
-import { answerManual } from "./pages/manual.ts";
-import { answerPage } from "./pages/web-pages.ts";
-import { authenticate, authorize, basicOfToken, isSecret } from "./request/authenticate.ts";
-import { ForeignPages } from "./request/foreign-pages.ts";
-import { OwnHosts } from "./request/own-hosts.ts";
-import { pageUser } from "./request/page-session.ts";
-import { cleanPath, isDecodable, type RequestPath, requestPath } from "./request/request-path.ts";
-import { WaitingAnswers, wireBytes } from "./request/waiting-answers.ts";
+import { httpCounters } from "./metrics/http-counters.ts";
+import { authenticate, authorize, basicOfToken, isSecret } from "./middleware/authenticate.ts";
+import { ForeignPages } from "./middleware/csrf.ts";
+import { OwnHosts } from "./middleware/host-check.ts";
+import { pageUser } from "./middleware/page-session.ts";
+import {
+  cleanPath,
+  isDecodable,
+  type RequestPath,
+  requestPath,
+} from "./middleware/request-path.ts";
+import { WaitingAnswers, wireBytes } from "./middleware/response-streaming.ts";
 import { prometheusWrite } from "./resources/prometheus-write.ts";
 import { write } from "./resources/write.ts";
+import {
+  API_ROOT,
+  answerNothing,
+  longBodyOf,
+  PREVIEW_ROOT,
+  UNPACKED,
+  WRITTEN,
+} from "./response.ts";
 import { DATA_WRITES, POINT_WRITES, V2_WRITE } from "./route.ts";
 import type { Around, Router } from "./router.ts";
 import type { HttpServices } from "./services.ts";
+import { answerManual } from "./static/manual.ts";
+import { answerPage } from "./static/web-pages.ts";
 
 /** The client at the other end of the connection. */
 export interface Peer {
@@ -73,7 +85,7 @@ export function createApp(services: HttpServices): App {
   };
   /** Answer pages need no credentials: the token in their address is enough. */
   const answeredAck = async (request: Request, path: string, peer: Peer): Promise<Response> => {
-    acks ??= import("./ack/answer-ack.ts").then(({ ackAnswerer }) => ackAnswerer(services));
+    acks ??= import("./ack/ack-route.ts").then(({ ackAnswerer }) => ackAnswerer(services));
     return (await acks)(request, path, peer.address);
   };
   const answered = (

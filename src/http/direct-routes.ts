@@ -6,7 +6,7 @@
  */
 
 import { DIRECT_URL_LENGTH_MAX, DIRECT_URLS_MAX } from "./limits.ts";
-import { type RequestPath, requestPath, stableUri } from "./request/request-path.ts";
+import { type RequestPath, requestPath, stableUri } from "./middleware/request-path.ts";
 import { pathsOf, type Route } from "./route.ts";
 
 /** The parsed URL of a write. All requests with this URL share the object, so nobody may change it. */

@@ -8,7 +8,7 @@
 
 import type { TSchema } from "@sinclair/typebox";
 import type { Principal } from "#auth/permissions.ts";
-import { API_ROOT, PREVIEW_ROOT } from "./answer.ts";
+import { API_ROOT, PREVIEW_ROOT } from "./response.ts";
 import type { HttpServices } from "./services.ts";
 
 export type Method = "GET" | "POST" | "PATCH" | "PUT" | "DELETE" | "HEAD";
@@ -44,7 +44,7 @@ export interface Route {
   readonly answers: Readonly<Record<number, string>>;
   /** `both` (default): below v1 and v1preview. `preview`: only there. */
   readonly root?: "both" | "preview";
-  /** All who may ask get the same answer, so one answer serves many: see `request/shared-answers.ts`. */
+  /** All who may ask get the same answer, so one answer serves many: see `http/middleware/response-cache.ts`. */
   readonly isShared?: true;
   readonly answer: Answerer;
 }

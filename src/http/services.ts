@@ -4,9 +4,8 @@
  * Values that change while the daemon runs (cluster ID, membership, log level) are functions, and are read for each request.
  */
 
+import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import type { HistoryReads, MarkDefinitions } from "#alert/history/ports.ts";
-import type { AckDefinitions } from "#alert/incidents/ack-service.ts";
-import type { OncallService } from "#alert/oncall/oncall-service.ts";
 import type {
   DeliveryReports,
   HandlerDefinitions,
@@ -14,37 +13,38 @@ import type {
   TopicReads,
   Topics,
 } from "#alert/ports.ts";
-import type { PlanService } from "#alert/silences/plan-service.ts";
+import type { PlanService } from "#alert/silences/recurring-silence-service.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
 import type { Permission } from "#auth/permissions.ts";
 import type { UserService } from "#auth/user-service.ts";
-import type { ClusterDoctor } from "#cluster/doctor/report.ts";
 import type { JoinTokens } from "#cluster/join-tokens.ts";
 import type { Membership } from "#cluster/ports.ts";
-import type { SettingsChanges } from "#cluster/replicate/settings-changes.ts";
+import type { SettingsChanges } from "#cluster/replication/settings-changes.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
-import type { UdfInfo } from "#engine/outside-ports.ts";
+import type { UdfInfo } from "#engine/io-ports.ts";
 import type { EngineHost } from "#engine/ports.ts";
-import type { DoubledWrites } from "#ingest/subscriptions/doubled-writes.ts";
+import type { ClusterDoctor } from "#health/doctor/report.ts";
+import type { ReceivedAlerts } from "#ingest/alertmanager.ts";
+import type { DoubledWrites } from "#ingest/subscriptions/write-dedup.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log, LogEntry, LogLevel } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Store } from "#storage/store.ts";
-import type { OpenAlerts } from "#tasks/alerts/open-alerts.ts";
-import type { ReceivedAlerts } from "#tasks/alerts/received-alerts.ts";
-import type { StuckAlerts } from "#tasks/alerts/stuck-alerts.ts";
 import type { BacktestService } from "#tasks/backtest/backtest-service.ts";
 import type { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
+import type { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
+import type { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { RecordingService } from "#tasks/recordings/recording-service.ts";
 import type { ReplayService } from "#tasks/replays/replay-service.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { TemplateService } from "#tasks/template-service.ts";
-import type { PageFiles } from "./pages/web-pages.ts";
 import type { CpuProfile } from "./profile/cpu-profile.ts";
+import type { PageFiles } from "./static/web-pages.ts";
 
 export interface VersionInfo {
   /** API level we implement, in `X-Kapacitor-Version` and answers (`1.8.3`). */

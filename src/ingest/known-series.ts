@@ -1,7 +1,7 @@
 /** Series by the names that a foreign protocol gives them: what a name means is worked out once, not with each point. */
 
 import type { Time } from "#lib/time.ts";
-import { keyOfTags, type SentPoint, SentSeries } from "#model/reading/sent-points.ts";
+import { keyOfTags, type SentPoint, SentSeries } from "#model/line-protocol/structured-points.ts";
 import { internShape, type Shape } from "#model/shape.ts";
 import { SERIES_NAMES_MAX } from "./limits.ts";
 

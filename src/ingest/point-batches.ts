@@ -1,7 +1,7 @@
 /** Points of foreign protocols, many in one write. */
 
 import type { SentChunk, WriteOutcome } from "#engine/ports.ts";
-import { type SentPoint, SentPointsCursor } from "#model/reading/sent-points.ts";
+import { type SentPoint, SentPointsCursor } from "#model/line-protocol/structured-points.ts";
 import { Batches, type BatchesOptions } from "./batches.ts";
 
 export interface PointBatchesOptions extends Omit<BatchesOptions<SentPoint>, "write"> {

@@ -21,7 +21,7 @@
  * Kinds on which alerts depend are opened in `daemon/cluster/cluster-parts.ts`, before messages of other members are read.
  *
  * Nothing else is needed: disk, backup, calls between members, those that were away, `member add` and `member remove` are the
- * same for all kinds (`cluster/replicate/shared/`). Of two edits the later one wins on all members. A member that does not
+ * same for all kinds (`cluster/replication/shared/`). Of two edits the later one wins on all members. A member that does not
  * know a kind, as its release is older, keeps its records for the others. To add a field later, let `decode` do without it:
  * members of earlier releases keep what they do not know when they change a record.
  */

@@ -1,8 +1,8 @@
 /** From words to the parts of the manual that speak of them. */
 
-import { KNOWN_AS } from "./known-as.ts";
 import { PAGES } from "./pages.ts";
 import { anchorOf, headingsOf, readable } from "./parts.ts";
+import { KNOWN_AS } from "./synonyms.ts";
 
 export interface Found {
   /** `operate.md#install`. */

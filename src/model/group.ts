@@ -3,7 +3,7 @@
  *
  * A grouping node makes one `Group` per distinct value of its dimensions and passes it along with every
  * point, so no node below ever builds a key. Each downstream node keeps its own state for the group in the group
- * (slot numbers are dealt out per task, see engine/running/pipeline/pipeline.ts); deleting a group drops it everywhere.
+ * (slot numbers are dealt out per task, see engine/runtime/pipeline/pipeline.ts); deleting a group drops it everywhere.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";

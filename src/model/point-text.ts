@@ -2,8 +2,8 @@
 
 import { encodeJson } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
-import { unwritable, unwritableFields } from "./line-protocol-exact.ts";
-import { formatPoint } from "./line-protocol-format.ts";
+import { unwritable, unwritableFields } from "./line-protocol/exact.ts";
+import { formatPoint } from "./line-protocol/format.ts";
 import type { Point } from "./point.ts";
 
 export function pointText(point: Point): string {

@@ -23,6 +23,7 @@ import {
 import { dirname } from "node:path";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { BOLT_MAGIC, BOLT_MAGIC_AT } from "./bolt-file.ts";
+import { keepUnder, lockHolder } from "./bolt-lock.ts";
 import { syncDirectory } from "./durable-file.ts";
 import { encodeWrites } from "./encode.ts";
 import { CHECKPOINT_PAGES, LOCK_WAIT_MS, WAL_BYTES_KEPT } from "./limits.ts";
@@ -35,7 +36,6 @@ import {
 } from "./migrations.ts";
 import { packTables } from "./packed-rows.ts";
 import { type AnyKind, StorageError, type Write } from "./store.ts";
-import { keepUnder, lockHolder } from "./take-over.ts";
 
 /** Marks a database as ours; the bytes "KAPA" at offset 68 of the file. */
 export const APPLICATION_ID = 0x4b415041;

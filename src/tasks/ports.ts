@@ -12,8 +12,8 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { Store, Write } from "#storage/store.ts";
 import type { ScriptResult, TaskType, Var } from "#tick/environment.ts";
-import type { GoneRules } from "./alerts/gone-rules.ts";
 import type { SharedTasks } from "./cluster/shared-tasks.ts";
+import type { GoneRules } from "./orphans/deleted-rules.ts";
 import type { ScriptWords, VettedScript } from "./vetted-script.ts";
 
 /** Vars as the API shows them: `{"type","value","description"}` by name. */

@@ -2,8 +2,8 @@
 
 import { type Static, type TSchema, Type } from "@sinclair/typebox";
 import { type TypeCheck, TypeCompiler } from "@sinclair/typebox/compiler";
-import { withSchemaNames } from "#lib/any-case.ts";
-import { wrongMember } from "#lib/formats/wrong-member.ts";
+import { withSchemaNames } from "#lib/case-insensitive.ts";
+import { wrongMember } from "#lib/formats/schema-error.ts";
 import { invalid } from "./task-error.ts";
 
 /** A member that may be absent or null. */

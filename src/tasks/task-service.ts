@@ -11,19 +11,19 @@
 
 import { Pace } from "#clients/pace.ts";
 import type { StartOutcome, TaskDefinition, TaskStats } from "#engine/ports.ts";
-import { dotOfScript } from "#engine/running/dot.ts";
+import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { put, remove, type Write } from "#storage/store.ts";
 import type { ScriptResult, Var } from "#tick/environment.ts";
 import { varValues } from "#tick/vars.ts";
-import { deleteOwnTopics } from "./alerts/own-topics.ts";
 import { SharedTaskRows, type TaskEdit } from "./cluster/shared-task-rows.ts";
 import { taskKey } from "./cluster/shared-tasks.ts";
 import { checkScript, dbrpsOfChanged, dbrpsOfNew } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
 import { KeyedLock } from "./keyed-lock.ts";
+import { deleteOwnTopics } from "./orphans/inline-topics.ts";
 import type { Spread, StartCheck, TaskServices } from "./ports.ts";
 import { untilStored } from "./running-jobs.ts";
 import type { TaskChange } from "./task-change.ts";

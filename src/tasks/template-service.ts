@@ -8,7 +8,7 @@
  */
 
 import { Pace } from "#clients/pace.ts";
-import { dotOfScript } from "#engine/running/dot.ts";
+import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { put, remove, type Write } from "#storage/store.ts";

@@ -5,7 +5,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { assignmentProblem, methodProblem } from "./arguments.ts";
-import { callAdvice, commaAdvice, valueAdvice } from "./call-advice.ts";
+import { callAdvice, commaAdvice, valueAdvice } from "./call-hints.ts";
 import { TickError } from "./diagnostic.ts";
 import type {
   NodeDefinition,
@@ -28,7 +28,7 @@ import {
   specOf,
   type Target,
   unknownMember,
-} from "./members.ts";
+} from "./property-lookup.ts";
 import type { OpenedObject } from "./scope.ts";
 import type { Call, ChainOperator, Identifier, Reference } from "./syntax/ast.ts";
 import { formatExpression } from "./syntax/format.ts";

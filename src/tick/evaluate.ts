@@ -6,9 +6,9 @@
  * pipeline or fails at one place. `vetScript` goes on after failures to report as many as make sense.
  */
 
+import { nearestName } from "#lib/did-you-mean.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { neg } from "#lib/int64.ts";
-import { nearestName } from "#lib/nearest-name.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { methodProblem } from "./arguments.ts";
 import { ChainEvaluator } from "./chain.ts";
@@ -26,12 +26,12 @@ import { builtins } from "./functions/builtins.ts";
 import type { FunctionSpec, LambdaServices } from "./functions/spec.ts";
 import { FunctionState } from "./functions/state.ts";
 import { Graph } from "./graph.ts";
-import { certainProblemOf } from "./lambda/certain-problem.ts";
 import { interpret } from "./lambda/interpreter.ts";
 import { Regex } from "./lambda/regex.ts";
 import { EMPTY_SCOPE } from "./lambda/scope.ts";
 import { LambdaError, type LambdaType, type LambdaValue } from "./lambda/value.ts";
 import { ERRORS_MAX } from "./limits.ts";
+import { certainProblemOf } from "./lint/static-errors.ts";
 import { Resolver } from "./resolve.ts";
 import { ScriptScope, type ScriptValue } from "./scope.ts";
 import type {

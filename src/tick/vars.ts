@@ -5,7 +5,7 @@
  * value has `null`.
  */
 
-import { withKnownNames } from "#lib/any-case.ts";
+import { withKnownNames } from "#lib/case-insensitive.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { quoteGo } from "#lib/formats/go-quote.ts";

@@ -6,7 +6,7 @@
  */
 
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import type { UdfArgument, UdfSpec } from "#engine/outside-ports.ts";
+import type { UdfArgument, UdfSpec } from "#engine/io-ports.ts";
 import type { BatchBegin } from "#engine/receiver.ts";
 import { timeToNanos } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";

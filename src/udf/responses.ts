@@ -7,7 +7,7 @@
  */
 
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import type { UdfBatch, UdfInfo, UdfValueType } from "#engine/outside-ports.ts";
+import type { UdfBatch, UdfInfo, UdfValueType } from "#engine/io-ports.ts";
 import { fromBigInt } from "#lib/int64.ts";
 import { type Time, timeFromNanos } from "#lib/time.ts";
 import type { Dimensions } from "#model/group.ts";

@@ -5,7 +5,7 @@
  * make all writers wait for it.
  */
 
-import type { OpenUdf, UdfReceiver, UdfSpec } from "#engine/outside-ports.ts";
+import type { OpenUdf, UdfReceiver, UdfSpec } from "#engine/io-ports.ts";
 import type { BatchBegin } from "#engine/receiver.ts";
 import type { Cancel } from "#lib/clock.ts";
 import type { Group } from "#model/group.ts";

@@ -5,7 +5,7 @@
  * node has a program of its own, or a connection of its own to the socket.
  */
 
-import type { OpenUdf, UdfInfo, UdfReceiver, UdfSource, UdfSpec } from "#engine/outside-ports.ts";
+import type { OpenUdf, UdfInfo, UdfReceiver, UdfSource, UdfSpec } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";

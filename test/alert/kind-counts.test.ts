@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { KindCounts } from "#alert/delivery/reports/kind-counts.ts";
 import { KIND_COUNTS_MAX } from "#alert/limits.ts";
+import { KindCounts } from "#delivery/reports/kind-counts.ts";
 
 test("counts per name and tags, up to a number of series", () => {
   const counts = new KindCounts();

@@ -1,15 +1,15 @@
 /** Builders and fakes for the alert room's tests. */
 
-import { AlertService } from "#alert/alert-service.ts";
-import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import type { Delivery, HandlerKind, HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import { CRITICAL, type Level } from "#alert/level.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits } from "#alert/limits.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { OwedEvent, OwedStore, Ownership, Told, TopicStore } from "#alert/ports.ts";
-import { owedEvents } from "#cluster/ownership/kinds.ts";
+import { AlertService } from "#delivery/alert-service.ts";
+import { owedEvents } from "#delivery/ownership/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type Log, type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";

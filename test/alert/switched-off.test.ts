@@ -1,7 +1,7 @@
 /** Services that handlers need and that are switched off. */
 
 import { expect, test } from "bun:test";
-import { SwitchedOff } from "#alert/switched-off.ts";
+import { SwitchedOff } from "#alert/disabled-services.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 
 const kinds = (...names: readonly string[]) =>

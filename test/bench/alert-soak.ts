@@ -9,13 +9,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AlertService } from "#alert/alert-service.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { alertCompletions, pendingAlerts } from "#cluster/ownership/kinds.ts";
-import { OwnershipService } from "#cluster/ownership/ownership-service.ts";
 import type { MemberId, Rpc } from "#cluster/ports.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";
+import { AlertService } from "#delivery/alert-service.ts";
+import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
+import { alertCompletions, pendingAlerts } from "#delivery/ownership/tables.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { silentLog } from "#lib/log.ts";
 import { timeFromNanos } from "#lib/time.ts";

@@ -7,7 +7,7 @@
  */
 
 import { SeededRandom } from "#lib/random.ts";
-import { LineProtocolReader, type ReadOptions } from "#model/line-protocol.ts";
+import { LineProtocolReader, type ReadOptions } from "#model/line-protocol/line-protocol.ts";
 import type { Series } from "#model/series.ts";
 import { SeriesTable } from "#model/series-table.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { sectionOf } from "#cli/process/program-section.ts";
-import { pagesOfSection, unwritableParts } from "#cli/process/start-pages.ts";
+import { pagesOfSection, unwritableParts } from "#cli/process/release-startup-memory.ts";
 
 const FILE = "/usr/bin/kapacitor";
 const MAPS = `00200000-01a39000 r--p 00000000 fe:00 396342   ${FILE}
@@ -40,7 +40,7 @@ test("a section of a program has its place, and other files have none", () => {
 test("a process goes on with less resident memory of its file", () => {
   const script = `
     import { readFileSync } from "node:fs";
-    import { returnStartPages } from "${join(import.meta.dir, "../../src/cli/process/start-pages.ts")}";
+    import { returnStartPages } from "${join(import.meta.dir, "../../src/cli/process/release-startup-memory.ts")}";
     import { silentLog } from "${join(import.meta.dir, "../../src/lib/log.ts")}";
     const resident = () => Number(/RssFile:\\s+(\\d+)/.exec(readFileSync("/proc/self/status", "utf8"))[1]);
     const before = resident();

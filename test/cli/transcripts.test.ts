@@ -26,7 +26,7 @@ import type { HttpServices } from "#http/services.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
 import { FakeQueries } from "#test/support/fake-outside.ts";
 import { RecordingWorld } from "#test/tasks/recording-world.ts";
-import { definitionServices } from "./definitions/world.ts";
+import { definitionServices } from "./apply/world.ts";
 import { type Ran, runCli } from "./support.ts";
 
 const updating = process.env["UPDATE_TRANSCRIPTS"] === "1";

@@ -1,11 +1,11 @@
 import { describe, expect, spyOn, test } from "bun:test";
+import { ApiClient } from "#cli/api-client/api.ts";
 import { parseDbrp } from "#cli/arguments/dbrp-flag.ts";
 import { UrlError, UsageError } from "#cli/command.ts";
 import { columnWidth, formatLocalTime, formatServerTime, left, right } from "#cli/output/output.ts";
 import { takeOutputForm } from "#cli/output/output-form.ts";
 import { formatSize } from "#cli/output/size.ts";
 import { formatVar } from "#cli/output/var-value.ts";
-import { ApiClient } from "#cli/server/api.ts";
 import { readDefinition, readVars } from "#lib/formats/definition-file.ts";
 import { SELF_SIGNED_CERT, SELF_SIGNED_KEY } from "#test/handlers/self-signed.ts";
 import { runCli } from "./support.ts";

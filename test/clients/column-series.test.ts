@@ -6,7 +6,7 @@ import { CHUNK_ROWS, SERIES_ROWS_MAX } from "#clients/influx/limits.ts";
 import { type InfluxSeries, parseAnswer } from "#clients/influx/result.ts";
 import { streamSeries } from "#clients/influx/stream-series.ts";
 import { Pace } from "#clients/pace.ts";
-import type { ResultSeries } from "#engine/outside-ports.ts";
+import type { ResultSeries } from "#engine/io-ports.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { formatTime } from "#lib/time.ts";
 import { allPoints } from "#test/support/fake-outside.ts";

@@ -8,7 +8,7 @@
 
 import { afterAll, beforeEach, describe, expect, test } from "bun:test";
 import { InfluxClient, type InfluxClientOptions } from "#clients/influx/client.ts";
-import { bucketsOf, databaseOf, generationOf } from "#clients/influx/generations.ts";
+import { bucketsOf, databaseOf, generationOf } from "#clients/influx/versions.ts";
 import { WriteBuffer } from "#clients/influx/write-buffer.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { silentLog } from "#lib/log.ts";

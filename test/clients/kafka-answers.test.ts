@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { Cluster } from "kafkajs";
-import { PartialAnswers } from "#clients/kafka/partial-answers.ts";
+import { PartialAnswers } from "#clients/kafka/partial-responses.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const TYPES: Readonly<Record<number, string>> = {

@@ -1,7 +1,7 @@
 /** Places for work that goes on at once. */
 
 import { expect, test } from "bun:test";
-import { Slots } from "#clients/slots.ts";
+import { Slots } from "#lib/semaphore.ts";
 
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 20; i++) await Promise.resolve();

@@ -11,7 +11,7 @@ import { systemClock } from "#daemon/process/system.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo, silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { formatPoint } from "#model/line-protocol-format.ts";
+import { formatPoint } from "#model/line-protocol/format.ts";
 import fc from "#test/support/fc.ts";
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 import { point } from "#test/support/points.ts";
@@ -186,7 +186,7 @@ describe.skipIf(missing !== undefined)(
         maxLength: 8,
       });
       // InfluxDB keeps the backslash that a line feed is written behind in names, and InfluxQL has no form for either line end.
-      // A backslash before what may be escaped it takes for an escape (line-protocol-format.ts).
+      // A backslash before what may be escaped it takes for an escape (format.ts).
       const word = text.filter((word) => !/[\r\n]|\\(["= ,\\]|$)/.test(word));
       let at = 0;
       let compared = 0;

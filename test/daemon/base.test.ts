@@ -13,8 +13,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadConfig } from "#config/load.ts";
+import { isBlocked, parseCidrs } from "#daemon/adapters/cidrs.ts";
 import { STOP_TIME_MAX_MS } from "#daemon/limits.ts";
-import { isBlocked, parseCidrs } from "#daemon/outside/cidrs.ts";
 import { directoryProblem } from "#daemon/process/directory-problem.ts";
 import { Identity } from "#daemon/process/identity.ts";
 import { writePidFile } from "#daemon/process/pid-file.ts";

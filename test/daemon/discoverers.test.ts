@@ -5,10 +5,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadConfig } from "#config/load.ts";
+import { checkSource } from "#daemon/adapters/check-source.ts";
 import { discovererOf } from "#daemon/discoverers.ts";
-import { checkSource } from "#daemon/outside/check-source.ts";
 import { systemClock } from "#daemon/process/system.ts";
-import { DiscoveryMock } from "#test/support/clouds/discovery-mock.ts";
+import { DiscoveryMock } from "#test/support/cloud/discovery-mock.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-discovery-"));
 const keyFile = join(scratch, "key.json");

@@ -1,8 +1,8 @@
 /** The definition of a task warns of conditions, alerts and vars that are valid, but have no effect. */
 
 import { expect, test } from "bun:test";
-import { doubtAdvice } from "#daemon/doubt-advice.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
+import { doubtAdvice } from "#tasks/lint/warning-hints.ts";
 
 const environment = offlineEnvironment();
 

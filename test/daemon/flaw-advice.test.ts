@@ -1,8 +1,8 @@
 /** The definition of a task warns of templates that can never work, with their places. */
 
 import { expect, test } from "bun:test";
-import { flawAdvice } from "#daemon/flaw-advice.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
+import { flawAdvice } from "#tasks/lint/error-hints.ts";
 
 const environment = offlineEnvironment();
 

@@ -4,7 +4,7 @@
 
 import { describe, expect, test } from "bun:test";
 import type { MemberId } from "#cluster/ports.ts";
-import { readOriginal, type Taken } from "../../src/daemon/original-database.ts";
+import { readOriginal, type Taken } from "../../src/daemon/bolt-import.ts";
 
 const taker = { member: "6ba7b810-9dad-41d1-80b4-00c04fd430c8" as MemberId, nowMs: 1_000 };
 

@@ -7,7 +7,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";
-import { Outside } from "#daemon/outside/outside.ts";
+import { Outside } from "#daemon/adapters/engine-adapters.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";

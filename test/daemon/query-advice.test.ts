@@ -2,10 +2,10 @@
 
 import { afterAll, expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";
+import { PrometheusQueries } from "#daemon/adapters/prometheus-queries.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
-import { PrometheusQueries } from "#daemon/outside/prometheus-queries.ts";
-import { queryAdvice } from "#daemon/query-advice.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { queryAdvice } from "#tasks/lint/query-hints.ts";
 import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 

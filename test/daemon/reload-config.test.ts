@@ -10,7 +10,7 @@ import { ConfigReload } from "#daemon/reload-config.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";
-import { configurationTables } from "../../scripts/parts/manual/configuration.ts";
+import { configurationTables } from "../../scripts/lib/manual/configuration.ts";
 
 const FILE = `data_dir = "/d"
 [logging]

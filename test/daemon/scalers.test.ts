@@ -4,16 +4,16 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:tes
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { profileKeys, RoleKeys } from "#clients/clouds/aws-credentials.ts";
-import { awsUrl } from "#clients/clouds/aws-url.ts";
-import { accessFromPod, KubernetesApi } from "#clients/clouds/kubernetes.ts";
+import { profileKeys, RoleKeys } from "#clients/cloud/aws-credentials.ts";
+import { awsUrl } from "#clients/cloud/aws-url.ts";
+import { accessFromPod, KubernetesApi } from "#clients/cloud/kubernetes.ts";
 import { loadConfig } from "#config/load.ts";
-import { awsCredentials } from "#daemon/outside/cloud-access.ts";
-import { Scalers } from "#daemon/outside/scalers.ts";
+import { awsCredentials } from "#daemon/adapters/cloud-access.ts";
+import { Scalers } from "#daemon/adapters/scalers.ts";
 import { systemClock } from "#daemon/process/system.ts";
-import type { ScalerSpec } from "#engine/outside-ports.ts";
+import type { ScalerSpec } from "#engine/io-ports.ts";
 import { freePort } from "#test/handlers/support.ts";
-import { CloudMock } from "#test/support/clouds/cloud-mock.ts";
+import { CloudMock } from "#test/support/cloud/cloud-mock.ts";
 import { LONE_DUTIES } from "#test/support/fake-outside.ts";
 
 const { signal } = new AbortController();

@@ -1,11 +1,11 @@
 /** The manual inside the program: in the terminal and at `/docs`. */
 
 import { describe, expect, test } from "bun:test";
-import { answerManual } from "#http/pages/manual.ts";
-import { GUARDS } from "#http/pages/policy.ts";
-import { KNOWN_AS } from "#manual/known-as.ts";
+import { answerManual } from "#http/static/manual.ts";
+import { GUARDS } from "#http/static/policy.ts";
 import { PAGES } from "#manual/pages.ts";
 import { anchorOf, headingsOf } from "#manual/parts.ts";
+import { KNOWN_AS } from "#manual/synonyms.ts";
 import { runCli } from "#test/cli/support.ts";
 
 describe("kapacitor help", () => {

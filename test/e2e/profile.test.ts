@@ -12,7 +12,7 @@ import {
   folderLines,
   heapLines,
   profileLines,
-} from "../../scripts/parts/profile-summary.ts";
+} from "../../scripts/lib/profile-summary.ts";
 
 function profile(...words: readonly string[]) {
   const run = Bun.spawnSync([process.execPath, "scripts/profile.ts", ...words]);

@@ -60,9 +60,9 @@ test("a CPU profile names what reads points, in the form of pprof and of browser
   for (; samples.length < SAMPLES_MIN; { nodes, samples } = await tree()) seconds *= 2;
   const packed = await whileWriting(get(`profile?seconds=${seconds}`));
   const texts = textsOf(gunzipSync(await packed.arrayBuffer()));
-  expect(texts).toContain("src/model/line-protocol.ts");
+  expect(texts).toContain("src/model/line-protocol/line-protocol.ts");
   expect(texts.filter((text) => text.includes("../"))).toEqual([]);
-  expect(JSON.stringify(nodes)).toContain("src/model/line-protocol.ts");
+  expect(JSON.stringify(nodes)).toContain("src/model/line-protocol/line-protocol.ts");
 });
 
 test("there is one CPU profile at a time, and one whose client goes makes room", async () => {

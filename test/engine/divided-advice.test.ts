@@ -1,7 +1,7 @@
 /** Advice about nodes that do not fit a source whose points members divide among them. */
 
 import { expect, test } from "bun:test";
-import { dividedAdvice } from "#engine/running/divided-advice.ts";
+import { dividedAdvice } from "#engine/runtime/partition-lint.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { dotOfScript } from "#engine/running/dot.ts";
+import { dotOfScript } from "#engine/runtime/dot.ts";
 import { TestEngine } from "#test/support/engine.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 

@@ -6,7 +6,7 @@ import type { WriteOutcome } from "#engine/ports.ts";
 import { Forwarding } from "#engine/receiver.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
-import { keyOfTags, SentPointsCursor, SentSeries } from "#model/reading/sent-points.ts";
+import { keyOfTags, SentPointsCursor, SentSeries } from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
 

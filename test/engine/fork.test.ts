@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { type FieldNeeds, NO_FIELDS } from "#engine/running/field-needs.ts";
-import { Fork, type ForkTarget } from "#engine/running/fork.ts";
+import { Fork, type ForkTarget } from "#engine/runtime/fork.ts";
+import { type FieldNeeds, NO_FIELDS } from "#engine/runtime/projection.ts";
 import { TestEngine } from "#test/support/engine.ts";
 import { point } from "#test/support/points.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, test } from "bun:test";
-import { NO_FIELDS } from "#engine/running/field-needs.ts";
+import { NO_FIELDS } from "#engine/runtime/projection.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { Point } from "#model/point.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";

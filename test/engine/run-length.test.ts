@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "#engine/limits.ts";
-import { RunLength } from "#engine/running/run-length.ts";
+import { RunLength } from "#engine/runtime/batch-size.ts";
 
 /** The length of a run after `runs` runs whose points cost `ms` each. */
 function after(runs: number, ms: number, run = new RunLength()): number {

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from "bun:test";
-import { Fork, type ForkTarget } from "#engine/running/fork.ts";
+import { Fork, type ForkTarget } from "#engine/runtime/fork.ts";
 import { Point } from "#model/point.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { internShape } from "#model/shape.ts";

@@ -5,7 +5,7 @@
 
 import { describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
-import { tagConditionOf } from "#engine/running/tag-condition.ts";
+import { tagConditionOf } from "#engine/runtime/tag-condition.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";

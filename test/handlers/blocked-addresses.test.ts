@@ -1,7 +1,7 @@
 /** Requests never reach a blocked address: not by name, not in another spelling, not through a redirect. */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
-import { isBlocked, parseCidrs } from "#daemon/outside/cidrs.ts";
+import { isBlocked, parseCidrs } from "#daemon/adapters/cidrs.ts";
 import { NOBODY_PORT } from "#test/support/nobody.ts";
 import { HttpReceiver, open, send, services, TcpReceiver } from "./support.ts";
 

@@ -8,7 +8,7 @@ import { HandlerKinds } from "#alert/handler-kinds.ts";
 import { INFO, OK, WARNING } from "#alert/level.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { httpOutcome } from "#handlers/http/http-outcome.ts";
-import { saidBy } from "#handlers/http/said.ts";
+import { saidBy } from "#handlers/http/response.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { withoutSecrets } from "#handlers/options/secrets.ts";
 import { cutBytes } from "#handlers/service-handler.ts";

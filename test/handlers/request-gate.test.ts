@@ -1,7 +1,7 @@
 /** Nobody waits for a receiver that is not theirs. */
 
 import { describe, expect, test } from "bun:test";
-import { SENT } from "#alert/delivery/outcome.ts";
+import { SENT } from "#alert/outcome.ts";
 import { sendHttp } from "#handlers/http/http-sender.ts";
 import { RequestGate } from "#handlers/http/request-gate.ts";
 import { ORIGIN_REQUESTS_MAX } from "#handlers/limits.ts";

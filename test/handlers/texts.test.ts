@@ -1,7 +1,6 @@
 /** Texts on their way to services: cut at a character, in pieces, with users' values escaped. Whatever they hold. */
 
 import { describe, expect, test } from "bun:test";
-import { cutText, cutToBytes, fittingBody, pieces, shortKey } from "#handlers/text/cut.ts";
 import {
   ENTITY_MARKUP,
   escapeValues,
@@ -9,6 +8,7 @@ import {
   TELEGRAM_MARKDOWN,
   TELEGRAM_MARKDOWN_2,
 } from "#handlers/text/markup.ts";
+import { cutText, cutToBytes, fittingBody, pieces, shortKey } from "#handlers/text/truncate.ts";
 import fc from "#test/support/fc.ts";
 import { event } from "../alert/support.ts";
 

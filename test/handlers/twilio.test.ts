@@ -2,9 +2,9 @@
 
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
-import { readAlertOptions } from "#engine/alerting/alert-options.ts";
+import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { twilio } from "#handlers/kinds/twilio.ts";
-import { spokenText } from "#handlers/text/spoken.ts";
+import { spokenText } from "#handlers/text/speech.ts";
 import fc from "#test/support/fc.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { HttpReceiver, open, send, services } from "./support.ts";

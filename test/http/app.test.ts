@@ -4,8 +4,8 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { UserService } from "#auth/user-service.ts";
 import { createApp } from "#http/app.ts";
 import { URL_LENGTH_MAX, WRITES_IN_FLIGHT_MAX } from "#http/limits.ts";
-import { firstJson, readBody, unpack } from "#http/request/body.ts";
-import { cleanPath } from "#http/request/request-path.ts";
+import { firstJson, readBody, unpack } from "#http/middleware/body.ts";
+import { cleanPath } from "#http/middleware/request-path.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 const root = "http://localhost/kapacitor/v1";

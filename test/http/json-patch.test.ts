@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { PATCH_OPERATIONS_MAX } from "#http/limits.ts";
-import { applyPatch } from "#http/request/json-patch.ts";
+import { applyPatch } from "#http/middleware/json-patch.ts";
 
 describe("applyPatch", () => {
   // The first rows are the examples of RFC 6902, appendix A.

@@ -13,7 +13,7 @@ import {
   URL_LENGTH_MAX,
   WRITE_BODY_BYTES_MAX,
 } from "#http/limits.ts";
-import { unfinishedBodies } from "#http/request/body.ts";
+import { unfinishedBodies } from "#http/middleware/body.ts";
 import { GLOB_LENGTH_MAX } from "#lib/limits.ts";
 import { type FakeServices, fakeServices } from "./support/fake-services.ts";
 

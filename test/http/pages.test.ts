@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
-import type { PageFiles } from "#http/pages/web-pages.ts";
+import type { PageFiles } from "#http/static/web-pages.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
 const FILES: Readonly<Record<string, string>> = {

@@ -8,8 +8,8 @@ import {
   WHOLE_BODY_BYTES_MAX,
   WRITES_IN_FLIGHT_MAX,
 } from "#http/limits.ts";
-import { readBody, releaseBody } from "#http/request/body.ts";
-import { BodyBudget } from "#http/request/body-budget.ts";
+import { readBody, releaseBody } from "#http/middleware/body.ts";
+import { BodyBudget } from "#http/middleware/body-budget.ts";
 import { type Listening, listen } from "#http/server.ts";
 import { fakeServices } from "./support/fake-services.ts";
 

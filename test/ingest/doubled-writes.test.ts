@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
-import { DoubledWrites, type Way } from "#ingest/subscriptions/doubled-writes.ts";
+import { DoubledWrites, type Way } from "#ingest/subscriptions/write-dedup.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const chunk = (text: string, db = "db"): WriteChunk => ({

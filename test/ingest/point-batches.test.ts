@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { NumberSeries } from "#ingest/known-series.ts";
 import { OVERLOAD_PAUSE_MS } from "#ingest/limits.ts";
-import type { SentPoint } from "#model/reading/sent-points.ts";
+import type { SentPoint } from "#model/line-protocol/structured-points.ts";
 import { until } from "#test/support/until.ts";
 import { TakenPoints } from "./support/taken-points.ts";
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { Type } from "@sinclair/typebox";
-import { knownName, withSchemaNames } from "#lib/any-case.ts";
+import { knownName, withSchemaNames } from "#lib/case-insensitive.ts";
 import { readDefinition } from "#lib/formats/definition-file.ts";
 
 test("an exact name wins over one in another case", () => {

@@ -1,7 +1,7 @@
 /** People may see addresses, but not what proves who asks. */
 
 import { expect, test } from "bun:test";
-import { maskedAddress, maskedValue } from "#lib/http/masked-address.ts";
+import { maskedAddress, maskedValue } from "#lib/http/redact-url.ts";
 
 test.each([
   ["http://u:pw@h/a", "http://u:REDACTED@h/a"],

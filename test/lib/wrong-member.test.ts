@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { Type } from "@sinclair/typebox";
-import { wrongMember } from "#lib/formats/wrong-member.ts";
+import { wrongMember } from "#lib/formats/schema-error.ts";
 
 const maybeEmpty = <T extends Parameters<typeof Type.Optional>[0]>(schema: T) =>
   Type.Optional(Type.Union([schema, Type.Null()]));

@@ -1,10 +1,10 @@
 /** The fast reader of known lines against the complete reader, which is the specification. */
 
 import { expect, test } from "bun:test";
-import { LineProtocolReader, type ReadOptions } from "#model/line-protocol.ts";
+import { LineProtocolReader, type ReadOptions } from "#model/line-protocol/line-protocol.ts";
+import { OTHERS_LATER } from "#model/line-protocol/point-cursor.ts";
+import { sameBytes } from "#model/line-protocol/words.ts";
 import type { Point } from "#model/point.ts";
-import { OTHERS_LATER } from "#model/reading/point-cursor.ts";
-import { sameBytes } from "#model/reading/words.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";

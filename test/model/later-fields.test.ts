@@ -1,9 +1,9 @@
 /** Fields that are read when somebody asks for them are those that would have been read at once. */
 
 import { expect, test } from "bun:test";
-import { LineProtocolReader, type ReadOptions } from "#model/line-protocol.ts";
+import { LineProtocolReader, type ReadOptions } from "#model/line-protocol/line-protocol.ts";
+import { OTHERS_LATER } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
-import { OTHERS_LATER } from "#model/reading/point-cursor.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";

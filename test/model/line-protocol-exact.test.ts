@@ -2,9 +2,9 @@
 
 import { expect, test } from "bun:test";
 import { ZERO_TIME } from "#lib/time.ts";
-import { LineProtocolReader } from "#model/line-protocol.ts";
-import { unwritable, unwritableFields } from "#model/line-protocol-exact.ts";
-import { formatPoint } from "#model/line-protocol-format.ts";
+import { unwritable, unwritableFields } from "#model/line-protocol/exact.ts";
+import { formatPoint } from "#model/line-protocol/format.ts";
+import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { Point } from "#model/point.ts";
 import { pointText } from "#model/point-text.ts";
 import { makeSeries } from "#model/series.ts";

@@ -6,8 +6,8 @@
 import { describe, expect, test } from "bun:test";
 import { timeFromNanos, timeToNanos } from "#lib/time.ts";
 import { LINE_ERRORS_MAX, LINE_FIELDS_MAX } from "#model/limits.ts";
-import { LineProtocolReader, type ReadOptions } from "#model/line-protocol.ts";
-import { formatPoint, type LinePrecision } from "#model/line-protocol-format.ts";
+import { formatPoint, type LinePrecision } from "#model/line-protocol/format.ts";
+import { LineProtocolReader, type ReadOptions } from "#model/line-protocol/line-protocol.ts";
 import { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 import { SeriesTable } from "#model/series-table.ts";

@@ -1,7 +1,7 @@
 /** Interning of series: one object per tag set, whatever its spelling, and the bounds. */
 
 import { expect, test } from "bun:test";
-import { LineProtocolReader } from "#model/line-protocol.ts";
+import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import type { Series } from "#model/series.ts";
 import { OTHER_MEASUREMENTS, SeriesTable, type SeriesTableOptions } from "#model/series-table.ts";
 

@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { isNewWord } from "#cluster/words/known-words.ts";
+import { isNewWord } from "#cluster/capabilities/peer-capabilities.ts";
 import { LoadFeed, outcomeOf } from "../../scripts/benches/load-feed.ts";
 import { TestCluster } from "../../scripts/lab/cluster-lab.ts";
 import { cli } from "../../scripts/lab/lab.ts";
@@ -32,7 +32,7 @@ test.each(RELEASED)("no route, flag, key, option or property of release %s is go
 /** The released version knew them by name alone: scripts with them did not run. */
 const NAMES_ONLY = /^node (ec2|k8s|swarm)Autoscale$/;
 
-test("what definitions may say that members of the released version do not know has its line in new-words.ts", () => {
+test("what definitions may say that members of the released version do not know has its line in capabilities.ts", () => {
   const released = surfaceOf("0ee3ea4").filter((line) => !NAMES_ONLY.test(line));
   const said = surface().filter((line) => /^(handler|handler-key|node|function) /.test(line));
   expect(said.length).toBeGreaterThan(500);

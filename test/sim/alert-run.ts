@@ -8,7 +8,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { formatHostPort } from "#cluster/messages/ip.ts";
-import type { PlantedAlertBug } from "#cluster/ownership/planted.ts";
+import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { AlertPlan, RaisedEvent } from "./faults/alert-plan.ts";
 import { AlertProgram } from "./faults/alert-program.ts";

@@ -9,8 +9,8 @@
  */
 
 import { describe, expect, test } from "bun:test";
-import type { PlantedAlertBug } from "#cluster/ownership/planted.ts";
 import type { PlantedBug } from "#cluster/swim/core.ts";
+import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { sized } from "#test/support/full.ts";
 import { runBatch } from "./batch.ts";
 import { FIXED_SEEDS } from "./fixed-seeds.ts";

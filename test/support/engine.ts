@@ -10,7 +10,7 @@ import type {
   TaskDefinition,
   WriteOutcome,
 } from "#engine/ports.ts";
-import type { TaskLimits } from "#engine/running/task-budget.ts";
+import type { TaskLimits } from "#engine/runtime/task-budget.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { type Clock, VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";

@@ -34,7 +34,7 @@ import type {
   UdfReceiver,
   UdfSource,
   UdfSpec,
-} from "#engine/outside-ports.ts";
+} from "#engine/io-ports.ts";
 import { formatTime } from "#lib/time.ts";
 import type { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";

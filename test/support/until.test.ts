@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readReport, slowest } from "../../scripts/parts/test-report.ts";
+import { readReport, slowest } from "../../scripts/lib/test-report.ts";
 import { logsOf } from "./daemon-log.ts";
 import { found, until } from "./until.ts";
 

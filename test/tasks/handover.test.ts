@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { Handover } from "#tasks/cluster/handover.ts";
+import { Handover } from "#lib/async-channel.ts";
 
 test("the producer waits until each item was taken", async () => {
   const seen: string[] = [];

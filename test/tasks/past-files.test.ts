@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { VirtualClock } from "#lib/clock.ts";
+import { PastFiles } from "#tasks/backtest/history-files.ts";
 import { PAST_FILES_MAX, PAST_KEPT_MS } from "#tasks/backtest/limits.ts";
-import { PastFiles } from "#tasks/backtest/past-files.ts";
 
 function open() {
   const clock = new VirtualClock();

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { backtestOffline, caseOffline } from "#daemon/offline/offline-backtest.ts";
-import type { BatchSource } from "#engine/outside-ports.ts";
+import type { BatchSource } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";

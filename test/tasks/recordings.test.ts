@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { existsSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { ZERO_TIME } from "#lib/time.ts";
-import { keyOfTags, SentPointsCursor, SentSeries } from "#model/reading/sent-points.ts";
+import { keyOfTags, SentPointsCursor, SentSeries } from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { put, StorageError } from "#storage/store.ts";
 import { RECORDING_BACKLOG_CHARS_MAX, RECORDINGS_RUNNING_MAX } from "#tasks/recordings/limits.ts";

@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { deflateRawSync, gzipSync } from "node:zlib";
 import { offlineSurroundings } from "#daemon/offline/offline-cases.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { type RecordedRun, runRecording } from "#tasks/case/run-recording.ts";
 import { FROM_LAST_QUERY, openBatchRecording } from "#tasks/recordings/batch-reader.ts";
 import type { RecordedBatch } from "#tasks/recordings/recorded-batch.ts";
 import { RecordingError } from "#tasks/recordings/recording-error.ts";
 import { readRecordedLines } from "#tasks/recordings/recording-reader.ts";
 import { ZipError } from "#tasks/recordings/zip-file.ts";
+import { type RecordedRun, runRecording } from "#tasks/test-runner/run-recording.ts";
 import fc from "#test/support/fc.ts";
 import { unzip } from "./unzip.ts";
 

@@ -3,8 +3,8 @@
  * network, each with its own store and a fake engine.
  */
 
-import { TaskReplication } from "#cluster/replicate/task-replication.ts";
-import { TaskRunners } from "#cluster/replicate/task-runners.ts";
+import { TaskReplication } from "#cluster/replication/task-replication.ts";
+import { TaskRunners } from "#cluster/replication/task-runners.ts";
 import type { HttpServices } from "#http/services.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";

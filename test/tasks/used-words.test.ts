@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { wordsOfScript } from "#tasks/used-words.ts";
+import { wordsOfScript } from "#tasks/required-capabilities.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 
 const environment = makeTickEnvironment({

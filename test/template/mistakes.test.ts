@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { BODY_SAMPLE, templateFlaws } from "#alert/handler-templates.ts";
-import { ALERT_PROPERTIES } from "#engine/alerting/alert-options.ts";
+import { ALERT_PROPERTIES } from "#engine/alert-node/alert-options.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 
 function flawsOf(name: string, text: string): readonly string[] {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "#lib/random.ts";
 import { builtins } from "#tick/functions/builtins.ts";
-import { certainProblem } from "#tick/lambda/certain-problem.ts";
 import { compileLambda } from "#tick/lambda/lambda.ts";
 import { binaryType } from "#tick/lambda/operators.ts";
 import type { LambdaType } from "#tick/lambda/value.ts";
 import { VARIANTS_MAX } from "#tick/limits.ts";
+import { certainProblem } from "#tick/lint/static-errors.ts";
 import type { BinaryOperator } from "#tick/syntax/ast.ts";
 import { parseExpression } from "#tick/syntax/parser.ts";
 import vectors from "../golden/tick/lambda.json";

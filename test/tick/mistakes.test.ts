@@ -7,7 +7,7 @@
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { vetScript } from "#tick/evaluate.ts";
-import { scriptFlaws } from "#tick/flaws.ts";
+import { scriptFlaws } from "#tick/lint/errors.ts";
 
 const environment = offlineEnvironment();
 

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "#daemon/process/system.ts";
-import type { OpenUdf, UdfBatch, UdfSpec } from "#engine/outside-ports.ts";
+import type { OpenUdf, UdfBatch, UdfSpec } from "#engine/io-ports.ts";
 import { type Clock, VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { Group } from "#model/group.ts";

@@ -1,9 +1,9 @@
 /** The page of an alert explains from the server's records who was notified, and why others were not. */
 
 import { describe, expect, test } from "bun:test";
-import { answerOf, receiversOf } from "../../src/ui/event/answer.ts";
-import { type Known, linesOf, type TraceStep, toldOf } from "../../src/ui/event/story.ts";
-import type { LevelName, Silence } from "../../src/ui/server/answers.ts";
+import type { LevelName, Silence } from "../../src/ui/api/answers.ts";
+import { answerOf, receiversOf } from "../../src/ui/event/delivery-explanation.ts";
+import { type Known, linesOf, type TraceStep, toldOf } from "../../src/ui/event/timeline.ts";
 
 /** Of today: times of another day are shown with their date. */
 const NOON = new Date().setHours(12, 0, 0, 0);

@@ -1,9 +1,9 @@
 /** Critical alerts in the title of a tab, and the announcements of new ones. */
 
 import { expect, test } from "bun:test";
-import { criticalIn, News, newsWords } from "../../src/ui/frame/critical.ts";
-import { titleOf } from "../../src/ui/parts/title.ts";
-import type { EventList } from "../../src/ui/server/answers.ts";
+import type { EventList } from "../../src/ui/api/answers.ts";
+import { titleOf } from "../../src/ui/components/title.ts";
+import { criticalIn, News, newsWords } from "../../src/ui/layout/critical.ts";
 
 const list = (...ids: readonly string[]): EventList =>
   ({

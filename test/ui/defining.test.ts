@@ -1,7 +1,7 @@
 /** A handler's form: what is typed comes to the server as the kind takes it. */
 
 import { expect, test } from "bun:test";
-import { definitionOf, receiverWords, stepWords, typedOf } from "../../src/ui/handlers/defining.ts";
+import { definitionOf, receiverWords, stepWords, typedOf } from "../../src/ui/handlers/draft.ts";
 
 const kind = {
   name: "smtp",

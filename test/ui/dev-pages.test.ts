@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 const ROOT = join(import.meta.dir, "../..");
 const PROGRAM = `
-  const { embeddedPages } = await import("#http/pages/web-pages.ts");
+  const { embeddedPages } = await import("#http/static/web-pages.ts");
   const page = await embeddedPages("index.html");
   const text = page === undefined ? "" : new TextDecoder().decode(Bun.gunzipSync(page));
   const script = /src="(ui\\/app-[^"]+)"/.exec(text)?.[1] ?? "";
@@ -13,7 +13,7 @@ const PROGRAM = `
 `;
 
 test("a program that loads the pages first has them", () => {
-  const words = ["--preload", "./scripts/parts/dev-pages.ts", "-e", PROGRAM];
+  const words = ["--preload", "./scripts/lib/dev-pages.ts", "-e", PROGRAM];
   const { stdout, stderr } = Bun.spawnSync([process.execPath, ...words], { cwd: ROOT });
   expect(stderr.toString()).toBe("");
   expect(Number(stdout.toString())).toBeGreaterThan(10_000);

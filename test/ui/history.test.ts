@@ -1,8 +1,8 @@
 /** The page of the history: which time and which alerts are asked for, and a chart that a storm does not flatten. */
 
 import { describe, expect, test } from "bun:test";
-import { asked, SPANS, spanOf, stepOf } from "../../src/ui/history/asked.ts";
 import { topOf } from "../../src/ui/history/chart.tsx";
+import { asked, SPANS, spanOf, stepOf } from "../../src/ui/history/query.ts";
 
 const at = (day: number, hour: number): number => new Date(2026, 11, day, hour).getTime();
 const night = spanOf(new URLSearchParams("days=night"));

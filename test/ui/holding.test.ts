@@ -1,12 +1,12 @@
 /** The texts that name the person who has an alert, the next handler, and the handlers to which it can be handed. */
 
 import { describe, expect, test } from "bun:test";
+import { receiversFor } from "../../src/ui/acks/receivers-for.ts";
+import { whoLines } from "../../src/ui/acks/who-lines.ts";
 import { type Alert, alertOf } from "../../src/ui/alerts/alert.ts";
 import { filterOf } from "../../src/ui/alerts/filter/filter.ts";
 import { listingOf } from "../../src/ui/alerts/listing.ts";
-import { receiversFor } from "../../src/ui/holding/receivers-for.ts";
-import { whoLines } from "../../src/ui/holding/who-lines.ts";
-import type { Acknowledgement, ListedEvent, Told } from "../../src/ui/server/answers.ts";
+import type { Acknowledgement, ListedEvent, Told } from "../../src/ui/api/answers.ts";
 import { silencesOf } from "../../src/ui/silences/draft.ts";
 import { isCovered } from "../../src/ui/silences/matchers.ts";
 

@@ -12,7 +12,7 @@ import {
   listingOf,
   tallyOf,
 } from "../../src/ui/alerts/listing.ts";
-import type { LevelName, ListedEvent } from "../../src/ui/server/answers.ts";
+import type { LevelName, ListedEvent } from "../../src/ui/api/answers.ts";
 
 function alert(id: string, level: LevelName = "CRITICAL", more: Partial<ListedEvent> = {}): Alert {
   return alertOf({

@@ -1,9 +1,9 @@
 /** When somebody was awake: from the first notification until somebody had the alert. */
 
 import { expect, test } from "bun:test";
-import type { NightAlert } from "../../src/ui/morning/answers.ts";
-import { lanesOf } from "../../src/ui/morning/night-lanes.tsx";
-import { spanOf } from "../../src/ui/morning/past.ts";
+import type { NightAlert } from "../../src/ui/oncall-report/answers.ts";
+import { lanesOf } from "../../src/ui/oncall-report/night-lanes.tsx";
+import { spanOf } from "../../src/ui/oncall-report/past.ts";
 
 const at = (clock: string): string => `2027-03-16T${clock}:00.000Z`;
 const ms = (clock: string): number => Date.parse(at(clock));

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { VirtualClock } from "#lib/clock.ts";
-import { Poller } from "../../src/ui/server/poller.ts";
+import { Poller } from "../../src/ui/api/poller.ts";
 
 const EVERY_MS = 2_000;
 

@@ -1,10 +1,10 @@
 /** The names that pages show for receivers, and the common health of a rota whose people have handlers of their own. */
 
 import { expect, test } from "bun:test";
-import { receiverName, receiverNames } from "#alert/incidents/receiver-name.ts";
+import { receiverName, receiverNames } from "#alert/receiver-name.ts";
 import { alertOf, withoutFaults } from "../../src/ui/alerts/alert.ts";
+import type { Health } from "../../src/ui/api/answers.ts";
 import { withRotasJoined } from "../../src/ui/handlers/rota-handlers.ts";
-import type { Health } from "../../src/ui/server/answers.ts";
 
 test("people are called by their names, once whatever ways were used", () => {
   const handlers = ["ops", "night:anna", "night:anna:2", "night:ben"];

@@ -2,10 +2,10 @@
 
 import { describe, expect, test } from "bun:test";
 import { alertOf } from "../../src/ui/alerts/alert.ts";
+import type { Acknowledgement, LevelName } from "../../src/ui/api/answers.ts";
+import { whoHasIt } from "../../src/ui/event/ack-state.ts";
 import { hoursWith, stepsToCome } from "../../src/ui/event/planned.ts";
-import { type Known, linesOf, type TraceStep } from "../../src/ui/event/story.ts";
-import { whoHasIt } from "../../src/ui/event/who-has-it.ts";
-import type { Acknowledgement, LevelName } from "../../src/ui/server/answers.ts";
+import { type Known, linesOf, type TraceStep } from "../../src/ui/event/timeline.ts";
 
 const NOW = Date.parse("2026-12-22T03:12:00Z");
 const MINUTE = 60_000;

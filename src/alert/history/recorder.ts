@@ -11,8 +11,8 @@
 
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
+import type { Acknowledgement } from "../acks/acknowledgement.ts";
 import type { AlertEvent } from "../event.ts";
-import type { Acknowledgement } from "../incidents/acknowledgement.ts";
 import { type Level, OK } from "../level.ts";
 import { HISTORY_RECOVERED_MAX } from "../limits.ts";
 import type { TracedEvent, TraceStep } from "../trace.ts";

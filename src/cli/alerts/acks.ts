@@ -1,9 +1,9 @@
 /** `alert ack`, `alert unack`, `alert hand` and `alert note`: who has an alert, and what there is to say of it. */
 
+import { record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type CommandContext, UsageError } from "../command.ts";
 import { report } from "../output/output.ts";
-import { record, records, text } from "../server/api.ts";
 import { userName } from "../user-name.ts";
 
 export const NOTE_FLAGS = { user: "text" } as const;

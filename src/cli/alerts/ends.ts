@@ -1,12 +1,12 @@
 /** `alert end`, and what commands say of alerts that no task ends any more. */
 
 import { shellWord } from "#lib/formats/shell-word.ts";
+import { type JsonRecord, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type CommandContext, UsageError } from "../command.ts";
+import { visible } from "../output/escape-controls.ts";
 import { say } from "../output/messages.ts";
 import { report } from "../output/output.ts";
-import { visible } from "../output/visible.ts";
-import { type JsonRecord, record, records, text } from "../server/api.ts";
 import { userName } from "../user-name.ts";
 
 export const END_FLAGS = { task: "text", force: "boolean", user: "text" } as const;

@@ -1,11 +1,11 @@
 /** `alert history`: what happened, with the marks that people made. */
 
+import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { readMoment } from "../arguments/moment.ts";
+import { readMoment } from "../arguments/past-time.ts";
 import { type CommandContext, UsageError } from "../command.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { type JsonRecord, records, text } from "../server/api.ts";
 
 export const HISTORY_FLAGS = {
   since: "text",

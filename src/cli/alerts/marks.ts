@@ -1,11 +1,11 @@
 /** `alert mark`, `alert unmark` and `alert marks`: moments that people name in the history. */
 
+import { pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { readMoment } from "../arguments/moment.ts";
+import { readMoment } from "../arguments/past-time.ts";
 import { type CommandContext, UsageError } from "../command.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { pathPart, record, records, text } from "../server/api.ts";
 import { userName } from "../user-name.ts";
 
 export const MARK_FLAGS = { at: "text", user: "text" } as const;

@@ -1,10 +1,10 @@
 /** `oncall report`: what woke whom, when somebody had it, and what would have let people sleep. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
+import { record, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type CommandContext, UsageError } from "../command.ts";
 import { report } from "../output/output.ts";
-import { record, text } from "../server/api.ts";
 
 export const REPORT_FLAGS = { past: "text" } as const;
 

@@ -1,11 +1,11 @@
 /** `alert summary`: how many alerts a time had, how long they lasted, and who was the noisiest. */
 
+import { records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { readMoment } from "../arguments/moment.ts";
+import { readMoment } from "../arguments/past-time.ts";
 import { type CommandContext, UsageError } from "../command.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { records, text } from "../server/api.ts";
 
 export const SUMMARY_FLAGS = { since: "text", until: "text" } as const;
 

@@ -7,7 +7,7 @@
 
 import { type ArgsDef, type ParsedArgs, parseArgs } from "citty";
 import { parseGoBool } from "#config/go-values.ts";
-import { nearestName } from "#lib/nearest-name.ts";
+import { nearestName } from "#lib/did-you-mean.ts";
 import { HelpWanted, UsageError } from "../command.ts";
 
 /** A `list` may be given several times and keeps all values; the others keep the last. */

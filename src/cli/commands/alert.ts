@@ -13,13 +13,13 @@ import { END_FLAGS, endAlerts, sayStuck } from "../alerts/ends.ts";
 import { HISTORY_FLAGS, showHistory } from "../alerts/history.ts";
 import { listMarks, MARK_FLAGS, MARKS_FLAGS, markMoment, unmark } from "../alerts/marks.ts";
 import { SUMMARY_FLAGS, showSummary } from "../alerts/summary.ts";
+import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { type JsonRecord, pathPart, record, records, text } from "../server/api.ts";
 
 export const alert: Command = command({
   name: "alert",

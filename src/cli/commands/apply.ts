@@ -52,7 +52,7 @@ async function applyDirectory(flags: Flags, context: CommandContext): Promise<vo
   if (directory === undefined || more.length > 0) {
     throw new UsageError("Must provide one directory.");
   }
-  const { applyOnce, whenChanged } = await import("../definitions/apply.ts");
+  const { applyOnce, whenChanged } = await import("../apply/apply.ts");
   const options = optionsOf(flags);
   if (!flags.isSet("watch")) return applyOnce(directory, context, options);
   await whenChanged(directory, context, () => applyOnce(directory, context, options));

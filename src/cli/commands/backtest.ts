@@ -2,13 +2,13 @@
 
 import { basename } from "node:path";
 import { parseJson } from "#lib/formats/json.ts";
+import { type JsonRecord, record, records, text } from "../api-client/api.ts";
+import { readRange } from "../api-client/poll-job.ts";
 import { parseDbrp } from "../arguments/dbrp-flag.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { columnWidth, left, report } from "../output/output.ts";
-import { type JsonRecord, record, records, text } from "../server/api.ts";
-import { readRange } from "../server/long-work.ts";
 
 export const backtest: Command = command({
   name: "backtest",

@@ -5,11 +5,11 @@
  * scripts throw away what goes wrong.
  */
 
+import { type ApiClient, type JsonRecord, pathPart, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { ID_KINDS, type IdKind } from "../arguments/words.ts";
+import { ID_KINDS, type IdKind } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
-import { type ApiClient, type JsonRecord, pathPart, records, text } from "../server/api.ts";
 
 /** Milliseconds that a tab key may wait for the server. */
 const REQUEST_TIME_MAX_MS = 1000;

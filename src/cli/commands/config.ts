@@ -1,13 +1,13 @@
 /** `config`: the sections that can change while the daemon runs, as they are in effect, and changes of them. Ours. */
 
+import { nearestName } from "#lib/did-you-mean.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
-import { meantService } from "#lib/meant-services.ts";
-import { nearestName } from "#lib/nearest-name.ts";
+import { meantService } from "#lib/service-aliases.ts";
+import { type ApiClient, type JsonRecord, pathPart, record, records } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
-import { type ApiClient, type JsonRecord, pathPart, record, records } from "../server/api.ts";
 
 const EVERYWHERE = { everywhere: "boolean" } as const;
 

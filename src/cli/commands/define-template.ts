@@ -1,13 +1,13 @@
 /** `define-template`: creates a template, or changes it and all its tasks. */
 
+import { pathPart, record } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
+import { TASK_TYPES } from "../arguments/positionals.ts";
 import { typeMember } from "../arguments/type-flag.ts";
-import { TASK_TYPES } from "../arguments/words.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
 import { withScriptExcerpt } from "../output/script-error.ts";
-import { pathPart, record } from "../server/api.ts";
 
 export const defineTemplate: Command = command({
   name: "define-template",

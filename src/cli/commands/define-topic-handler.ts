@@ -1,10 +1,10 @@
 /** `define-topic-handler`: creates or replaces a topic handler from a file. */
 
+import { pathPart, record } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
-import { pathPart, record } from "../server/api.ts";
 
 export const defineTopicHandler: Command = command({
   name: "define-topic-handler",

@@ -5,14 +5,6 @@
  */
 
 import type { DefinitionFile } from "#lib/formats/definition-file.ts";
-import { parseDbrp } from "../arguments/dbrp-flag.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { typeMember } from "../arguments/type-flag.ts";
-import { TASK_TYPES } from "../arguments/words.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
-import { report } from "../output/output.ts";
-import { type ScriptAtHand, withScriptExcerpt } from "../output/script-error.ts";
 import {
   type ApiClient,
   ApiFailure,
@@ -20,7 +12,15 @@ import {
   pathPart,
   record,
   text,
-} from "../server/api.ts";
+} from "../api-client/api.ts";
+import { parseDbrp } from "../arguments/dbrp-flag.ts";
+import type { Flags } from "../arguments/flags.ts";
+import { TASK_TYPES } from "../arguments/positionals.ts";
+import { typeMember } from "../arguments/type-flag.ts";
+import { type Command, type CommandContext, UsageError } from "../command.ts";
+import { command } from "../command-tree.ts";
+import { report } from "../output/output.ts";
+import { type ScriptAtHand, withScriptExcerpt } from "../output/script-error.ts";
 
 const FLAGS = {
   tick: "text",

@@ -1,13 +1,8 @@
 /** `delete`: tasks, templates, recordings, replays, topics and topic handlers by patterns. */
 
-import { nearestName } from "#lib/nearest-name.ts";
+import { nearestName } from "#lib/did-you-mean.ts";
 import { tellStuck } from "../alerts/ends.ts";
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
-import { report } from "../output/output.ts";
-import { visibleCell } from "../output/visible.ts";
-import { type JsonRecord, link, text } from "../server/api.ts";
+import { type JsonRecord, link, text } from "../api-client/api.ts";
 import {
   handlersMatching,
   matchingLinks,
@@ -15,7 +10,12 @@ import {
   throwAll,
   topicsMatching,
   warnOfNone,
-} from "../server/matching.ts";
+} from "../api-client/matching.ts";
+import type { Flags } from "../arguments/flags.ts";
+import { type Command, type CommandContext, UsageError } from "../command.ts";
+import { command } from "../command-tree.ts";
+import { visibleCell } from "../output/escape-controls.ts";
+import { report } from "../output/output.ts";
 
 export const deleteCommand: Command = command({
   name: "delete",

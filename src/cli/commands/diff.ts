@@ -27,8 +27,8 @@ Options:
     if (directory === undefined || more.length > 0) {
       throw new UsageError("Must provide one directory.");
     }
-    const { compare } = await import("../definitions/compare.ts");
-    const { planJson, showPlan } = await import("../definitions/plan.ts");
+    const { compare } = await import("../apply/compare.ts");
+    const { planJson, showPlan } = await import("../apply/plan.ts");
     const options = { prune: flags.isSet("prune"), cluster: flags.isSet("cluster") };
     const plan = await compare(directory, context, options);
     const { lines, marks } = showPlan(plan);

@@ -1,10 +1,10 @@
 /** `disable`: stops tasks. */
 
 import { tellStuck } from "../alerts/ends.ts";
+import { CHANGED_TASKS, setStatus } from "../api-client/task-status.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
-import { CHANGED_TASKS, setStatus } from "../server/task-status.ts";
 
 export const disable: Command = command({
   name: "disable",

@@ -1,12 +1,12 @@
 /** `doctor`: a check-up of the cluster by all its members, as a table of what is wrong and what to do. Ours. */
 
+import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, FaultsFound, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { type JsonRecord, records, text } from "../server/api.ts";
 
 export const DOCTOR_HELP = `Usage: kapacitorctl doctor
 

@@ -1,9 +1,9 @@
 /** `enable`: starts tasks. */
 
+import { CHANGED_TASKS, setStatus } from "../api-client/task-status.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
-import { CHANGED_TASKS, setStatus } from "../server/task-status.ts";
 
 export const enable: Command = command({
   name: "enable",

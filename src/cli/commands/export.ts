@@ -1,9 +1,9 @@
 /** `export`: what the server or a backup has, as files that `apply` and the load directory read. Ours. */
 
 import { compileGlob } from "#lib/glob.ts";
+import type { ShownDefinitions } from "../apply/from-server.ts";
 import { type Command, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
-import type { ShownDefinitions } from "../definitions/from-server.ts";
 import { report } from "../output/output.ts";
 
 export const exportCommand: Command = command({
@@ -34,10 +34,10 @@ To bring a deleted task back:
     if (directory === undefined || more.length > 0) {
       throw new UsageError("Must provide one directory.");
     }
-    const { definitionsOf, readServer } = await import("../definitions/from-server.ts");
+    const { definitionsOf, readServer } = await import("../apply/from-server.ts");
     const { readRules } = await import("#daemon/offline/rule-files.ts");
-    const { filePaths } = await import("../definitions/plan.ts");
-    const { planFiles, writeFiles } = await import("../definitions/write-files.ts");
+    const { filePaths } = await import("../apply/plan.ts");
+    const { planFiles, writeFiles } = await import("../apply/write-files.ts");
     const { api, environment, dryRun } = context;
     const nowMs = environment.nowMs();
     const backup = flags.text("backup");

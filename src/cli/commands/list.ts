@@ -2,6 +2,16 @@
 
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
+import {
+  type ApiClient,
+  ApiFailure,
+  type JsonRecord,
+  pathPart,
+  record,
+  records,
+  text,
+} from "../api-client/api.ts";
+import { handlersMatching, LIST_DEFAULTS, topicsMatching } from "../api-client/matching.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
@@ -16,17 +26,7 @@ import {
   right,
 } from "../output/output.ts";
 import { formatSize } from "../output/size.ts";
-import { findTrouble, type Trouble, troubleOf } from "../output/task-trouble.ts";
-import {
-  type ApiClient,
-  ApiFailure,
-  type JsonRecord,
-  pathPart,
-  record,
-  records,
-  text,
-} from "../server/api.ts";
-import { handlersMatching, LIST_DEFAULTS, topicsMatching } from "../server/matching.ts";
+import { findTrouble, type Trouble, troubleOf } from "../output/task-status.ts";
 
 export const list: Command = command({
   name: "list",

@@ -1,8 +1,8 @@
 /** `logs`: live logs of the server. */
 
+import { streamLogs } from "../api-client/log-stream.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
-import { streamLogs } from "../server/log-stream.ts";
 
 export const logs: Command = command({
   name: "logs",

@@ -1,13 +1,13 @@
 /** `oncall`: who is on call now and next, and what people take over from each other. Ours. */
 
 import { REPORT_FLAGS, showOncallReport } from "../alerts/oncall-report.ts";
+import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, FaultsFound, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { type JsonRecord, pathPart, record, records, text } from "../server/api.ts";
 import { userName } from "../user-name.ts";
 
 const FLAGS = { for: "text", from: "text", until: "text", user: "text" } as const;
@@ -167,7 +167,7 @@ async function swap(
   flags: Flags,
   context: CommandContext,
 ): Promise<void> {
-  const { readComing } = await import("../arguments/coming-moment.ts");
+  const { readComing } = await import("../arguments/future-time.ts");
   const { nowMs, timeZone = Temporal.Now.timeZoneId() } = context.environment;
   const [time = "09:00"] = /\d\d?:\d\d$/.exec(text(rota, "turn")) ?? [];
   const day = { zone: text(rota, "zone"), time: time.padStart(5, "0") };

@@ -1,6 +1,6 @@
 /** `ping`: does the server answer? For health checks, which know nothing but an exit code. Ours. */
 
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";

@@ -1,10 +1,10 @@
 /** `record`: makes a recording of a stream, of a batch task's queries, or of one query. */
 
+import { missing, readDeadline, readRange, runLongWork } from "../api-client/poll-job.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS, TASK_TYPES } from "../arguments/words.ts";
+import { NO_WORDS, TASK_TYPES } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
-import { missing, readDeadline, readRange, runLongWork } from "../server/long-work.ts";
 
 const COMMON = { task: "text", "recording-id": "text", "no-wait": "boolean" } as const;
 const STREAM_FLAGS = { ...COMMON, duration: "text" } as const;

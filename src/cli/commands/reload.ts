@@ -1,9 +1,9 @@
 /** `reload`: stops tasks and starts them again. */
 
+import { CHANGED_TASKS, setStatus } from "../api-client/task-status.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
-import { CHANGED_TASKS, setStatus } from "../server/task-status.ts";
 
 export const reload: Command = command({
   name: "reload",

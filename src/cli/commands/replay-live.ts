@@ -1,10 +1,10 @@
 /** `replay-live`: feeds answers to queries to a task at once, without a recording. */
 
+import { missing, readPace, readRange, runLongWork } from "../api-client/poll-job.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
-import { missing, readPace, readRange, runLongWork } from "../server/long-work.ts";
 
 const COMMON = {
   task: "text",

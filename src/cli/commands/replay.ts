@@ -1,9 +1,9 @@
 /** `replay`: feeds a recording to a task. */
 
+import { missing, readPace, runLongWork } from "../api-client/poll-job.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
-import { missing, readPace, runLongWork } from "../server/long-work.ts";
 
 const FLAGS = {
   recording: "text",

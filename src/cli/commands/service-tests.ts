@@ -1,13 +1,20 @@
 /** `service-tests`: lets the server try its connections to other services. */
 
-import { meantService } from "#lib/meant-services.ts";
-import { nearestName } from "#lib/nearest-name.ts";
+import { nearestName } from "#lib/did-you-mean.ts";
+import { meantService } from "#lib/service-aliases.ts";
+import {
+  type ApiClient,
+  type JsonRecord,
+  pathPart,
+  record,
+  records,
+  text,
+} from "../api-client/api.ts";
+import { warnOfNone } from "../api-client/matching.ts";
 import type { Flags } from "../arguments/flags.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { left, report } from "../output/output.ts";
-import { type ApiClient, type JsonRecord, pathPart, record, records, text } from "../server/api.ts";
-import { warnOfNone } from "../server/matching.ts";
 
 export const serviceTests: Command = command({
   name: "service-tests",

@@ -1,11 +1,11 @@
 /** `show-template`: everything about one template. */
 
+import { type JsonRecord, pathPart, record, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatServerTime, left, report } from "../output/output.ts";
 import { formatVar } from "../output/var-value.ts";
-import { type JsonRecord, pathPart, record, text } from "../server/api.ts";
 
 export const showTemplate: Command = command({
   name: "show-template",

@@ -1,11 +1,11 @@
 /** `show-topic-handler`: one topic handler. */
 
 import { encodeJson } from "#lib/formats/json.ts";
+import { pathPart, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
-import { pathPart, text } from "../server/api.ts";
 
 export const showTopicHandler: Command = command({
   name: "show-topic-handler",

@@ -1,11 +1,11 @@
 /** `show-topic`: a topic's level, handlers and events. */
 
+import { pathPart, record, records, text } from "../api-client/api.ts";
+import { handlersMatching } from "../api-client/matching.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { columnWidth, formatLocalTime, left, report } from "../output/output.ts";
-import { pathPart, record, records, text } from "../server/api.ts";
-import { handlersMatching } from "../server/matching.ts";
 
 export const showTopic: Command = command({
   name: "show-topic",

@@ -1,12 +1,5 @@
 /** `show`: everything about one task. */
 
-import type { Flags } from "../arguments/flags.ts";
-import { type Command, type CommandContext, UsageError } from "../command.ts";
-import { command } from "../command-tree.ts";
-import { formatDbrps, formatMembers, formatServerTime, left, report } from "../output/output.ts";
-import { tableLines } from "../output/table.ts";
-import { findEmptiness, findTrouble } from "../output/task-trouble.ts";
-import { formatVar } from "../output/var-value.ts";
 import {
   type ApiClient,
   ApiFailure,
@@ -15,8 +8,15 @@ import {
   record,
   records,
   text,
-} from "../server/api.ts";
-import { nearestTask } from "../server/matching.ts";
+} from "../api-client/api.ts";
+import { nearestTask } from "../api-client/matching.ts";
+import type { Flags } from "../arguments/flags.ts";
+import { type Command, type CommandContext, UsageError } from "../command.ts";
+import { command } from "../command-tree.ts";
+import { formatDbrps, formatMembers, formatServerTime, left, report } from "../output/output.ts";
+import { tableLines } from "../output/table.ts";
+import { findEmptiness, findTrouble } from "../output/task-status.ts";
+import { formatVar } from "../output/var-value.ts";
 
 export const show: Command = command({
   name: "show",

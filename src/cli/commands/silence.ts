@@ -1,12 +1,12 @@
 /** `silence`: for a time, handlers send no notifications for matching events. Ours. */
 
+import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { type JsonRecord, pathPart, record, records, text } from "../server/api.ts";
 import { userName } from "../user-name.ts";
 
 const ADD_FLAGS = {

@@ -1,12 +1,12 @@
 /** `stats`: the server's counters for people. */
 
 import { compareBytes } from "#lib/formats/json.ts";
+import { type JsonRecord, record, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { columnWidth, left, report, right } from "../output/output.ts";
-import { type JsonRecord, record, text } from "../server/api.ts";
 
 export const stats: Command = command({
   name: "stats",

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { CaseOutcome } from "#daemon/offline/offline-cases.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { TASK_TYPES } from "../arguments/words.ts";
+import { TASK_TYPES } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, FaultsFound, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { jsonText } from "../output/output.ts";

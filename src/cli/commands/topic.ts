@@ -1,11 +1,11 @@
 /** `kapacitorctl topic owners` lists the members that notify for a topic, in their order. The original does not have it. */
 
+import { type JsonRecord, pathPart, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { type JsonRecord, pathPart, records, text } from "../server/api.ts";
 
 export const TOPIC_HELP = `Usage: kapacitorctl topic owners TOPIC
 

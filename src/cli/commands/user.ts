@@ -1,10 +1,10 @@
 /** `user`: users of the API and their permissions. Ours; the original has no command for them. */
 
+import { type JsonRecord, pathPart, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { columnWidth, left, report } from "../output/output.ts";
-import { type JsonRecord, pathPart, text } from "../server/api.ts";
 
 const FLAGS = { password: "text", admin: "boolean", permissions: "text" } as const;
 

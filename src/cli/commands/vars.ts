@@ -1,6 +1,6 @@
 /** `vars`: the server's counters as they are. */
 
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 

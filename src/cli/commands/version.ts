@@ -1,6 +1,6 @@
 /** `version`: what this client is. */
 
-import { NO_WORDS } from "../arguments/words.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";

@@ -1,10 +1,10 @@
 /** `watch`: live logs of one task. */
 
+import { pathPart } from "../api-client/api.ts";
+import { streamLogs } from "../api-client/log-stream.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { say } from "../output/messages.ts";
-import { pathPart } from "../server/api.ts";
-import { streamLogs } from "../server/log-stream.ts";
 
 export const watch: Command = command({
   name: "watch",

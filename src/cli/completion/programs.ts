@@ -1,6 +1,7 @@
 /** The three programs as completion knows them: what may follow what in each. */
 
-import { NO_WORDS } from "../arguments/words.ts";
+import { CONNECTION_FLAGS } from "../api-client/connection.ts";
+import { NO_WORDS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { doctor } from "../commands/doctor.ts";
 import { member } from "../commands/member.ts";
@@ -12,7 +13,6 @@ import {
   RUN_FLAGS,
   UNIT_FLAGS,
 } from "../kapacitord-flags.ts";
-import { CONNECTION_FLAGS } from "../server/connection.ts";
 import { type CompletionFlag, type CompletionRule, completionRules } from "./rules.ts";
 
 export interface CompletionProgram {

@@ -5,11 +5,11 @@
  * then the place of the word that is being typed; the table says what belongs there.
  */
 
+import { CONNECTION_FLAGS } from "../api-client/connection.ts";
 import type { FlagKind } from "../arguments/flags.ts";
-import { ID_KINDS, type Word, type WordOrder } from "../arguments/words.ts";
+import { ID_KINDS, type Word, type WordOrder } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { OUTPUT_FORMS } from "../output/output-form.ts";
-import { CONNECTION_FLAGS } from "../server/connection.ts";
 
 export interface CompletionRule {
   /** `""` is the line's start; `list`, `list tasks`. */

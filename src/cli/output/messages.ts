@@ -6,7 +6,7 @@
 
 import { styleText } from "node:util";
 import type { CliEnvironment } from "../environment.ts";
-import { visible } from "./visible.ts";
+import { visible } from "./escape-controls.ts";
 
 type Surroundings = Pick<CliEnvironment, "variables" | "err" | "errIsTerminal">;
 

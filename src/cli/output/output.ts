@@ -7,10 +7,10 @@
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { formatDbrp } from "#model/dbrp.ts";
+import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { CommandContext } from "../command.ts";
-import { type JsonRecord, records, text } from "../server/api.ts";
+import { visible, visibleCell } from "./escape-controls.ts";
 import { type Colour, hasColour, paint } from "./messages.ts";
-import { visible, visibleCell } from "./visible.ts";
 
 /** Prints what a command has found: the lines of its table, or the API's JSON. */
 export function report(

@@ -7,8 +7,8 @@
  * stands alone.
  */
 
+import { ApiFailure } from "../api-client/api.ts";
 import { DetailedError } from "../command.ts";
-import { ApiFailure } from "../server/api.ts";
 
 export interface ScriptAtHand {
   readonly text: string;

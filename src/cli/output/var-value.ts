@@ -2,7 +2,7 @@
 
 import { formatGoDuration } from "#lib/duration.ts";
 import { isInt64 } from "#lib/int64.ts";
-import { type JsonRecord, record, text } from "../server/api.ts";
+import { type JsonRecord, record, text } from "../api-client/api.ts";
 
 export function formatVar(entry: JsonRecord): string {
   const value = entry["value"];

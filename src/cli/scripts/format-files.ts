@@ -2,11 +2,11 @@
 
 import { TickError } from "#tick/diagnostic.ts";
 import { formatScript } from "#tick/syntax/format.ts";
+import type { JsonRecord } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type CommandContext, FaultsFound, UsageError } from "../command.ts";
 import { jsonText } from "../output/output.ts";
 import { errorLine } from "../output/output-form.ts";
-import type { JsonRecord } from "../server/api.ts";
 import { faultLine, faultText, type ScriptFault, scriptFault } from "./script-faults.ts";
 import { type ScriptFile, STDIN, scriptFiles } from "./script-files.ts";
 

@@ -1,7 +1,7 @@
 /** Faults of script files as compilers print them, so that editors can jump to them. */
 
 import type { TickError } from "#tick/diagnostic.ts";
-import type { JsonRecord } from "../server/api.ts";
+import type { JsonRecord } from "../api-client/api.ts";
 
 /** One fault of one file. `at` is missing for a file that cannot be read. */
 export interface ScriptFault {

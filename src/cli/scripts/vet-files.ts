@@ -3,10 +3,10 @@
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
-import { scriptDoubts } from "#tick/doubts.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { hasOpenVars, vetScript } from "#tick/evaluate.ts";
-import { scriptFlaws } from "#tick/flaws.ts";
+import { scriptFlaws } from "#tick/lint/errors.ts";
+import { scriptDoubts } from "#tick/lint/warnings.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type CommandContext, FaultsFound, UsageError } from "../command.ts";
 import { manualCommandFor } from "../manual.ts";

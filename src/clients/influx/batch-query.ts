@@ -6,7 +6,7 @@
  * original lets it hold for the last operand only; a deliberate difference).
  */
 
-import type { QueryDimension } from "#engine/outside-ports.ts";
+import type { QueryDimension } from "#engine/io-ports.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";

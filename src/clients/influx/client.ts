@@ -7,19 +7,10 @@
 
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { listAt, textAt } from "#lib/formats/members.ts";
+import { listAt, textAt } from "#lib/formats/json-access.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import type { LinePrecision } from "#model/line-protocol-format.ts";
+import type { LinePrecision } from "#model/line-protocol/format.ts";
 import { createDatabase } from "./ddl.ts";
-import {
-  bucketsOf,
-  databaseOf,
-  type Generation,
-  generationOf,
-  placeInBucket,
-  placeInDatabase,
-  type WritePlace,
-} from "./generations.ts";
 import {
   type InfluxCounters,
   InfluxError,
@@ -32,6 +23,15 @@ import {
 } from "./influx-http.ts";
 import { ANSWER_BYTES_MAX, CHUNK_ROWS, GZIP_BYTES_MIN } from "./limits.ts";
 import { type InfluxResult, type InfluxSeries, parseAnswer } from "./result.ts";
+import {
+  bucketsOf,
+  databaseOf,
+  type Generation,
+  generationOf,
+  placeInBucket,
+  placeInDatabase,
+  type WritePlace,
+} from "./versions.ts";
 
 export interface InfluxClientOptions extends InfluxHttpOptions {
   /** 0: found out by `/ping` before the first query or write. Default 1. */

@@ -6,7 +6,7 @@
  * value is no point. NaN stands for a missing number; no answer holds one.
  */
 
-import type { PointCursor, ResultSeries } from "#engine/outside-ports.ts";
+import type { PointCursor, ResultSeries } from "#engine/io-ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";

@@ -5,7 +5,7 @@
  * like any other; when InfluxDB refuses to make it, that is logged once and the writes go on.
  */
 
-import type { PointSink, PointSinkSpec, PointTarget } from "#engine/outside-ports.ts";
+import type { PointSink, PointSinkSpec, PointTarget } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";

@@ -6,7 +6,7 @@
  * the rest is still on its way: taking a series holds the answer back.
  */
 
-import type { TakeSeries } from "#engine/outside-ports.ts";
+import type { TakeSeries } from "#engine/io-ports.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Pace } from "../pace.ts";
 import type { InfluxClient } from "./client.ts";

@@ -9,12 +9,12 @@
 import type { Cluster, Consumer, EachBatchPayload, Kafka, PartitionAssigner } from "kafkajs";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { KAFKA_FETCH_BYTES, KAFKA_PARTITION_FETCH_BYTES } from "../limits.ts";
+import { kafkaTroubleText } from "./error-hints.ts";
+import { type AssignedPartition, placesOf, reachOf } from "./offsets.ts";
 import { type KafkaCluster, kafkaOptions } from "./options.ts";
-import { PartialAnswers } from "./partial-answers.ts";
-import { type AssignedPartition, placesOf, reachOf } from "./places.ts";
+import { PartialAnswers } from "./partial-responses.ts";
 import { batchOf, type KafkaBatch } from "./records.ts";
 import { keyOf, stickyAssigner, type TopicPartition } from "./sticky-assigner.ts";
-import { kafkaTroubleText } from "./trouble.ts";
 
 export interface Commit extends TopicPartition {
   readonly offset: number;
@@ -100,7 +100,7 @@ export class KafkaConsumer {
     const options = await kafkaOptions(cluster, clock);
     // Most daemons read no Kafka, and a start has no time for its library.
     const [{ Kafka }, { addCodecs }] = await Promise.all([
-      import("./library.ts"),
+      import("./kafkajs-patches.ts"),
       import("./codecs.ts"),
     ]);
     addCodecs();

@@ -37,7 +37,7 @@ const BROKER_ATTEMPTS_MAX = 8;
 
 /** Builds the library's options for a cluster. Rejects with a refusal for invalid addresses and for files that cannot be read. */
 export async function kafkaOptions(cluster: KafkaCluster, clock: Clock): Promise<KafkaConfig> {
-  const { logLevel, socketFactory } = await import("./library.ts");
+  const { logLevel, socketFactory } = await import("./kafkajs-patches.ts");
   const open = socketFactory();
   const { brokers, timeoutMs, tls, sasl } = cluster;
   const retries = Math.min(brokers.length, BROKER_ATTEMPTS_MAX);

@@ -8,9 +8,9 @@ import type { Producer } from "kafkajs";
 import type { Clock } from "#lib/clock.ts";
 import { refusal, SendError, textOf, trouble } from "../send-error.ts";
 import { abortable, SharedConnection } from "../shared-connection.ts";
+import { kafkaTroubleText, rootOf } from "./error-hints.ts";
 import { type KafkaCluster, kafkaOptions } from "./options.ts";
 import { type PartitionAlgorithm, PartitionSpread, partitionOf } from "./partition.ts";
-import { kafkaTroubleText, rootOf } from "./trouble.ts";
 
 export interface KafkaSettings extends KafkaCluster {
   /** By which hash of its key a message is placed; `undefined` = spread evenly. */
@@ -66,7 +66,7 @@ export class KafkaClient {
   }
 
   async #open(): Promise<Producer> {
-    const { Kafka } = await import("./library.ts");
+    const { Kafka } = await import("./kafkajs-patches.ts");
     const config = await kafkaOptions(this.#settings, this.#clock);
     const producer = new Kafka(config).producer({ createPartitioner: () => this.#partitioner() });
     try {

@@ -49,7 +49,7 @@ const name = "kapacitor-sticky";
 export async function stickyAssigner(
   own: () => readonly TopicPartition[],
 ): Promise<PartitionAssigner> {
-  const { AssignerProtocol } = await import("./library.ts");
+  const { AssignerProtocol } = await import("./kafkajs-patches.ts");
   const { MemberAssignment, MemberMetadata } = AssignerProtocol;
   const read = ({ memberId, memberMetadata }: GroupMember): Member => {
     const { topics = [], userData } = MemberMetadata.decode(memberMetadata) ?? {};

@@ -5,11 +5,11 @@
  * database takes, not what is done with its answer.
  */
 
-import type { AnswerEnd, ResultSeries, Retryable, TakeSeries } from "#engine/outside-ports.ts";
+import type { AnswerEnd, ResultSeries, Retryable, TakeSeries } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import { listAt, memberAt, textAt } from "#lib/formats/members.ts";
+import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
 import { boundedText } from "../bounded-text.ts";
 import { Pace } from "../pace.ts";
 import { troubleText } from "../send-error.ts";

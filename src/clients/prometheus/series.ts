@@ -5,8 +5,8 @@
  * have the fields `count` and `sum`.
  */
 
-import type { PointCursor, ResultSeries } from "#engine/outside-ports.ts";
-import { listAt, memberAt, textAt, textsAt } from "#lib/formats/members.ts";
+import type { PointCursor, ResultSeries } from "#engine/io-ports.ts";
+import { listAt, memberAt, textAt, textsAt } from "#lib/formats/json-access.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";

@@ -2,7 +2,7 @@
  * `announce-inline`: which inline topics the caller runs, with a fingerprint of the handlers of each; a page of changes.
  */
 
-import type { Announcement, AnnouncementAnswer } from "../ownership/who/announcements.ts";
+import type { Announcement, AnnouncementAnswer } from "#delivery/ownership/owners/announcements.ts";
 import { WireError } from "../ports.ts";
 import {
   defineCall,

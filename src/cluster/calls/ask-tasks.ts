@@ -6,7 +6,7 @@
  */
 
 import { type MemberId, WireError } from "../ports.ts";
-import { CLUSTER_TASKS_MAX } from "../replicate/limits.ts";
+import { CLUSTER_TASKS_MAX } from "../replication/limits.ts";
 import {
   defineCall,
   wireCount,

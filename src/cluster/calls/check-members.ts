@@ -1,7 +1,7 @@
 /** `check-members`: checks every other member, for `kapacitorctl doctor`. */
 
-import type { Holdings } from "../doctor/holdings.ts";
-import { FAULTS, type MemberReport, PATH_CHECKS, type PathCheck } from "../doctor/report.ts";
+import type { Holdings } from "#health/doctor/inventory.ts";
+import { FAULTS, type MemberReport, PATH_CHECKS, type PathCheck } from "#health/doctor/report.ts";
 import { HOLDINGS_MAX } from "../limits.ts";
 import { type MemberStatus, WireError } from "../ports.ts";
 import {

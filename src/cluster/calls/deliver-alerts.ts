@@ -2,7 +2,7 @@
  * `deliver-alerts`: notices and events from one member to another. The answer means that they were applied in memory.
  */
 
-import type { Batch, Before } from "../ownership/talk/notices.ts";
+import type { Batch, Before } from "#delivery/ownership/protocol/peer-messages.ts";
 import { defineCall, wireList, wireNothing, wireRecord } from "../rpc/define-call.ts";
 import {
   encodeAlert,

@@ -3,7 +3,7 @@
  * cluster by now, because that is one of the things to find out.
  */
 
-import type { MemberFacts } from "../doctor/report.ts";
+import type { MemberFacts } from "#health/doctor/report.ts";
 import {
   defineCall,
   wireCount,

@@ -2,7 +2,7 @@
  * `pull-completions`: what was sent while I was away? One page of completions, newest first, and what is being sent now.
  */
 
-import type { PullAnswer, PullRequest } from "../ownership/talk/notices.ts";
+import type { PullAnswer, PullRequest } from "#delivery/ownership/protocol/peer-messages.ts";
 import { defineCall, wireCount, wireList, wireRecord, wireText } from "../rpc/define-call.ts";
 import {
   encodeLane,

@@ -1,10 +1,10 @@
 /** `read-topics`: states of topics, for the API of a member that does not own them. */
 
-import { HANDLER_CONDITIONS } from "#alert/delivery/attached-handler.ts";
 import type { EventState } from "#alert/event.ts";
-import type { AlertStory } from "#alert/history/alert-story.ts";
+import type { AlertStory } from "#alert/history/timeline.ts";
 import type { Level } from "#alert/level.ts";
 import type { HandlerHealth, OwnerDuties, TopicInfo } from "#alert/ports.ts";
+import { HANDLER_CONDITIONS } from "#delivery/active-handler.ts";
 import { WireError } from "../ports.ts";
 import { defineCall, wireCount, wireList, wireRecord, wireText } from "../rpc/define-call.ts";
 import { readLevel } from "./payloads/alert-payloads.ts";

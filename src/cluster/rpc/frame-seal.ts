@@ -9,7 +9,7 @@
 import { type Crypto, SEAL_BYTES } from "../swim/packets/crypto.ts";
 import type { KeyRing } from "../swim/packets/key-ring.ts";
 import { encodeFrame, FRAME_PREFIX } from "../transport/frame.ts";
-import type { Channels } from "../transport/greeting.ts";
+import type { Channels } from "../transport/handshake.ts";
 
 /** Bytes a seal adds to a body. */
 export const FRAME_SEAL_BYTES = 1 + SEAL_BYTES;

@@ -15,15 +15,15 @@ import { ALIVE } from "../messages/message.ts";
 import { type GossipRecord, writeRecord } from "../messages/registry.ts";
 import type { Address, MemberId, MonoMs } from "../ports.ts";
 import { writeFrameLength } from "../transport/frame.ts";
-import type { Channel } from "../transport/greeting.ts";
-import type { StartNumbers } from "./image.ts";
+import type { Channel } from "../transport/handshake.ts";
+import { BroadcastQueue, type NewsKind, sendLimit } from "./dissemination/broadcast-queue.ts";
 import type { Action } from "./io.ts";
 import type { SwimOptions } from "./options.ts";
 import type { Crypto } from "./packets/crypto.ts";
 import { KeyWarnings } from "./packets/key-warnings.ts";
 import { PacketCodec } from "./packets/packet.ts";
 import { Awareness } from "./probing/awareness.ts";
-import { BroadcastQueue, type NewsKind, sendLimit } from "./spreading/broadcast-queue.ts";
+import type { StartNumbers } from "./snapshot.ts";
 import { type Entry, INCARNATION_MAX, MemberTable, pathOf } from "./table.ts";
 import { Timers } from "./timers.ts";
 

@@ -10,8 +10,8 @@ import { REMOVED } from "../messages/message.ts";
 import type { SyncEntry } from "../messages/sync.ts";
 import type { Address, MemberId } from "../ports.ts";
 import { PROTOCOL_MAX, PROTOCOL_MIN, parseMemberId } from "../transport/hello.ts";
-import { type EntryJson, entryFromJson, entryToJson } from "./image.ts";
 import type { Adoption } from "./io.ts";
+import { type EntryJson, entryFromJson, entryToJson } from "./snapshot.ts";
 
 /** The offer of the adder, JSON-able. */
 export interface JoinOffer {

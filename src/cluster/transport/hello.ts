@@ -3,7 +3,7 @@
  *
  * HELLO says who is calling and from which cluster, in a fixed layout, so that a stranger is turned away before
  * anything of its choice is parsed. Layout (big-endian), 56 bytes; longer ones are accepted and the rest ignored
- * here (an acceptor with keys appends its proof, see `greeting.ts`; later versions can add fields):
+ * here (an acceptor with keys appends its proof, see `handshake.ts`; later versions can add fields):
  *
  *     0  1  magic 0xC8        4  1  purpose             8  16  member ID     32  16  nonce
  *     1  1  layout (1)        5  1  flags               24  8  boot number   48   8  cluster tag

@@ -10,8 +10,8 @@ import { type Draft, decodeField, isTable } from "../decode.ts";
 import { type Field, type Fields, valuesOf } from "../field.ts";
 import { LIST_ELEMENTS_MAX } from "../limits.ts";
 import { isOff, type Section, sectionProblems, type ValidationContext } from "../section.ts";
+import { WeakTypeError, weakValue } from "./coerce.ts";
 import type { StoredOverride } from "./stored-override.ts";
-import { WeakTypeError, weakValue } from "./weak-value.ts";
 
 /** Overrides that cannot be applied: the sender's fault, nothing was changed. */
 export class OverrideError extends Error {

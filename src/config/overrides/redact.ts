@@ -8,7 +8,7 @@
 
 import { formatGoDuration } from "#lib/duration.ts";
 import { compareBytes, sorted } from "#lib/formats/json.ts";
-import { MASK, maskedAddress } from "#lib/http/masked-address.ts";
+import { MASK, maskedAddress } from "#lib/http/redact-url.ts";
 import { isInt64 } from "#lib/int64.ts";
 import { isTable } from "../decode.ts";
 import { type Field, type Fields, isWholeNumber } from "../field.ts";

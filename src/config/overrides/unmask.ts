@@ -4,7 +4,7 @@
  * A mask in a text that was changed around it is refused: storing it would silently cost the alerts that go there.
  */
 
-import { MASK, maskedAddress } from "#lib/http/masked-address.ts";
+import { MASK, maskedAddress } from "#lib/http/redact-url.ts";
 import { isTable } from "../decode.ts";
 import { ActionError } from "./override-action.ts";
 

@@ -7,8 +7,8 @@
 
 import { parse, TomlError } from "smol-toml";
 import { SYNTAX_MISTAKES_MAX } from "../limits.ts";
-import { tomlAdvice } from "./advice.ts";
 import type { Place } from "./locate.ts";
+import { tomlAdvice } from "./toml-hints.ts";
 
 export interface SyntaxMistake {
   readonly place: Place;

@@ -2,7 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterStore } from "#cluster/runner.ts";
+import type { ClusterStore } from "#cluster/swim-driver.ts";
 import { replaceFileDurably } from "#storage/durable-file.ts";
 
 const FILE_MODE = 0o600;

@@ -3,45 +3,48 @@
  * definitions of handlers, states of topics, silences, cluster tasks. They neither send nor receive before `openParts`.
  */
 
-import type { AlertService } from "#alert/alert-service.ts";
+import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import type { MarkChange } from "#alert/history/mark.ts";
-import { AckService, acknowledgements } from "#alert/incidents/ack-service.ts";
-import { calendarLinks } from "#alert/oncall/calendars/calendar-links.ts";
-import { type NoticeSender, NoticeService } from "#alert/oncall/notices/notice-service.ts";
-import { OncallService } from "#alert/oncall/oncall-service.ts";
-import { people, rotas, swaps } from "#alert/oncall/records.ts";
-import { silencePlans } from "#alert/silences/plan.ts";
-import { type PlanParts, PlanService } from "#alert/silences/plan-service.ts";
+import { silencePlans } from "#alert/silences/recurring-silence.ts";
+import { type PlanParts, PlanService } from "#alert/silences/recurring-silence-service.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import { type AckLinks, ackKeys } from "#auth/ack-links.ts";
+import { wordsProblem } from "#cluster/capabilities/peer-capabilities.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import { EventStamps } from "#cluster/event-stamps.ts";
-import { RaisedOrder } from "#cluster/ownership/intake/raised-order.ts";
-import { OwnershipService } from "#cluster/ownership/ownership-service.ts";
-import type { TopicOwners } from "#cluster/ownership/who/ranking.ts";
 import type { ClusterView } from "#cluster/ports.ts";
-import { ClusterHistory } from "#cluster/replicate/cluster-history.ts";
-import { ClusterTopics } from "#cluster/replicate/cluster-topics.ts";
-import { DutyTimes } from "#cluster/replicate/duty-times.ts";
-import { HandlerReplication } from "#cluster/replicate/handler-replication.ts";
-import { RETURN_DELAYS } from "#cluster/replicate/limits.ts";
-import { MARKS, SILENCES } from "#cluster/replicate/record-forms.ts";
-import { RecordReplication, type RecordTable } from "#cluster/replicate/record-replication.ts";
-import { SharedRecords } from "#cluster/replicate/shared/shared-records.ts";
-import { TaskReplication } from "#cluster/replicate/task-replication.ts";
-import { TaskRunners } from "#cluster/replicate/task-runners.ts";
-import { TopicSync } from "#cluster/replicate/topic-sync.ts";
-import type { RpcLinks } from "#cluster/rpc/rpc-links.ts";
-import { ClusterTroubles } from "#cluster/troubles/cluster-troubles.ts";
-import { MemberWatch } from "#cluster/troubles/member-watch.ts";
-import { wordsProblem } from "#cluster/words/known-words.ts";
+import { ClusterHistory } from "#cluster/replication/cluster-history.ts";
+import { ClusterTopics } from "#cluster/replication/cluster-topics.ts";
+import { HandlerReplication } from "#cluster/replication/handler-replication.ts";
+import { DutyTimes } from "#cluster/replication/last-run-times.ts";
+import { RETURN_DELAYS } from "#cluster/replication/limits.ts";
+import { MARKS, SILENCES } from "#cluster/replication/record-codecs.ts";
+import { RecordReplication, type RecordTable } from "#cluster/replication/record-replication.ts";
+import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
+import { TaskReplication } from "#cluster/replication/task-replication.ts";
+import { TaskRunners } from "#cluster/replication/task-runners.ts";
+import { TopicSync } from "#cluster/replication/topic-sync.ts";
+import type { RpcLinks } from "#cluster/rpc/peer-pool.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
+import type { AlertService } from "#delivery/alert-service.ts";
+import { RaisedOrder } from "#delivery/ownership/dedup/event-sequencer.ts";
+import type { TopicOwners } from "#delivery/ownership/owners/ranking.ts";
+import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
+import { ClusterTroubles } from "#health/health-reporter.ts";
+import { MemberWatch } from "#health/member-watch.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
+import { calendarLinks } from "#oncall/ical/calendar-links.ts";
+import {
+  type NoticeSender,
+  NoticeService,
+} from "#oncall/notifications/shift-notification-service.ts";
+import { OncallService } from "#oncall/oncall-service.ts";
+import { people, rotas, swaps } from "#oncall/records.ts";
 import type { Store } from "#storage/store.ts";
 
 /** Topics of a task's own (`main:<task>:<node>`) belong to the member that runs it. */

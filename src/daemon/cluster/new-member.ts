@@ -10,7 +10,7 @@ import {
   REPLICATION_STATE,
   sharedState,
   taskState,
-} from "#cluster/replicate/kinds.ts";
+} from "#cluster/replication/kinds.ts";
 import { remove, type Store } from "#storage/store.ts";
 
 export async function forgetCluster(store: Store): Promise<void> {

@@ -6,41 +6,42 @@
  * A stand-alone daemon opens the same parts; they are silent until a member is added.
  */
 
-import type { AlertService } from "#alert/alert-service.ts";
+import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import type { MarkChange } from "#alert/history/mark.ts";
 import type { HistoryReads } from "#alert/history/ports.ts";
-import type { AckDefinitions } from "#alert/incidents/ack-service.ts";
-import type { OncallService } from "#alert/oncall/oncall-service.ts";
 import type { HandlerDefinitions, Ownership, TopicReads, Topics } from "#alert/ports.ts";
-import type { PlanParts, PlanService } from "#alert/silences/plan-service.ts";
+import type { PlanParts, PlanService } from "#alert/silences/recurring-silence-service.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
 import { CALLS } from "#cluster/calls/registry.ts";
 import { Cluster } from "#cluster/cluster.ts";
-import { Doctor } from "#cluster/doctor/doctor.ts";
-import type { Holdings } from "#cluster/doctor/holdings.ts";
-import type { ClusterDoctor } from "#cluster/doctor/report.ts";
-import { type Defined, misunderstood } from "#cluster/doctor/unknown-words.ts";
 import { JoinTokens } from "#cluster/join-tokens.ts";
-import { OWNERSHIP_KINDS } from "#cluster/ownership/kinds.ts";
 import type { MemberId, Membership } from "#cluster/ports.ts";
-import { REPLICATION_KINDS } from "#cluster/replicate/kinds.ts";
-import { EQUAL_MAX_MS } from "#cluster/replicate/limits.ts";
-import type { RecordTable } from "#cluster/replicate/record-replication.ts";
-import { replicatedTopics } from "#cluster/replicate/replicated-topics.ts";
-import { SettingsChanges, type SettingsParts } from "#cluster/replicate/settings-changes.ts";
-import type { SharedRecords } from "#cluster/replicate/shared/shared-records.ts";
-import type { TaskReplication } from "#cluster/replicate/task-replication.ts";
-import type { TaskRunners } from "#cluster/replicate/task-runners.ts";
-import { RpcLinks } from "#cluster/rpc/rpc-links.ts";
+import { REPLICATION_KINDS } from "#cluster/replication/kinds.ts";
+import { EQUAL_MAX_MS } from "#cluster/replication/limits.ts";
+import type { RecordTable } from "#cluster/replication/record-replication.ts";
+import { replicatedTopics } from "#cluster/replication/replicated-topics.ts";
+import { SettingsChanges, type SettingsParts } from "#cluster/replication/settings-changes.ts";
+import type { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
+import type { TaskReplication } from "#cluster/replication/task-replication.ts";
+import type { TaskRunners } from "#cluster/replication/task-runners.ts";
+import { RpcLinks } from "#cluster/rpc/peer-pool.ts";
 import { joinReports, type KeyReport } from "#cluster/swim/packets/key-ring.ts";
-import type { ClusterTroubles } from "#cluster/troubles/cluster-troubles.ts";
-import type { MemberWatch } from "#cluster/troubles/member-watch.ts";
 import type { ClusterSettings, LiveClusterSettings } from "#config/cluster-settings.ts";
+import type { AlertService } from "#delivery/alert-service.ts";
+import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
+import { Doctor } from "#health/doctor/doctor.ts";
+import type { Holdings } from "#health/doctor/inventory.ts";
+import { type Defined, misunderstood } from "#health/doctor/missing-capabilities.ts";
+import type { ClusterDoctor } from "#health/doctor/report.ts";
+import { rotaFindings } from "#health/doctor/rota-findings.ts";
+import type { ClusterTroubles } from "#health/health-reporter.ts";
+import type { MemberWatch } from "#health/member-watch.ts";
 import type { Statistic } from "#http/services.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
 import type { AnyKind, Store } from "#storage/store.ts";
 import type { Identity } from "../process/identity.ts";
 import { COMMIT, VERSION } from "../process/version.ts";
@@ -51,9 +52,8 @@ import { clusterStatistics } from "./cluster-statistics.ts";
 import { exposureWarnings, rpcAddressProblem } from "./exposure.ts";
 import { keyFingerprint } from "./key-fingerprint.ts";
 import { pingApi } from "./ping-api.ts";
-import { rotaFindings } from "./rota-findings.ts";
 import { readRpcTls } from "./rpc-tls.ts";
-import { SetAside, setAsideKind } from "./set-aside.ts";
+import { SetAside, setAsideKind } from "./suspension.ts";
 
 /** The kinds of rows that the cluster keeps in the store. */
 export const CLUSTER_KINDS: readonly AnyKind[] = [

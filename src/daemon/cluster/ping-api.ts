@@ -4,7 +4,7 @@
  * Certificates are not checked: whether clients trust them is not what is asked, and members call each other otherwise.
  */
 
-import type { Fault } from "#cluster/doctor/report.ts";
+import type { Fault } from "#health/doctor/report.ts";
 import { errorMessage } from "#lib/errors.ts";
 
 /** Resolves with what is wrong, `undefined` when a Kapacitor answers. Never rejects. */

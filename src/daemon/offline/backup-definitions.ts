@@ -8,12 +8,12 @@
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { people, rotas } from "#alert/oncall/records.ts";
-import { silencePlans } from "#alert/silences/plan.ts";
-import { handlerDefinitions, sharedRecords } from "#cluster/replicate/kinds.ts";
+import { silencePlans } from "#alert/silences/recurring-silence.ts";
+import { handlerDefinitions, sharedRecords } from "#cluster/replication/kinds.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
 import type { SharedRecord } from "#lib/shared-records.ts";
+import { people, rotas } from "#oncall/records.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { Store } from "#storage/store.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";

@@ -14,9 +14,14 @@ import { VirtualClock } from "#lib/clock.ts";
 import { diffLines } from "#lib/diff-lines.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
-import { type CaseFile, formatCase, parseCase, type Section } from "#tasks/case/case-file.ts";
-import type { OfflineSurroundings } from "#tasks/case/offline-engine.ts";
-import { runCase } from "#tasks/case/run-case.ts";
+import {
+  type CaseFile,
+  formatCase,
+  parseCase,
+  type Section,
+} from "#tasks/test-runner/case-file.ts";
+import type { OfflineSurroundings } from "#tasks/test-runner/offline-engine.ts";
+import { runCase } from "#tasks/test-runner/run-case.ts";
 import { offlineEnvironment } from "./offline.ts";
 
 /** The outcome of one case. */

@@ -1,7 +1,7 @@
 /** Runs a script over recordings without a daemon: the door to `kapacitor test -run`. */
 
-import { type LinePrecision, PRECISION_NS } from "#model/line-protocol-format.ts";
-import { type RunReport, runRecording } from "#tasks/case/run-recording.ts";
+import { type LinePrecision, PRECISION_NS } from "#model/line-protocol/format.ts";
+import { type RunReport, runRecording } from "#tasks/test-runner/run-recording.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { varsFromJson } from "#tick/vars.ts";
 import { offlineSurroundings } from "./offline-cases.ts";

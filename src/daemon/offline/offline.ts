@@ -6,7 +6,7 @@
  */
 
 import { HandlerKinds } from "#alert/handler-kinds.ts";
-import type { UdfInfo } from "#engine/outside-ports.ts";
+import type { UdfInfo } from "#engine/io-ports.ts";
 import { defineUdf } from "#engine/points/udf-node.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";

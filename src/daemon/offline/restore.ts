@@ -15,10 +15,10 @@ import {
   statSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { taskDefinitions } from "#cluster/replicate/kinds.ts";
+import { taskDefinitions } from "#cluster/replication/kinds.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
-import { damageOf } from "#storage/copy/damage.ts";
+import { damageOf } from "#storage/copy/integrity-check.ts";
 import { isDatabaseOfOurs } from "#storage/database-file.ts";
 import { syncDirectory } from "#storage/durable-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";

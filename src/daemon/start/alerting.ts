@@ -1,27 +1,27 @@
 /** Topics with their handlers, and silences: the way of an alert before a notification is sent. */
 
-import { AlertService } from "#alert/alert-service.ts";
+import { claimOf } from "#alert/acks/ack-url.ts";
 import type { HandlerServices } from "#alert/handler.ts";
 import { AlertHistory } from "#alert/history/alert-history.ts";
 import { MarkService } from "#alert/history/mark-service.ts";
-import { claimOf } from "#alert/incidents/ack-address.ts";
 import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { SilenceService } from "#alert/silences/silence-service.ts";
 import { AckLinks } from "#auth/ack-links.ts";
-import { alertSteps, gatheredEvents, reminders } from "#cluster/ownership/kinds.ts";
-import { StoredOwed } from "#cluster/ownership/stored-owed.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
+import { AlertService } from "#delivery/alert-service.ts";
+import { alertSteps, gatheredEvents, reminders } from "#delivery/ownership/tables.ts";
+import { StoredOwed } from "#delivery/retry/retry-table.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { endPrograms } from "#handlers/programs.ts";
+import { AlertRates } from "#health/alert-rates.ts";
 import type { Closers } from "#lib/closers.ts";
 import { marks as markKind } from "#storage/kinds/marks.ts";
 import { silences as silenceKind } from "#storage/kinds/silences.ts";
 import { StoredHistory } from "#storage/stored-history.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import { FORGETTING_TOPICS, StoredTopics } from "#storage/topic-states.ts";
-import { isBlocked } from "../outside/cidrs.ts";
-import { AlertRates } from "../self-alerts/alert-rates.ts";
+import { isBlocked } from "../adapters/cidrs.ts";
 import type { Base } from "./base.ts";
 
 /** The services that handlers use, except `publish`, which is not known yet. */

@@ -3,36 +3,36 @@
 import { UserService, userKind } from "#auth/user-service.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { splitAddress } from "#config/sections/shared.ts";
-import type { EdgeCount } from "#engine/running/stats.ts";
+import type { EdgeCount } from "#engine/runtime/stats.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { findingAlerts } from "#health/doctor/alert-findings.ts";
 import { createApp } from "#http/app.ts";
-import { statisticsOf } from "#http/counters/statistics.ts";
-import { embeddedPages } from "#http/pages/web-pages.ts";
+import { statisticsOf } from "#http/metrics/statistics.ts";
 import { listen } from "#http/server.ts";
 import { serviceTestsOf } from "#http/service-tests/service-tester.ts";
 import type { HttpServices, Statistic } from "#http/services.ts";
+import { embeddedPages } from "#http/static/web-pages.ts";
 import type { ServerTls } from "#http/tls.ts";
 import { binding } from "#lib/bind-error.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { BacktestService } from "#tasks/backtest/backtest-service.ts";
+import { flawAdvice } from "#tasks/lint/error-hints.ts";
+import { queryAdvice } from "#tasks/lint/query-hints.ts";
+import { doubtAdvice } from "#tasks/lint/warning-hints.ts";
 import type { RecordingService } from "#tasks/recordings/recording-service.ts";
 import type { ReplayService } from "#tasks/replays/replay-service.ts";
+import { pingInflux } from "../adapters/ping-influx.ts";
 import { apiWarnings } from "../api-exposure.ts";
-import { findingAlerts } from "../cluster/alert-findings.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
-import { doubtAdvice } from "../doubt-advice.ts";
-import { flawAdvice } from "../flaw-advice.ts";
-import { kafkaAdvice } from "../inputs/kafka-advice.ts";
+import { kafkaAdvice } from "../inputs/kafka-hints.ts";
 import type { PointInputs } from "../inputs/point-inputs.ts";
 import type { UdpInputs } from "../inputs/udp-inputs.ts";
 import { InternalStats } from "../internal-stats.ts";
 import { formatJsonLine, formatLogfmt } from "../log/log-format.ts";
-import { pingInflux } from "../outside/ping-influx.ts";
 import { machineNames } from "../process/machine-names.ts";
 import { processProfiler } from "../process/profiler.ts";
 import { commandLine } from "../process/system.ts";
 import { API_LEVEL, COMMIT, VERSION } from "../process/version.ts";
-import { queryAdvice } from "../query-advice.ts";
 import type { Alerting } from "./alerting.ts";
 import type { Base } from "./base.ts";
 import type { Engine } from "./engine.ts";
@@ -135,7 +135,7 @@ function apiServices(parts: Parts): HttpServices {
       disabled: run.disabledHandlers,
       services: { ...alerting.services, publish: () => {} },
       checkSource: async (of, signal) => {
-        const { checkSource } = await import("../outside/check-source.ts");
+        const { checkSource } = await import("../adapters/check-source.ts");
         await checkSource(of, overrides.current(), { clock, signal });
       },
       pingInflux: (name, signal) => pingInflux(overrides.current(), clock, { name, signal }),

@@ -2,15 +2,15 @@
 
 import type { HandlerDefinitions } from "#alert/ports.ts";
 import { sideloadSources } from "#engine/nodes/sideload.ts";
+import { ReceivedAlerts } from "#ingest/alertmanager.ts";
 import type { Closers } from "#lib/closers.ts";
-import { withFarewells } from "#tasks/alerts/farewells.ts";
-import { GoneRules } from "#tasks/alerts/gone-rules.ts";
-import { OpenAlerts } from "#tasks/alerts/open-alerts.ts";
-import { openOwnHandlers } from "#tasks/alerts/own-handlers.ts";
-import { ReceivedAlerts } from "#tasks/alerts/received-alerts.ts";
-import { StuckAlerts } from "#tasks/alerts/stuck-alerts.ts";
 import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
+import { GoneRules } from "#tasks/orphans/deleted-rules.ts";
+import { openOwnHandlers } from "#tasks/orphans/inline-handlers.ts";
+import { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
+import { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
+import { withFarewells } from "#tasks/orphans/resolve-on-handler-delete.ts";
 import type { TaskServices } from "#tasks/ports.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";

@@ -9,10 +9,10 @@
 
 import type { Clock } from "#lib/clock.ts";
 import type { Group } from "#model/group.ts";
+import type { PointCursor } from "../io-ports.ts";
 import { SLICE_CHECK_POINTS, SLICE_MS, SLICE_STEPS_MAX } from "../limits.ts";
-import type { PointCursor } from "../outside-ports.ts";
 import type { BatchBegin, Receiver } from "../receiver.ts";
-import type { MessageTimer } from "../running/timer.ts";
+import type { MessageTimer } from "../runtime/timer.ts";
 
 export interface OutgoingBatch {
   readonly begin: BatchBegin;

@@ -9,10 +9,10 @@ import { neg } from "#lib/int64.ts";
 import { addDuration, compareTime, type Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
+import type { BatchSource } from "../io-ports.ts";
 import { recordingPlan } from "../nodes/query.ts";
 import { fluxRecordingPlan } from "../nodes/query-flux.ts";
 import { promRecordingPlan } from "../nodes/query-prom.ts";
-import type { BatchSource } from "../outside-ports.ts";
 import type { BatchAsk } from "./batch-runner.ts";
 import { dueBetween } from "./batch-schedule.ts";
 

@@ -15,7 +15,7 @@ import type { Point } from "#model/point.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { NodeContext } from "../node.ts";
 import { Forwarding } from "../receiver.ts";
-import type { HeldPoints } from "../running/task-budget.ts";
+import type { HeldPoints } from "../runtime/task-budget.ts";
 import { type SnapshotReader, savedList, savedNumber, savedText } from "../snapshots/snapshot.ts";
 import { type BatchFold, FoldedBatch } from "./batch-fold.ts";
 

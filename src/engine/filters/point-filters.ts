@@ -14,7 +14,7 @@ import type { Expression } from "#tick/syntax/ast.ts";
 import { lambdaServices, loadState, refuseImpossible } from "../groups/group-lambdas.ts";
 import { RUN_POINTS_MAX } from "../limits.ts";
 import type { EngineServices } from "../ports.ts";
-import { ASK, FAILS, HOLDS, HOLDS_NOT } from "./filter-answers.ts";
+import { ASK, FAILS, HOLDS, HOLDS_NOT } from "./filter-cache.ts";
 
 /** Points of a run for which a condition holds. */
 export interface KeptPoints {
@@ -29,7 +29,7 @@ export interface PointFilter {
   /** Throws `LambdaError` when the point cannot be judged. */
   test(point: Point): boolean;
   /**
-   * Asks about the first `count` points of a run; answers by seat (filter-answers.ts), valid until the run ends.
+   * Asks about the first `count` points of a run; answers by seat (filter-cache.ts), valid until the run ends.
    * `undefined` when it keeps none, or the points have no seats: then `test` each.
    */
   answers(points: readonly Point[], count: number): Uint8Array | undefined;

@@ -9,11 +9,11 @@
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { LambdaServices } from "#tick/functions/spec.ts";
-import { certainProblem } from "#tick/lambda/certain-problem.ts";
 import { compileLambda, type Lambda } from "#tick/lambda/lambda.ts";
 import type { LambdaState } from "#tick/lambda/state.ts";
+import { certainProblem } from "#tick/lint/static-errors.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
-import { ASK, HOLDS, HOLDS_NOT } from "../filters/filter-answers.ts";
+import { ASK, HOLDS, HOLDS_NOT } from "../filters/filter-cache.ts";
 import type { KeptPoints, PointFilter } from "../filters/point-filters.ts";
 import type { NodeContext } from "../node.ts";
 import type { EngineServices } from "../ports.ts";

@@ -12,7 +12,7 @@ import { strings } from "../calls.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { type BatchBegin, Immediate } from "../receiver.ts";
-import { unionOf } from "../running/field-needs.ts";
+import { unionOf } from "../runtime/projection.ts";
 
 export const changeDetect = defineNode<readonly string[]>({
   method: "changeDetect",

@@ -16,7 +16,7 @@ import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { FieldReader, FieldWriter } from "../points/field-writer.ts";
 import { flag, value } from "../properties.ts";
 import { type BatchBegin, Immediate } from "../receiver.ts";
-import { unionOf } from "../running/field-needs.ts";
+import { unionOf } from "../runtime/projection.ts";
 import { loadValue, savedNumber, savedTuple, saveValue } from "../snapshots/snapshot.ts";
 
 interface Options {

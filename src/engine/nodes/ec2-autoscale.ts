@@ -1,6 +1,6 @@
 /** Scales Auto Scaling groups of Amazon EC2 by the points' values; gives a point for each change. */
 
-import { defineNamedScaling } from "../scaling/named-scaling.ts";
+import { defineNamedScaling } from "../autoscale/named-scaling.ts";
 
 export const ec2Autoscale = defineNamedScaling({
   target: "ec2",

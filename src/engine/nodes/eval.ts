@@ -19,7 +19,7 @@ import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { EvalScope } from "../points/eval-scope.ts";
 import { list } from "../properties.ts";
 import { Immediate } from "../receiver.ts";
-import { withReferences } from "../running/field-needs.ts";
+import { withReferences } from "../runtime/projection.ts";
 
 interface Options {
   readonly lambdas: readonly Expression[];

@@ -21,7 +21,7 @@ import { OwnedMemo } from "../groups/series-memo.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag, list, method, value } from "../properties.ts";
 import { Forwarding, sendRun } from "../receiver.ts";
-import { withReferences } from "../running/field-needs.ts";
+import { withReferences } from "../runtime/projection.ts";
 
 interface Options {
   readonly database: string;

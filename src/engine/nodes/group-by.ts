@@ -17,7 +17,7 @@ import { HELD_MESSAGES_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag, list } from "../properties.ts";
 import { type BatchBegin, Forwarding } from "../receiver.ts";
-import type { HeldPoints } from "../running/task-budget.ts";
+import type { HeldPoints } from "../runtime/task-budget.ts";
 import {
   readBegin,
   type SnapshotReader,

@@ -9,14 +9,14 @@
 
 import type { DurationNs } from "#lib/int64.ts";
 import type { Group } from "#model/group.ts";
-import { unwritable, unwritableFields } from "#model/line-protocol-exact.ts";
-import { formatKey, formatLine, type LinePrecision } from "#model/line-protocol-format.ts";
+import { unwritable, unwritableFields } from "#model/line-protocol/exact.ts";
+import { formatKey, formatLine, type LinePrecision } from "#model/line-protocol/format.ts";
 import type { Point } from "#model/point.ts";
 import { makeSeries, type Series } from "#model/series.ts";
 import { Calls, timerMs } from "../calls.ts";
 import { SeriesMemo } from "../groups/series-memo.ts";
+import type { PointSink, PointSinkCounters, PointTarget } from "../io-ports.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
-import type { PointSink, PointSinkCounters, PointTarget } from "../outside-ports.ts";
 import { flag, method, value } from "../properties.ts";
 import { type BatchBegin, Ending } from "../receiver.ts";
 

@@ -5,12 +5,12 @@ import { INFLUXQL_FUNCTIONS } from "../influxql/registry.ts";
 import { type AnyNodeSpec, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag, value } from "../properties.ts";
 import type { Receiver } from "../receiver.ts";
-import { AggregateNode } from "../reducing/aggregate-node.ts";
-import { type FunctionCall, readFunctionCall } from "../reducing/function-call.ts";
-import { MultiNode } from "../reducing/multi-node.ts";
-import { SelectorNode } from "../reducing/selector-node.ts";
-import { TransformNode } from "../reducing/transform-node.ts";
-import { NO_FIELDS, unionOf } from "../running/field-needs.ts";
+import { AggregateNode } from "../reduce/aggregate-node.ts";
+import { type FunctionCall, readFunctionCall } from "../reduce/function-call.ts";
+import { MultiNode } from "../reduce/multi-node.ts";
+import { SelectorNode } from "../reduce/selector-node.ts";
+import { TransformNode } from "../reduce/transform-node.ts";
+import { NO_FIELDS, unionOf } from "../runtime/projection.ts";
 
 /** One node spec per function. */
 export const influxqlNodes: readonly AnyNodeSpec[] = INFLUXQL_FUNCTIONS.map(makeNode);

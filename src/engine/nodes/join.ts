@@ -14,7 +14,7 @@ import { roundTime } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import { Calls, strings } from "../calls.ts";
-import { type JoinFill, JoinGroups, type JoinOptions } from "../joining/join-groups.ts";
+import { type JoinFill, JoinGroups, type JoinOptions } from "../join/join-groups.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { list, method, value } from "../properties.ts";
 import type { BatchBegin, Receiver } from "../receiver.ts";

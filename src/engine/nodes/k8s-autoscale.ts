@@ -1,17 +1,17 @@
 /** Scales what runs in a Kubernetes cluster by the points' values; gives a point for each change. */
 
-import { Calls } from "../calls.ts";
-import { defineNode } from "../node.ts";
-import { value } from "../properties.ts";
-import { withReferences } from "../running/field-needs.ts";
-import { Autoscaler } from "../scaling/autoscaler.ts";
+import { Autoscaler } from "../autoscale/autoscaler.ts";
 import {
   nameIn,
   readName,
   readScaling,
   SCALING_PROPERTIES,
   type ScalingOptions,
-} from "../scaling/scaling-options.ts";
+} from "../autoscale/scaling-options.ts";
+import { Calls } from "../calls.ts";
+import { defineNode } from "../node.ts";
+import { value } from "../properties.ts";
+import { withReferences } from "../runtime/projection.ts";
 
 interface Options extends ScalingOptions {
   readonly namespace: string;

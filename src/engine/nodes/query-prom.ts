@@ -15,7 +15,6 @@ import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
 import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { argument, Calls } from "../calls.ts";
-import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import type {
   AnswerEnd,
   BatchSource,
@@ -24,11 +23,12 @@ import type {
   PromSpec,
   ResultSeries,
   TakeSeries,
-} from "../outside-ports.ts";
+} from "../io-ports.ts";
+import { defineNode, type NodeContext, QUIET } from "../node.ts";
+import { SeriesTexts, type SeriesTextsSpec, textMistake } from "../prometheus/label-templates.ts";
 import { LabelledBatches, sampleOf } from "../prometheus/labelled-batches.ts";
-import { PastAnswers } from "../prometheus/past-answers.ts";
+import { PastAnswers } from "../prometheus/range-results.ts";
 import { evaluationRow } from "../prometheus/rule-report.ts";
-import { SeriesTexts, type SeriesTextsSpec, textMistake } from "../prometheus/series-texts.ts";
 import type { PromSample } from "../prometheus/template-functions.ts";
 import { flag, method, value } from "../properties.ts";
 

@@ -16,8 +16,8 @@ import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
 import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { argument, Calls } from "../calls.ts";
+import type { BatchSource, OpenQuery, QueryDimension } from "../io-ports.ts";
 import { defineNode, QUIET } from "../node.ts";
-import type { BatchSource, OpenQuery, QueryDimension } from "../outside-ports.ts";
 import { flag, list, value } from "../properties.ts";
 
 interface Options {

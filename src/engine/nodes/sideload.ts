@@ -20,8 +20,8 @@ import { argument, Calls } from "../calls.ts";
 import type { GroupTable } from "../groups/group-table.ts";
 import { withTags } from "../groups/series-edit.ts";
 import { SeriesMemo } from "../groups/series-memo.ts";
+import type { SideloadFiles } from "../io-ports.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
-import type { SideloadFiles } from "../outside-ports.ts";
 import { list, method, value } from "../properties.ts";
 import { Forwarding } from "../receiver.ts";
 

@@ -5,7 +5,7 @@ import { argument, Calls } from "../calls.ts";
 import { defineNode, QUIET } from "../node.ts";
 import { StateTracker } from "../points/state-tracker.ts";
 import { value } from "../properties.ts";
-import { withReferences } from "../running/field-needs.ts";
+import { withReferences } from "../runtime/projection.ts";
 
 interface Options {
   readonly predicate: Expression;

@@ -1,6 +1,6 @@
 /** Scales services of a Docker Swarm by the points' values; gives a point for each change. */
 
-import { defineNamedScaling } from "../scaling/named-scaling.ts";
+import { defineNamedScaling } from "../autoscale/named-scaling.ts";
 
 export const swarmAutoscale = defineNamedScaling({
   target: "swarm",

@@ -19,7 +19,7 @@ import { HELD_MESSAGES_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { value } from "../properties.ts";
 import type { BatchBegin, Receiver } from "../receiver.ts";
-import type { HeldPoints } from "../running/task-budget.ts";
+import type { HeldPoints } from "../runtime/task-budget.ts";
 import {
   readBegin,
   type SnapshotReader,

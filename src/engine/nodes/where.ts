@@ -10,7 +10,7 @@ import { argument } from "../calls.ts";
 import { GroupLambda } from "../groups/group-lambdas.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { Immediate, sendRun } from "../receiver.ts";
-import { withReferences } from "../running/field-needs.ts";
+import { withReferences } from "../runtime/projection.ts";
 
 export const where = defineNode<Expression>({
   method: "where",

@@ -19,7 +19,7 @@ import { defineNode, type NodeContext, outputType, QUIET } from "../node.ts";
 import { PointRing } from "../points/point-ring.ts";
 import { flag, value } from "../properties.ts";
 import { Forwarding, type Receiver, sendBatch } from "../receiver.ts";
-import type { HeldPoints } from "../running/task-budget.ts";
+import type { HeldPoints } from "../runtime/task-budget.ts";
 import { savedList, savedNumber, savedText, savedTuple } from "../snapshots/snapshot.ts";
 
 interface Options {

@@ -12,7 +12,6 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { PropertyCall, PropertySpec, TickValue } from "#tick/environment.ts";
 import { BatchGroups } from "../batches/batch-groups.ts";
-import { type AnyNodeSpec, type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
 import type {
   OpenUdf,
   UdfArgument,
@@ -20,7 +19,8 @@ import type {
   UdfOption,
   UdfReceiver,
   UdfValueType,
-} from "../outside-ports.ts";
+} from "../io-ports.ts";
+import { type AnyNodeSpec, type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { type BatchBegin, Collecting } from "../receiver.ts";
 
 /** The first pause before a program is started again, ms; it doubles up to the longest while the program keeps failing. */

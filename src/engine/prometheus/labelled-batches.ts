@@ -12,7 +12,7 @@ import { BatchGroups } from "../batches/batch-groups.ts";
 import { groupSeries } from "../groups/series-edit.ts";
 import type { NodeContext } from "../node.ts";
 import { type BatchBegin, Collecting } from "../receiver.ts";
-import type { SeriesTexts } from "./series-texts.ts";
+import type { SeriesTexts } from "./label-templates.ts";
 import type { PromSample } from "./template-functions.ts";
 
 /** Of series that have no name. */

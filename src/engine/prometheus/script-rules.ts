@@ -3,7 +3,7 @@
 import type { DurationNs } from "#lib/int64.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { argument, Calls } from "../calls.ts";
-import type { NamedText } from "./series-texts.ts";
+import type { NamedText } from "./label-templates.ts";
 
 export interface ScriptRule {
   /** Name of the `queryProm` node; `alert` is the alert node's. */

@@ -1,7 +1,7 @@
 /**
  * The functions that Prometheus adds to Go's templates, for the labels and annotations of its rules.
  *
- * `query` must answer at once, so the database is asked before a template is rendered (`series-texts.ts`).
+ * `query` must answer at once, so the database is asked before a template is rendered (`label-templates.ts`).
  */
 
 import { parsePrometheusDuration, SECOND } from "#lib/duration.ts";

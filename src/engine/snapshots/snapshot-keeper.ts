@@ -10,7 +10,7 @@ import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { SNAPSHOT_GROUPS_MAX, SNAPSHOT_POINTS_MAX, SNAPSHOT_TIME_SHARE } from "../limits.ts";
 import type { EngineServices, SnapshotStore } from "../ports.ts";
-import type { Task } from "../running/task.ts";
+import type { Task } from "../runtime/task.ts";
 import { SNAPSHOT_VERSION, type TaskSnapshot } from "./snapshot.ts";
 
 export interface SnapshotKeeperOptions {

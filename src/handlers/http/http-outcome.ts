@@ -6,10 +6,10 @@
  * will not get better by repeating.
  */
 
-import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
 import { ERROR_BODY_MAX, ERROR_START_MAX } from "../limits.ts";
-import { cutText } from "../text/cut.ts";
-import { type Said, textAt, valueAt } from "./said.ts";
+import { cutText } from "../text/truncate.ts";
+import { type Said, textAt, valueAt } from "./response.ts";
 
 export interface HttpAnswer {
   readonly said: Said;

@@ -7,23 +7,23 @@
  * Error texts pass `withoutSecrets`.
  */
 
-import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
 import type { HandlerServices } from "#alert/handler.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { sendableHeaders } from "#lib/http/http-headers.ts";
 import { ANSWER_BYTES_MAX, REDIRECTS_MAX, URLS_KEPT_MAX } from "../limits.ts";
 import { secretsOfUrl, withoutSecrets } from "../options/secrets.ts";
 import type { TlsSettings } from "../options/tls-settings.ts";
-import { add } from "./additions.ts";
 import {
   type AddressGuard,
   allowedAddress,
   BlockedAddress,
   isRestricted,
 } from "./allowed-address.ts";
+import { add } from "./follow-ups.ts";
 import { type AnswerRules, httpOutcome, isAccepted } from "./http-outcome.ts";
 import { RequestGate } from "./request-gate.ts";
-import { type Said, saidBy } from "./said.ts";
+import { type Said, saidBy } from "./response.ts";
 
 export interface HttpRequest extends AnswerRules {
   readonly url: string;

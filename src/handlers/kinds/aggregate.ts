@@ -6,7 +6,6 @@
  */
 
 import type { Static } from "@sinclair/typebox";
-import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import {
   type Delivery,
@@ -17,7 +16,8 @@ import {
 import type { Level } from "#alert/level.ts";
 import { OK } from "#alert/level.ts";
 import { durationOption, optionsSchema, textOption } from "#alert/options.ts";
-import { alertAddress } from "#alert/page-address.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
+import { alertAddress } from "#alert/page-url.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { DurationNs } from "#lib/int64.ts";

@@ -6,7 +6,7 @@ import { defineHandler } from "#alert/handler.ts";
 import { CRITICAL, type Level, WARNING } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
 import { formatTime } from "#lib/time.ts";
-import { valueAt } from "../http/said.ts";
+import { valueAt } from "../http/response.ts";
 import { optionTemplate, renderOption } from "../options/option-template.ts";
 import {
   handlerProperty,
@@ -23,8 +23,8 @@ import {
   workspaceProblem,
 } from "../service-handler.ts";
 import { ACK_LABEL, withAckText } from "../text/ack-button.ts";
-import { cutText } from "../text/cut.ts";
 import { escapeValues, MARKDOWN, mentionsIn } from "../text/markup.ts";
+import { cutText } from "../text/truncate.ts";
 
 /**
  * Discord, webhooks: empty texts are refused, absent ones are not; all texts of the embeds together may have 6,000 characters;

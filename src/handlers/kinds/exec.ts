@@ -7,7 +7,6 @@
  */
 
 import type { Static } from "@sinclair/typebox";
-import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
 import {
   type Delivery,
   defineHandler,
@@ -15,6 +14,7 @@ import {
   type HandlerServices,
 } from "#alert/handler.ts";
 import { optionsSchema, textOption, textsOption } from "#alert/options.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
 import { strings } from "#engine/calls.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { eventJson } from "../event-json.ts";

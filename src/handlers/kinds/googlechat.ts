@@ -2,8 +2,8 @@
 
 import type { Level } from "#alert/level.ts";
 import { jsonBody } from "../service-handler.ts";
-import { fittingBody, shortKey } from "../text/cut.ts";
 import { escapeValues, type Markup } from "../text/markup.ts";
+import { fittingBody, shortKey } from "../text/truncate.ts";
 import { refused, textKind } from "../text-kind.ts";
 
 /** Google Chat: a message with everything in it, bytes. */

@@ -19,8 +19,8 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
-import { cutText } from "../text/cut.ts";
 import { ENTITY_MARKUP, escapeValues } from "../text/markup.ts";
+import { cutText } from "../text/truncate.ts";
 
 /** HipChat, room notifications: the message is HTML. */
 const CONTRACT = {

@@ -7,10 +7,10 @@
 
 import type { Static } from "@sinclair/typebox";
 import { postTemplateData } from "#alert/data.ts";
-import type { Outcome } from "#alert/delivery/outcome.ts";
 import { type Delivery, defineHandler, type HandlerServices } from "#alert/handler.ts";
 import { BODY_SAMPLE } from "#alert/handler-templates.ts";
 import { flagOption, optionsSchema, textOption } from "#alert/options.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import { PARTITION_ALGORITHMS, type PartitionAlgorithm } from "#clients/kafka/partition.ts";
 import { KafkaClient, type KafkaSettings } from "#clients/kafka/producer.ts";
 import { Calls } from "#engine/calls.ts";

@@ -5,9 +5,9 @@
 
 import { isAbsolute } from "node:path";
 import type { Static } from "@sinclair/typebox";
-import { SENT } from "#alert/delivery/outcome.ts";
 import { defineHandler } from "#alert/handler.ts";
 import { intOption, optionsSchema, textOption } from "#alert/options.ts";
+import { SENT } from "#alert/outcome.ts";
 import { Calls, strings } from "#engine/calls.ts";
 import { value } from "#engine/properties.ts";
 import { errorMessage } from "#lib/errors.ts";

@@ -2,8 +2,8 @@
 
 import type { Level } from "#alert/level.ts";
 import { jsonBody } from "../service-handler.ts";
-import { cutText } from "../text/cut.ts";
 import { escapeValues, MARKDOWN } from "../text/markup.ts";
+import { cutText } from "../text/truncate.ts";
 import { textKind } from "../text-kind.ts";
 
 /** Mattermost: all attachments together, as JSON, had 7,900 characters in servers that are still about. */

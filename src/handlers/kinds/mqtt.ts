@@ -7,9 +7,9 @@
 
 import { createHash } from "node:crypto";
 import type { Static } from "@sinclair/typebox";
-import type { Outcome } from "#alert/delivery/outcome.ts";
 import { defineHandler, type HandlerServices } from "#alert/handler.ts";
 import { anyOption, flagOption, optionsSchema, textOption } from "#alert/options.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import { MqttClient, type MqttQos, type MqttSettings } from "#clients/mqtt.ts";
 import { Calls, strings } from "#engine/calls.ts";
 import { value } from "#engine/properties.ts";

@@ -3,7 +3,7 @@
 import type { Level } from "#alert/level.ts";
 import { basicAuth, jsonBody } from "../service-handler.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
-import { cutText, cutToBytes } from "../text/cut.ts";
+import { cutText, cutToBytes } from "../text/truncate.ts";
 import { refused, textKind } from "../text-kind.ts";
 
 /** ntfy: a longer message becomes an attachment, or is refused where the server keeps none; bytes. */

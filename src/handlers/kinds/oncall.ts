@@ -1,4 +1,4 @@
-/** `oncall`: notifies whoever is on call, and then the next; see `alert/oncall/oncall-handlers.ts`. */
+/** `oncall`: notifies whoever is on call, and then the next; see `oncall/oncall-handlers.ts`. */
 
 import { defineHandler } from "#alert/handler.ts";
 import { durationOption, optionsSchema, textOption } from "#alert/options.ts";

@@ -23,7 +23,7 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
-import { cutText, shortKey } from "../text/cut.ts";
+import { cutText, shortKey } from "../text/truncate.ts";
 import { OPSGENIE_PROPERTIES, opsgenieOptions, opsgenieTestOptions } from "./opsgenie-options.ts";
 
 /** OpsGenie, alert API: a request with a longer text is refused with 422. */

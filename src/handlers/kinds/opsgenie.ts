@@ -15,7 +15,7 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
-import { cutText, shortKey } from "../text/cut.ts";
+import { cutText, shortKey } from "../text/truncate.ts";
 import { ALERT_LIMITS, alertRequest, withMessage } from "./opsgenie-alert.ts";
 import { OPSGENIE_PROPERTIES, opsgenieOptions, opsgenieTestOptions } from "./opsgenie-options.ts";
 

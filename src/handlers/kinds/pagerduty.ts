@@ -19,7 +19,7 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
-import { cutText, cutToBytes, shortKey } from "../text/cut.ts";
+import { cutText, cutToBytes, shortKey } from "../text/truncate.ts";
 
 /** PagerDuty, events API v1: 403 is its way of saying "rate limited". */
 const CONTRACT = {

@@ -21,7 +21,7 @@ import {
   jsonBody,
   serviceHandler,
 } from "../service-handler.ts";
-import { cutText, shortKey } from "../text/cut.ts";
+import { cutText, shortKey } from "../text/truncate.ts";
 
 /** PagerDuty, events API v2: 429 or 403 when it is asked too often; an event may have 512 KB. */
 const CONTRACT = {

@@ -9,7 +9,6 @@ import { createHmac } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import type { Static } from "@sinclair/typebox";
 import { postTemplateData } from "#alert/data.ts";
-import type { Outcome } from "#alert/delivery/outcome.ts";
 import {
   type Delivery,
   defineHandler,
@@ -24,6 +23,7 @@ import {
   textMapOption,
   textOption,
 } from "#alert/options.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import { Calls, strings } from "#engine/calls.ts";
 import { flag, method, value } from "#engine/properties.ts";
 import { errorMessage } from "#lib/errors.ts";

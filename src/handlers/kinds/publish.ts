@@ -4,9 +4,9 @@
  */
 
 import type { Static } from "@sinclair/typebox";
-import { SENT } from "#alert/delivery/outcome.ts";
 import { defineHandler } from "#alert/handler.ts";
 import { optionsSchema, textsOption } from "#alert/options.ts";
+import { SENT } from "#alert/outcome.ts";
 import { PUBLISH_HOPS_MAX } from "../limits.ts";
 
 const options = optionsSchema({

@@ -4,7 +4,7 @@ import type { Static } from "@sinclair/typebox";
 import { defineHandler } from "#alert/handler.ts";
 import type { Level } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
-import { valueAt } from "../http/said.ts";
+import { valueAt } from "../http/response.ts";
 import {
   handlerProperty,
   type TextProperties,
@@ -13,7 +13,7 @@ import {
 } from "../options/tick-options.ts";
 import { sendsEvent, testLevel } from "../self-test.ts";
 import { type Contract, firstText, serviceHandler } from "../service-handler.ts";
-import { cutText } from "../text/cut.ts";
+import { cutText } from "../text/truncate.ts";
 
 /** Pushover: what is too long is refused; the answer's `status` is 1 for a message that was taken. */
 const CONTRACT = {

@@ -5,10 +5,10 @@
  */
 
 import type { Static } from "@sinclair/typebox";
-import { type Outcome, SENT } from "#alert/delivery/outcome.ts";
 import { type Delivery, defineHandler, type HandlerServices } from "#alert/handler.ts";
 import type { Level } from "#alert/level.ts";
 import { mapOption, optionsSchema, textOption, textsOption } from "#alert/options.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
 import { Calls } from "#engine/calls.ts";
 import { list, method } from "#engine/properties.ts";
 import {

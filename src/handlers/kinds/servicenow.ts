@@ -10,7 +10,7 @@ import { mapOption, optionsSchema, textOption } from "#alert/options.ts";
 import { method } from "#engine/properties.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { GoStruct, stringMap } from "#template/values.ts";
-import { textAt, valueAt } from "../http/said.ts";
+import { textAt, valueAt } from "../http/response.ts";
 import { optionTemplate, renderOr, textsIn } from "../options/option-template.ts";
 import {
   defined,
@@ -22,7 +22,7 @@ import {
 } from "../options/tick-options.ts";
 import { sendsEvent, testLevel } from "../self-test.ts";
 import { basicAuth, type Contract, firstText, serviceHandler } from "../service-handler.ts";
-import { cutToBytes } from "../text/cut.ts";
+import { cutToBytes } from "../text/truncate.ts";
 
 /**
  * ServiceNow, event table (em_event): `longest` are the widths of its columns in bytes. A record may be refused in an answer

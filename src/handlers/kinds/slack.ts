@@ -8,7 +8,7 @@ import type { Static } from "@sinclair/typebox";
 import { defineHandler } from "#alert/handler.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
-import { type Said, textAt, valueAt } from "../http/said.ts";
+import { type Said, textAt, valueAt } from "../http/response.ts";
 import { FIRST_MESSAGES_MAX } from "../limits.ts";
 import { namedElement, sectionElements } from "../options/section-reader.ts";
 import {
@@ -27,8 +27,8 @@ import {
   workspaceProblem,
 } from "../service-handler.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
-import { cutText, pieces } from "../text/cut.ts";
 import { ENTITY_MARKUP, escapeValues, mentionsIn } from "../text/markup.ts";
+import { cutText, pieces } from "../text/truncate.ts";
 
 /** Errors of the Web API that pass, and those that ask for a slower pace. All come with status 200. */
 const PASSING =

@@ -5,8 +5,8 @@
  * others have it. The recipients are remembered between the attempts of one event.
  */
 
-import type { Outcome } from "#alert/delivery/outcome.ts";
-import { SENT } from "#alert/delivery/outcome.ts";
+import type { Outcome } from "#alert/outcome.ts";
+import { SENT } from "#alert/outcome.ts";
 import type { Unreached } from "#clients/smtp.ts";
 import { MAILS_REMEMBERED_MAX } from "../limits.ts";
 

@@ -8,11 +8,11 @@
 import { createHash } from "node:crypto";
 import type { Static } from "@sinclair/typebox";
 import { templateFields } from "#alert/data.ts";
-import type { Outcome } from "#alert/delivery/outcome.ts";
 import { type AlertEvent, eventKey } from "#alert/event.ts";
 import { type Delivery, defineHandler } from "#alert/handler.ts";
 import { type HandlerTemplates, SAMPLE_DELIVERY, templateFlaws } from "#alert/handler-templates.ts";
 import { optionsSchema, textsOption } from "#alert/options.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import type { OauthSettings } from "#clients/oauth-token.ts";
 import { SmtpClient, type SmtpSettings, type Unreached } from "#clients/smtp.ts";
 import { Calls, strings } from "#engine/calls.ts";

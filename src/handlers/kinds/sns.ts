@@ -8,10 +8,10 @@
 import { RequestSigner } from "aws4";
 import { eventKey } from "#alert/event.ts";
 import { levelName } from "#alert/level.ts";
-import { awsUrl } from "#clients/clouds/aws-url.ts";
+import { awsUrl } from "#clients/cloud/aws-url.ts";
 import { formatTime } from "#lib/time.ts";
-import type { Said } from "../http/said.ts";
-import { cutText, cutToBytes, shortKey } from "../text/cut.ts";
+import type { Said } from "../http/response.ts";
+import { cutText, cutToBytes, shortKey } from "../text/truncate.ts";
 import { refused, textKind } from "../text-kind.ts";
 
 /** Amazon SNS: bytes of a message; characters of a subject, which must be one line. */

@@ -14,8 +14,8 @@ import {
 } from "../options/tick-options.ts";
 import { sendsEvent, testLevel } from "../self-test.ts";
 import { type Contract, firstText, serviceHandler } from "../service-handler.ts";
-import { cutBytes, cutText, fittingBody } from "../text/cut.ts";
 import { escapeValues, MARKDOWN } from "../text/markup.ts";
+import { cutBytes, cutText, fittingBody } from "../text/truncate.ts";
 
 /**
  * Microsoft Teams: a message of more than 28 KB is refused. Workflows answer 202. The connectors before them say 200 also when

@@ -6,7 +6,7 @@ import { defineHandler } from "#alert/handler.ts";
 import { flagOption, optionsSchema, textOption } from "#alert/options.ts";
 import { Calls } from "#engine/calls.ts";
 import { flag } from "#engine/properties.ts";
-import { secondsAt, textAt, valueAt } from "../http/said.ts";
+import { secondsAt, textAt, valueAt } from "../http/response.ts";
 import { type SectionReader, sectionElements } from "../options/section-reader.ts";
 import {
   defined,
@@ -24,7 +24,6 @@ import {
   sortedJsonBody,
 } from "../service-handler.ts";
 import { ACK_LABEL, withAckText } from "../text/ack-button.ts";
-import { cutText } from "../text/cut.ts";
 import {
   ENTITY_MARKUP,
   escapeValues,
@@ -32,6 +31,7 @@ import {
   TELEGRAM_MARKDOWN,
   TELEGRAM_MARKDOWN_2,
 } from "../text/markup.ts";
+import { cutText } from "../text/truncate.ts";
 
 /** Telegram, Bot API: the text's length counts without its marks; how long to wait is said in the body. */
 const CONTRACT = {

@@ -1,14 +1,14 @@
 /** `twilio`: a text message, or a call that reads the alert out and takes a key as "I have it". */
 
 import type { Static } from "@sinclair/typebox";
-import { SENT } from "#alert/delivery/outcome.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import { defineHandler } from "#alert/handler.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
+import { SENT } from "#alert/outcome.ts";
 import { CALL_LENGTH_MAX, readingTwice } from "#clients/twilio/twiml.ts";
 import { keyAddress } from "#lib/http/ack-path.ts";
-import { valueAt } from "../http/said.ts";
+import { valueAt } from "../http/response.ts";
 import { SPOKEN_TEXT_MAX } from "../limits.ts";
 import { type SectionReader, sectionElements } from "../options/section-reader.ts";
 import {
@@ -27,8 +27,8 @@ import {
   serviceHandler,
 } from "../service-handler.ts";
 import { withAckText } from "../text/ack-button.ts";
-import { cutText, fittingBody } from "../text/cut.ts";
-import { spokenText } from "../text/spoken.ts";
+import { spokenText } from "../text/speech.ts";
+import { cutText, fittingBody } from "../text/truncate.ts";
 
 /** Twilio queues what it accepts. A full queue, of a number or of calls, is a 400 with a code of its own. */
 const CONTRACT = {

@@ -6,7 +6,7 @@ import { defineHandler } from "#alert/handler.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { textAt } from "../http/said.ts";
+import { textAt } from "../http/response.ts";
 import { sectionElements } from "../options/section-reader.ts";
 import {
   handlerProperty,

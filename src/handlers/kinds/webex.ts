@@ -1,8 +1,8 @@
 /** `webex`: a bot's message in a Webex space or to a person. */
 
 import { jsonBody } from "../service-handler.ts";
-import { cutToBytes } from "../text/cut.ts";
 import { escapeValues, MARKDOWN } from "../text/markup.ts";
+import { cutToBytes } from "../text/truncate.ts";
 import { refused, textKind } from "../text-kind.ts";
 
 /** Webex: each form of the text, bytes. */

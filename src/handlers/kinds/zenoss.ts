@@ -8,7 +8,7 @@ import { intOption, mapOption, optionsSchema, textOption } from "#alert/options.
 import { Calls } from "#engine/calls.ts";
 import { method, value } from "#engine/properties.ts";
 import { encodeJson, parseJson, sorted } from "#lib/formats/json.ts";
-import { textAt, valueAt } from "../http/said.ts";
+import { textAt, valueAt } from "../http/response.ts";
 import { optionTemplate, renderOption, textsIn } from "../options/option-template.ts";
 import type { SectionReader } from "../options/section-reader.ts";
 import {
@@ -21,7 +21,7 @@ import {
 } from "../options/tick-options.ts";
 import { sendsEvent, testLevel } from "../self-test.ts";
 import { basicAuth, type Contract, firstText, serviceHandler } from "../service-handler.ts";
-import { cutToBytes } from "../text/cut.ts";
+import { cutToBytes } from "../text/truncate.ts";
 
 /** Zenoss, events router: `longest` in bytes. What went wrong comes with status 200, as does the login page. */
 const CONTRACT = {

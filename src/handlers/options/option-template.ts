@@ -3,8 +3,8 @@
  */
 
 import { handlerTemplateData } from "#alert/data.ts";
-import type { Outcome } from "#alert/delivery/outcome.ts";
 import type { Delivery } from "#alert/handler.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import type { TemplateFunctions } from "#template/functions.ts";
 import { parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError } from "#template/template-error.ts";

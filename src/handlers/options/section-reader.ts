@@ -5,8 +5,8 @@
  * with its zero value when absent, and no file of this room needs to know the config room.
  */
 
-import type { Outcome } from "#alert/delivery/outcome.ts";
 import type { HandlerServices } from "#alert/handler.ts";
+import type { Outcome } from "#alert/outcome.ts";
 
 /** The outcome of a kind whose section is switched off. */
 export const NOT_ENABLED: Exclude<Outcome, { readonly kind: "sent" }> = {

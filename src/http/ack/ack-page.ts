@@ -1,13 +1,14 @@
 /** The answer page of an alert, as HTML: one request, no frame, the button under the thumb. */
 
-import type { HandlerEnd } from "#alert/history/alert-story.ts";
-import type { AckClaim } from "#alert/incidents/ack-address.ts";
-import type { Acknowledgement } from "#alert/incidents/acknowledgement.ts";
-import { receiverName, receiverNames } from "#alert/incidents/receiver-name.ts";
+import type { AckClaim } from "#alert/acks/ack-url.ts";
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
+import type { HandlerEnd } from "#alert/history/timeline.ts";
 import { levelName } from "#alert/level.ts";
-import { alertAddress } from "#alert/page-address.ts";
+import { alertAddress } from "#alert/page-url.ts";
+import { receiverName, receiverNames } from "#alert/receiver-name.ts";
 import type { Time } from "#lib/time.ts";
 import { ACK_NAME_LENGTH_MAX, ACK_SILENCE_MS } from "../limits.ts";
+import type { OpenAlert, Situation } from "./ack-view.ts";
 import { type Changed, NOBODY_KNOWN, seenText } from "./changes.ts";
 import {
   at,
@@ -24,7 +25,6 @@ import {
   signOf,
   text,
 } from "./html.ts";
-import type { OpenAlert, Situation } from "./situation.ts";
 
 /** The data of the page apart from the state of the alert. */
 export interface Beside {

@@ -3,10 +3,10 @@
  * acknowledgement since the page was shown: the new page shows that change.
  */
 
-import type { AckClaim } from "#alert/incidents/ack-address.ts";
-import type { AckDraft, AckEdit } from "#alert/incidents/ack-service.ts";
+import type { AckDraft, AckEdit } from "#alert/acks/ack-service.ts";
+import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { HttpServices } from "../services.ts";
-import { MADE_HERE, type OpenAlert, type Visitor } from "./situation.ts";
+import { MADE_HERE, type OpenAlert, type Visitor } from "./ack-view.ts";
 
 /** A button with what its page knew. */
 export interface Pressed {

@@ -1,8 +1,8 @@
 /** The answer page of a message about several alerts: one button for all, and each alert with a page of its own. */
 
-import type { AckClaim } from "#alert/incidents/ack-address.ts";
+import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { levelName } from "#alert/level.ts";
-import { topicAddress } from "#alert/page-address.ts";
+import { topicAddress } from "#alert/page-url.ts";
 import { ACK_PATH } from "#lib/http/ack-path.ts";
 import { ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";

@@ -1,13 +1,13 @@
 /** The alerts of a message about several, for the person who opens the address in it. */
 
+import type { AckClaim } from "#alert/acks/ack-url.ts";
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import type { EventState } from "#alert/event.ts";
-import type { AckClaim } from "#alert/incidents/ack-address.ts";
-import type { Acknowledgement } from "#alert/incidents/acknowledgement.ts";
-import { hadBegun } from "#alert/incidents/incident.ts";
+import { hadBegun } from "#alert/incident.ts";
 import { INFO } from "#alert/level.ts";
 import type { HttpServices } from "../services.ts";
+import { isOf, type Visitor } from "./ack-view.ts";
 import { type Changed, draftOf } from "./changes.ts";
-import { isOf, type Visitor } from "./situation.ts";
 
 export interface GroupAlert {
   readonly state: EventState;

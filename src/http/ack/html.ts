@@ -1,7 +1,7 @@
 /** The common parts of answer pages: the frame, and the pieces that they are made of. */
 
-import { withAckAddress } from "#alert/incidents/ack-address.ts";
-import type { Acknowledgement } from "#alert/incidents/acknowledgement.ts";
+import { withAckAddress } from "#alert/acks/ack-url.ts";
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import ack from "../../ui/ack/ack.css" with { type: "text" };
 import { answerPage } from "../../ui/ack/answer-page.ts";

@@ -1,16 +1,21 @@
 /** The rules that woke people most often, each with the one change that would have spared them most of it, or why there is none. */
 
 import { type Level, levelName } from "#alert/level.ts";
-import { OFFICE_HOURS, officeHoursFor } from "#alert/oncall/report/office-hours.ts";
-import { patienceFor } from "#alert/oncall/report/patience.ts";
-import { firstOf, type Wake } from "#alert/oncall/report/wakes.ts";
-import { readAlertOptions } from "#engine/alerting/alert-options.ts";
+import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
+import { firstOf, type Wake } from "#oncall/report/interruptions.ts";
+import { OFFICE_HOURS, officeHoursFor } from "#oncall/report/office-hours.ts";
+import { patienceFor } from "#oncall/report/suggested-delay.ts";
 import type { BacktestReport } from "#tasks/backtest/backtest.ts";
 import { higherThreshold } from "#tasks/backtest/higher-threshold.ts";
-import { hoursEdit, type ScriptEdit, startText, waitEdit } from "#tasks/rules/wait-edit.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import {
+  hoursEdit,
+  type ScriptEdit,
+  startText,
+  waitEdit,
+} from "#tasks/threshold-rules/add-for-clause.ts";
 import { NOISY_RULES_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -2,16 +2,16 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import type { AckDefinitions, AckDraft, AckEdit, AlertName } from "#alert/incidents/ack-service.ts";
-import type { Acknowledgement } from "#alert/incidents/acknowledgement.ts";
+import type { AckDefinitions, AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { levelName } from "#alert/level.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { wrongMember } from "#lib/formats/wrong-member.ts";
+import { wrongMember } from "#lib/formats/schema-error.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
-import { answerJson } from "../answer.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
-import { namedBy } from "../request/named-alerts.ts";
+import { readJson } from "../middleware/body.ts";
+import { namedBy } from "../middleware/named-alerts.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

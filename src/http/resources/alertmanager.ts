@@ -2,12 +2,12 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import { wrongMember } from "#lib/formats/wrong-member.ts";
+import type { SentAlert } from "#ingest/alertmanager.ts";
+import { wrongMember } from "#lib/formats/schema-error.ts";
 import { parseTime, type Time, ZERO_TIME } from "#lib/time.ts";
-import type { SentAlert } from "#tasks/alerts/received-alerts.ts";
 import { badRequest, overloaded } from "../errors.ts";
-import { authorizeWrite } from "../request/authenticate.ts";
-import { readJson } from "../request/body.ts";
+import { authorizeWrite } from "../middleware/authenticate.ts";
+import { readJson } from "../middleware/body.ts";
 import { type Call, defineResource, V2_ALERTS } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -1,9 +1,9 @@
 /** `/backtests`: the alerts that a script would have raised over past data. Sends no notifications. Ours. */
 
 import { BacktestBody, type Wanted } from "#tasks/backtest/backtest-service.ts";
-import { answerJson, answerText, UNPACKED } from "../answer.ts";
 import { unknown } from "../errors.ts";
-import { jsonOf } from "../request/body.ts";
+import { jsonOf } from "../middleware/body.ts";
+import { answerJson, answerText, UNPACKED } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -2,9 +2,9 @@
  * `/cluster/doctor`: a check-up of the cluster by all its members at once. Used by `kapacitorctl doctor`. Ours.
  */
 
-import type { DoctorReport } from "#cluster/doctor/report.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
-import { answerJson } from "../answer.ts";
+import type { DoctorReport } from "#health/doctor/report.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -9,10 +9,10 @@ import { Value } from "@sinclair/typebox/value";
 import type { MemberStatus, MemberView, ShownStatus } from "#cluster/ports.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { answerJson, answerNothing } from "../answer.ts";
 import { badRequest, failure } from "../errors.ts";
-import { readJson } from "../request/body.ts";
-import { NOT_CHANGED } from "../request/shared-answers.ts";
+import { readJson } from "../middleware/body.ts";
+import { NOT_CHANGED } from "../middleware/response-cache.ts";
+import { answerJson, answerNothing } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -10,9 +10,9 @@ import { readAction, type Target } from "#config/overrides/override-action.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementChange, ElementView } from "#config/overrides/redact.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { answerNothing, link, pathPart } from "../answer.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
+import { readJson } from "../middleware/body.ts";
+import { answerNothing, link, pathPart } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -9,9 +9,9 @@ import { Pace } from "#clients/pace.ts";
 import { formatGoDuration } from "#lib/duration.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { uuid4 } from "#lib/uuid.ts";
-import { goMemory } from "../counters/go-memory.ts";
-import { gatherStatistics } from "../counters/statistics.ts";
-import { LongText } from "../request/long-list.ts";
+import { goMemory } from "../metrics/go-memory.ts";
+import { gatherStatistics } from "../metrics/statistics.ts";
+import { LongText } from "../middleware/long-list.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

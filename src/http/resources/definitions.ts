@@ -9,9 +9,9 @@ import {
   taskSetProblems,
 } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
-import { answerJson } from "../answer.ts";
 import { badRequest } from "../errors.ts";
-import { jsonOf } from "../request/body.ts";
+import { jsonOf } from "../middleware/body.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { checkedSpec, HandlerBody } from "./handlers.ts";

@@ -5,20 +5,20 @@
 
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import type { HandlerReport } from "#alert/delivery/attached-handler.ts";
-import type { OpenGroup } from "#alert/delivery/groups/known-groups.ts";
-import { WAIT_REASONS } from "#alert/delivery/reports/waits.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
-import { joinEvaluations } from "#alert/history/recalled.ts";
+import { joinEvaluations } from "#alert/history/trace-merge.ts";
 import { levelName } from "#alert/level.ts";
-import { PEOPLE_TOPIC } from "#alert/oncall/notices/notice-event.ts";
 import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
+import type { HandlerReport } from "#delivery/active-handler.ts";
+import type { OpenGroup } from "#delivery/grouping/group-table.ts";
+import { WAIT_REASONS } from "#delivery/reports/waits.ts";
 import { formatTime } from "#lib/time.ts";
-import { answerJson } from "../answer.ts";
+import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
-import { NOT_CHANGED } from "../request/shared-answers.ts";
+import { readJson } from "../middleware/body.ts";
+import { NOT_CHANGED } from "../middleware/response-cache.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -4,10 +4,10 @@
  * Made from the same routes that answer, so it cannot be out of date.
  */
 
-import { API_ROOT } from "../answer.ts";
-import { guardsWith } from "../pages/policy.ts";
+import { API_ROOT } from "../response.ts";
 import { defineResource, type Resource, type Route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
+import { guardsWith } from "../static/policy.ts";
 
 /** Built over the other resources, which it describes; called once by the registry. */
 export function docsOf(others: readonly Resource[]): Resource {

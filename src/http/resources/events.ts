@@ -6,17 +6,17 @@
  */
 
 import { type EventState, toldTimeOf } from "#alert/event.ts";
-import type { AlertStory, HandlerEnd } from "#alert/history/alert-story.ts";
+import type { AlertStory, HandlerEnd } from "#alert/history/timeline.ts";
 import { type Level, levelName, OK, parseLevel } from "#alert/level.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import { coverageOf, type Silence, silenceStatus } from "#alert/silences/silence.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
-import { answerCompact } from "../answer.ts";
 import { badRequest } from "../errors.ts";
 import { EVENTS_LISTED_MAX } from "../limits.ts";
-import { NOT_CHANGED } from "../request/shared-answers.ts";
+import { NOT_CHANGED } from "../middleware/response-cache.ts";
+import { answerCompact } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { ackJson } from "./acks.ts";

@@ -2,7 +2,7 @@
 
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { optionWords } from "#handlers/options/option-words.ts";
-import { answerJson } from "../answer.ts";
+import { answerJson } from "../response.ts";
 import { defineResource } from "../route.ts";
 
 export const handlerKinds = defineResource({

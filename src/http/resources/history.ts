@@ -14,11 +14,11 @@ import { matchProblem } from "#alert/match.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime, nanosText, timeFromNanos } from "#lib/time.ts";
-import { answerCompact } from "../answer.ts";
 import { badRequest } from "../errors.ts";
 import { SUMMARY_NOISE_MAX, SUMMARY_STEPS_MAX } from "../limits.ts";
-import { readListParams } from "../request/list-params.ts";
-import { RANGE_QUERY, readTimeRange } from "../request/time-range.ts";
+import { readListParams } from "../middleware/list-params.ts";
+import { RANGE_QUERY, readTimeRange } from "../middleware/time-range.ts";
+import { answerCompact } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

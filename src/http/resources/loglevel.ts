@@ -3,9 +3,9 @@
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { LogLevel } from "#lib/log.ts";
-import { answerNothing } from "../answer.ts";
 import { badRequest } from "../errors.ts";
-import { readJson } from "../request/body.ts";
+import { readJson } from "../middleware/body.ts";
+import { answerNothing } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -8,10 +8,10 @@
 
 import type { Cancel } from "#lib/clock.ts";
 import { uuid4 } from "#lib/uuid.ts";
-import { UNPACKED } from "../answer.ts";
 import { ApiError } from "../errors.ts";
 import { LOG_SESSION_ENTRIES_MAX, LOG_SESSIONS_MAX } from "../limits.ts";
-import { type LogFilter, readLogFilter } from "../request/log-filter.ts";
+import { type LogFilter, readLogFilter } from "../middleware/log-filter.ts";
+import { UNPACKED } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices, TimedEntry } from "../services.ts";
 

@@ -4,12 +4,12 @@ import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { Mark } from "#alert/history/mark.ts";
 import type { MarkEdit } from "#alert/history/ports.ts";
-import { wrongMember } from "#lib/formats/wrong-member.ts";
+import { wrongMember } from "#lib/formats/schema-error.ts";
 import { formatTime, parseTime, type Time } from "#lib/time.ts";
-import { answerJson, answerNothing } from "../answer.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
-import { RANGE_QUERY, readTimeRange } from "../request/time-range.ts";
+import { readJson } from "../middleware/body.ts";
+import { RANGE_QUERY, readTimeRange } from "../middleware/time-range.ts";
+import { answerJson, answerNothing } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -1,7 +1,7 @@
 /** `/measurements`: what comes in at this member, so that scripts can be written for it. Ours. */
 
 import { compareBytes } from "#lib/formats/json.ts";
-import { answerJson } from "../answer.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

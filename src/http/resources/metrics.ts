@@ -1,9 +1,9 @@
 /** `/metrics`: what to watch this daemon by, for Prometheus and what reads its form. */
 
 import { Pace } from "#clients/pace.ts";
-import { METRIC_FAMILIES } from "../counters/metric-families.ts";
-import { labelText, type Metric, metricsOf, metricsText } from "../counters/metrics-text.ts";
-import { gatherStatistics } from "../counters/statistics.ts";
+import { METRIC_FAMILIES } from "../metrics/metric-families.ts";
+import { labelText, type Metric, metricsOf, metricsText } from "../metrics/metrics-text.ts";
+import { gatherStatistics } from "../metrics/statistics.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

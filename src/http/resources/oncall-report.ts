@@ -1,23 +1,17 @@
 /** `/oncall/report`: the morning after: what woke whom, and which change would have prevented it. Ours. */
 
 import { levelName } from "#alert/level.ts";
-import type { PersonDefinition } from "#alert/oncall/person.ts";
-import { type People, wokenBy } from "#alert/oncall/report/night.ts";
-import { firstOf, type Notice, type Wake } from "#alert/oncall/report/wakes.ts";
-import {
-  nameOf,
-  outcomeWords,
-  type Report,
-  reportText,
-  wordsOf,
-} from "#alert/oncall/report/words.ts";
 import { formatTime } from "#lib/time.ts";
-import { answerJson } from "../answer.ts";
+import type { PersonDefinition } from "#oncall/person.ts";
+import { nameOf, outcomeWords, type Report, reportText, wordsOf } from "#oncall/report/format.ts";
+import { firstOf, type Notice, type Wake } from "#oncall/report/interruptions.ts";
+import { type People, wokenBy } from "#oncall/report/night-hours.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { REPORT_ALERTS_MAX } from "../limits.ts";
+import { momentIn } from "../middleware/time-range.ts";
 import { type Noisy, noisyRules } from "../report/noisy-rules.ts";
-import { readWakes } from "../report/read-wakes.ts";
-import { momentIn } from "../request/time-range.ts";
+import { readWakes } from "../report/read-interruptions.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -4,8 +4,8 @@
  * Source: the public OpenAPI 3.0.3 specification; bodies are the routes' own schemas.
  */
 
-import { API_ROOT, answerJson } from "../answer.ts";
 import { ANSWERS, errorAnswer } from "../answer-schemas.ts";
+import { API_ROOT, answerJson } from "../response.ts";
 import { defineResource, type Resource, type Route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -1,13 +1,13 @@
 /** `/people`: who can be on call, and how these people are reached. Ours. */
 
-import type { OncallEdit } from "#alert/oncall/edits.ts";
-import type { PersonDefinition } from "#alert/oncall/person.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { answerJson, answerNothing, sortedDeep } from "../answer.ts";
+import type { OncallEdit } from "#oncall/edits.ts";
+import type { PersonDefinition } from "#oncall/person.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
-import { optionsFor } from "../request/without-keys.ts";
+import { readJson } from "../middleware/body.ts";
+import { optionsFor } from "../middleware/redact.ts";
+import { answerJson, answerNothing, sortedDeep } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

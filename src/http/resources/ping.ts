@@ -1,6 +1,6 @@
 /** `/ping`: is the server there, and which version is it? The version is in the common headers. */
 
-import { answerNothing } from "../answer.ts";
+import { answerNothing } from "../response.ts";
 import { defineResource } from "../route.ts";
 
 export const ping = defineResource({

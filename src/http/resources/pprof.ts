@@ -6,12 +6,12 @@
  * snapshots are reachable without credentials.
  */
 
-import { answerText, UNPACKED } from "../answer.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { HEAP_SNAPSHOT_BYTES_MAX, PROFILE_SECONDS_MAX } from "../limits.ts";
+import { choice } from "../middleware/list-params.ts";
 import { profileOf } from "../profile/cpu-profile.ts";
 import { encodePprof } from "../profile/pprof.ts";
-import { choice } from "../request/list-params.ts";
+import { answerText, UNPACKED } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import { CPU_INTERVAL_US, type HttpServices } from "../services.ts";
 

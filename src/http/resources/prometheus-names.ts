@@ -1,8 +1,8 @@
 /** `/prometheus`: what the databases hold that are asked in PromQL, so that scripts can be written for it. Ours. */
 
 import { errorMessage } from "#lib/errors.ts";
-import { answerJson } from "../answer.ts";
 import { badRequest } from "../errors.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

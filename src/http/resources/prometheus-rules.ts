@@ -10,9 +10,9 @@ import type { ActiveAlert, Evaluation } from "#engine/prometheus/rule-report.ts"
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import { SECOND } from "#lib/duration.ts";
 import { formatTime, ZERO_TIME } from "#lib/time.ts";
-import { asksPrometheus, ruleReportOf } from "#tasks/alerts/rule-reports.ts";
+import { asksPrometheus, ruleReportOf } from "#tasks/orphans/rule-reports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
-import { answerCompact, answerJson } from "../answer.ts";
+import { answerCompact, answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

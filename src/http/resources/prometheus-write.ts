@@ -9,10 +9,10 @@ import { Pace } from "#clients/pace.ts";
 import { WriteRequestCursor } from "#ingest/prometheus/write-request.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { unpackedSize, unpackSteps } from "#lib/formats/snappy.ts";
-import { answerNothing } from "../answer.ts";
 import { ApiError, asText, badRequest, errorResponse, tooLarge } from "../errors.ts";
 import { WRITE_BODY_BYTES_MAX } from "../limits.ts";
-import { takeWrite } from "../request/take-write.ts";
+import { takeWrite } from "../middleware/write-handler.ts";
+import { answerNothing } from "../response.ts";
 import { type Answerer, defineResource, type Route } from "../route.ts";
 
 const answer: Answerer = async (call, services) => {

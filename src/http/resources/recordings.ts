@@ -9,10 +9,10 @@ import {
   StreamBody,
 } from "#tasks/recordings/recording-request.ts";
 import type { StoredRecording } from "#tasks/recordings/recording-store.ts";
-import { answerJson, answerNothing, link, pathPart } from "../answer.ts";
 import { badRequest, failure } from "../errors.ts";
-import { jsonOf } from "../request/body.ts";
-import { LIST_QUERY, listItems, readListParams } from "../request/list-params.ts";
+import { jsonOf } from "../middleware/body.ts";
+import { LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
+import { answerJson, answerNothing, link, pathPart } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

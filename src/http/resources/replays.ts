@@ -9,10 +9,10 @@ import {
   ReplayBody,
 } from "#tasks/recordings/recording-request.ts";
 import type { StoredReplay } from "#tasks/recordings/recording-store.ts";
-import { answerJson, answerNothing, link, pathPart, statsJson } from "../answer.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { jsonOf } from "../request/body.ts";
-import { LIST_QUERY, listItems, readListParams } from "../request/list-params.ts";
+import { jsonOf } from "../middleware/body.ts";
+import { LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
+import { answerJson, answerNothing, link, pathPart, statsJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -1,11 +1,11 @@
 /** `/rotas`: people who take turns. Ours. */
 
-import type { Rota } from "#alert/oncall/rota.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
-import { answerJson, answerNothing } from "../answer.ts";
+import type { Rota } from "#oncall/rota.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
+import { readJson } from "../middleware/body.ts";
+import { answerJson, answerNothing } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { spanOf, turnJson } from "./oncall.ts";

@@ -4,8 +4,8 @@
  * The path is literally `:routes`; the router takes it for a parameter, so any other word is refused here.
  */
 
-import { API_ROOT, answerJson } from "../answer.ts";
 import { notFound } from "../errors.ts";
+import { API_ROOT, answerJson } from "../response.ts";
 import { type Call, defineResource, type Resource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

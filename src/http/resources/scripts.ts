@@ -3,9 +3,9 @@
 import { Type } from "@sinclair/typebox";
 import { errorMessage } from "#lib/errors.ts";
 import { checked } from "#tasks/request-body.ts";
-import { answerCompact } from "../answer.ts";
 import { badRequest } from "../errors.ts";
-import { jsonOf } from "../request/body.ts";
+import { jsonOf } from "../middleware/body.ts";
+import { answerCompact } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -1,12 +1,12 @@
 /** `/service-tests`: tries the connection to another service. */
 
-import { withKnownNames } from "#lib/any-case.ts";
+import { withKnownNames } from "#lib/case-insensitive.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes, encodeJson } from "#lib/formats/json.ts";
 import { compileGlob, type Glob } from "#lib/glob.ts";
-import { link } from "../answer.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
+import { readJson } from "../middleware/body.ts";
+import { link } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices, ServiceTest } from "../services.ts";
 

@@ -3,11 +3,11 @@
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { Principal } from "#auth/permissions.ts";
-import { answerJson, answerNothing } from "../answer.ts";
 import { ApiError, badRequest } from "../errors.ts";
-import { login } from "../request/authenticate.ts";
-import { readJson } from "../request/body.ts";
-import { pageToken, sessionCookie } from "../request/page-session.ts";
+import { login } from "../middleware/authenticate.ts";
+import { readJson } from "../middleware/body.ts";
+import { pageToken, sessionCookie } from "../middleware/page-session.ts";
+import { answerJson, answerNothing } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -1,8 +1,8 @@
 /** `/silences/plans`: silences that repeat each week. Ours. */
 
-import type { SilencePlan } from "#alert/silences/plan.ts";
-import { answerJson, answerNothing } from "../answer.ts";
+import type { SilencePlan } from "#alert/silences/recurring-silence.ts";
 import { unknown } from "../errors.ts";
+import { answerJson, answerNothing } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { definitionOf, done } from "./people.ts";

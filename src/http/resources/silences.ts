@@ -3,16 +3,16 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { SilenceEdit } from "#alert/ports.ts";
-import { planOf } from "#alert/silences/plan.ts";
+import { planOf } from "#alert/silences/recurring-silence.ts";
 import { type Silence, type SilenceDraft, silenceStatus } from "#alert/silences/silence.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { wrongMember } from "#lib/formats/wrong-member.ts";
+import { wrongMember } from "#lib/formats/schema-error.ts";
 import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
-import { answerJson, answerNothing, link } from "../answer.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
-import { choice } from "../request/list-params.ts";
-import { NOT_CHANGED } from "../request/shared-answers.ts";
+import { readJson } from "../middleware/body.ts";
+import { choice } from "../middleware/list-params.ts";
+import { NOT_CHANGED } from "../middleware/response-cache.ts";
+import { answerJson, answerNothing, link } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

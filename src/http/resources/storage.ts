@@ -2,9 +2,9 @@
 
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import { answerJson, answerNothing, link } from "../answer.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
+import { readJson } from "../middleware/body.ts";
+import { answerJson, answerNothing, link } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -1,8 +1,8 @@
 /** `/subscriptions`: repairs the InfluxDB subscriptions now. */
 
 import { errorMessage } from "#lib/errors.ts";
-import { answerNothing } from "../answer.ts";
 import { failure } from "../errors.ts";
+import { answerNothing } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

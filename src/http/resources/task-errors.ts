@@ -1,8 +1,8 @@
 /** `/task-errors/*`: what the nodes of a task could not work on, on all members together, with the last reason of each. Ours. */
 
 import type { NodeErrors } from "#engine/ports.ts";
-import { answerJson } from "../answer.ts";
 import { badRequest, unknown } from "../errors.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -1,11 +1,11 @@
 /** `/cluster/tasks`: where tasks run, and what they do there. Ours. */
 
 import type { MemberRuns, TaskRun } from "#tasks/cluster/task-runs.ts";
-import { answerCompact } from "../answer.ts";
 import { badRequest } from "../errors.ts";
 import { TASK_RUNS_MAX } from "../limits.ts";
-import { NOT_CHANGED } from "../request/shared-answers.ts";
-import { scriptFor } from "../request/without-keys.ts";
+import { scriptFor } from "../middleware/redact.ts";
+import { NOT_CHANGED } from "../middleware/response-cache.ts";
+import { answerCompact } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -14,6 +14,12 @@ import type { RunningReplay } from "#tasks/replays/replay-service.ts";
 import { parseTaskChange, TaskBody } from "#tasks/task-change.ts";
 import type { Inspection } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import { badRequest, unknown } from "../errors.ts";
+import { jsonOf } from "../middleware/body.ts";
+import { choice, LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
+import { answerList } from "../middleware/long-list.ts";
+import { scriptFor, varsFor } from "../middleware/redact.ts";
+import { NOT_CHANGED } from "../middleware/response-cache.ts";
 import {
   answerCompact,
   answerJson,
@@ -23,13 +29,7 @@ import {
   link,
   pathPart,
   statsJson,
-} from "../answer.ts";
-import { badRequest, unknown } from "../errors.ts";
-import { jsonOf } from "../request/body.ts";
-import { choice, LIST_QUERY, listItems, readListParams } from "../request/list-params.ts";
-import { answerList } from "../request/long-list.ts";
-import { NOT_CHANGED } from "../request/shared-answers.ts";
-import { scriptFor, varsFor } from "../request/without-keys.ts";
+} from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { warned } from "../warnings.ts";

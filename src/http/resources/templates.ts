@@ -5,11 +5,11 @@ import { sorted } from "#lib/formats/json.ts";
 import { parseTemplateChange, TemplateBody } from "#tasks/task-change.ts";
 import type { StoredTemplate } from "#tasks/task-store.ts";
 import type { TemplateInspection } from "#tasks/template-service.ts";
-import { answerJson, answerNothing, link, pathPart } from "../answer.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { jsonOf } from "../request/body.ts";
-import { choice, LIST_QUERY, listItems, readListParams } from "../request/list-params.ts";
-import { scriptFor, varsFor } from "../request/without-keys.ts";
+import { jsonOf } from "../middleware/body.ts";
+import { choice, LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
+import { scriptFor, varsFor } from "../middleware/redact.ts";
+import { answerJson, answerNothing, link, pathPart } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

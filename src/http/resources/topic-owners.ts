@@ -3,8 +3,8 @@
  */
 
 import type { OwnerReport } from "#alert/ports.ts";
-import { answerJson } from "../answer.ts";
 import { badRequest } from "../errors.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

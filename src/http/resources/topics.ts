@@ -11,10 +11,10 @@ import type { TopicInfo } from "#alert/ports.ts";
 import { formatGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
-import { answerJson, answerNothing, link, pathPart } from "../answer.ts";
 import { badRequest, failure, unknown } from "../errors.ts";
-import { answerList } from "../request/long-list.ts";
-import { stableUriWithQuery } from "../request/request-path.ts";
+import { answerList } from "../middleware/long-list.ts";
+import { stableUriWithQuery } from "../middleware/request-path.ts";
+import { answerJson, answerNothing, link, pathPart } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

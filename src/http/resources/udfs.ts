@@ -1,6 +1,6 @@
 /** `/udfs`: what the functions of `[udf.functions]` say of themselves, so that tools can check scripts that use them. */
 
-import { answerJson } from "../answer.ts";
+import { answerJson } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

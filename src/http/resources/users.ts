@@ -4,12 +4,12 @@ import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { Principal } from "#auth/permissions.ts";
 import { type UserChange, UserError, type UserService } from "#auth/user-service.ts";
-import { wrongMember } from "#lib/formats/wrong-member.ts";
+import { wrongMember } from "#lib/formats/schema-error.ts";
 import { compileGlob, type Glob } from "#lib/glob.ts";
-import { answerJson, answerNothing, link, pathPart } from "../answer.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
-import { readJson } from "../request/body.ts";
-import { LIST_QUERY, listItems, readListParams } from "../request/list-params.ts";
+import { readJson } from "../middleware/body.ts";
+import { LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
+import { answerJson, answerNothing, link, pathPart } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 

@@ -10,10 +10,10 @@
 
 import type { Precision } from "#engine/ports.ts";
 import { ZERO_TIME } from "#lib/time.ts";
-import { LineProtocolReader } from "#model/line-protocol.ts";
+import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { type ApiError, asCoded, asText, badRequest } from "../errors.ts";
-import { type Aim, takeWrite } from "../request/take-write.ts";
+import { type Aim, takeWrite } from "../middleware/write-handler.ts";
 import { defineResource } from "../route.ts";
 
 const PRECISIONS: ReadonlyMap<string, Precision> = new Map([

@@ -9,7 +9,7 @@ import type { Socket } from "node:dgram";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
-import { keyOfTags, SentSeries } from "#model/reading/sent-points.ts";
+import { keyOfTags, SentSeries } from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { KnownSeries, NumberSeries } from "../known-series.ts";
 import type { PointBatches } from "../point-batches.ts";

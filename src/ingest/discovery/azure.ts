@@ -7,9 +7,9 @@
  * https://learn.microsoft.com/azure/virtual-machine-scale-sets/virtual-machine-scale-sets-instance-ids.
  */
 
-import { type Asking, askCloudJson, CloudRefusal } from "#clients/clouds/ask.ts";
-import { allPages } from "#clients/clouds/pages.ts";
-import { listAt, memberAt, textAt } from "#lib/formats/members.ts";
+import { allPages } from "#clients/cloud/pagination.ts";
+import { type Asking, askCloudJson, CloudRefusal } from "#clients/cloud/request.ts";
+import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
 export interface AzureSource {

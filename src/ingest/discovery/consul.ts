@@ -4,8 +4,8 @@
  * Source: https://developer.hashicorp.com/consul/api-docs/catalog.
  */
 
-import { type Asking, askCloudJson, type CloudRequest } from "#clients/clouds/ask.ts";
-import { memberAt, textAt, textsAt } from "#lib/formats/members.ts";
+import { type Asking, askCloudJson, type CloudRequest } from "#clients/cloud/request.ts";
+import { memberAt, textAt, textsAt } from "#lib/formats/json-access.ts";
 import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
 export interface ConsulSource {

@@ -4,9 +4,9 @@
  * Source: https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_DescribeInstances.html.
  */
 
-import type { Asking } from "#clients/clouds/ask.ts";
-import { type AwsApi, xmlAt, xmlTextAt } from "#clients/clouds/aws.ts";
-import { allPages } from "#clients/clouds/pages.ts";
+import { type AwsApi, xmlAt, xmlTextAt } from "#clients/cloud/aws.ts";
+import { allPages } from "#clients/cloud/pagination.ts";
+import type { Asking } from "#clients/cloud/request.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
 const RUNNING = { "Filter.1.Name": "instance-state-name", "Filter.1.Value.1": "running" };

@@ -4,9 +4,9 @@
  * Source: https://cloud.google.com/compute/docs/reference/rest/v1/instances/list.
  */
 
-import { type Asking, askCloudJson } from "#clients/clouds/ask.ts";
-import { allPages } from "#clients/clouds/pages.ts";
-import { listAt, textAt } from "#lib/formats/members.ts";
+import { allPages } from "#clients/cloud/pagination.ts";
+import { type Asking, askCloudJson } from "#clients/cloud/request.ts";
+import { listAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
 export interface GceSource {

@@ -4,9 +4,9 @@
  * Source: https://kubernetes.io/docs/reference/kubernetes-api/.
  */
 
-import { type Asking, CloudRefusal } from "#clients/clouds/ask.ts";
-import type { KubernetesApi } from "#clients/clouds/kubernetes.ts";
-import { listAt, memberAt, textAt } from "#lib/formats/members.ts";
+import type { KubernetesApi } from "#clients/cloud/kubernetes.ts";
+import { type Asking, CloudRefusal } from "#clients/cloud/request.ts";
+import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
 import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
 /** Of a node the first of these is asked. */

@@ -4,8 +4,8 @@
  * Source: https://mesosphere.github.io/marathon/api-console/ (`GET /v2/apps`).
  */
 
-import { type Asking, askAny, askCloudJson, type CloudRequest } from "#clients/clouds/ask.ts";
-import { listAt, textAt } from "#lib/formats/members.ts";
+import { type Asking, askAny, askCloudJson, type CloudRequest } from "#clients/cloud/request.ts";
+import { listAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
 export interface MarathonSource {

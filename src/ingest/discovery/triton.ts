@@ -4,8 +4,8 @@
  * Source: https://github.com/TritonDataCenter/rfd/blob/master/rfd/0027/README.md.
  */
 
-import { type Asking, askCloudJson, type CloudRequest } from "#clients/clouds/ask.ts";
-import { listAt, textAt } from "#lib/formats/members.ts";
+import { type Asking, askCloudJson, type CloudRequest } from "#clients/cloud/request.ts";
+import { listAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
 export interface TritonSource {

@@ -10,7 +10,7 @@
  */
 
 import type { Commit } from "#clients/kafka/consumer.ts";
-import type { AssignedPartition } from "#clients/kafka/places.ts";
+import type { AssignedPartition } from "#clients/kafka/offsets.ts";
 import type { KafkaBatch, KafkaRecord } from "#clients/kafka/records.ts";
 import { keyOf, type TopicPartition } from "#clients/kafka/sticky-assigner.ts";
 import type { DividedEngine } from "#engine/ports.ts";

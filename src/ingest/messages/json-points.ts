@@ -7,7 +7,7 @@
 import { parseJson } from "#lib/formats/json.ts";
 import type { Time } from "#lib/time.ts";
 import { LINE_FIELDS_MAX } from "#model/limits.ts";
-import { keyOfTags, type SentPoint, SentSeries } from "#model/reading/sent-points.ts";
+import { keyOfTags, type SentPoint, SentSeries } from "#model/line-protocol/structured-points.ts";
 import { type FieldType, type FieldValue, internShape } from "#model/shape.ts";
 import { KnownSeries } from "../known-series.ts";
 import { JSON_MESSAGE_BYTES_MAX } from "../limits.ts";

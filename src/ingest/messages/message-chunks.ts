@@ -1,8 +1,8 @@
 /** Messages of brokers as writes to the engine, many in one. */
 
 import type { ChunkPlace, EngineHost, WriteOutcome } from "#engine/ports.ts";
-import { ChainedCursor } from "#model/reading/chained-cursor.ts";
-import { SentPointsCursor } from "#model/reading/sent-points.ts";
+import { ChainedCursor } from "#model/line-protocol/chained-cursor.ts";
+import { SentPointsCursor } from "#model/line-protocol/structured-points.ts";
 import { openWriteRequest } from "../prometheus/write-request.ts";
 import { type JsonMapping, JsonPoints } from "./json-points.ts";
 

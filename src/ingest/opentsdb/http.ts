@@ -8,7 +8,7 @@ import { Pace } from "#clients/pace.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import type { SentPoint } from "#model/reading/sent-points.ts";
+import type { SentPoint } from "#model/line-protocol/structured-points.ts";
 import { OPENTSDB_BODY_BYTES_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
 import { readJsonPoint } from "./points.ts";

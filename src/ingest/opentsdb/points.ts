@@ -1,7 +1,7 @@
 /** Data points of OpenTSDB: `put metric time value tag=value…`, and the JSON of `/api/put`. */
 
 import type { Time } from "#lib/time.ts";
-import type { SentPoint } from "#model/reading/sent-points.ts";
+import type { SentPoint } from "#model/line-protocol/structured-points.ts";
 import { KnownSeries, NumberSeries } from "../known-series.ts";
 import { readTimeOf } from "../messages/written-times.ts";
 

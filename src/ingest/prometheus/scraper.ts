@@ -9,11 +9,11 @@
  */
 
 import { Pace } from "#clients/pace.ts";
-import { Slots } from "#clients/slots.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import type { SentPoint } from "#model/reading/sent-points.ts";
+import { Slots } from "#lib/semaphore.ts";
+import type { SentPoint } from "#model/line-protocol/structured-points.ts";
 import { SCRAPE_TARGETS_MAX, SCRAPES_IN_FLIGHT_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
 import { SharedTexts, TargetSeries } from "./target-series.ts";

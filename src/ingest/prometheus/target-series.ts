@@ -4,7 +4,7 @@
  * Exporters of one kind write the same texts, so that all targets share those.
  */
 
-import { keyOfTags, type SentPoint, SentSeries } from "#model/reading/sent-points.ts";
+import { keyOfTags, type SentPoint, SentSeries } from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { SERIES_NAMES_MAX } from "../limits.ts";
 import type { Metric } from "./text-format.ts";

@@ -6,7 +6,7 @@
  * what it finds, so nothing is remembered that could be wrong, except the UDP listeners that are open.
  *
  * Where a subscription that brings points has to give way to another one, a third one stands in, so that no point is missed. Its
- * URL marks the writes that come by it, and those that come twice count once (doubled-writes.ts).
+ * URL marks the writes that come by it, and those that come twice count once (write-dedup.ts).
  */
 
 import type { InfluxClient } from "#clients/influx/client.ts";
@@ -31,10 +31,10 @@ import {
   sameHost,
   tokenOwner,
 } from "./destination.ts";
-import { type DoubledWrites, STAND_IN } from "./doubled-writes.ts";
 import type { SubscriptionMode, SubscriptionNames } from "./names.ts";
 import { keyOf, type Policy, type SubscriptionRow, subscriptionRows } from "./rows.ts";
 import { UdpListeners } from "./udp-listeners.ts";
+import { type DoubledWrites, STAND_IN } from "./write-dedup.ts";
 
 /** Subscription tokens that the HTTP API accepts. Durable. */
 export interface SubscriptionTokens {

@@ -25,7 +25,6 @@ import {
 } from "../limits.ts";
 import { dataAddress, type InfluxdbSection, influxClientOf, toMs } from "./config.ts";
 import { addressOf, parseDestination, tokenOwner } from "./destination.ts";
-import { DoubledWrites } from "./doubled-writes.ts";
 import { SubscriptionLink, type SubscriptionTokens } from "./link.ts";
 import {
   type Company,
@@ -34,6 +33,7 @@ import {
   type SubscriptionNames,
   subscriptionNames,
 } from "./names.ts";
+import { DoubledWrites } from "./write-dedup.ts";
 
 /** The IDs of this member and its cluster; `clusterId` may change while running. */
 export interface SubscriptionIdentity {

@@ -5,7 +5,7 @@
  * options beside `options`, quotes and spaces copied from a web page.
  */
 
-import { knownName, withKnownNames } from "../any-case.ts";
+import { knownName, withKnownNames } from "../case-insensitive.ts";
 import { errorMessage } from "../errors.ts";
 import { parseJson } from "./json.ts";
 import { parseYaml } from "./yaml.ts";

@@ -7,7 +7,7 @@
  */
 
 import { errorMessage } from "../errors.ts";
-import { jsonErrorLine } from "./json-place.ts";
+import { jsonErrorLine } from "./json-error-position.ts";
 
 /** Anything that is not written as it is; of surrogates only lone ones are escaped, which is left to the runtime. */
 const SPECIAL = /[\u0000-\u001f"\\<>&\u2028\u2029\ud800-\udfff]/;

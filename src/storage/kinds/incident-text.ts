@@ -1,6 +1,6 @@
 /** The form of incidents on disk and between members. */
 
-import type { Incident } from "#alert/incidents/incident.ts";
+import type { Incident } from "#alert/incident.ts";
 import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
 
 /** The texts of incidents that go on: each further event is stored with the same one. */

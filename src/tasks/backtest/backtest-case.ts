@@ -3,17 +3,17 @@
  * what was found right once stays so.
  */
 
-import { measurementsOf } from "#engine/running/task.ts";
+import { measurementsOf } from "#engine/runtime/task.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
-import { type CaseFile, formatCase, type Section } from "../case/case-file.ts";
-import type { OfflineSurroundings } from "../case/offline-engine.ts";
-import { updateCase } from "../case/run-case.ts";
 import { answeredLine } from "../recordings/batch-line.ts";
 import { openBatchRecording } from "../recordings/batch-reader.ts";
 import type { RecordedBatch } from "../recordings/recorded-batch.ts";
 import { readRecordedLines } from "../recordings/recording-reader.ts";
+import { type CaseFile, formatCase, type Section } from "../test-runner/case-file.ts";
+import type { OfflineSurroundings } from "../test-runner/offline-engine.ts";
+import { updateCase } from "../test-runner/run-case.ts";
 import { type BacktestRun, backtest } from "./backtest.ts";
 import { CASE_LINES_MAX } from "./limits.ts";
 

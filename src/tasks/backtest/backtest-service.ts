@@ -6,13 +6,13 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { Slots } from "#clients/slots.ts";
-import { type BatchSource, UnknownInfluxdb } from "#engine/outside-ports.ts";
-import { measurementsOf } from "#engine/running/task.ts";
+import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
+import { measurementsOf } from "#engine/runtime/task.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Random } from "#lib/random.ts";
+import { Slots } from "#lib/semaphore.ts";
 import { compareTime, parseTime, type Time } from "#lib/time.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import type { Dbrp } from "#model/dbrp.ts";
@@ -24,15 +24,15 @@ import type { RecordingService } from "../recordings/recording-service.ts";
 import { checked, maybe } from "../request-body.ts";
 import { aborted } from "../running-jobs.ts";
 import { failed, invalid, notFound, TaskError } from "../task-error.ts";
+import { recordExtremes } from "./history-extremes.ts";
+import { type PastFile, PastFiles } from "./history-files.ts";
+import { type PastStream, recordPastStream } from "./history-stream.ts";
 import {
   BACKTEST_MS_MAX,
   BACKTESTS_RUNNING_MAX,
   BACKTESTS_WAITING_MAX,
   PROGRESS_KEPT_MS,
 } from "./limits.ts";
-import { recordExtremes } from "./past-extremes.ts";
-import { type PastFile, PastFiles } from "./past-files.ts";
-import { type PastStream, recordPastStream } from "./past-stream.ts";
 
 const time = maybe(Type.String({ description: "RFC 3339." }));
 const text = maybe(Type.String());

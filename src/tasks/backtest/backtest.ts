@@ -2,7 +2,7 @@
  * Runs a script over the past and reports the alerts that it would have raised, their receivers, and the values that they judged.
  * Sends no notifications.
  *
- * The engine, its nodes and the texts are the daemon's own, on a clock that follows the data; see `tasks/case/`.
+ * The engine, its nodes and the texts are the daemon's own, on a clock that follows the data; see `tasks/test-runner/`.
  */
 
 import { type Level, levelName, OK } from "#alert/level.ts";
@@ -15,11 +15,20 @@ import {
   OfflineEngine,
   type OfflineSurroundings,
   type RaisedEvent,
-} from "../case/offline-engine.ts";
-import { queriesOf } from "../case/offline-script.ts";
-import { openRecording } from "../case/recording-feed.ts";
-import { NumberPlaces } from "../rules/number-places.ts";
-import type { Rule } from "../rules/rule.ts";
+} from "../test-runner/offline-engine.ts";
+import { queriesOf } from "../test-runner/offline-script.ts";
+import { openRecording } from "../test-runner/recording-feed.ts";
+import type { Rule } from "../threshold-rules/rule.ts";
+import { NumberPlaces } from "../threshold-rules/threshold-positions.ts";
+import { thinned } from "./downsample.ts";
+import {
+  type AnsweredSpan,
+  type JudgedGroup,
+  receiversOf,
+  WATCH,
+  type WatchedAlert,
+  watchedScript,
+} from "./instrumented-script.ts";
 import {
   BACKTEST_POINTS_MAX,
   ERRORS_MAX,
@@ -31,15 +40,6 @@ import {
   THINNED_VALUES_MIN,
   VALUES_MAX,
 } from "./limits.ts";
-import { thinned } from "./thinned.ts";
-import {
-  type AnsweredSpan,
-  type JudgedGroup,
-  receiversOf,
-  WATCH,
-  type WatchedAlert,
-  watchedScript,
-} from "./watched-script.ts";
 
 export interface BacktestRun {
   readonly script: string;

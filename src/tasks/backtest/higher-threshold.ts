@@ -5,9 +5,9 @@
  */
 
 import type { LevelName } from "#alert/level.ts";
-import { type LevelThreshold, OPERATOR_WORDS } from "../rules/rule.ts";
-import { numberText } from "../rules/to-script.ts";
-import type { ScriptEdit } from "../rules/wait-edit.ts";
+import type { ScriptEdit } from "../threshold-rules/add-for-clause.ts";
+import { type LevelThreshold, OPERATOR_WORDS } from "../threshold-rules/rule.ts";
+import { numberText } from "../threshold-rules/to-script.ts";
 import type { BacktestedAlert } from "./backtest.ts";
 
 /** An alert that there was. */

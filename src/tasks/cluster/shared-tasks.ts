@@ -11,6 +11,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { StorageError, type Write } from "#storage/store.ts";
 import type { Language, SharedFields, SharedTable, Spread, TaskRunners } from "../ports.ts";
+import { wordsOfScript } from "../required-capabilities.ts";
 import { failed, invalid, TaskError } from "../task-error.ts";
 import {
   type StoredTask,
@@ -18,7 +19,6 @@ import {
   type StoredTemplate,
   StoredTemplateSchema,
 } from "../task-store.ts";
-import { wordsOfScript } from "../used-words.ts";
 
 /** The fields of a cluster task that all members share; its error is that of one member. */
 const TaskFields = Type.Composite([

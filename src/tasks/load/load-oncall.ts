@@ -1,9 +1,9 @@
 /** People and rotas of the load directory. */
 
-import type { OncallEdit } from "#alert/oncall/edits.ts";
-import type { OncallService } from "#alert/oncall/oncall-service.ts";
 import { readOncall } from "#lib/formats/definition-file.ts";
 import { idOfFile } from "#lib/formats/definition-names.ts";
+import type { OncallEdit } from "#oncall/edits.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
 import type { LoadFile } from "./load-files.ts";
 
 export type OncallFolder = "people" | "rotas";

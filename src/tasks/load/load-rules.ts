@@ -1,7 +1,7 @@
 /** Rule files of the load directory: each alerting rule is loaded as if its script were a file. */
 
 import { createHash } from "node:crypto";
-import { readRuleFolder } from "../rule-files/rule-tasks.ts";
+import { readRuleFolder } from "../prometheus-rules/rule-tasks.ts";
 import type { LoadFile, NamedFile } from "./load-files.ts";
 
 export interface LoadedRules {

@@ -5,7 +5,7 @@
  * sorted.
  */
 
-import type { ResultSeries } from "#engine/outside-ports.ts";
+import type { ResultSeries } from "#engine/io-ports.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { groupIdOf } from "#model/group.ts";

@@ -6,11 +6,11 @@
  */
 
 import { type QueryHistory, queryHistory } from "#engine/batches/batch-history.ts";
-import type { BatchSource, ResultSeries } from "#engine/outside-ports.ts";
+import type { BatchSource, ResultSeries } from "#engine/io-ports.ts";
+import { Handover } from "#lib/async-channel.ts";
 import type { Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
-import { Handover } from "../cluster/handover.ts";
 import { answeredLine, batchLine } from "./batch-line.ts";
 import { FROM_LAST_QUERY } from "./batch-reader.ts";
 import { pack } from "./recording-writer.ts";

@@ -8,7 +8,7 @@
 
 import type { Measurement } from "#clients/influx/influxql/ast.ts";
 import { parseSingleSelect } from "#clients/influx/influxql/parse.ts";
-import type { TakeSeries } from "#engine/outside-ports.ts";
+import type { TakeSeries } from "#engine/io-ports.ts";
 import { compareTime, ZERO_TIME } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Point } from "#model/point.ts";

@@ -9,8 +9,8 @@
 
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
-import { unwritable, unwritableFields } from "#model/line-protocol-exact.ts";
-import { formatKey, formatLine } from "#model/line-protocol-format.ts";
+import { unwritable, unwritableFields } from "#model/line-protocol/exact.ts";
+import { formatKey, formatLine } from "#model/line-protocol/format.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import {

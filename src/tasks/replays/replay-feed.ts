@@ -7,11 +7,11 @@
  */
 
 import { BatchGroups } from "#engine/batches/batch-groups.ts";
-import type { TaskBatch } from "#engine/running/task.ts";
+import type { TaskBatch } from "#engine/runtime/task.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import { addDuration, compareTime, NS_PER_MS, type Time, timeDifference } from "#lib/time.ts";
-import { LineProtocolReader } from "#model/line-protocol.ts";
+import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { Point } from "#model/point.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { BatchQueue, type QueryBatches } from "../recordings/batch-reader.ts";

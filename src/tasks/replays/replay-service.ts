@@ -9,7 +9,7 @@
 
 import type { Topics } from "#alert/ports.ts";
 import type { StartOutcome, TaskDefinition, TaskStats } from "#engine/ports.ts";
-import type { TaskBatch } from "#engine/running/task.ts";
+import type { TaskBatch } from "#engine/runtime/task.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -20,8 +20,8 @@ import type { Point } from "#model/point.ts";
 import type { Result } from "#model/result.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import { varValues } from "#tick/vars.ts";
-import { deleteOwnTopics } from "../alerts/own-topics.ts";
 import { checkId, isAllowedId } from "../ids.ts";
+import { deleteOwnTopics } from "../orphans/inline-topics.ts";
 import type { Language } from "../ports.ts";
 import { REPLAYS_RUNNING_MAX } from "../recordings/limits.ts";
 import type { RecordingService } from "../recordings/recording-service.ts";

@@ -5,8 +5,8 @@
  */
 
 import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
-import { recoveryOf } from "#alert/incidents/ended-alert.ts";
 import { OK } from "#alert/level.ts";
+import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import type { AlertPort } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 

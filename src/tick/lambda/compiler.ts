@@ -15,7 +15,7 @@ import { add, mul, neg, sub, toFloat } from "#lib/int64.ts";
 import { builtins } from "../functions/builtins.ts";
 import { SHARED_TEXT_MAX, SHARED_TEXTS_MAX } from "../limits.ts";
 import type { Binary, Call, Expression, LambdaExpression, Unary } from "../syntax/ast.ts";
-import type { Run, RunAll } from "./bound.ts";
+import type { Run, RunAll } from "./binding.ts";
 import { divide, remainder, scale, shrink } from "./operations.ts";
 import { binaryType, familyOf } from "./operators.ts";
 import { argumentProblem, callProblem } from "./problems.ts";

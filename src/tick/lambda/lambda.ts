@@ -15,7 +15,7 @@ import { freshContext, sharedContext } from "../functions/state.ts";
 import { LAMBDAS_MAX, VARIANTS_MAX } from "../limits.ts";
 import type { Expression, LambdaExpression } from "../syntax/ast.ts";
 import { children, expressionKey, referencesOf } from "../syntax/inspect.ts";
-import type { Bound, Places, Run } from "./bound.ts";
+import type { Bound, Places, Run } from "./binding.ts";
 import { type Compiled, compile, type Source } from "./compiler.ts";
 import { type Evaluated, interpret } from "./interpreter.ts";
 import { wrongType } from "./operators.ts";

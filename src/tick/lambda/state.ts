@@ -9,7 +9,7 @@
 import type { Shape } from "#model/shape.ts";
 import type { CallContext } from "../functions/spec.ts";
 import { freshContext } from "../functions/state.ts";
-import type { Bound } from "./bound.ts";
+import type { Bound } from "./binding.ts";
 import type { LambdaType } from "./value.ts";
 
 export class LambdaState {

@@ -36,7 +36,7 @@ import type {
 } from "./ast.ts";
 import { measure } from "./inspect.ts";
 import { Lexer } from "./lexer.ts";
-import { syntaxAdvice } from "./syntax-advice.ts";
+import { syntaxAdvice } from "./syntax-hints.ts";
 import type { Token, TokenKind } from "./token.ts";
 
 export interface ParseAll {

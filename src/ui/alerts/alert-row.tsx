@@ -1,13 +1,13 @@
 /** One alert, or several alike, in the list: what, since when, who has it, and what can be done. */
 
 import type { ComponentChildren } from "preact";
-import { isUntaken } from "../holding/holder.ts";
-import { whoLines } from "../holding/who-lines.ts";
-import { Mark, Sign, Time } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import { Strip } from "../parts/strip.tsx";
-import { many, span } from "../parts/words.ts";
+import { isUntaken } from "../acks/holder.ts";
+import { whoLines } from "../acks/who-lines.ts";
+import { many, span } from "../components/format.ts";
+import { Mark, Sign, Time } from "../components/level-icon.tsx";
+import { Strip } from "../components/level-timeline.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
 import { type Alert, type Fold, partOf, shortTopic } from "./alert.ts";
 import { useChanges } from "./changes.ts";
 import { wordFor } from "./filter/filter.ts";

@@ -1,17 +1,17 @@
 /** The rows of open, silenced and recovered alerts, each with what can be done there. */
 
-import { isUntaken } from "../holding/holder.ts";
-import type { Holding } from "../holding/use-holding.tsx";
-import { Sign, Time } from "../parts/marks.tsx";
-import { Name } from "../parts/name.tsx";
-import { Sure } from "../parts/sure.tsx";
-import { about, coming, many } from "../parts/words.ts";
-import type { Silence } from "../server/answers.ts";
+import { isUntaken } from "../acks/holder.ts";
+import type { Holding } from "../acks/use-holding.tsx";
+import type { Silence } from "../api/answers.ts";
+import { Sure } from "../components/confirm-button.tsx";
+import { about, coming, many } from "../components/format.ts";
+import { Sign, Time } from "../components/level-icon.tsx";
+import { Name } from "../components/name.tsx";
 import { AlertSilence } from "../silences/alert-silence.tsx";
 import { covers, firstChoice } from "../silences/draft.ts";
 import type { Alert, Fold } from "./alert.ts";
 import { AlertRow, type Hours } from "./alert-row.tsx";
-import type { Marks } from "./marking/use-marks.ts";
+import type { Marks } from "./selection/use-marks.ts";
 
 /** Parts that all rows share. */
 export interface RowParts {

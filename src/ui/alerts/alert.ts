@@ -1,8 +1,8 @@
 /** An event as the pages show it: when it began and ended, its level at each time, and whether anybody was notified. */
 
-import type { Run } from "../parts/strip.tsx";
-import { durationMs } from "../parts/words.ts";
-import type { Health, LevelName, ListedEvent, Told } from "../server/answers.ts";
+import type { Health, LevelName, ListedEvent, Told } from "../api/answers.ts";
+import { durationMs } from "../components/format.ts";
+import type { Run } from "../components/level-timeline.tsx";
 
 export interface Alert extends Omit<ListedEvent, "handlers"> {
   readonly key: string;

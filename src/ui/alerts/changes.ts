@@ -6,9 +6,9 @@
  */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
+import type { Change, HistoryPage } from "../api/answers.ts";
+import { get, part } from "../api/api.ts";
 import { levelBefore } from "../event/past.ts";
-import type { Change, HistoryPage } from "../server/answers.ts";
-import { get, part } from "../server/api.ts";
 import { type Alert, withChanges } from "./alert.ts";
 
 const DAY = 86_400_000;

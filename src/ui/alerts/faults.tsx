@@ -1,14 +1,14 @@
 /** Faults because of which people may get no notifications; they stand above all alerts. */
 
-import { receiverName } from "#alert/incidents/receiver-name.ts";
-import { SWITCHED_OFF } from "../event/story.ts";
-import { mendLink } from "../handlers/mend-link.ts";
-import { listed } from "../holding/holder.ts";
-import { Sign } from "../parts/marks.tsx";
-import { brief, Name, short, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import { many } from "../parts/words.ts";
-import type { Health } from "../server/answers.ts";
+import { receiverName } from "#alert/receiver-name.ts";
+import { listed } from "../acks/holder.ts";
+import type { Health } from "../api/answers.ts";
+import { many } from "../components/format.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { brief, Name, short, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import { SWITCHED_OFF } from "../event/timeline.ts";
+import { mendLink } from "../handlers/edit-link.ts";
 import {
   type Alert,
   FAULTS_SHOWN,

@@ -3,9 +3,9 @@
  * press something in one.
  */
 
-import { visible } from "../parts/name.tsx";
-import { many } from "../parts/words.ts";
-import type { LevelName } from "../server/answers.ts";
+import type { LevelName } from "../api/answers.ts";
+import { many } from "../components/format.ts";
+import { visible } from "../components/name.tsx";
 import { type Alert, type Fold, foldAlike, partOf, rankOf } from "./alert.ts";
 import { filterOf } from "./filter/filter.ts";
 import type { Alerts } from "./load-alerts.ts";

@@ -1,9 +1,9 @@
 /** Loads the data of the first page. */
 
 import { useMemo } from "preact/hooks";
-import type { Cluster, EventList, Health, Member, Silence } from "../server/answers.ts";
-import { get } from "../server/api.ts";
-import { type Polled, usePolled } from "../server/polled.ts";
+import type { Cluster, EventList, Health, Member, Silence } from "../api/answers.ts";
+import { get } from "../api/api.ts";
+import { type Polled, usePolled } from "../api/polled.ts";
 import { ASKED_MAX, everywhere, loadRuns } from "../tasks/runs.ts";
 import { TASK_QUERY, type Task, type TaskCounts } from "../tasks/task.ts";
 import { type Alert, alertOf, OWN_TOPIC } from "./alert.ts";

@@ -2,7 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { LevelName } from "../server/answers.ts";
+import type { LevelName } from "../api/answers.ts";
 import type { Alert } from "./alert.ts";
 import {
   freshSince,

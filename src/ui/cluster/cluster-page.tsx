@@ -1,14 +1,14 @@
 /** Shows which members the cluster has, and what is wrong between them. */
 
 import { useCallback, useEffect, useState } from "preact/hooks";
-import { Asking } from "../parts/asking.tsx";
-import { Command, Sign } from "../parts/marks.tsx";
-import { visible } from "../parts/name.tsx";
-import { setTitle } from "../parts/title.ts";
-import { many } from "../parts/words.ts";
-import type { Cluster } from "../server/answers.ts";
-import { get, type Refusal } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import type { Cluster } from "../api/answers.ts";
+import { get, type Refusal } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { many } from "../components/format.ts";
+import { Command, Sign } from "../components/level-icon.tsx";
+import { Asking } from "../components/loading.tsx";
+import { visible } from "../components/name.tsx";
+import { setTitle } from "../components/title.ts";
 import { adviceText, noticedBy, type Problem, problemText } from "./problem.ts";
 
 const EVERY_MS = 3000;

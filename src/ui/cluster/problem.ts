@@ -1,6 +1,6 @@
 /** The doctor's findings, as sentences with a subject. */
 
-import { visible } from "../parts/name.tsx";
+import { visible } from "../components/name.tsx";
 
 export interface Problem {
   /** The members that noticed it, by their API addresses, or `all`. */

@@ -2,16 +2,16 @@
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import { Command } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import type { Place } from "../parts/place.ts";
-import { Sure } from "../parts/sure.tsx";
-import { setTitle } from "../parts/title.ts";
-import { changePlace } from "../parts/use-place.ts";
-import { many } from "../parts/words.ts";
-import { usePolled } from "../server/polled.ts";
+import { usePolled } from "../api/polled.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { Sure } from "../components/confirm-button.tsx";
+import { many } from "../components/format.ts";
+import { Command } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name, visible } from "../components/name.tsx";
+import type { Place } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
+import { changePlace } from "../components/use-route.ts";
 import { type Element, isChanged, load, type Reset, reset, resetOf, shown } from "./section.ts";
 
 const EVERY_MS = 10_000;

@@ -1,6 +1,6 @@
 /** The configuration as its page shows it, and what takes a change back. */
 
-import { get, part, post } from "../server/api.ts";
+import { get, part, post } from "../api/api.ts";
 
 type Options = Readonly<Record<string, unknown>>;
 

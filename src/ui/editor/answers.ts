@@ -1,7 +1,7 @@
 /** Answers of the API about scripts and backtests. */
 
-import type { Rule } from "#tasks/rules/rule.ts";
-import type { LevelName } from "../server/answers.ts";
+import type { Rule } from "#tasks/threshold-rules/rule.ts";
+import type { LevelName } from "../api/answers.ts";
 
 export interface Fault {
   /** 1-based; 0: of the whole script. */

@@ -1,6 +1,6 @@
 /** Lines that were added and removed. */
 
-import { visible } from "../parts/name.tsx";
+import { visible } from "../components/name.tsx";
 
 const CLASSES: Readonly<Record<string, string>> = { "+": "added", "-": "removed" };
 

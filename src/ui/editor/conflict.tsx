@@ -1,6 +1,6 @@
 /** Two people have changed the same task: the second one sees the difference, and decides. */
 
-import { Time } from "../parts/marks.tsx";
+import { Time } from "../components/level-icon.tsx";
 import { Changes } from "./changes.tsx";
 import { differences, type SavedTask } from "./editing.ts";
 import type { Editing } from "./use-editing.ts";

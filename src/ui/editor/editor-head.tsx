@@ -1,8 +1,8 @@
 /** The editor's title, and what can be done with the script. */
 
-import { Time } from "../parts/marks.tsx";
-import { Name } from "../parts/name.tsx";
-import { many } from "../parts/words.ts";
+import { many } from "../components/format.ts";
+import { Time } from "../components/level-icon.tsx";
+import { Name } from "../components/name.tsx";
 import type { Fault } from "./answers.ts";
 import type { SavedTask } from "./editing.ts";
 

@@ -2,30 +2,30 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Problem } from "../parts/attempt.tsx";
-import { visible } from "../parts/name.tsx";
-import { linkTo, type Place } from "../parts/place.ts";
-import { setTitle } from "../parts/title.ts";
-import { many } from "../parts/words.ts";
-import { get, part, post, type Refusal } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import { get, part, post, type Refusal } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { Problem } from "../components/attempt.tsx";
+import { many } from "../components/format.ts";
+import { visible } from "../components/name.tsx";
+import { linkTo, type Place } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
 import type { NodeStats } from "../tasks/task.ts";
 import type { Fault, ScriptVars } from "./answers.ts";
+import { useSavedCount } from "./backtest/compared.ts";
+import { Past } from "./backtest/past.tsx";
+import { askForCase, type Trial } from "./backtest/use-backtest.ts";
 import { Conflict } from "./conflict.tsx";
+import { useVetted, useWords, type VettedText } from "./diagnostics.ts";
 import { type SavedTask, sourceOf, statusOf } from "./editing.ts";
 import { EditorHead } from "./editor-head.tsx";
-import { FirstWords } from "./first-words.tsx";
-import { useSavedCount } from "./past/compared.ts";
-import { Past } from "./past/past.tsx";
-import { askForCase, type Trial } from "./past/tried.ts";
-import { Rail } from "./rail.tsx";
+import { Rail } from "./pipeline-gutter.tsx";
 import { SaveForm } from "./save-form.tsx";
 import { ScriptEditor, type ScriptText } from "./script/script-editor.tsx";
+import { FirstWords } from "./starter-wizard.tsx";
 import { usePageStyles } from "./styles.ts";
 import { type Editing, useEditing } from "./use-editing.ts";
 import { type TrialNow, useTrial } from "./use-trial.ts";
 import { VarsForm } from "./vars-form.tsx";
-import { useVetted, useWords, type VettedText } from "./vetted.ts";
 
 interface RunningTask extends SavedTask {
   readonly stats: { readonly "node-stats"?: Readonly<Record<string, NodeStats>> } | null;

@@ -1,6 +1,6 @@
 /** Metrics and labels of the databases that are asked in PromQL. They are asked for when somebody writes about them, once. */
 
-import { get, part } from "../server/api.ts";
+import { get, part } from "../api/api.ts";
 
 export interface Metric {
   readonly name: string;

@@ -1,11 +1,11 @@
 /** Saves the script as a task: a new one gets a name, of an existing one the changes are shown. */
 
 import { useRef, useState } from "preact/hooks";
-import { Problem } from "../parts/attempt.tsx";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import type { Cluster } from "../server/answers.ts";
-import { get, patch, post, type Refusal } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import type { Cluster } from "../api/answers.ts";
+import { get, patch, post, type Refusal } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { Problem } from "../components/attempt.tsx";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
 import { Changes } from "./changes.tsx";
 import { differences, type SavedTask, saveRequest, type Written } from "./editing.ts";
 

@@ -3,12 +3,18 @@
 import type { RefObject } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { TriedAlert } from "./answers.ts";
-import { counted, type Outcome, pagesSent, sent } from "./past/count.ts";
-import { type PastChoice, type Steering, type Trial, type Tried, useTried } from "./past/tried.ts";
-import { numbersOf, varOf, withNumbers } from "./past/tried-rule.ts";
+import { counted, type Outcome, pagesSent, sent } from "./backtest/count.ts";
+import { numbersOf, varOf, withNumbers } from "./backtest/tried-rule.ts";
+import {
+  type PastChoice,
+  type Steering,
+  type Trial,
+  type Tried,
+  useTried,
+} from "./backtest/use-backtest.ts";
+import type { VettedText } from "./diagnostics.ts";
 import type { ScriptText } from "./script/script-editor.tsx";
 import type { Editing } from "./use-editing.ts";
-import type { VettedText } from "./vetted.ts";
 
 export interface TrialNow {
   readonly tried: Tried & Steering;

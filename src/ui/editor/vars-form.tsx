@@ -1,6 +1,6 @@
 /** The values that a script leaves open: what makes a template into a task. */
 
-import { Name } from "../parts/name.tsx";
+import { Name } from "../components/name.tsx";
 import type { ScriptVar, ScriptVars } from "./answers.ts";
 
 interface Props {

@@ -2,27 +2,27 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
+import { useHolding } from "../acks/use-holding.tsx";
 import { shortTopic } from "../alerts/alert.ts";
-import { useHolding } from "../holding/use-holding.tsx";
-import { Stale } from "../parts/asking.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import type { Place } from "../parts/place.ts";
-import { setTitle } from "../parts/title.ts";
-import { WayBack } from "../parts/way-back.tsx";
-import type { Refusal } from "../server/api.ts";
-import { type Polled, usePolled } from "../server/polled.ts";
-import { answerOf, receiversOf } from "./answer.ts";
+import type { Refusal } from "../api/api.ts";
+import { type Polled, usePolled } from "../api/polled.ts";
+import { Stale } from "../components/loading.tsx";
+import { Name, visible } from "../components/name.tsx";
+import type { Place } from "../components/route.ts";
+import { WayBack } from "../components/scroll-restore.tsx";
+import { setTitle } from "../components/title.ts";
+import { Who } from "./ack-panel.tsx";
+import { whoHasIt } from "./ack-state.ts";
+import { answerOf, receiversOf } from "./delivery-explanation.ts";
+import { Happened } from "./escalation-timeline.tsx";
 import { type Loaded, loadEvent } from "./load-event.ts";
 import { Note } from "./note.tsx";
 import { loadPast, type Past } from "./past.ts";
 import { stepsToCome } from "./planned.ts";
 import { Silencing } from "./silencing.tsx";
-import { Happened } from "./steps.tsx";
-import { toldOf } from "./story.ts";
 import { Stuck } from "./stuck.tsx";
 import { Facts, Receivers, State, Title, Why } from "./summary.tsx";
-import { Who } from "./who.tsx";
-import { whoHasIt } from "./who-has-it.ts";
+import { toldOf } from "./timeline.ts";
 
 const EVERY_MS = 2000;
 /** Its past changes slowly. */

@@ -1,12 +1,12 @@
 /** On one time, a lane for the level and one for everybody who was or was not notified. */
 
-import { receiverName } from "#alert/incidents/receiver-name.ts";
-import { Sign, type SignName } from "../parts/marks.tsx";
-import { Name } from "../parts/name.tsx";
-import { type Run, Strip } from "../parts/strip.tsx";
-import { clock } from "../parts/words.ts";
-import type { Planned } from "../server/answers.ts";
-import type { Line } from "./story.ts";
+import { receiverName } from "#alert/receiver-name.ts";
+import type { Planned } from "../api/answers.ts";
+import { clock } from "../components/format.ts";
+import { Sign, type SignName } from "../components/level-icon.tsx";
+import { type Run, Strip } from "../components/level-timeline.tsx";
+import { Name } from "../components/name.tsx";
+import type { Line } from "./timeline.ts";
 import { ValueLane, type Values } from "./values.tsx";
 
 interface Props {

@@ -1,10 +1,10 @@
 /** Loads together all that is known of one alert. */
 
-import { isOfRota } from "#alert/incidents/receiver-name.ts";
+import { isOfRota } from "#alert/receiver-name.ts";
 import { type Alert, alertOf } from "../alerts/alert.ts";
-import type { Acknowledgement, EventList, Health, LevelName, Silence } from "../server/answers.ts";
-import { get, part } from "../server/api.ts";
-import { type Defined, type Evaluation, joined, type Known } from "./story.ts";
+import type { Acknowledgement, EventList, Health, LevelName, Silence } from "../api/answers.ts";
+import { get, part } from "../api/api.ts";
+import { type Defined, type Evaluation, joined, type Known } from "./timeline.ts";
 
 export interface Loaded extends Omit<Known, "members" | "values"> {
   readonly alert: Alert;

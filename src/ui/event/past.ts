@@ -1,9 +1,9 @@
 /** The history of an event: its last 30 days, and the values of the points that made it. */
 
-import type { Run } from "../parts/strip.tsx";
-import type { Cluster, HistoryEvent, HistoryPage } from "../server/answers.ts";
-import { get, part } from "../server/api.ts";
-import { momentOf } from "./story.ts";
+import type { Cluster, HistoryEvent, HistoryPage } from "../api/answers.ts";
+import { get, part } from "../api/api.ts";
+import type { Run } from "../components/level-timeline.tsx";
+import { momentOf } from "./timeline.ts";
 
 export const DAYS = 30;
 const DAY = 86_400_000;

@@ -1,9 +1,9 @@
 /** Notifications that come if nobody takes the alert: in words, and on the time of the picture. */
 
-import { dueIn } from "../holding/holder.ts";
-import { durationMs, span } from "../parts/words.ts";
-import type { Planned } from "../server/answers.ts";
-import type { Defined, Hours } from "./story.ts";
+import { dueIn } from "../acks/holder.ts";
+import type { Planned } from "../api/answers.ts";
+import { durationMs, span } from "../components/format.ts";
+import type { Defined, Hours } from "./timeline.ts";
 
 export interface Step extends Planned {
   readonly when: string;

@@ -1,7 +1,7 @@
 /** A receiver that refuses is asked again and again: its same words are one line, with how often they came. */
 
-import { clock, many } from "../parts/words.ts";
-import type { Line } from "./story.ts";
+import { clock, many } from "../components/format.ts";
+import type { Line } from "./timeline.ts";
 
 /** Lines in their order; each stands where it came first. */
 export function withoutRepeats(lines: readonly Line[]): readonly Line[] {

@@ -1,11 +1,11 @@
 /** The way to quiet, from where somebody has just read what it is about. */
 
 import { useState } from "preact/hooks";
-import { Sign, Time } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { Sure } from "../parts/sure.tsx";
-import { many } from "../parts/words.ts";
-import { type Refusal, remove } from "../server/api.ts";
+import { type Refusal, remove } from "../api/api.ts";
+import { Sure } from "../components/confirm-button.tsx";
+import { many } from "../components/format.ts";
+import { Sign, Time } from "../components/level-icon.tsx";
+import { Name, visible } from "../components/name.tsx";
 import { AlertSilence } from "../silences/alert-silence.tsx";
 import { covers, firstChoice } from "../silences/draft.ts";
 import type { Loaded } from "./load-event.ts";

@@ -1,9 +1,9 @@
 /** An alert that no task ends: why, and a button that does. */
 
 import type { Alert } from "../alerts/alert.ts";
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import { visible } from "../parts/name.tsx";
-import { post } from "../server/api.ts";
+import { post } from "../api/api.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { visible } from "../components/name.tsx";
 
 interface Props {
   readonly alert: Alert;

@@ -2,17 +2,17 @@
 
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
-import { receiverName } from "#alert/incidents/receiver-name.ts";
+import { receiverName } from "#alert/receiver-name.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
+import { dueIn } from "../acks/holder.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import { dueIn } from "../holding/holder.ts";
-import { Command, Mark, Sign, Time } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import { Strip } from "../parts/strip.tsx";
-import { many, span } from "../parts/words.ts";
-import type { Planned } from "../server/answers.ts";
-import type { Answer, Receiver } from "./answer.ts";
+import type { Planned } from "../api/answers.ts";
+import { many, span } from "../components/format.ts";
+import { Command, Mark, Sign, Time } from "../components/level-icon.tsx";
+import { Strip } from "../components/level-timeline.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import type { Answer, Receiver } from "./delivery-explanation.ts";
 import type { Loaded } from "./load-event.ts";
 import { DAYS, type Past } from "./past.ts";
 

@@ -1,9 +1,9 @@
 /** The values around an event, from InfluxDB: what its task judged, with the thresholds. Asked for when somebody wants them. */
 
-import type { LevelThreshold } from "#tasks/rules/rule.ts";
+import type { LevelThreshold } from "#tasks/threshold-rules/rule.ts";
 import type { Alert } from "../alerts/alert.ts";
+import { get, part, post } from "../api/api.ts";
 import type { Report, ScriptVars, Series, TriedAlert } from "../editor/answers.ts";
-import { get, part, post } from "../server/api.ts";
 
 export interface Values {
   readonly field: string;

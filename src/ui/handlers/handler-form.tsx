@@ -1,12 +1,12 @@
 /** Makes a handler, or changes one: its receiver, and the alerts that it sends. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type Definition, handlerCommand } from "../parts/commands.ts";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import { part, post, put, type Refusal } from "../server/api.ts";
-import { definitionOf, type Typed, typedOf } from "./defining.ts";
+import { part, post, put, type Refusal } from "../api/api.ts";
+import { type Definition, handlerCommand } from "../components/commands.ts";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import { definitionOf, type Typed, typedOf } from "./draft.ts";
 import { type Kind, loadKinds, type Option } from "./kinds.ts";
 
 interface Props {

@@ -1,23 +1,23 @@
 /** The handlers: can each receiver be reached, what waits, and does a test arrive? */
 
 import { useEffect, useState } from "preact/hooks";
-import { maskedValue } from "#lib/http/masked-address.ts";
+import { maskedValue } from "#lib/http/redact-url.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import type { Definition } from "../parts/commands.ts";
-import { Sign, type SignName } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo, type Place } from "../parts/place.ts";
-import { Sure } from "../parts/sure.tsx";
-import { setTitle } from "../parts/title.ts";
-import { many } from "../parts/words.ts";
-import type { Health } from "../server/answers.ts";
-import { get, part, post, type Refusal, remove } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
-import { receiverWords, stepWords } from "./defining.ts";
+import type { Health } from "../api/answers.ts";
+import { get, part, post, type Refusal, remove } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import type { Definition } from "../components/commands.ts";
+import { Sure } from "../components/confirm-button.tsx";
+import { many } from "../components/format.ts";
+import { Sign, type SignName } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo, type Place } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
+import { receiverWords, stepWords } from "./draft.ts";
+import { mendLink } from "./edit-link.ts";
 import { HandlerForm } from "./handler-form.tsx";
-import { mendLink } from "./mend-link.ts";
 import { withRotasJoined } from "./rota-handlers.ts";
 import { ServiceForm } from "./service-form.tsx";
 

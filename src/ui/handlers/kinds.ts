@@ -1,7 +1,7 @@
 /** The kinds of handlers, and the options of each. */
 
+import { get } from "../api/api.ts";
 import { load as loadConfig } from "../config/section.ts";
-import { get } from "../server/api.ts";
 
 export interface Option {
   readonly name: string;

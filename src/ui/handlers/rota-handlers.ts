@@ -1,7 +1,7 @@
 /** A rota's handler is one line, whatever handlers its people have: how it is says the one who fares worst. */
 
-import { isOfRota, receiverName } from "#alert/incidents/receiver-name.ts";
-import type { Health } from "../server/answers.ts";
+import { isOfRota, receiverName } from "#alert/receiver-name.ts";
+import type { Health } from "../api/answers.ts";
 
 /** `handlers`: those that need care first. */
 export function withRotasJoined(handlers: readonly Health[]): readonly Health[] {

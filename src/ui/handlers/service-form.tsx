@@ -1,12 +1,12 @@
 /** Sets up a service, saves it on all members, and sends a test. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { Refusal } from "../api/api.ts";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
 import type { Element } from "../config/section.ts";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { Sign } from "../parts/marks.tsx";
-import { visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import type { Refusal } from "../server/api.ts";
 import { optionText } from "./kinds.ts";
 import {
   isRare,

@@ -1,7 +1,7 @@
 /** A service that handlers send by, as somebody sets it up: its options in the configuration of all members. */
 
+import { part, post } from "../api/api.ts";
 import { type Element, load } from "../config/section.ts";
-import { part, post } from "../server/api.ts";
 import { readOption } from "./kinds.ts";
 
 export interface Setting {

@@ -1,8 +1,8 @@
 /** A chart with the number of alerts that began at each time, by their worst level, and with the moments that people marked. */
 
-import { visible } from "../parts/name.tsx";
-import { clock, durationMs, many } from "../parts/words.ts";
-import type { HistorySummary, NamedMoment } from "../server/answers.ts";
+import type { HistorySummary, NamedMoment } from "../api/answers.ts";
+import { clock, durationMs, many } from "../components/format.ts";
+import { visible } from "../components/name.tsx";
 
 const LEVELS = ["CRITICAL", "WARNING", "INFO"] as const;
 /** Height of the picture; the width is a step each. */

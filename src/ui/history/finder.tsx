@@ -1,10 +1,10 @@
 /** Fields that select the time range and the alerts of the history page. */
 
 import { useState } from "preact/hooks";
-import type { Place } from "../parts/place.ts";
-import { changePlace } from "../parts/use-place.ts";
-import { fieldTime } from "../parts/words.ts";
-import { SPANS, type Span } from "./asked.ts";
+import { fieldTime } from "../components/format.ts";
+import type { Place } from "../components/route.ts";
+import { changePlace } from "../components/use-route.ts";
+import { SPANS, type Span } from "./query.ts";
 
 interface Props {
   readonly place: Place;

@@ -2,20 +2,20 @@
 
 import { useEffect } from "preact/hooks";
 import { shortTopic } from "../alerts/alert.ts";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Command, Mark } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo, type Place } from "../parts/place.ts";
-import { setTitle } from "../parts/title.ts";
-import { durationMs, many, span } from "../parts/words.ts";
-import type { HistorySummary, NamedMoment, Noise, Session } from "../server/answers.ts";
-import { get } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
-import { asked, type Span, spanOf, stepOf } from "./asked.ts";
+import type { HistorySummary, NamedMoment, Noise, Session } from "../api/answers.ts";
+import { get } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { durationMs, many, span } from "../components/format.ts";
+import { Command, Mark } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo, type Place } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
 import { Chart } from "./chart.tsx";
+import { Happened } from "./event-list.tsx";
 import { HistoryFinder } from "./finder.tsx";
-import { Happened } from "./happened.tsx";
 import { Moments } from "./moments.tsx";
+import { asked, type Span, spanOf, stepOf } from "./query.ts";
 
 /** Counting a month is work for the server, and a week looks the same a minute later. */
 const EVERY_MS = 120_000;

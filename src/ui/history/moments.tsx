@@ -2,12 +2,12 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { Sign, Time } from "../parts/marks.tsx";
-import { Name } from "../parts/name.tsx";
-import { fieldTime } from "../parts/words.ts";
-import type { NamedMoment } from "../server/answers.ts";
-import { post, type Refusal, remove } from "../server/api.ts";
+import type { NamedMoment } from "../api/answers.ts";
+import { post, type Refusal, remove } from "../api/api.ts";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { fieldTime } from "../components/format.ts";
+import { Sign, Time } from "../components/level-icon.tsx";
+import { Name } from "../components/name.tsx";
 
 /** The person who makes silences and marks in this browser. */
 const AUTHOR_KEY = "kapacitor-author";

@@ -2,13 +2,13 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { useKeys } from "../parts/keys.ts";
-import { Sign, Time } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import type { Place } from "../parts/place.ts";
-import { setTitle } from "../parts/title.ts";
-import { changePlace } from "../parts/use-place.ts";
-import { many } from "../parts/words.ts";
+import { many } from "../components/format.ts";
+import { useKeys } from "../components/keys.ts";
+import { Sign, Time } from "../components/level-icon.tsx";
+import { Name, visible } from "../components/name.tsx";
+import type { Place } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
+import { changePlace } from "../components/use-route.ts";
 import { LINES_MAX, type LogLevel, type LogLine, matching, type Wanted } from "./log-line.ts";
 import { useLog } from "./use-log.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { follow, type Refusal } from "../server/api.ts";
+import { follow, type Refusal } from "../api/api.ts";
 import { LINES_MAX, type LogLine, newest, readLine } from "./log-line.ts";
 
 /** So often are new lines shown: a busy server writes more than anybody reads. */

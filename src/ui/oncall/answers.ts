@@ -1,6 +1,6 @@
 /** The rotas, as the API answers them, and as the pages reckon with them: times are ms. */
 
-import { get } from "../server/api.ts";
+import { get } from "../api/api.ts";
 
 interface TurnAnswer {
   readonly from: string;

@@ -1,8 +1,8 @@
 /** Requests to the person who looks: one press takes the turn over. */
 
-import { Sign } from "../parts/marks.tsx";
-import { Name } from "../parts/name.tsx";
-import { part, remove } from "../server/api.ts";
+import { part, remove } from "../api/api.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { Name } from "../components/name.tsx";
 import { nameOf, type Person, personCalled, type Rota, type Swap } from "./answers.ts";
 import type { Calendar } from "./calendar.ts";
 import type { Self } from "./self.tsx";

@@ -1,9 +1,9 @@
 /** Shows how much each person carries, so that one look says whether it is fair, and who cannot be reached. */
 
 import { useMemo } from "preact/hooks";
-import { Sign } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
 import type { OnCall, Person } from "./answers.ts";
 import type { Calendar } from "./calendar.ts";
 import { loadsOf } from "./hours.ts";

@@ -1,16 +1,16 @@
 /** Shows who is on call, by rota: now, next, and for four weeks; and how a turn changes hands. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Problem as Fault, useAttempts } from "../parts/attempt.tsx";
-import { Command } from "../parts/marks.tsx";
-import { visible } from "../parts/name.tsx";
-import { linkTo, type Place } from "../parts/place.ts";
-import { setTitle } from "../parts/title.ts";
-import { changePlace } from "../parts/use-place.ts";
-import { part, remove } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
-import { useMayChange } from "../server/user.ts";
+import { part, remove } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { useMayChange } from "../api/user.ts";
+import { Problem as Fault, useAttempts } from "../components/attempt.tsx";
+import { Command } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { visible } from "../components/name.tsx";
+import { linkTo, type Place } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
+import { changePlace } from "../components/use-route.ts";
 import { loadOnCall, type OnCall, type Problem, type Rota, type Swap } from "./answers.ts";
 import { Asked } from "./asked.tsx";
 import { beginOf, type Calendar, calendarOf, clockChanges, endOf, lanesOf } from "./calendar.ts";

@@ -1,9 +1,9 @@
 /** Names what is wrong with the next weeks, in the server's words, and how to mend it. */
 
-import { Sign } from "../parts/marks.tsx";
-import { visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import { many } from "../parts/words.ts";
+import { many } from "../components/format.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
 import type { Problem } from "./answers.ts";
 import { longTime } from "./zone.ts";
 

@@ -1,9 +1,9 @@
 /** A rota: who has it now and next, its turns, and what people have asked of each other. */
 
 import { useMemo } from "preact/hooks";
-import { Sign } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
 import { nameOf, type Person, type Rota, type Swap } from "./answers.ts";
 import { type Bar, type Calendar, isLeftOut, lanesOf } from "./calendar.ts";
 import type { Self } from "./self.tsx";

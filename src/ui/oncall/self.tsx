@@ -1,7 +1,7 @@
 /** The person who uses this browser, among the people who can be on call. */
 
-import { visible } from "../parts/name.tsx";
-import { useOwnName, useUserName } from "../server/user.ts";
+import { useOwnName, useUserName } from "../api/user.ts";
+import { visible } from "../components/name.tsx";
 import { type Person, personCalled } from "./answers.ts";
 
 export interface Self {

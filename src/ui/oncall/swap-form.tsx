@@ -1,11 +1,11 @@
 /** One form for a planned swap and for the hospital: which part of a turn, and who takes it. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { listed } from "../holding/holder.ts";
-import { useFocusBack } from "../parts/focus-back.ts";
-import { Name, visible } from "../parts/name.tsx";
-import { many } from "../parts/words.ts";
-import type { Refusal } from "../server/api.ts";
+import { listed } from "../acks/holder.ts";
+import type { Refusal } from "../api/api.ts";
+import { useFocusBack } from "../components/focus-back.ts";
+import { many } from "../components/format.ts";
+import { Name, visible } from "../components/name.tsx";
 import { nameOf, type Person, type Rota, type Swap } from "./answers.ts";
 import { isAwayIn } from "./away.ts";
 import type { Bar, Calendar } from "./calendar.ts";

@@ -1,8 +1,8 @@
 /** Gives a turn to another person: the parts of it to choose from, and the requests to the server. */
 
-import type { Definition } from "../parts/commands.ts";
-import type { Acknowledgement } from "../server/answers.ts";
-import { get, part, post } from "../server/api.ts";
+import type { Acknowledgement } from "../api/answers.ts";
+import { get, part, post } from "../api/api.ts";
+import type { Definition } from "../components/commands.ts";
 import type { Person, RotaDefinition, Swap } from "./answers.ts";
 import type { Bar, Calendar } from "./calendar.ts";
 import { endOf } from "./calendar.ts";

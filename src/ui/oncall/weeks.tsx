@@ -1,6 +1,6 @@
 /** Four weeks of a rota. A week is a line: four stand beside each other, on a phone below each other. */
 
-import { visible } from "../parts/name.tsx";
+import { visible } from "../components/name.tsx";
 import { nameOf, type Person } from "./answers.ts";
 import { type Bar, type Calendar, clockChanges, placeIn, WEEKS } from "./calendar.ts";
 import { dayName, dayNumber, longTime, monthName, shortDate } from "./zone.ts";

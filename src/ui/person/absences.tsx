@@ -1,9 +1,9 @@
 /** Days on which somebody is away, and the turns that fall into them. */
 
+import { visible } from "../components/name.tsx";
 import { type Days, daysText, isAwayIn } from "../oncall/away.ts";
 import { FieldFault, type Refused } from "../oncall/forms/field-fault.tsx";
 import { longTime } from "../oncall/zone.ts";
-import { visible } from "../parts/name.tsx";
 import type { OwnTurn } from "./draft.ts";
 
 interface Props {

@@ -1,9 +1,9 @@
 /** A person while somebody writes how he or she is reached. */
 
+import { durationMs } from "../components/format.ts";
 import type { Person, Rota, Turn, Way } from "../oncall/answers.ts";
 import { type Days, daysOf, daysText } from "../oncall/away.ts";
 import { ownZone } from "../oncall/zone.ts";
-import { durationMs } from "../parts/words.ts";
 
 export interface Draft {
   readonly id: string;

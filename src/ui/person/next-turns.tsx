@@ -1,9 +1,9 @@
 /** Turns that somebody has now and next. */
 
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
 import { nameOf, type Person } from "../oncall/answers.ts";
 import { longTime, ownZone } from "../oncall/zone.ts";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
 import type { OwnTurn } from "./draft.ts";
 
 const SHOWN_MAX = 6;

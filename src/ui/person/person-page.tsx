@@ -1,32 +1,32 @@
 /** The page of a person: the ways to reach them at night, absences, and next turns. */
 
 import { useEffect, useState } from "preact/hooks";
+import { part, remove } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { useMayChange } from "../api/user.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { Sure } from "../components/confirm-button.tsx";
+import { durationMs } from "../components/format.ts";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo, type Place } from "../components/route.ts";
+import { WayBack } from "../components/scroll-restore.tsx";
+import { setTitle } from "../components/title.ts";
 import { loadOnCall, type OnCall, type Person } from "../oncall/answers.ts";
 import { beginOf, calendarOf, endOf } from "../oncall/calendar.ts";
+import { Theirs } from "../oncall/forms/edit-conflict.tsx";
 import { FieldFault } from "../oncall/forms/field-fault.tsx";
-import { Theirs } from "../oncall/forms/theirs.tsx";
 import { useSaving } from "../oncall/forms/use-saving.ts";
 import { Problems } from "../oncall/problems.tsx";
 import { clockIn, longTime, ownZone, placeName } from "../oncall/zone.ts";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo, type Place } from "../parts/place.ts";
-import { Sure } from "../parts/sure.tsx";
-import { setTitle } from "../parts/title.ts";
-import { WayBack } from "../parts/way-back.tsx";
-import { durationMs } from "../parts/words.ts";
-import { optionOf, useCallers } from "../rota/callers.tsx";
-import { ZoneField } from "../rota/sentence.tsx";
-import { part, remove } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
-import { useMayChange } from "../server/user.ts";
+import { optionOf, useCallers } from "../rota/referring-handlers.tsx";
+import { ZoneField } from "../rota/rota-form.tsx";
 import { Absences } from "./absences.tsx";
+import { Ways } from "./contact-methods.tsx";
 import { type Draft, definitionOf, draftOf, idFor, type OwnTurn, turnsOf } from "./draft.ts";
-import { Ladder } from "./ladder.tsx";
 import { NextTurns } from "./next-turns.tsx";
+import { Ladder } from "./notification-timeline.tsx";
 import { useTests } from "./use-tests.ts";
-import { Ways } from "./ways.tsx";
 
 const EVERY_MS = 10_000;
 

@@ -1,9 +1,9 @@
 /** Sends tests to a person, way by way, and keeps what came of them. */
 
 import { useState } from "preact/hooks";
+import { post, type Refusal } from "../api/api.ts";
+import { span } from "../components/format.ts";
 import type { Way } from "../oncall/answers.ts";
-import { span } from "../parts/words.ts";
-import { post, type Refusal } from "../server/api.ts";
 
 /** The result of a test. */
 export interface Tested {

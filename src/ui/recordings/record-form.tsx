@@ -2,10 +2,10 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { visible } from "../parts/name.tsx";
-import { durationMs } from "../parts/words.ts";
-import { post, type Refusal } from "../server/api.ts";
+import { post, type Refusal } from "../api/api.ts";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { durationMs } from "../components/format.ts";
+import { visible } from "../components/name.tsx";
 import type { TaskName } from "./recording.ts";
 
 const LENGTHS = [

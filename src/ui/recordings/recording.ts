@@ -1,8 +1,8 @@
 /** Recordings and replays as their page shows them. */
 
-import type { SignName } from "../parts/marks.tsx";
-import { span } from "../parts/words.ts";
-import { get } from "../server/api.ts";
+import { get } from "../api/api.ts";
+import { span } from "../components/format.ts";
+import type { SignName } from "../components/level-icon.tsx";
 
 interface Job {
   readonly id: string;

@@ -1,17 +1,17 @@
 /** Data that was kept, and tasks that were fed with it: made, replayed and deleted here. */
 
 import { useEffect, useState } from "preact/hooks";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import { Command, Sign, Time } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import { Sure } from "../parts/sure.tsx";
-import { setTitle } from "../parts/title.ts";
-import { Windowed } from "../parts/windowed.tsx";
-import { many } from "../parts/words.ts";
-import { part, remove } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import { part, remove } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { Sure } from "../components/confirm-button.tsx";
+import { many } from "../components/format.ts";
+import { Command, Sign, Time } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
+import { Windowed } from "../components/windowed.tsx";
 import { RecordForm } from "./record-form.tsx";
 import {
   bytes,

@@ -1,6 +1,6 @@
 /** A rota while somebody writes its sentence. */
 
-import { readTurn, WEEKDAYS } from "#alert/oncall/turn-rule.ts";
+import { readTurn, WEEKDAYS } from "#oncall/handoff-rule.ts";
 import type { RotaDefinition, Turn } from "../oncall/answers.ts";
 import { ownZone } from "../oncall/zone.ts";
 

@@ -1,15 +1,15 @@
 /** "Rehearse a night": a marked test goes through all ways of a rota, and the page says what each receiver answered. */
 
 import { useRef, useState } from "preact/hooks";
+import { part, post, type Refusal } from "../api/api.ts";
+import { Problem } from "../components/attempt.tsx";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { many } from "../components/format.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
 import { nameOf, type Person } from "../oncall/answers.ts";
 import { wayTitle } from "../oncall/way-words.ts";
-import { Problem } from "../parts/attempt.tsx";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { Sign } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import { many } from "../parts/words.ts";
-import { part, post, type Refusal } from "../server/api.ts";
 
 interface Sent {
   readonly who: string;

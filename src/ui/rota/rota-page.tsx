@@ -1,29 +1,29 @@
 /** A rota as the sentence that it means, and what that is for the next four weeks. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
+import { part, remove } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { useMayChange } from "../api/user.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { Sure } from "../components/confirm-button.tsx";
+import { Command } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name } from "../components/name.tsx";
+import { linkTo, type Place } from "../components/route.ts";
+import { WayBack } from "../components/scroll-restore.tsx";
+import { setTitle } from "../components/title.ts";
 import { loadOnCall, type OnCall, type Rota, type RotaDefinition } from "../oncall/answers.ts";
 import { beginOf, calendarOf, endOf } from "../oncall/calendar.ts";
+import { Theirs } from "../oncall/forms/edit-conflict.tsx";
 import { FieldFault } from "../oncall/forms/field-fault.tsx";
-import { Theirs } from "../oncall/forms/theirs.tsx";
 import { useSaving } from "../oncall/forms/use-saving.ts";
 import { yamlText } from "../oncall/forms/yaml-text.ts";
 import { ownZone } from "../oncall/zone.ts";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import { Command } from "../parts/marks.tsx";
-import { Name } from "../parts/name.tsx";
-import { linkTo, type Place } from "../parts/place.ts";
-import { Sure } from "../parts/sure.tsx";
-import { setTitle } from "../parts/title.ts";
-import { WayBack } from "../parts/way-back.tsx";
-import { part, remove } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
-import { useMayChange } from "../server/user.ts";
-import { Callers } from "./callers.tsx";
 import { type Draft, definitionOf, draftOf } from "./draft.ts";
-import { Meaning } from "./meaning.tsx";
+import { Meaning } from "./preview.tsx";
+import { Callers } from "./referring-handlers.tsx";
 import { Rehearsal } from "./rehearsal.tsx";
-import { Sentence } from "./sentence.tsx";
+import { Sentence } from "./rota-form.tsx";
 import { Subscription } from "./subscription.tsx";
 import { usePreview } from "./use-preview.ts";
 

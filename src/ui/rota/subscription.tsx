@@ -1,10 +1,10 @@
 /** The address at which calendar programs follow the turns of a rota. */
 
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import { Command } from "../parts/marks.tsx";
-import { Sure } from "../parts/sure.tsx";
-import { get, part, post, remove } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import { get, part, post, remove } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { Sure } from "../components/confirm-button.tsx";
+import { Command } from "../components/level-icon.tsx";
 
 const EVERY_MS = 30_000;
 

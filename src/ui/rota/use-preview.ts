@@ -1,10 +1,10 @@
 /** Asks the server which turns a rota would have, while somebody writes it. */
 
 import { useEffect, useState } from "preact/hooks";
+import { post, type Refusal } from "../api/api.ts";
 import { type RotaDefinition, type Turn, turnOf } from "../oncall/answers.ts";
 import { beginOf, type Calendar, endOf } from "../oncall/calendar.ts";
 import { type Refused, refusedOf } from "../oncall/forms/field-fault.tsx";
-import { post, type Refusal } from "../server/api.ts";
 
 /** Typing is faster than an answer, ms. */
 const REST_MS = 120;

@@ -1,9 +1,9 @@
 /** A silence from an alert: what it covers is chosen among the alert's own words. */
 
 import { type Alert, shortTopic } from "../alerts/alert.ts";
-import { Sign } from "../parts/marks.tsx";
-import { Name } from "../parts/name.tsx";
-import { many } from "../parts/words.ts";
+import { many } from "../components/format.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { Name } from "../components/name.tsx";
 import { matcherNames, matchersOf, matcherValue } from "./draft.ts";
 import { SilenceForm } from "./silence-form.tsx";
 

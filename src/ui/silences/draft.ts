@@ -2,7 +2,7 @@
 
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { type Alert, partOf } from "../alerts/alert.ts";
-import type { Matcher } from "../server/answers.ts";
+import type { Matcher } from "../api/answers.ts";
 
 export interface Length {
   readonly name: string;

@@ -1,11 +1,11 @@
 /** Makes a silence last longer. An API without changes of silences gets one that goes on, and then the old one ends. */
 
 import { useRef, useState } from "preact/hooks";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { visible } from "../parts/name.tsx";
-import { coming } from "../parts/words.ts";
-import type { Silence } from "../server/answers.ts";
-import { post, type Refusal, remove } from "../server/api.ts";
+import type { Silence } from "../api/answers.ts";
+import { post, type Refusal, remove } from "../api/api.ts";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { coming } from "../components/format.ts";
+import { visible } from "../components/name.tsx";
 import { LENGTHS, type Length } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
 

@@ -1,6 +1,6 @@
 /** The choice of a silence's length: a usual one, or any end. */
 
-import { fieldTime } from "../parts/words.ts";
+import { fieldTime } from "../components/format.ts";
 import { endingAt, LENGTHS, type Length } from "./draft.ts";
 
 interface Props {

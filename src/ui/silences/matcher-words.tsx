@@ -1,7 +1,7 @@
 /** The matchers of a silence or a plan, as people type them. */
 
-import { Name } from "../parts/name.tsx";
-import type { Matcher } from "../server/answers.ts";
+import type { Matcher } from "../api/answers.ts";
+import { Name } from "../components/name.tsx";
 import { matcherWord } from "./draft.ts";
 
 export function MatcherWords({ matchers }: { readonly matchers: readonly Matcher[] }) {

@@ -2,7 +2,7 @@
 
 import type { Alert } from "../alerts/alert.ts";
 import { wordsOf } from "../alerts/filter/filter.ts";
-import type { Matcher } from "../server/answers.ts";
+import type { Matcher } from "../api/answers.ts";
 import { matcherValue } from "./draft.ts";
 
 export interface Read {

@@ -3,14 +3,14 @@
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { visible } from "../parts/name.tsx";
-import type { Matcher, SilencePlan } from "../server/answers.ts";
-import { part, put, type Refusal } from "../server/api.ts";
-import { useOwnName, useUserName } from "../server/user.ts";
+import type { Matcher, SilencePlan } from "../api/answers.ts";
+import { part, put, type Refusal } from "../api/api.ts";
+import { useOwnName, useUserName } from "../api/user.ts";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { visible } from "../components/name.tsx";
 import { matcherWord } from "./draft.ts";
+import { WhyFields } from "./reason-fields.tsx";
 import { DAYS, hoursText, readWeekHours } from "./week-hours.ts";
-import { WhyFields } from "./why-fields.tsx";
 
 interface Props {
   /** Absent for a new one. */

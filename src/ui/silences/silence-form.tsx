@@ -2,14 +2,14 @@
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { coming, many } from "../parts/words.ts";
-import type { Matcher } from "../server/answers.ts";
-import { post, type Refusal } from "../server/api.ts";
-import { useOwnName, useUserName } from "../server/user.ts";
+import type { Matcher } from "../api/answers.ts";
+import { post, type Refusal } from "../api/api.ts";
+import { useOwnName, useUserName } from "../api/user.ts";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { coming, many } from "../components/format.ts";
 import { LENGTHS, type Length, silenceCommand } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
-import { WhyFields } from "./why-fields.tsx";
+import { WhyFields } from "./reason-fields.tsx";
 
 interface Props {
   /** The matchers of each silence; several make as many silences. */

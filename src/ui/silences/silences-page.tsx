@@ -2,20 +2,20 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { type Alert, alertOf } from "../alerts/alert.ts";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Command, Sign, Time } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { Sure } from "../parts/sure.tsx";
-import { setTitle } from "../parts/title.ts";
-import { many, span } from "../parts/words.ts";
-import type { EventList, Silence, SilencePlan } from "../server/answers.ts";
-import { get, type Refusal, remove } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import type { EventList, Silence, SilencePlan } from "../api/answers.ts";
+import { get, type Refusal, remove } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { Sure } from "../components/confirm-button.tsx";
+import { many, span } from "../components/format.ts";
+import { Command, Sign, Time } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { setTitle } from "../components/title.ts";
 import { matcherWord } from "./draft.ts";
 import { Extend } from "./extend.tsx";
+import { TypedSilence } from "./manual-silence-form.tsx";
 import { MatcherWords } from "./matcher-words.tsx";
-import { Plans } from "./plans.tsx";
-import { TypedSilence } from "./typed-silence.tsx";
+import { Plans } from "./recurring-silences.tsx";
 
 const EVERY_MS = 5000;
 

@@ -1,6 +1,6 @@
 /** The graph as a picture: the more points pass, the thicker the rail; what a node could not work on is red. */
 
-import { many } from "../parts/words.ts";
+import { many } from "../components/format.ts";
 import { type GraphNode, readGraph } from "./graph.ts";
 
 const ROW = 58;

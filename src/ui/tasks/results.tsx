@@ -1,9 +1,9 @@
 /** The results that a task offers at its `httpOut` endpoints, as tables. */
 
-import { Name, visible } from "../parts/name.tsx";
-import { many } from "../parts/words.ts";
-import { get, part } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import { get, part } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { many } from "../components/format.ts";
+import { Name, visible } from "../components/name.tsx";
 
 const EVERY_MS = 5000;
 const ROWS_MAX = 100;

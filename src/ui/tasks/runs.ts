@@ -1,6 +1,6 @@
 /** The members on which tasks run, and the numbers of all members together. */
 
-import { get, part } from "../server/api.ts";
+import { get, part } from "../api/api.ts";
 
 /** A task as one member has it; the numbers count since it was started there. */
 export interface Run {

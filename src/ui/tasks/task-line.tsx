@@ -1,9 +1,9 @@
 /** A task in the list: does it run, where, and what goes through it? */
 
-import { Sign } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo } from "../parts/place.ts";
-import { many } from "../parts/words.ts";
+import { many } from "../components/format.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
 import type { Everywhere } from "./runs.ts";
 import { stateEverywhere, type Task } from "./task.ts";
 

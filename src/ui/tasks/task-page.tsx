@@ -2,16 +2,16 @@
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import { Command, Sign, Time } from "../parts/marks.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { linkTo, type Place } from "../parts/place.ts";
-import { Sure } from "../parts/sure.tsx";
-import { setTitle } from "../parts/title.ts";
-import { WayBack } from "../parts/way-back.tsx";
-import { many } from "../parts/words.ts";
-import { get, part, patch, type Refusal } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import { get, part, patch, type Refusal } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { Sure } from "../components/confirm-button.tsx";
+import { many } from "../components/format.ts";
+import { Command, Sign, Time } from "../components/level-icon.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo, type Place } from "../components/route.ts";
+import { WayBack } from "../components/scroll-restore.tsx";
+import { setTitle } from "../components/title.ts";
 import { Flow } from "./flow.tsx";
 import { endpointsOf, Results } from "./results.tsx";
 import { type Everywhere, everywhere, loadRuns, type MemberRuns } from "./runs.ts";

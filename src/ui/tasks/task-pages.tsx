@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { Stale } from "../parts/asking.tsx";
-import { useNear } from "../parts/near.ts";
-import { get } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import { get } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { useNear } from "../components/lazy-render.ts";
+import { Stale } from "../components/loading.tsx";
 import { type Everywhere, everywhere, loadRuns } from "./runs.ts";
 import { TASK_QUERY, type Task } from "./task.ts";
 

@@ -1,6 +1,6 @@
 /** A task as the pages think of it: does it run, what went wrong, how much goes through it. */
 
-import type { SignName } from "../parts/marks.tsx";
+import type { SignName } from "../components/level-icon.tsx";
 import type { Everywhere } from "./runs.ts";
 
 export type NodeStats = Readonly<Record<string, number>>;

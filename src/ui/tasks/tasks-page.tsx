@@ -2,15 +2,15 @@
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Command, Sign } from "../parts/marks.tsx";
-import { Name } from "../parts/name.tsx";
-import type { Place } from "../parts/place.ts";
-import { setTitle } from "../parts/title.ts";
-import { changePlace } from "../parts/use-place.ts";
-import { many } from "../parts/words.ts";
-import { get } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import { get } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { many } from "../components/format.ts";
+import { Command, Sign } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name } from "../components/name.tsx";
+import type { Place } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
+import { changePlace } from "../components/use-route.ts";
 import { elsewhere, loadRuns } from "./runs.ts";
 import type { TaskCounts } from "./task.ts";
 import { TaskLine } from "./task-line.tsx";

@@ -2,9 +2,9 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { useFirstFocus, useFocusBack } from "../parts/focus-back.ts";
-import { visible } from "../parts/name.tsx";
-import { part, patch, post, type Refusal } from "../server/api.ts";
+import { part, patch, post, type Refusal } from "../api/api.ts";
+import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { visible } from "../components/name.tsx";
 import { type ApiUser, type Draft, draftOf, PARTS, permissionsOf } from "./user.ts";
 
 interface Props {

@@ -1,15 +1,15 @@
 /** The users of the API and of these pages; for administrators. */
 
 import { useEffect, useState } from "preact/hooks";
-import { Asking, Stale } from "../parts/asking.tsx";
-import { Problem, useAttempts } from "../parts/attempt.tsx";
-import { Name, visible } from "../parts/name.tsx";
-import { Sure } from "../parts/sure.tsx";
-import { setTitle } from "../parts/title.ts";
-import { Windowed } from "../parts/windowed.tsx";
-import { many } from "../parts/words.ts";
-import { get, part, remove } from "../server/api.ts";
-import { usePolled } from "../server/polled.ts";
+import { get, part, remove } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { Sure } from "../components/confirm-button.tsx";
+import { many } from "../components/format.ts";
+import { Asking, Stale } from "../components/loading.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { setTitle } from "../components/title.ts";
+import { Windowed } from "../components/windowed.tsx";
 import { type ApiUser, rightsOf } from "./user.ts";
 import { UserForm } from "./user-form.tsx";
 

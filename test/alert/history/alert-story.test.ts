@@ -1,7 +1,7 @@
 /** The outcome of an alert at each handler since the alert began, as lists of alerts show it. */
 
 import { expect, test } from "bun:test";
-import { storyOf } from "#alert/history/alert-story.ts";
+import { storyOf } from "#alert/history/timeline.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";
-import { joinEvaluations } from "#alert/history/recalled.ts";
+import { joinEvaluations } from "#alert/history/trace-merge.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { TraceEvaluation } from "#alert/trace.ts";
 

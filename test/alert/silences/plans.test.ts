@@ -8,8 +8,8 @@ import {
   type SilencePlan,
   silencePlans,
   silencesOf,
-} from "#alert/silences/plan.ts";
-import { PlanService } from "#alert/silences/plan-service.ts";
+} from "#alert/silences/recurring-silence.ts";
+import { PlanService } from "#alert/silences/recurring-silence-service.ts";
 import { type Silence, Silences, silenceStatus } from "#alert/silences/silence.ts";
 import { SilenceService } from "#alert/silences/silence-service.ts";
 import { VirtualClock } from "#lib/clock.ts";

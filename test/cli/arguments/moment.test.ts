@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { readMoment } from "#cli/arguments/moment.ts";
+import { readMoment } from "#cli/arguments/past-time.ts";
 import { UsageError } from "#cli/command.ts";
 
 /** It is 0:10 in Berlin. */

@@ -11,7 +11,7 @@ import { answersOf } from "#cli/init/questions.ts";
 import { readReceiver } from "#cli/init/receiver.ts";
 import { INIT_FLAGS } from "#cli/kapacitord-flags.ts";
 import { loadConfig } from "#config/load.ts";
-import { startMistakes } from "#daemon/start-mistakes.ts";
+import { startMistakes } from "#daemon/preflight.ts";
 
 describe("who is notified", () => {
   test.each([

@@ -1,7 +1,7 @@
 /** A task that is enabled and fails on every point is no healthy one. */
 
 import { expect, test } from "bun:test";
-import { troubleOf } from "#cli/output/task-trouble.ts";
+import { troubleOf } from "#cli/output/task-status.ts";
 
 const stats = (collected: number, errors: number) => ({
   "node-stats": { stream0: { collected, errors: 0 }, eval2: { collected, errors } },

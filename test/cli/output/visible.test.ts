@@ -1,8 +1,8 @@
 /** Texts by other people cannot control the terminal of their reader. */
 
 import { expect, test } from "bun:test";
+import { visible, visibleCell } from "#cli/output/escape-controls.ts";
 import { tableLines } from "#cli/output/table.ts";
-import { visible, visibleCell } from "#cli/output/visible.ts";
 
 test.each([
   ["new disk\u001b[2J", "new disk\\x1b[2J"],

@@ -4,7 +4,7 @@
 
 import type { ClusterView, MemberId, MemberView } from "#cluster/ports.ts";
 import { type Call, defineCall, wireCount } from "#cluster/rpc/define-call.ts";
-import { RpcLinks } from "#cluster/rpc/rpc-links.ts";
+import { RpcLinks } from "#cluster/rpc/peer-pool.ts";
 import type { RpcTls } from "#cluster/rpc/tls-sockets.ts";
 import { memberIdFromBytes } from "#cluster/transport/hello.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";

@@ -3,12 +3,12 @@
  */
 
 import { CALLS } from "#cluster/calls/registry.ts";
+import { NEW_WORDS } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
 import type { Call } from "#cluster/rpc/define-call.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { memberIdFromBytes } from "#cluster/transport/hello.ts";
-import { NEW_WORDS } from "#cluster/words/new-words.ts";
 import { errorMessage } from "#lib/errors.ts";
 
 type Answerer = (from: MemberId, payload: unknown) => unknown | Promise<unknown>;

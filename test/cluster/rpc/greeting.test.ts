@@ -19,7 +19,7 @@ import {
   DialledGreeting,
   type Greeted,
   type GreetingOptions,
-} from "#cluster/transport/greeting.ts";
+} from "#cluster/transport/handshake.ts";
 import { decodeHello, type Hello, type HelloPurpose } from "#cluster/transport/hello.ts";
 import { memberA, memberB } from "../swim/sample-records.ts";
 

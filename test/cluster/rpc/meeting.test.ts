@@ -10,7 +10,7 @@ import {
   MEET_QUIET_EACH_MS,
   MEET_QUIET_MS,
 } from "#cluster/rpc/limits.ts";
-import { RpcLinks } from "#cluster/rpc/rpc-links.ts";
+import { RpcLinks } from "#cluster/rpc/peer-pool.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";

@@ -7,7 +7,7 @@ import { KeyRing } from "#cluster/swim/packets/key-ring.ts";
 import { clusterTag } from "#cluster/transport/cluster-tag.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { encodeFrame, RPC_FRAMES } from "#cluster/transport/frame.ts";
-import { Channel, DialledGreeting, type GreetingOptions } from "#cluster/transport/greeting.ts";
+import { Channel, DialledGreeting, type GreetingOptions } from "#cluster/transport/handshake.ts";
 import {
   decodeHello,
   encodeHello,

@@ -4,7 +4,7 @@ import { Cluster } from "#cluster/cluster.ts";
 import type { ClusterOptions } from "#cluster/cluster-options.ts";
 import type { MemberId, Rpc } from "#cluster/ports.ts";
 import { WireError } from "#cluster/ports.ts";
-import type { ClusterStore } from "#cluster/runner.ts";
+import type { ClusterStore } from "#cluster/swim-driver.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";
 import { logTo, silentLog } from "#lib/log.ts";
 

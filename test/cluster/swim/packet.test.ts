@@ -9,7 +9,7 @@ import { HEADER_BYTES, type Opened, PacketCodec } from "#cluster/swim/packets/pa
 import { ReplayWindow } from "#cluster/swim/packets/replay-window.ts";
 import { clusterTag } from "#cluster/transport/cluster-tag.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
-import { Channel } from "#cluster/transport/greeting.ts";
+import { Channel } from "#cluster/transport/handshake.ts";
 import fc from "#test/support/fc.ts";
 import { memberA, memberB } from "./sample-records.ts";
 

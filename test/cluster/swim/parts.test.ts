@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { ByteWriter } from "#cluster/messages/bytes.ts";
 import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
 import type { SyncEntry } from "#cluster/messages/sync.ts";
-import { decodeImage, encodeImage, type Image, nextStart } from "#cluster/swim/image.ts";
+import { BroadcastQueue, sendLimit } from "#cluster/swim/dissemination/broadcast-queue.ts";
 import { decideJoin, makeOffer, parseOffer } from "#cluster/swim/join-rules.ts";
 import { LAN, soundOptions } from "#cluster/swim/options.ts";
 import {
@@ -12,7 +12,7 @@ import {
   suspicionTimeoutMs,
   suspicionTimes,
 } from "#cluster/swim/probing/suspicion.ts";
-import { BroadcastQueue, sendLimit } from "#cluster/swim/spreading/broadcast-queue.ts";
+import { decodeImage, encodeImage, type Image, nextStart } from "#cluster/swim/snapshot.ts";
 import { MemberTable } from "#cluster/swim/table.ts";
 import { Timers } from "#cluster/swim/timers.ts";
 import { SeededRandom } from "#lib/random.ts";

@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import type { MemberId } from "#cluster/ports.ts";
-import { findingAlerts, stuckFindings } from "#daemon/cluster/alert-findings.ts";
-import type { OpenAlert } from "#tasks/alerts/open-alerts.ts";
+import { findingAlerts, stuckFindings } from "#health/doctor/alert-findings.ts";
+import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 
 function alert(id: string, task: string): OpenAlert {
   const time = { ms: 0, ns: 0 };

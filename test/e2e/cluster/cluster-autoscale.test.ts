@@ -1,7 +1,7 @@
 /** Three real members run one autoscale task: one of them scales, and another when it dies. */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { CloudMock } from "#test/support/clouds/cloud-mock.ts";
+import { CloudMock } from "#test/support/cloud/cloud-mock.ts";
 import { type ClusterMember, getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { until } from "../../../scripts/lab/lab.ts";
 

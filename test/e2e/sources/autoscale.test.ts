@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CloudMock } from "#test/support/clouds/cloud-mock.ts";
+import { CloudMock } from "#test/support/cloud/cloud-mock.ts";
 import { mustRun, until, write } from "../../../scripts/lab/lab.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DiscoveryMock } from "#test/support/clouds/discovery-mock.ts";
+import { DiscoveryMock } from "#test/support/cloud/discovery-mock.ts";
 import { mustRun, until } from "../../../scripts/lab/lab.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 

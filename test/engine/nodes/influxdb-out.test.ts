@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { outputPrecision } from "#engine/nodes/influxdb-out.ts";
 import { openWriteRequest } from "#ingest/prometheus/write-request.ts";
-import type { PointReading } from "#model/reading/point-cursor.ts";
+import type { PointReading } from "#model/line-protocol/point-cursor.ts";
 import { request1 } from "#test/ingest/support/remote-write.ts";
 import { TestEngine } from "#test/support/engine.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
+import type { UdfInfo, UdfValueType } from "#engine/io-ports.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
-import type { UdfInfo, UdfValueType } from "#engine/outside-ports.ts";
 import { defineUdf } from "#engine/points/udf-node.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { Point } from "#model/point.ts";

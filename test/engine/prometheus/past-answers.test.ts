@@ -1,8 +1,8 @@
 /** Many past moments are asked for at once, and come as if each had been asked for by itself. */
 
 import { expect, test } from "bun:test";
-import type { OpenPromQuery, PromRange } from "#engine/outside-ports.ts";
-import { PastAnswers } from "#engine/prometheus/past-answers.ts";
+import type { OpenPromQuery, PromRange } from "#engine/io-ports.ts";
+import { PastAnswers } from "#engine/prometheus/range-results.ts";
 import { makeSeries } from "#model/series.ts";
 import { giving } from "#test/support/fake-outside.ts";
 import fc from "#test/support/fc.ts";

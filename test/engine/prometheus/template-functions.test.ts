@@ -1,7 +1,7 @@
 /** Texts of rules: each function of Prometheus' template reference, and what cannot be rendered. */
 
 import { describe, expect, test } from "bun:test";
-import { SeriesTexts, textMistake } from "#engine/prometheus/series-texts.ts";
+import { SeriesTexts, textMistake } from "#engine/prometheus/label-templates.ts";
 import type { PromSample } from "#engine/prometheus/template-functions.ts";
 
 const SAMPLE: PromSample = {

@@ -1,8 +1,8 @@
 /** `/cluster/doctor`: findings as JSON. */
 
 import { expect, test } from "bun:test";
-import type { DoctorReport } from "#cluster/doctor/report.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import type { DoctorReport } from "#health/doctor/report.ts";
 import { createApp } from "#http/app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 

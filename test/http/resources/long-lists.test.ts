@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
 import { WHOLE_LIST_LENGTH_MAX } from "#http/limits.ts";
-import { answerList } from "#http/request/long-list.ts";
+import { answerList } from "#http/middleware/long-list.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { put } from "#storage/store.ts";

@@ -5,7 +5,7 @@ import type { HistoryEvent } from "#alert/history/entry.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { createApp } from "#http/app.ts";
-import { edited } from "#tasks/rules/wait-edit.ts";
+import { edited } from "#tasks/threshold-rules/add-for-clause.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import { fakeServices } from "#test/http/support/fake-services.ts";
 

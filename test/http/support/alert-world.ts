@@ -1,9 +1,9 @@
 /** The API over the real alert service, with one kind whose sends the test answers. */
 
+import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
+import { claimOf } from "#alert/acks/ack-url.ts";
 import type { HistoryReads } from "#alert/history/ports.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
-import { claimOf } from "#alert/incidents/ack-address.ts";
-import { AckService, acknowledgements } from "#alert/incidents/ack-service.ts";
 import { SilenceService } from "#alert/silences/silence-service.ts";
 import { AckLinks, ackKeys } from "#auth/ack-links.ts";
 import { type App, createApp } from "#http/app.ts";

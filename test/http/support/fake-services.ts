@@ -3,12 +3,11 @@
  * engine, topics, handlers and membership that can be set to refuse.
  */
 
+import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
+import { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import type { EventState } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
-import { AckService, acknowledgements } from "#alert/incidents/ack-service.ts";
-import { Acknowledgements } from "#alert/incidents/acknowledgement.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
-import { OncallService } from "#alert/oncall/oncall-service.ts";
 import type { HandlerDefinitions, HandlerEdit, TopicInfo, Topics } from "#alert/ports.ts";
 import { AckLinks } from "#auth/ack-links.ts";
 import type { ClusterView, MemberId, Membership, MemberView } from "#cluster/ports.ts";
@@ -21,21 +20,22 @@ import type {
   WriteOutcome,
 } from "#engine/ports.ts";
 import type { HttpServices, Profiler, TimedEntry } from "#http/services.ts";
-import { DoubledWrites } from "#ingest/subscriptions/doubled-writes.ts";
+import { DoubledWrites } from "#ingest/subscriptions/write-dedup.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
 import { type LogLevel, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { parseTime, ZERO_TIME } from "#lib/time.ts";
-import { LineProtocolReader } from "#model/line-protocol.ts";
+import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { SeriesTable } from "#model/series-table.ts";
+import { OncallService } from "#oncall/oncall-service.ts";
 import { MemoryStore } from "#storage/memory.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
-import { tablesOf, WELL } from "#test/alert/oncall/oncall-site.ts";
 import { MemoryTable } from "#test/alert/shared-table.ts";
 import { readChunk } from "#test/ingest/support/sent-points.ts";
+import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 import { fakeLanguage } from "#test/tasks/fake-language.ts";
 import { loneParts } from "./lone-parts.ts";
 

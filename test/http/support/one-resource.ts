@@ -2,9 +2,9 @@
 
 import { Elysia } from "elysia";
 import { administrator } from "#auth/permissions.ts";
-import { API_ROOT } from "#http/answer.ts";
 import { errorResponse, notFound } from "#http/errors.ts";
-import { pathParams, requestPath, restParts } from "#http/request/request-path.ts";
+import { pathParams, requestPath, restParts } from "#http/middleware/request-path.ts";
+import { API_ROOT } from "#http/response.ts";
 import type { Resource } from "#http/route.ts";
 import type { HttpServices } from "#http/services.ts";
 

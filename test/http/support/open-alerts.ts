@@ -3,8 +3,8 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { Topics } from "#alert/ports.ts";
 import type { HttpServices } from "#http/services.ts";
-import { OpenAlerts } from "#tasks/alerts/open-alerts.ts";
-import { StuckAlerts } from "#tasks/alerts/stuck-alerts.ts";
+import { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
+import { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
 import { readsOf } from "./lone-parts.ts";
 
 type Base = Pick<HttpServices, "tasks" | "language" | "clock"> & {

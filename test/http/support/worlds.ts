@@ -4,14 +4,14 @@
  */
 
 import { CRITICAL } from "#alert/level.ts";
-import { OncallService } from "#alert/oncall/oncall-service.ts";
 import { UserService } from "#auth/user-service.ts";
 import { type App, createApp } from "#http/app.ts";
 import type { HttpServices } from "#http/services.ts";
 import { type SharedRecord, SharedRecordError, type SharedTable } from "#lib/shared-records.ts";
+import { OncallService } from "#oncall/oncall-service.ts";
 import { MemoryTable } from "#test/alert/shared-table.ts";
-import { tablesOf, WELL } from "../../alert/oncall/oncall-site.ts";
 import { event, quiet, spec } from "../../alert/support.ts";
+import { tablesOf, WELL } from "../../oncall/oncall-site.ts";
 import { alertWorld } from "./alert-world.ts";
 import { fakeServices } from "./fake-services.ts";
 

@@ -7,7 +7,6 @@
  * member knew without asking the parts that it checks.
  */
 
-import { AlertService } from "#alert/alert-service.ts";
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { defineHandler, type HandlerSpec } from "#alert/handler.ts";
 import { DELIVERY_LIMITS } from "#alert/limits.ts";
@@ -17,17 +16,18 @@ import { EventStamps } from "#cluster/event-stamps.ts";
 import { Join } from "#cluster/join.ts";
 import { HANDOVER_MS } from "#cluster/limits.ts";
 import { memberView } from "#cluster/member-view.ts";
-import { alertCompletions, alertSteps, reminders } from "#cluster/ownership/kinds.ts";
-import { OwnershipService } from "#cluster/ownership/ownership-service.ts";
-import type { PlantedAlertBug } from "#cluster/ownership/planted.ts";
-import { StoredOwed } from "#cluster/ownership/stored-owed.ts";
-import type { Batch, PullAnswer } from "#cluster/ownership/talk/notices.ts";
 import type { ClusterView, MemberId, MemberView, Rpc } from "#cluster/ports.ts";
-import { HandlerReplication } from "#cluster/replicate/handler-replication.ts";
-import { TopicSync } from "#cluster/replicate/topic-sync.ts";
+import { HandlerReplication } from "#cluster/replication/handler-replication.ts";
+import { TopicSync } from "#cluster/replication/topic-sync.ts";
+import { RpcLinks } from "#cluster/rpc/peer-pool.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
-import { RpcLinks } from "#cluster/rpc/rpc-links.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
+import { AlertService } from "#delivery/alert-service.ts";
+import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
+import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
+import type { Batch, PullAnswer } from "#delivery/ownership/protocol/peer-messages.ts";
+import { alertCompletions, alertSteps, reminders } from "#delivery/ownership/tables.ts";
+import { StoredOwed } from "#delivery/retry/retry-table.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { StoredTopics } from "#storage/topic-states.ts";

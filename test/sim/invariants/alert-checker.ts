@@ -8,8 +8,8 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { LEFT } from "#cluster/messages/message.ts";
-import { HOLDS_PER_DELAY, KEPT_SHARE } from "#cluster/ownership/limits.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import { HOLDS_PER_DELAY, KEPT_SHARE } from "#delivery/ownership/limits.ts";
 import { programOf } from "../alert-run.ts";
 import type { AlertPlan } from "../faults/alert-plan.ts";
 import type { AlertProgram, AlertWitness } from "../faults/alert-program.ts";

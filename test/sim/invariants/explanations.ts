@@ -6,7 +6,7 @@
  * the product.
  */
 
-import { HOLDS_PER_DELAY } from "#cluster/ownership/limits.ts";
+import { HOLDS_PER_DELAY } from "#delivery/ownership/limits.ts";
 import type { Fault, FaultKind } from "../faults/plan.ts";
 import type { Send } from "../world/endpoints.ts";
 import type { SimMember } from "../world/sim-member.ts";

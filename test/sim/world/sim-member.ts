@@ -6,17 +6,17 @@
  */
 
 import { drainMicrotasks } from "bun:jsc";
+import { rolesWithWords } from "#cluster/capabilities/peer-capabilities.ts";
 import { formatHostPort, splitHostPort } from "#cluster/messages/ip.ts";
 import type { IdTable } from "#cluster/messages/member-id.ts";
 import type { Profile } from "#cluster/messages/message.ts";
 import type { Address, MemberId } from "#cluster/ports.ts";
 import type { MischiefPoint, PlantedBug } from "#cluster/swim/core.ts";
-import { decodeImage, encodeImage, nextStart } from "#cluster/swim/image.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
 import type { SwimOptions } from "#cluster/swim/options.ts";
 import type { Crypto } from "#cluster/swim/packets/crypto.ts";
+import { decodeImage, encodeImage, nextStart } from "#cluster/swim/snapshot.ts";
 import { Swim } from "#cluster/swim/swim.ts";
-import { rolesWithWords } from "#cluster/words/known-words.ts";
 import { rolesWithZone } from "#cluster/zone-role.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { EncodedWrite } from "#storage/encode.ts";

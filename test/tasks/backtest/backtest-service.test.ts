@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
-import { type BatchSource, UnknownInfluxdb } from "#engine/outside-ports.ts";
+import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { BacktestService } from "#tasks/backtest/backtest-service.ts";

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { backtestOffline, caseOffline } from "#daemon/offline/offline-backtest.ts";
 import { runCases } from "#daemon/offline/offline-cases.ts";
+import { thinned } from "#tasks/backtest/downsample.ts";
 import { CASE_LINES_MAX } from "#tasks/backtest/limits.ts";
-import { thinned } from "#tasks/backtest/thinned.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import fc from "#test/support/fc.ts";
 

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import type { BacktestedAlert } from "#tasks/backtest/backtest.ts";
 import { higherThreshold } from "#tasks/backtest/higher-threshold.ts";
-import type { Operator } from "#tasks/rules/rule.ts";
+import type { Operator } from "#tasks/threshold-rules/rule.ts";
 
 const SCRIPT = 'stream|from()|alert().crit(lambda: "used" > 95.0)';
 const place = { from: SCRIPT.indexOf("95.0"), to: SCRIPT.indexOf("95.0") + 4 };

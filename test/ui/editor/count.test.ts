@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { backtestOffline } from "#daemon/offline/offline-backtest.ts";
-import { writeRule } from "#tasks/rules/to-script.ts";
+import { writeRule } from "#tasks/threshold-rules/to-script.ts";
 import fc from "#test/support/fc.ts";
-import { anyRule } from "#test/tasks/rules/any-rule.ts";
+import { anyRule } from "#test/tasks/threshold-rules/any-rule.ts";
 import type { Report } from "../../../src/ui/editor/answers.ts";
-import { counted, pagesSent, sent } from "../../../src/ui/editor/past/count.ts";
+import { counted, pagesSent, sent } from "../../../src/ui/editor/backtest/count.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "count-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,7 +1,7 @@
 /** The tag that the form for new tasks proposes for groups. */
 
 import { expect, test } from "bun:test";
-import { hostTagOf } from "../../../src/ui/editor/first-words.tsx";
+import { hostTagOf } from "../../../src/ui/editor/starter-wizard.tsx";
 
 test.each([
   [{ dc: 3, host: 2, rack: 40 }, "host"],

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import fc from "#test/support/fc.ts";
-import { shortNames } from "../../../src/ui/editor/past/short-names.ts";
+import { shortNames } from "../../../src/ui/editor/backtest/short-names.ts";
 
 test.each([
   [

@@ -8,9 +8,9 @@
 import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { ReceiverPace } from "#alert/ports.ts";
+import type { LaneId, Notice } from "#delivery/ownership/protocol/peer-messages.ts";
+import type { Stamp } from "#delivery/ownership/stamp.ts";
 import { errorMessage } from "#lib/errors.ts";
-import type { Stamp } from "../../ownership/stamp.ts";
-import type { LaneId, Notice } from "../../ownership/talk/notices.ts";
 import { type MemberId, WireError } from "../../ports.ts";
 import { wireCount, wireList, wireRecord, wireText } from "../../rpc/define-call.ts";
 import { parseMemberId } from "../../transport/hello.ts";

@@ -5,7 +5,7 @@
  */
 
 import { WireError } from "../../ports.ts";
-import type { Definition } from "../../replicate/definitions/definition-table.ts";
+import type { Definition } from "../../replication/definitions/definition-table.ts";
 import {
   type Call,
   defineCall,

@@ -7,7 +7,7 @@
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import { WireError } from "../../ports.ts";
-import type { Definition } from "../../replicate/definitions/definition-table.ts";
+import type { Definition } from "../../replication/definitions/definition-table.ts";
 import { wireList, wireRecord, wireText } from "../../rpc/define-call.ts";
 import { encodeEdit, readEdit } from "./definition-payloads.ts";
 

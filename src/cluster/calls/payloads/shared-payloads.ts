@@ -1,6 +1,6 @@
 /** The wire and disk form of a shared record, under the key `KIND/ID`. Its fields are read where its kind is declared. */
 
-import type { Definition } from "../../replicate/definitions/definition-table.ts";
+import type { Definition } from "../../replication/definitions/definition-table.ts";
 import { type Fields, readDefinition } from "./definition-payloads.ts";
 
 export type SharedDefinition = Definition<Fields>;

@@ -1,7 +1,7 @@
 /** The wire form of what became of alerts: `[event ID, [[time in ns, level]…], [[handler, outcome, reason, time in ns]…]]`. */
 
-import type { AlertStory, StoryOutcome } from "#alert/history/alert-story.ts";
-import type { PlannedStep } from "#alert/incidents/steps.ts";
+import type { AlertStory, StoryOutcome } from "#alert/history/timeline.ts";
+import type { PlannedStep } from "#delivery/escalation/escalator.ts";
 import { type Time, timeFromNanos, timeToNanos } from "#lib/time.ts";
 import { wireList, wireText } from "../../rpc/define-call.ts";
 import { readLevel } from "./alert-payloads.ts";

@@ -5,7 +5,7 @@
  * what they do not know.
  */
 
-import type { Definition } from "../../replicate/definitions/definition-table.ts";
+import type { Definition } from "../../replication/definitions/definition-table.ts";
 import { type Fields, readDefinition } from "./definition-payloads.ts";
 
 export type TaskFields = Fields;

@@ -2,8 +2,8 @@
 
 import type { GossipRecord } from "../../messages/registry.ts";
 import type { Address, MemberId } from "../../ports.ts";
+import type { Link, Links } from "../connections.ts";
 import type { Core } from "../core.ts";
-import type { Link, Links } from "../links.ts";
 import type { Entry } from "../table.ts";
 
 export class Origin {

@@ -14,7 +14,7 @@
 import { ByteReader, type ByteWriter } from "../../messages/bytes.ts";
 import type { IdTable } from "../../messages/member-id.ts";
 import type { Address, MemberId } from "../../ports.ts";
-import type { Channel } from "../../transport/greeting.ts";
+import type { Channel } from "../../transport/handshake.ts";
 import { crc32c } from "./crc32c.ts";
 import { type Crypto, SEAL_BYTES } from "./crypto.ts";
 import { KeyRing, type RingKey } from "./key-ring.ts";

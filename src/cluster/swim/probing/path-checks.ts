@@ -8,9 +8,9 @@
 import { formatHostPort } from "../../messages/ip.ts";
 import type { GossipRecord } from "../../messages/registry.ts";
 import type { MemberId, MonoMs } from "../../ports.ts";
+import type { Link, Links } from "../connections.ts";
 import type { Core } from "../core.ts";
 import type { PathOutcome } from "../io.ts";
-import type { Link, Links } from "../links.ts";
 import type { Origin } from "../packets/origin.ts";
 import type { Entry } from "../table.ts";
 

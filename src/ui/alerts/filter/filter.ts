@@ -3,7 +3,7 @@
  * critical nobody text`. All words must hold; a value that no alert has is taken as a beginning.
  */
 
-import { isUntaken } from "../../holding/holder.ts";
+import { isUntaken } from "../../acks/holder.ts";
 import type { Alert } from "../alert.ts";
 import { partOf } from "../alert.ts";
 

@@ -2,7 +2,7 @@
 
 import { type EditorState, type Range, StateEffect, StateField } from "@codemirror/state";
 import { Decoration, type DecorationSet, EditorView, WidgetType } from "@codemirror/view";
-import { visible } from "../../parts/name.tsx";
+import { visible } from "../../components/name.tsx";
 import type { Fault } from "../answers.ts";
 
 const show = StateEffect.define<readonly Fault[]>();

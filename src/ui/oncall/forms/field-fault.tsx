@@ -1,7 +1,7 @@
 /** The server's refusal, next to the field that it names: "turn: …", "ways[1].after: …". */
 
-import { Sign } from "../../parts/marks.tsx";
-import { visible } from "../../parts/name.tsx";
+import { Sign } from "../../components/level-icon.tsx";
+import { visible } from "../../components/name.tsx";
 
 export interface Refused {
   /** The key, as far as a field shows it; empty: the whole. */

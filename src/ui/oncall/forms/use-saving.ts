@@ -1,7 +1,7 @@
 /** Saves a definition, unless somebody else has saved it meanwhile: then whoever writes decides. */
 
 import { useState } from "preact/hooks";
-import { get, part, put, type Refusal } from "../../server/api.ts";
+import { get, part, put, type Refusal } from "../../api/api.ts";
 import { type Refused, refusedOf } from "./field-fault.tsx";
 
 type ListName = "people" | "rotas";

@@ -1,0 +1,341 @@
+/**
+ * Checks the structure that the compiler cannot see, and redraws the picture in ARCHITECTURE.md.
+ *
+ * Import directions, complete registries, banned words of the core with their replacements, headers,
+ * paths named in ARCHITECTURE.md. Sizes far beyond the usual are printed without a verdict.
+ */
+
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { scriptArguments } from "./arguments.ts";
+import { manualFaults } from "./lib/manual/checks.ts";
+import { drawManual } from "./lib/manual/drawn.ts";
+import { drawPageList } from "./lib/manual/page-list.ts";
+
+const CORE = ["lib", "model", "template", "tick", "alert", "delivery", "oncall", "engine"];
+const BASE = ["config", "clients", "storage"];
+const RIM = ["health", "cluster", "tasks", "ingest", "handlers", "udf", "auth"];
+/** Core ports that base rooms may name in types. */
+const LOWER = ["lib", "model"];
+
+/** Files that the web pages have in common with the server. They may import what the pages may, so that they run in browsers. */
+const SHARED_WITH_PAGES = [
+  "alert/level.ts",
+  "tasks/threshold-rules/rule.ts",
+  "tasks/threshold-rules/to-script.ts",
+  "tasks/threshold-rules/to-prom-script.ts",
+  "alert/receiver-name.ts",
+  "oncall/handoff-rule.ts",
+  "oncall/validation.ts",
+];
+
+/** The look of the pages, and the script of the one that the server makes. */
+const LOOK = ["theme.css", "base.css", "parts.css", "ack/ack.css", "ack/answer-page.ts"].map(
+  (file) => `ui/${file}`,
+);
+
+/** Room → rooms, or single files, that it may import. Own room always. A `type:` entry allows `import type` only. */
+const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
+  lib: [],
+  model: ["lib"],
+  template: ["lib"],
+  tick: LOWER,
+  alert: [...LOWER, "template", "tick", "delivery", "oncall"],
+  delivery: [...LOWER, "template", "tick", "alert", "oncall", "storage", "cluster"],
+  oncall: [...LOWER, "template", "tick", "alert", "delivery"],
+  engine: [...LOWER, "template", "tick", "alert"],
+  ...Object.fromEntries(
+    BASE.map((room) => [room, [...LOWER, ...CORE.map((core) => `type:${core}`)]]),
+  ),
+  ...Object.fromEntries(RIM.map((room) => [room, [...CORE, ...BASE]])),
+  cluster: [...CORE, ...BASE, "health"],
+  tasks: [...CORE, ...BASE, "ingest/alertmanager.ts"],
+  ingest: [...CORE, ...BASE, "tasks"],
+  health: [...CORE, ...BASE, "cluster", "tasks", "daemon/process/free-memory.ts"],
+  // The look of the pages.
+  manual: ["ui"],
+  http: [...CORE, ...BASE, ...RIM, "lazy:manual", ...LOOK],
+  ui: ["lib", ...SHARED_WITH_PAGES],
+  daemon: [...CORE, ...BASE, ...RIM, "http"],
+  cli: [
+    ...LOWER,
+    "config",
+    "clients",
+    "tick",
+    "lazy:manual",
+    "type:http",
+    "type:daemon",
+    "type:cluster",
+    "type:tasks",
+    "type:engine",
+    "lazy:daemon",
+  ],
+  main: ["lib", "cli", "lazy:cli", "lazy:daemon"],
+};
+
+/** Folders whose `registry.ts` must import every other file. */
+const REGISTRIES = [
+  "src/engine/nodes",
+  "src/engine/influxql",
+  "src/handlers/kinds",
+  "src/http/resources",
+  "src/cli/commands",
+  "src/cluster/messages",
+  "src/cluster/calls",
+  "src/storage/kinds",
+];
+
+interface Ban {
+  readonly word: RegExp;
+  readonly where: (file: string) => boolean;
+  readonly instead: string;
+}
+
+const inCore = (file: string): boolean =>
+  CORE.some((room) => file.startsWith(`src/${room}/`)) ||
+  file.startsWith("src/cluster/swim/") ||
+  file.startsWith("src/cluster/messages/");
+const givesTime = (file: string): boolean => file === "src/daemon/process/system.ts";
+/** The command line and the web pages are the other end of the wire: they measure and wait in real time by themselves. */
+const isOutside = (file: string): boolean =>
+  givesTime(file) || file.startsWith("src/cli/") || file.startsWith("src/ui/");
+
+const BANS: readonly Ban[] = [
+  ban(/\b(setTimeout|setInterval)\(/, (f) => !isOutside(f), "Clock.after (lib/clock.ts)"),
+  ban(
+    /\bDate\.now\(|\bnew Date\(\)|\bperformance\.now\(/,
+    (f) => !isOutside(f),
+    "Clock (lib/clock.ts)",
+  ),
+  ban(/\bMath\.random\(|\bcrypto\.randomUUID\(/, (f) => !isOutside(f), "Random (lib/random.ts)"),
+  ban(/\bconsole\./, (f) => inCore(f), "Log (lib/log.ts)"),
+  ban(/\bfetch\(/, (f) => inCore(f), "a port, implemented in the rim"),
+  ban(/\bprocess\./, (f) => inCore(f), "a port or a constructor value"),
+  ban(/\bBun\./, (f) => inCore(f), "a port, implemented in the rim"),
+  ban(/from "(node:|bun:|bun")/, (f) => inCore(f), "a port, implemented in the rim"),
+  ban(
+    /\.\.\.\{/,
+    (f) => f.endsWith(".ts"),
+    "the members themselves: a copy takes five times as long",
+  ),
+  ban(/@ts-ignore|@ts-expect-error/, () => true, "a type that is right"),
+  ban(/\bFIXME\b/, () => true, "mend it"),
+];
+
+function ban(word: RegExp, where: (file: string) => boolean, instead: string): Ban {
+  return { word, where, instead };
+}
+
+const findings: string[] = [];
+const remarks: string[] = [];
+
+function filesBelow(folder: string): string[] {
+  if (!existsSync(folder)) return [];
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return filesBelow(path);
+    return /\.tsx?$/.test(entry.name) ? [path] : [];
+  });
+}
+
+function roomOf(file: string): string {
+  const parts = file.split("/");
+  return parts.length === 2 ? basename(parts[1] ?? "", ".ts") : (parts[1] ?? "");
+}
+
+interface Import {
+  readonly room: string;
+  readonly typeOnly: boolean;
+  readonly lazy: boolean;
+  readonly path: string;
+}
+
+function importsOf(file: string, text: string): Import[] {
+  const found: Import[] = [];
+  for (const match of text.matchAll(/\b(import|export)(\s+type)?\s[^;"']*?from\s+"([^"]+)"/g)) {
+    add(match[3] ?? "", match[2] !== undefined, false);
+  }
+  for (const match of text.matchAll(/\bimport\(\s*"([^"]+)"\s*\)/g))
+    add(match[1] ?? "", false, true);
+  return found;
+
+  function add(path: string, typeOnly: boolean, lazy: boolean): void {
+    if (path.startsWith("#")) {
+      found.push({ room: path.slice(1).split("/")[0] ?? "", typeOnly, lazy, path });
+    } else if (path.startsWith(".")) {
+      const target = join(dirname(file), path);
+      if (!target.startsWith("docs/")) found.push({ room: roomOf(target), typeOnly, lazy, path });
+      if (!existsSync(target)) findings.push(`${file}: imports ${path}, which does not exist`);
+    }
+  }
+}
+
+/** The file that an import names. */
+const targetOf = (file: string, path: string): string =>
+  path.startsWith("#") ? `src/${path.slice(1)}` : join(dirname(file), path);
+
+function checkImports(file: string, imports: readonly Import[]): Set<string> {
+  const from = roomOf(file);
+  const isShared = SHARED_WITH_PAGES.includes(file.slice("src/".length));
+  const allowed = MAY_IMPORT[isShared ? "ui" : from];
+  if (allowed === undefined) {
+    findings.push(
+      `${file}: room "${from}" is not on the map (scripts/check-structure.ts, style rule of rooms)`,
+    );
+    return new Set();
+  }
+  const used = new Set<string>();
+  for (const { room, typeOnly, lazy, path } of imports) {
+    if ((room === from && !isShared) || room === "test") continue;
+    if (room !== from) used.add(room);
+    const fine =
+      allowed.includes(room) ||
+      allowed.includes(targetOf(file, path).slice("src/".length)) ||
+      (typeOnly && allowed.includes(`type:${room}`)) ||
+      (lazy && allowed.includes(`lazy:${room}`));
+    if (!fine) findings.push(`${file}: ${from} may not import ${room} (${path})`);
+  }
+  return used;
+}
+
+function checkWords(file: string, text: string): void {
+  const lines = text.split("\n");
+  lines.forEach((line, i) => {
+    if (/^\s*(\*|\/\/|\/\*)/.test(line)) return;
+    for (const { word, where, instead } of BANS) {
+      if (where(file) && word.test(line)) {
+        findings.push(`${file}:${i + 1}: ${line.trim().slice(0, 60)} — use ${instead}`);
+      }
+    }
+  });
+}
+
+function checkShape(file: string, text: string): void {
+  if (!text.startsWith("/**") && !text.startsWith("#!"))
+    findings.push(`${file}: no header comment`);
+  if (!/^[a-z0-9]+(-[a-z0-9]+)*(\.d)?\.tsx?$/.test(basename(file))) {
+    findings.push(`${file}: file names are kebab-case`);
+  }
+  const lines = text.split("\n").length;
+  if (lines > 700) remarks.push(`${file}: ${lines} lines`);
+}
+
+/**
+ * Every file of a registry's folder is in the registry or serves one that is. A file that nothing imports is an
+ * entry that was forgotten.
+ */
+function checkRegistry(folder: string, imported: ReadonlySet<string>): void {
+  if (filesBelow(folder).length === 0) return;
+  const registry = join(folder, "registry.ts");
+  if (!existsSync(registry)) {
+    findings.push(`${folder}: no registry.ts`);
+    return;
+  }
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    const path = join(folder, entry.name);
+    if (!entry.isFile() || path === registry || imported.has(path)) continue;
+    findings.push(`${path}: missing from ${registry}`);
+  }
+}
+
+/** Files that comments name must exist, by the end of their path: who follows the name finds them. */
+function checkNames(): void {
+  const all = ["src", "test", "scripts", "docs"].flatMap(allBelow).concat(readdirSync("."));
+  const ends = new Set(
+    all.flatMap((path) => path.split("/").map((_, i, parts) => parts.slice(i).join("/"))),
+  );
+  for (const file of ["src", "test", "scripts"].flatMap(filesBelow)) {
+    for (const [comment] of readFileSync(file, "utf8").matchAll(COMMENT)) {
+      for (const [name] of comment.matchAll(FILE_NAME)) {
+        if (!ends.has(name))
+          findings.push(`${file}: a comment names ${name}, which does not exist`);
+      }
+    }
+  }
+}
+
+const COMMENT = /\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm;
+const FILE_NAME = /(?<![\w./<>*…-])[\w][\w./-]*\.(?:tsx?|md)\b(?![\w*-])/g;
+
+function allBelow(folder: string): string[] {
+  return readdirSync(folder, { recursive: true, encoding: "utf8" }).map((path) =>
+    join(folder, path),
+  );
+}
+
+/** Every file or `folder/` that ARCHITECTURE.md names in backticks must exist. */
+function checkMap(): void {
+  const text = readFileSync("ARCHITECTURE.md", "utf8");
+  for (const match of text.matchAll(/`((?:src|test|scripts)\/[\w./-]+)`/g)) {
+    const path = match[1] ?? "";
+    if (!existsSync(path)) findings.push(`ARCHITECTURE.md: names ${path}, which does not exist`);
+  }
+}
+
+function redraw(arrows: ReadonlyMap<string, ReadonlySet<string>>, write: boolean): void {
+  const order = Object.keys(MAY_IMPORT);
+  const lines = order
+    .filter((room) => arrows.has(room))
+    .map((room) => {
+      const to = order.filter((other) => arrows.get(room)?.has(other));
+      return `${room.padEnd(9)} → ${to.length === 0 ? "·" : to.join(" ")}`;
+    });
+  const text = readFileSync("ARCHITECTURE.md", "utf8");
+  const drawn = text.replace(
+    /(<!-- arrows -->\n```\n)[\s\S]*?(```\n<!-- \/arrows -->)/,
+    (_, before: string, after: string) => `${before}${lines.join("\n")}\n${after}`,
+  );
+  if (drawn === text) return;
+  if (write) writeFileSync("ARCHITECTURE.md", drawn);
+  else
+    findings.push("ARCHITECTURE.md: the drawing of imports is not up to date: run ./scripts/tidy");
+}
+
+/** Runs every check; returns what is wrong. With `write` the drawing is mended instead of reported. */
+export function tidy(write: boolean): { findings: readonly string[]; remarks: readonly string[] } {
+  const arrows = new Map<string, Set<string>>();
+  const imported = new Set<string>();
+  for (const file of filesBelow("src")) {
+    const text = readFileSync(file, "utf8");
+    const imports = importsOf(file, text);
+    const used = checkImports(file, imports);
+    for (const { path } of imports) imported.add(targetOf(file, path));
+    const room = roomOf(file);
+    arrows.set(room, (arrows.get(room) ?? new Set()).union(used));
+    checkWords(file, text);
+    checkShape(file, text);
+  }
+  for (const folder of REGISTRIES) checkRegistry(folder, imported);
+  checkMap();
+  checkNames();
+  redraw(arrows, write);
+  findings.push(...drawManual(write), ...drawPageList(write), ...manualFaults());
+  const lock = readFileSync("package-lock.json", "utf8");
+  if (/"resolved": *"https?:/.test(lock)) findings.push("package-lock.json: names a registry host");
+  for (const top of readdirSync(".")) {
+    if (top.startsWith(".") || top === "node_modules" || top === "bench") continue;
+    if (!TOP.has(top)) remarks.push(`${top}: not one of the top level's ${TOP.size} names`);
+    else if (statSync(top).isDirectory() && top.endsWith(".ts")) remarks.push(`${top}: a folder?`);
+  }
+  return { findings, remarks };
+}
+
+const TOP = new Set(
+  (
+    "package.json bunfig.toml README.md src test scripts docs dist ARCHITECTURE.md CHANGELOG.md LICENSE " +
+    "tsconfig.json package-lock.json biome.json"
+  ).split(" "),
+);
+
+if (import.meta.main) {
+  const { flags } = scriptArguments({
+    name: "tidy",
+    does: "Checks import directions, registries, banned words, headers; redraws ARCHITECTURE.md's arrows.",
+    arguments: { "--check": "only report an outdated drawing" },
+  });
+  const found = tidy(!flags.has("--check"));
+  for (const remark of found.remarks) console.log(`note: ${remark}`);
+  for (const finding of found.findings) console.error(finding);
+  if (found.findings.length > 0) process.exit(1);
+  console.log("tidy");
+}

@@ -1,0 +1,111 @@
+/**
+ * Makes the web pages of `src/ui/` into files for the binary: bundled, packed once, their content's hash in their names.
+ *
+ * The page's address never changes and is asked for anew each time; what it loads is kept by browsers for good.
+ */
+
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, resolve } from "node:path";
+import type { BunPlugin } from "bun";
+
+const FOLDER = "src/ui";
+const OUT = ".cache/ui";
+/** The module with the pages that the daemon imports; it exists only in the binary (`src/http/static/embedded.d.ts`). */
+const MODULE = /^kapacitor:pages$/;
+
+/** Characters of a hash; enough for a handful of files. */
+const HASH_LENGTH = 12;
+
+/** Styles that pages share, in the order in which they count; those of single pages come behind them. */
+const SHARED_STYLES = ["theme.css", "base.css", "parts.css", "ui/components/pages.css"];
+/** They come with their page's script. */
+const STYLES_APART = ["editor/editor.css", "ack/ack.css"];
+
+/** Bundles the pages; returns the place below the page's address and the packed file of each. Throws what the bundler says. */
+export async function bundlePages(out = OUT): Promise<ReadonlyMap<string, string>> {
+  rmSync(out, { recursive: true, force: true });
+  mkdirSync(out, { recursive: true });
+  const files = new Map<string, string>();
+  const add = (name: string, bytes: Uint8Array<ArrayBuffer>): string => {
+    const path = resolve(out, `${name.replaceAll("/", "-")}.gz`);
+    writeFileSync(path, Bun.gzipSync(bytes, { level: 9 }));
+    files.set(name, path);
+    return name;
+  };
+  const hashed = (stem: string, ending: string, bytes: Uint8Array<ArrayBuffer>): string => {
+    const hash = new Bun.CryptoHasher("sha256").update(bytes).digest("hex").slice(0, HASH_LENGTH);
+    return add(`ui/${stem}-${hash}.${ending}`, bytes);
+  };
+  const text = (names: readonly string[]): Uint8Array<ArrayBuffer> =>
+    new TextEncoder().encode(
+      names.map((name) => readFileSync(`${FOLDER}/${name}`, "utf8")).join("\n"),
+    );
+  const names: Record<string, string> = {
+    style: hashed("style", "css", text(styles())),
+    icon: hashed("icon", "svg", text(["icon.svg"])),
+    alarm: hashed("alarm", "svg", text(["alarm.svg"])),
+  };
+  const outputs = await scripts();
+  for (const output of outputs) {
+    add(`ui/${basename(output.path)}`, new Uint8Array(await output.arrayBuffer()));
+  }
+  const [entry] = outputs;
+  names["script"] = `ui/${basename(entry?.path ?? "")}`;
+  // Browsers request the other scripts of the first page at once, not only when its own script has come.
+  const needed = importsOf(await entry?.text());
+  names["needed"] = needed
+    .map((name) => `<link rel="modulepreload" href="ui/${name}">\n  `)
+    .join("");
+  const page = readFileSync(`${FOLDER}/index.html`, "utf8");
+  const linked = page.replace(/\{\{(\w+)\}\}/g, (_, name: string) => names[name] ?? "");
+  add("index.html", new TextEncoder().encode(linked));
+  return files;
+}
+
+function styles(): readonly string[] {
+  const given = new Set([...SHARED_STYLES, ...STYLES_APART]);
+  const own = [...new Bun.Glob("*/*.css").scanSync(FOLDER)].filter((name) => !given.has(name));
+  return [...SHARED_STYLES, ...own.sort()];
+}
+
+/** The first page's script, and parts that pages load when they are opened. */
+async function scripts(): Promise<readonly Bun.BuildArtifact[]> {
+  const result = await Bun.build({
+    entrypoints: [`${FOLDER}/main.tsx`],
+    target: "browser",
+    format: "esm",
+    minify: true,
+    splitting: true,
+    naming: { entry: "app-[hash].[ext]", chunk: "part-[hash].[ext]" },
+    define: { "process.env.NODE_ENV": '"production"' },
+  });
+  if (!result.success) throw new Error(result.logs.map(String).join("\n"));
+  return result.outputs.toSorted((a, b) => Number(isEntry(b)) - Number(isEntry(a)));
+}
+
+const isEntry = ({ kind }: Bun.BuildArtifact): boolean => kind === "entry-point";
+
+/** Names of the parts that a script cannot begin without. */
+function importsOf(script = ""): readonly string[] {
+  const found = [...script.matchAll(/(?:\bfrom|\bimport)\s*"\.\/([^"]+)"/g)];
+  return [...new Set(found.map(([, name = ""]) => name))];
+}
+
+/** Gives the daemon the files: place → path inside the binary. */
+export function pagesPlugin(files: ReadonlyMap<string, string>): BunPlugin {
+  const all = [...files];
+  const imports = all.map(
+    ([, path], i) => `import f${i} from ${JSON.stringify(path)} with { type: "file" };`,
+  );
+  const places = all.map(([name], i) => `${JSON.stringify(name)}: resolve(import.meta.dir, f${i})`);
+  // A file beside the bundle is named from there, one inside the binary by its whole path.
+  imports.push('import { resolve } from "node:path";');
+  const contents = `${imports.join("\n")}\nexport default { ${places.join(", ")} };`;
+  return {
+    name: "pages",
+    setup(build) {
+      build.onResolve({ filter: MODULE }, () => ({ path: "pages", namespace: "pages" }));
+      build.onLoad({ filter: /.*/, namespace: "pages" }, () => ({ loader: "js", contents }));
+    },
+  };
+}

@@ -1,0 +1,84 @@
+/** Finds faults of the manual: links that lead nowhere, and parts of the program without a page. */
+
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join, normalize } from "node:path";
+import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { keysWithoutDoc } from "./configuration.ts";
+import { manualPages } from "./drawn.ts";
+import { functionsWithoutFamily } from "./functions.ts";
+import { shownNodes } from "./nodes.ts";
+import { kindsWithoutPage } from "./protocol.ts";
+
+const OTHER_PAGES = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "test/README.md"];
+const INDEX = "docs/README.md";
+const STORAGE = "docs/storage.md";
+
+export function manualFaults(): readonly string[] {
+  const texts = new Map(
+    [...manualPages(), ...OTHER_PAGES].map((path) => [path, readFileSync(path, "utf8")]),
+  );
+  return [
+    ...[...texts].flatMap(([path, text]) => deadLinks(path, text, texts)),
+    ...withoutPage([...texts.values()].join("\n")),
+    ...unlisted(texts.get(INDEX) ?? ""),
+    ...kindsWithoutPage(texts.get(STORAGE) ?? "").map(
+      (name) => `${STORAGE}: does not name ${name}`,
+    ),
+  ];
+}
+
+const LINK = /\]\(([^)\s]+)\)/g;
+
+function deadLinks(
+  path: string,
+  text: string,
+  texts: ReadonlyMap<string, string>,
+): readonly string[] {
+  return [...withoutCode(text).matchAll(LINK)].flatMap(([, link = ""]) => {
+    if (/^[a-z]+:/.test(link)) return [];
+    const [file = "", anchor = ""] = link.split("#");
+    const target = file === "" ? path : normalize(join(dirname(path), file));
+    if (!existsSync(target)) return [`${path}: links to ${link}, which does not exist`];
+    const there = texts.get(target);
+    const isFound = anchor === "" || there === undefined || anchorsOf(there).has(anchor);
+    return isFound ? [] : [`${path}: links to ${link}, which has no such heading`];
+  });
+}
+
+const withoutCode = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, "");
+
+/** As GitHub and the program's own pages make them. */
+function anchorsOf(text: string): ReadonlySet<string> {
+  const titles = [...withoutCode(text).matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) => title);
+  return new Set(
+    titles.map((title) =>
+      title
+        .toLowerCase()
+        .replace(/[^\p{L}\p{N}_\s-]/gu, "")
+        .replace(/\s/g, "-"),
+    ),
+  );
+}
+
+function withoutPage(manual: string): readonly string[] {
+  const missing = (kind: string, names: readonly string[]): string[] =>
+    names
+      .filter((name) => !manual.includes(`<!-- drawn: ${kind} ${name} -->`))
+      .map((name) => `docs: the ${kind} ${name} is on no page`);
+  const nodes = shownNodes().map(({ method }) => method);
+  return [
+    ...missing("node", nodes),
+    ...missing(
+      "handler",
+      HANDLER_KINDS.map(({ kind }) => kind),
+    ),
+    ...functionsWithoutFamily().map((name) => `docs: the function ${name} is on no page`),
+    ...keysWithoutDoc().map((key) => `scripts/lib/manual/key-docs.ts: says nothing of ${key}`),
+  ];
+}
+
+function unlisted(index: string): readonly string[] {
+  return manualPages()
+    .filter((path) => path !== INDEX && !index.includes(`](${path.replace("docs/", "")})`))
+    .map((path) => `${INDEX}: does not list ${path}`);
+}

@@ -1,0 +1,84 @@
+/** Draws the inputs, outputs and properties of pipeline nodes. */
+
+import { SCALING_PROPERTIES } from "#engine/autoscale/scaling-options.ts";
+import type { AnyNodeSpec } from "#engine/node.ts";
+import { influxqlNodes } from "#engine/nodes/influxql.ts";
+import { NODE_SPECS } from "#engine/nodes/registry.ts";
+import type { ParamType, PropertySpec } from "#tick/environment.ts";
+import { code, prose, table } from "./markdown.ts";
+
+const INPUT = { stream: "a stream", batch: "batches", either: "a stream or batches" } as const;
+const OUTPUT = {
+  stream: "gives a stream",
+  batch: "gives batches",
+  same: "gives the same",
+  none: "ends the chain",
+} as const;
+
+/** The input of nodes that refuse the other kind by a message of their own. */
+const ONLY: Readonly<Record<string, "stream" | "batch">> = { trickle: "batch", window: "stream" };
+
+/** Parameters as a script writes them. */
+const WORDS: Readonly<Record<ParamType, string>> = {
+  int: "int",
+  float: "float",
+  string: "string",
+  bool: "bool",
+  duration: "duration",
+  lambda: "lambda",
+  regex: "regex",
+  node: "node",
+  any: "value",
+};
+
+/** Autoscale nodes whose pages leave the common properties to the page of `k8sAutoscale`. */
+const AS_FIRST: ReadonlySet<string> = new Set(["ec2Autoscale", "swarmAutoscale"]);
+
+/** Nodes with a page of their own: those of InfluxQL functions share one. */
+export function shownNodes(): readonly AnyNodeSpec[] {
+  const others = new Set(influxqlNodes);
+  return [...NODE_SPECS.values()].filter((spec) => spec.hidden !== true && !others.has(spec));
+}
+
+export function nodeTable(method: string): string | undefined {
+  const spec = NODE_SPECS.get(method);
+  if (spec === undefined) return undefined;
+  const isSource = method === "stream" || method === "batch";
+  const call = isSource ? method : `|${method}${parameters(spec)}`;
+  const head = isSource
+    ? `${code(call)}: ${prose(spec.doc)}`
+    : `${code(call)} takes ${INPUT[ONLY[method] ?? spec.wants]}, ${OUTPUT[spec.provides]}. ${prose(spec.doc)}`;
+  // Every node has it; the page of the language says so.
+  const elsewhere = new Set([
+    "quiet",
+    ...(AS_FIRST.has(method) ? SCALING_PROPERTIES.map(({ name }) => name) : []),
+  ]);
+  const properties = (spec.properties ?? []).filter(({ name }) => !elsewhere.has(name));
+  return properties.length === 0 ? head : `${head}\n\n${propertyTable(properties)}`;
+}
+
+export function propertyTable(properties: readonly PropertySpec[]): string {
+  return table(
+    ["property", "what"],
+    properties.map((property) => [
+      code(`.${property.name}${parameters(property)}`),
+      prose(property.doc),
+    ]),
+  );
+}
+
+/** `(string, [duration], string…)`. */
+export function parameters({
+  params = [],
+  rest,
+  optional = 0,
+}: {
+  readonly params?: readonly ParamType[];
+  readonly rest?: ParamType;
+  readonly optional?: number;
+}): string {
+  const fixed = params.map((type, i) =>
+    i < params.length - optional ? WORDS[type] : `[${WORDS[type]}]`,
+  );
+  return `(${[...fixed, ...(rest === undefined ? [] : [`${WORDS[rest]}…`])].join(", ")})`;
+}

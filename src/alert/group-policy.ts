@@ -1,0 +1,117 @@
+/**
+ * `group` of a topic handler: how its events are put together in one message. Read from what users write, or refused with the
+ * key and the right form.
+ */
+
+import { DigestTexts } from "#delivery/grouping/digest-texts.ts";
+import { parseGoDuration } from "#lib/duration.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { GROUP_EVENTS_MAX, GROUP_TAGS_MAX, GROUP_TIME_MAX_MS } from "./limits.ts";
+
+export interface GroupPolicy {
+  /** Events with equal values of these tags belong together; none: all events of the topic. */
+  readonly by: readonly string[];
+  /** From the first event to the message, ms. */
+  readonly waitMs: number;
+  /** From one message of a group to the next at least, ms. */
+  readonly intervalMs: number;
+  /** Events in one message; what is more goes out in further ones at the same time. */
+  readonly max: number;
+  readonly texts: DigestTexts;
+}
+
+export type ReadGroup =
+  | { readonly ok: true; readonly policy: GroupPolicy }
+  | { readonly ok: false; readonly error: string };
+
+const KEYS = ["by", "wait", "interval", "max", "message", "details"] as const;
+const DEFAULTS = { by: "topic", wait: "30s", interval: "5m", max: 50 } as const;
+
+class Refusal extends Error {}
+
+export function readGroup(given: unknown): ReadGroup {
+  try {
+    return { ok: true, policy: policyOf(given) };
+  } catch (error) {
+    if (error instanceof Refusal) return { ok: false, error: error.message };
+    throw error;
+  }
+}
+
+function policyOf(given: unknown): GroupPolicy {
+  if (typeof given !== "object" || given === null || Array.isArray(given)) {
+    throw new Refusal(`group: ${shown(given)} is no map; write group: {by: [host], wait: 30s}`);
+  }
+  const values: Readonly<Record<string, unknown>> = { ...given };
+  const unknown = Object.keys(values).find((key) => !KEYS.some((known) => known === key));
+  if (unknown !== undefined) {
+    throw new Refusal(`group.${unknown}: there is no such key; there are ${KEYS.join(", ")}`);
+  }
+  const chosen = (key: keyof typeof DEFAULTS): unknown => values[key] ?? DEFAULTS[key];
+  return {
+    by: readBy(chosen("by")),
+    waitMs: readDuration("wait", chosen("wait")),
+    intervalMs: readDuration("interval", chosen("interval")),
+    max: readMax(chosen("max")),
+    texts: readTexts(values["message"], values["details"]),
+  };
+}
+
+function readBy(given: unknown): readonly string[] {
+  if (given === "topic") return [];
+  const right = "write a list of tags, by: [host], or by: topic";
+  if (!Array.isArray(given)) throw new Refusal(`group.by: ${shown(given)} is no list; ${right}`);
+  const tags: readonly unknown[] = given;
+  if (tags.length === 0) throw new Refusal(`group.by: the list is empty; ${right}`);
+  if (tags.length > GROUP_TAGS_MAX) {
+    throw new Refusal(`group.by: ${tags.length} tags are too many; at most ${GROUP_TAGS_MAX}`);
+  }
+  return tags.map((tag, i) => {
+    if (typeof tag === "string" && tag !== "" && tags.indexOf(tag) === i) return tag;
+    const what = typeof tag === "string" && tag !== "" ? "is there twice" : "is no tag";
+    throw new Refusal(`group.by[${i}]: ${shown(tag)} ${what}; ${right}`);
+  });
+}
+
+function readDuration(key: "wait" | "interval", given: unknown): number {
+  const right = `write ${key}: ${DEFAULTS[key]}`;
+  const duration = typeof given === "string" ? parseGoDuration(given) : undefined;
+  if (duration === undefined) {
+    const isNumber = typeof given === "number" || /^\d+$/.test(String(given));
+    const unit = isNumber ? "has no unit" : "is no duration";
+    throw new Refusal(
+      `group.${key}: ${shown(given)} ${unit}; ${isNumber ? `write ${key}: ${String(given)}s` : right}`,
+    );
+  }
+  const ms = Number(duration) / 1e6;
+  if (ms >= 0 && ms <= GROUP_TIME_MAX_MS) return ms;
+  throw new Refusal(`group.${key}: ${shown(given)} is not between 0s and 1h; ${right}`);
+}
+
+function readMax(given: unknown): number {
+  if (Number.isInteger(given) && Number(given) >= 1 && Number(given) <= GROUP_EVENTS_MAX) {
+    return Number(given);
+  }
+  throw new Refusal(
+    `group.max: ${shown(given)} is no whole number from 1 to ${GROUP_EVENTS_MAX}; write max: ${DEFAULTS.max}`,
+  );
+}
+
+function readTexts(message: unknown, details: unknown): DigestTexts {
+  for (const [key, text] of Object.entries({ message, details })) {
+    if (text === undefined || text === null || typeof text === "string") continue;
+    throw new Refusal(`group.${key}: ${shown(text)} is no text; write a template in quotes`);
+  }
+  try {
+    return new DigestTexts({
+      ...(typeof message === "string" ? { message } : {}),
+      ...(typeof details === "string" ? { details } : {}),
+    });
+  } catch (error) {
+    throw new Refusal(errorMessage(error));
+  }
+}
+
+function shown(value: unknown): string {
+  return JSON.stringify(value) ?? String(value);
+}

@@ -1,0 +1,76 @@
+/** An alert's story in lists, beside its state: how its level changed, and what became of it at each handler since it began. */
+
+import type { PlannedStep } from "#delivery/escalation/escalator.ts";
+import { TOLD_ELSEWHERE } from "#delivery/in-flight.ts";
+import type { Time } from "#lib/time.ts";
+import { type Level, OK } from "../level.ts";
+import type { TraceEvaluation, TraceStep } from "../trace.ts";
+import { type HistoryOutcome, outcomeOf } from "./entry.ts";
+
+export type StoryOutcome = HistoryOutcome | "waiting" | "elsewhere";
+
+export interface HandlerEnd {
+  /** Empty for what concerns the alert as a whole. */
+  readonly handler: string;
+  readonly outcome: StoryOutcome;
+  readonly reason: string;
+  readonly at: Time;
+}
+
+export interface AlertStory {
+  readonly changes: readonly { readonly time: Time; readonly level: Level }[];
+  readonly handlers: readonly HandlerEnd[];
+  /** Notifications that will be sent unless somebody takes the alert, the next first; absent: none. */
+  readonly next?: readonly PlannedStep[];
+  /** The same where somebody has it, so that they are not sent. */
+  readonly spared?: readonly PlannedStep[];
+}
+
+/** `undefined` where nothing is remembered. */
+export function storyOf(evaluations: readonly TraceEvaluation[]): AlertStory | undefined {
+  const last = evaluations.at(-1);
+  if (last === undefined) return undefined;
+  const began = evaluations.findLastIndex(({ level }) => level === OK) + 1;
+  const current =
+    last.level === OK ? evaluations.filter((one) => isSame(one, last)) : evaluations.slice(began);
+  return {
+    changes: evaluations
+      .filter(({ level, previousLevel }) => level !== previousLevel)
+      .filter((one, i, all) => !isSame(one, all[i - 1]))
+      .map(({ time, level }) => ({ time, level })),
+    handlers: endsOf(current),
+  };
+}
+
+/** Is it one event? A late event, as after a silence, is evaluated again a moment of data time later. */
+function isSame(a: TraceEvaluation, b: TraceEvaluation | undefined): boolean {
+  return a.level === b?.level && Math.abs(a.time.ms - b.time.ms) <= 1;
+}
+
+/**
+ * The last outcome at each handler. A repeat that a handler does not want, or does not send because another member saw the same a
+ * moment earlier, changes nothing for those it has notified.
+ */
+function endsOf(evaluations: readonly TraceEvaluation[]): readonly HandlerEnd[] {
+  const ends = new Map<string, HandlerEnd>();
+  const toldLevels = new Map<string, Level>();
+  for (const { level, steps } of evaluations) {
+    for (const step of steps) {
+      const { handler, reason, at } = step;
+      if (handler === "" && step.stage !== "inhibit") continue;
+      const outcome = endOf(step);
+      const isKnown = outcome === "waiting" && toldLevels.get(handler) === level;
+      const isRepeat = isKnown || outcome === "unwanted" || outcome === "overtaken";
+      if (isRepeat && ends.get(handler)?.outcome === "told") continue;
+      ends.set(handler, { handler, outcome, reason, at });
+      if (outcome === "told") toldLevels.set(handler, level);
+    }
+  }
+  return [...ends.values()];
+}
+
+function endOf(step: TraceStep): StoryOutcome {
+  if (step.stage === "own" && step.reason === TOLD_ELSEWHERE) return "told";
+  if (step.stage === "own" && step.reason.startsWith("another owner")) return "elsewhere";
+  return outcomeOf(step) ?? "waiting";
+}

@@ -1,0 +1,43 @@
+/** The words that a handler's definition uses, as members compare them: see `src/cluster/capabilities/capabilities.ts`. */
+
+import { ZONED } from "#tick/functions/time.ts";
+import type { Expression } from "#tick/syntax/ast.ts";
+import { callsOf } from "#tick/syntax/inspect.ts";
+import { parseExpression } from "#tick/syntax/parser.ts";
+import type { HandlerSpec } from "./handler.ts";
+import { matchesFields } from "./match.ts";
+
+export function handlerWords(spec: HandlerSpec): readonly string[] {
+  const { id: _, topic: __, kind, match, options, ...keys } = spec;
+  return [
+    `handler ${kind}`,
+    ...Object.keys(options ?? {}).map((option) => `handler ${kind} ${option}`),
+    ...Object.keys(keys).map((key) => `handler-key ${key}`),
+    ...matchWords(match),
+    ...templateWords(JSON.stringify(options ?? {})),
+  ];
+}
+
+/** Words of the functions that an expression calls. */
+export function functionWords(expression: Expression): readonly string[] {
+  return callsOf(expression).flatMap(({ name, args }) => {
+    const isZoned = ZONED.has(name) && args.length > 1;
+    return [`function ${name}`, ...(isZoned ? ["hours in a named time zone"] : [])];
+  });
+}
+
+/** Words of templates that members of an earlier release cannot render: they would send a plain text in its place. */
+export function templateWords(text: string): readonly string[] {
+  return text.includes(".AckURL") ? ["template AckURL"] : [];
+}
+
+function matchWords(match: string): readonly string[] {
+  if (match === "") return [];
+  try {
+    const functions = functionWords(parseExpression(match));
+    return matchesFields(match) ? [...functions, "match on fields"] : functions;
+  } catch {
+    // Refused for that.
+    return [];
+  }
+}

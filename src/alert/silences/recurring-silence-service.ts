@@ -1,0 +1,108 @@
+/** Plans from the API's side, and the silences that come of them. */
+
+import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+import type { Log } from "#lib/log.ts";
+import type { SharedChange, SharedTable } from "#lib/shared-records.ts";
+import { Edits, type OncallEdit, refused, saving } from "#oncall/edits.ts";
+import { SILENCE_PLANS_AHEAD_MS, SILENCE_PLANS_LOOK_MS } from "../limits.ts";
+import { readPlan, type SilencePlan, silencesOf } from "./recurring-silence.ts";
+import { silenceStatus } from "./silence.ts";
+import type { SilenceService } from "./silence-service.ts";
+
+export interface PlanParts {
+  readonly plans: SharedTable<SilencePlan>;
+  readonly silences: Pick<SilenceService, "get" | "plan" | "expire">;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export class PlanService {
+  readonly #parts: PlanParts;
+  readonly #edits: Edits;
+  #cancel: Cancel = () => {};
+
+  constructor(parts: PlanParts) {
+    this.#parts = parts;
+    this.#edits = new Edits(() => parts.clock.now().ms);
+    parts.plans.onChange(async (changes) => {
+      for (const change of changes) await this.#follow(change);
+    });
+  }
+
+  /** From here on it makes silences. */
+  open(): void {
+    const look = async (): Promise<void> => {
+      for (const plan of this.#parts.plans.list()) await this.#make(plan);
+    };
+    this.#cancel = every(this.#parts.clock, SILENCE_PLANS_LOOK_MS, () => void look());
+    void look();
+  }
+
+  close(): void {
+    this.#cancel();
+  }
+
+  list(): readonly SilencePlan[] {
+    return this.#parts.plans.list();
+  }
+
+  /** Says what would be refused of a plan. */
+  check(given: unknown): string | undefined {
+    const read = readPlan(given);
+    return read.ok ? undefined : read.error;
+  }
+
+  save(given: unknown): Promise<OncallEdit<SilencePlan>> {
+    const { plans } = this.#parts;
+    return this.#edits.edit(readPlan(given), (plan) =>
+      encodeJson(plans.get(plan.id)) === encodeJson(plan)
+        ? saving(plan)
+        : saving(plan, plans.put(plan)),
+    );
+  }
+
+  /** Ends what of it is in force. */
+  delete(id: string): Promise<OncallEdit<string>> {
+    const { plans } = this.#parts;
+    return this.#edits.edit({ ok: true, value: id }, () =>
+      plans.get(id) === undefined
+        ? refused("unknown", `there is no plan ${id}`)
+        : saving(id, plans.delete(id)),
+    );
+  }
+
+  /** Ends silences that the plan had made and that are not wanted now; the others go on without a gap. */
+  async #follow({ now, before }: SharedChange<SilencePlan>): Promise<void> {
+    const wanted = now === undefined ? [] : await this.#make(now);
+    if (before === undefined) return;
+    const { silences, clock } = this.#parts;
+    const time = clock.now();
+    // A member whose clock is ahead has made more than this one would.
+    for (const { id } of silencesOf(before, time.ms, time.ms + 2 * SILENCE_PLANS_AHEAD_MS)) {
+      const silence = silences.get(id);
+      if (silence === undefined || wanted.includes(id)) continue;
+      if (silenceStatus(silence, time) !== "expired") await this.#try(before, silences.expire(id));
+    }
+  }
+
+  /** Gives the IDs of all that there are to be. One that somebody has ended stays so. */
+  async #make(plan: SilencePlan): Promise<readonly string[]> {
+    const { silences, clock } = this.#parts;
+    const { ms } = clock.now();
+    const wanted = silencesOf(plan, ms, ms + SILENCE_PLANS_AHEAD_MS);
+    for (const one of wanted) {
+      if (silences.get(one.id) === undefined) await this.#try(plan, silences.plan(one));
+    }
+    return wanted.map(({ id }) => id);
+  }
+
+  async #try({ id }: SilencePlan, edit: ReturnType<SilenceService["plan"]>): Promise<void> {
+    const why = await edit.then(
+      (end) => (end.kind === "refused" ? end.error : undefined),
+      (error: unknown) => errorMessage(error),
+    );
+    if (why !== undefined) this.#parts.log.error("a plan's silence fails", { plan: id, err: why });
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * A plan repeats silences each week: "backups, on Sundays from 02:00 to 04:00".
+ *
+ * All members have it, and each makes its silences a day ahead: ordinary ones, which members of earlier releases obey, too. An ID
+ * is made of all that its silence says, so whoever makes it makes the same one.
+ */
+
+import { encodeJson } from "#lib/formats/json.ts";
+import { sharedRecord } from "#lib/shared-records.ts";
+import { localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
+import { readZone } from "#oncall/rota.ts";
+import { readHours } from "#oncall/rota-hours.ts";
+import {
+  type Read,
+  Refusal,
+  readId,
+  reading,
+  readList,
+  readMap,
+  textOf,
+} from "#oncall/validation.ts";
+import { SILENCE_MATCHERS_MAX, SILENCE_PLAN_LENGTH_MAX, SILENCE_PLANS_MAX } from "../limits.ts";
+import { checkSilence, type Silence, type SilenceMatcher } from "./silence.ts";
+
+/** `silence-plans/backups.yaml`. */
+export interface SilencePlan {
+  readonly id: string;
+  readonly matchers: readonly SilenceMatcher[];
+  /** IANA name; its clocks say when silences begin and end. */
+  readonly zone: string;
+  /** As those of a rota: `sun 02:00-04:00, mon-fri 22:00-06:00`. */
+  readonly hours: string;
+  readonly author: string;
+  readonly comment: string;
+}
+
+const KEYS = ["id", "matchers", "zone", "hours", "author", "comment"] as const;
+const MATCHER_KEYS = ["name", "value", "isRegex", "isEqual"] as const;
+const EXAMPLE =
+  "write {id: backups, matchers: [{name: topic, value: disk}], zone: Europe/Berlin, hours: sun 02:00-04:00}";
+const ONE = "write [{name: topic, value: disk}]";
+
+export function readPlan(given: unknown): Read<SilencePlan> {
+  return reading(() => {
+    const { id, matchers, zone, hours, author, comment } = readMap(given, KEYS, {
+      place: "",
+      right: EXAMPLE,
+    });
+    const list = readList("matchers", matchers, { max: SILENCE_MATCHERS_MAX, right: ONE });
+    const plan = {
+      id: readId("id", id, "backups"),
+      matchers: list.map((one, at) => readMatcher(one, `matchers[${at}]`)),
+      zone: readZone(zone),
+      hours: textOf(hours).trim(),
+      author: textOf(author),
+      comment: textOf(comment),
+    };
+    readHours(hours);
+    const [starts, ends] = [0, 1].map((ms) => ({ ms, ns: 0 })) as [
+      Silence["starts"],
+      Silence["ends"],
+    ];
+    const wrong = checkSilence({ ...plan, starts, ends }, starts);
+    if (wrong !== undefined) throw new Refusal(wrong);
+    return plan;
+  });
+}
+
+function readMatcher(given: unknown, place: string): SilenceMatcher {
+  const { name, value, isRegex, isEqual } = readMap(given, MATCHER_KEYS, { place, right: ONE });
+  if (typeof name !== "string" || typeof value !== "string") {
+    throw new Refusal(`${place}: name and value must be texts; ${ONE}`);
+  }
+  return { name, value, isRegex: isRegex === true, isEqual: isEqual !== false };
+}
+
+export const silencePlans = sharedRecord<SilencePlan>({
+  name: "silence-plan",
+  idOf: ({ id }) => id,
+  countMax: SILENCE_PLANS_MAX,
+  lengthMax: SILENCE_PLAN_LENGTH_MAX,
+  decode({ id, matchers, zone, hours, author, comment }) {
+    const read = readPlan({ id, matchers, zone, hours, author, comment });
+    if (read.ok) return read.value;
+    throw new Error(read.error);
+  },
+});
+
+/** Its silences that end after `fromMs` and begin before `untilMs`. */
+export function silencesOf(plan: SilencePlan, fromMs: number, untilMs: number): readonly Silence[] {
+  const { zone, matchers, author, comment } = plan;
+  const found: Silence[] = [];
+  const [first, last] = [localTime(zone, fromMs).day - 2, localTime(zone, untilMs).day];
+  for (const range of readHours(plan.hours)) {
+    for (let day = first; day <= last; day++) {
+      if (range.days[weekday(day)] !== true) continue;
+      const starts = momentOf(zone, day, range.from);
+      const ends = momentOf(zone, day, range.until);
+      // Hours that clocks leave out do not come.
+      if (starts >= ends || ends <= fromMs || starts >= untilMs) continue;
+      const said = { matchers, author, comment: comment || `plan ${plan.id}` };
+      const end = { ms: ends, ns: 0 };
+      found.push({
+        id: idOf(plan.id, [said, starts, ends]),
+        ...said,
+        starts: { ms: starts, ns: 0 },
+        ends: end,
+        plannedEnds: end,
+      });
+    }
+  }
+  return found;
+}
+
+function idOf(plan: string, content: unknown): string {
+  const text = encodeJson(content);
+  return `plan-${plan}-${hashOf(text, 0x811c9dc5)}${hashOf(text, 0x2f0b4a27)}`;
+}
+
+/** FNV-1a of 32 bits, as eight digits. */
+function hashOf(text: string, start: number): string {
+  let hash = start;
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return (hash >>> 0).toString(16).padStart(8, "0");
+}
+
+/** The plan that a silence was made by; `undefined`: somebody made it. */
+export function planOf(silence: string): string | undefined {
+  return /^plan-(.+)-[0-9a-f]{16}$/s.exec(silence)?.[1];
+}

@@ -1,0 +1,49 @@
+/**
+ * The recovery of an alert whose task does not raise it: somebody ends the alert, or its rule is gone.
+ *
+ * The data is not known any more: the message is the earlier one with the level of now.
+ */
+
+import { eventOf } from "#delivery/escalation/escalator.ts";
+import { add } from "#lib/int64.ts";
+import { compareTime, formatTime, type Time, timeDifference } from "#lib/time.ts";
+import type { AlertEvent, EventState } from "./event.ts";
+import { type Level, levelName, OK } from "./level.ts";
+
+export interface Ending {
+  readonly at: Time;
+  /** A sentence for the details of the recovery. */
+  readonly why: string;
+}
+
+export function recoveryOf(topic: string, state: EventState, { at, why }: Ending): AlertEvent {
+  const { time: last, tags = {}, name = "" } = state;
+  // Of two events of an ID the later one counts, and a sender's clock may run ahead.
+  const isLater = compareTime(at.ms, at.ns, last.ms, last.ns) > 0;
+  const time = isLater ? at : { ms: last.ms + 1, ns: last.ns };
+  const { raisedAt: _, raisedBy: _by, toldTime: _told, ...event } = eventOf(topic, state);
+  const columns = ["time"];
+  return {
+    ...event,
+    level: OK,
+    time,
+    message: retold(state, OK),
+    details: why,
+    duration: add(state.duration, timeDifference(time.ms, time.ns, last.ms, last.ns)),
+    series: [{ name, tags, columns, values: [[formatTime(time.ms, time.ns)]] }],
+  };
+}
+
+/** The same where several members end the alert, each in its time: all raise one event, whose time follows from the last one. */
+export function sharedRecoveryOf(topic: string, state: EventState, ending: Ending): AlertEvent {
+  const event = recoveryOf(topic, state, ending);
+  return { ...event, time: { ms: state.time.ms + 1, ns: state.time.ns }, toldTime: event.time };
+}
+
+/** An earlier message with another level. */
+export function retold(before: Pick<EventState, "message" | "level">, level: Level): string {
+  const [then, now] = [levelName(before.level), levelName(level)];
+  return before.message.includes(then)
+    ? before.message.replace(then, () => now)
+    : `${now}: ${before.message}`;
+}

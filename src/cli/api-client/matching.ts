@@ -1,0 +1,80 @@
+/** Finding what patterns on the command line mean: the server matches, the client pages. */
+
+import { nearestName } from "#lib/did-you-mean.ts";
+import type { CommandContext } from "../command.ts";
+import { visibleCell } from "../output/escape-controls.ts";
+import { say } from "../output/messages.ts";
+import { type ApiClient, type JsonRecord, link, pathPart, records, text } from "./api.ts";
+
+/** Links and IDs of tasks, templates, recordings or replays that match a glob. */
+export async function matchingLinks(
+  api: ApiClient,
+  kind: "tasks" | "templates" | "recordings" | "replays",
+  pattern: string,
+): Promise<readonly { readonly id: string; readonly href: string }[]> {
+  const rows = await api.list(`/${kind}`, kind, {
+    ...LIST_DEFAULTS[kind],
+    fields: "link",
+    pattern,
+  });
+  return rows.map((row) => ({ id: text(row, "id"), href: link(row) }));
+}
+
+/** A name that matches nothing is no failure, because scripts delete things that may be missing; people get a warning. */
+export async function warnOfNone(
+  { environment, output }: Pick<CommandContext, "environment" | "output">,
+  what: string,
+  pattern: string,
+  near?: string,
+): Promise<void> {
+  // JSON output shows the empty list.
+  if (output !== "table") return;
+  const meant = near === undefined ? "" : `; did you mean ${visibleCell(near)}?`;
+  await say(environment, "warn", `warning: no ${what} matches ${visibleCell(pattern)}${meant}`);
+}
+
+/** Tasks among which a mistyped ID is looked for. */
+const NEAR_TASKS_MAX = 10_000;
+
+/** The task that somebody means who has mistyped its ID. */
+export async function nearestTask(api: ApiClient, id: string): Promise<string | undefined> {
+  if (/[*?[]/.test(id)) return undefined;
+  const asked = { ...LIST_DEFAULTS.tasks, fields: "id", limit: String(NEAR_TASKS_MAX) };
+  const tasks = records(await api.get("/tasks", asked), "tasks");
+  return nearestName(
+    id,
+    tasks.map((task) => text(task, "id")),
+  );
+}
+
+/** One failure does not hold up the rest of a pattern; all failures are reported at the end. */
+export function throwAll(failures: readonly Error[]): void {
+  const [first, ...more] = failures;
+  if (first === undefined) return;
+  if (more.length === 0) throw first;
+  throw new Error(failures.map(({ message }) => message).join("\n"), { cause: first });
+}
+
+/** The parameters that the client sends with every list request, as other clients of the server do. */
+export const LIST_DEFAULTS = {
+  tasks: { "dot-view": "attributes", "script-format": "formatted" },
+  templates: { "script-format": "formatted" },
+  recordings: {},
+  replays: {},
+} as const;
+
+export async function topicsMatching(
+  api: ApiClient,
+  pattern: string,
+): Promise<readonly JsonRecord[]> {
+  return records(await api.get("/alerts/topics", { "min-level": "OK", pattern }), "topics");
+}
+
+export async function handlersMatching(
+  api: ApiClient,
+  topic: string,
+  pattern: string,
+): Promise<readonly JsonRecord[]> {
+  const path = `/alerts/topics/${pathPart(topic)}/handlers`;
+  return records(await api.get(path, { pattern }), "handlers");
+}

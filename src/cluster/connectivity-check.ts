@@ -1,0 +1,40 @@
+/** Asks the membership core whether datagrams and connections pass to a member, and waits for what it finds. */
+
+import type { Clock } from "#lib/clock.ts";
+import type { MemberId } from "./ports.ts";
+import type { PathOutcome } from "./swim/io.ts";
+import type { Runner } from "./swim-driver.ts";
+
+/** For the outcome, milliseconds; the core needs 1,200. */
+const WAIT_MS = 1_500;
+
+export class PathInquiry {
+  readonly #runner: Runner;
+  readonly #clock: Clock;
+  #last = 0;
+  readonly #waiting = new Map<number, (outcome: PathOutcome) => void>();
+
+  constructor(runner: Runner, clock: Clock) {
+    this.#runner = runner;
+    this.#clock = clock;
+  }
+
+  async ask(member: MemberId): Promise<PathOutcome> {
+    const check = ++this.#last;
+    const { promise, resolve } = Promise.withResolvers<PathOutcome>();
+    this.#waiting.set(check, resolve);
+    const cancel = this.#clock.after(WAIT_MS, () =>
+      resolve({ answered: 0, udpMs: 0, udpAddress: "", tcp: "timeout" }),
+    );
+    this.#runner.input({ kind: "check", with: member, check });
+    const outcome = await promise;
+    cancel();
+    this.#waiting.delete(check);
+    return outcome;
+  }
+
+  /** The core's answer. */
+  answered(check: number, outcome: PathOutcome): void {
+    this.#waiting.get(check)?.(outcome);
+  }
+}

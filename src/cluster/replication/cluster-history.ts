@@ -1,0 +1,141 @@
+/**
+ * The history of alerts of all members, for the API: every owner of a topic keeps it, and each knows what the others missed.
+ *
+ * The member that is asked reads its own page and asks the others for theirs; those whose page is equal, the ordinary case, say
+ * only that. Members that are away, slow or of a release without history are left out.
+ */
+
+import {
+  comparePlaces,
+  type HistoryEnd,
+  type HistoryEvent,
+  type HistoryHolder,
+  historyKey,
+  joinHolders,
+} from "#alert/history/entry.ts";
+import type { HistoryPage, HistoryQuery, HistoryReads } from "#alert/history/ports.ts";
+import { digestOf } from "#delivery/ownership/owners/ranking.ts";
+import type { Clock } from "#lib/clock.ts";
+import { encodeHistoryAnswer, encodeHistoryRequest, readHistory } from "../calls/read-history.ts";
+import { aheadMs } from "../clock-difference.ts";
+import type { ClusterView, MemberId, Rpc } from "../ports.ts";
+import { ask, serve } from "../rpc/typed-calls.ts";
+import { READ_TIMEOUT_MS } from "./limits.ts";
+
+export interface ClusterHistoryParts {
+  readonly clock: Clock;
+  readonly rpc: Rpc;
+  readonly membership: { view(): ClusterView };
+  /** The history of this member. */
+  readonly history: HistoryReads;
+}
+
+export class ClusterHistory implements HistoryReads {
+  readonly #parts: ClusterHistoryParts;
+
+  constructor(parts: ClusterHistoryParts) {
+    this.#parts = parts;
+  }
+
+  /** Starts answering. Call it before RPC accepts connections. */
+  open(): void {
+    serve(this.#parts.rpc, readHistory, async (_from, { query, digest }) => {
+      const page = await this.#parts.history.read(query);
+      const now = this.#parts.clock.now().ms;
+      return encodeHistoryAnswer(digest === digestOfPage(page) ? undefined : { ...page, now });
+    });
+  }
+
+  async read(query: HistoryQuery): Promise<HistoryPage> {
+    const { membership, history } = this.#parts;
+    const own = await history.read(query);
+    const { members, localId } = membership.view();
+    const others = members.filter(
+      ({ id, status }) => id !== localId && status !== "left" && status !== "dead",
+    );
+    if (others.length === 0) return own;
+    const digest = digestOfPage(own);
+    const theirs = await Promise.all(
+      others.map(async ({ id }) => ({ id, page: await this.#ask(id, query, digest) })),
+    );
+    const differing = theirs.filter(({ page }) => page !== undefined);
+    if (differing.length === 0) return own;
+    const merged = new Map<string, Merged>();
+    for (const { id, page } of [{ id: localId, page: own }, ...differing]) {
+      for (const event of page?.events ?? []) {
+        const key = historyKey(event);
+        const known: Merged = merged.get(key) ?? { event, ends: new Map(), holders: [] };
+        merged.set(key, known);
+        known.holders.push(...(event.holders ?? []));
+        for (const end of event.ends) addEnd(known.ends, end, id);
+      }
+    }
+    const events = [...merged.values()].map(({ event, ends, holders }) => ({
+      ...event,
+      ends: [...ends.values()].sort((a, b) => a.atMs - b.atMs),
+      ...(holders.length === 0 ? {} : { holders: joinHolders(holders) }),
+    }));
+    events.sort(comparePlaces);
+    const isWhole =
+      events.length <= query.limit && [own, ...differing.map((one) => one.page)].every(isComplete);
+    return { events: events.slice(0, query.limit), isWhole };
+  }
+
+  /** `undefined`: as ours, or no answer. */
+  async #ask(
+    member: MemberId,
+    query: HistoryQuery,
+    digest: string,
+  ): Promise<HistoryPage | undefined> {
+    const { clock, rpc } = this.#parts;
+    const payload = encodeHistoryRequest({ query, digest });
+    const how = { payload, timeoutMs: READ_TIMEOUT_MS };
+    const page = await ask(rpc, readHistory, member, how).catch(() => undefined);
+    const ahead = aheadMs(page?.now, clock.now().ms);
+    return page === undefined || ahead === 0 ? page : inOurTime(page, ahead);
+  }
+}
+
+/** Times at which a member did something are by its clock, data times are everybody's. */
+function inOurTime({ events, isWhole }: HistoryPage, ahead: number): HistoryPage {
+  const ours = <T extends { readonly atMs: number }>(one: T): T => ({
+    ...one,
+    atMs: one.atMs - ahead,
+  });
+  const whole = (event: HistoryEvent): HistoryEvent => {
+    const { holders } = event;
+    const known = holders === undefined ? {} : { holders: holders.map(ours) };
+    return ours({ ...event, ends: event.ends.map(ours), ...known });
+  };
+  return { events: events.map(whole), isWhole };
+}
+
+interface Merged {
+  readonly event: HistoryEvent;
+  readonly ends: Map<string, HistoryEnd>;
+  readonly holders: HistoryHolder[];
+}
+
+function isComplete(page: HistoryPage | undefined): boolean {
+  return page?.isWhole !== false;
+}
+
+/** The member that notified knows best when. */
+function addEnd(ends: Map<string, HistoryEnd>, end: HistoryEnd, member: MemberId): void {
+  const key = endKey(end);
+  if (!ends.has(key) || end.by === member) ends.set(key, end);
+}
+
+function endKey({ stage, handler, verdict, reason, by }: HistoryEnd): string {
+  return JSON.stringify([stage, handler, verdict, reason, by]);
+}
+
+/** Equal for pages that say the same, whenever each member learned of it. */
+function digestOfPage({ events, isWhole }: HistoryPage): string {
+  let digest = isWhole ? 1n : 0n;
+  for (const event of events) {
+    const holders = event.holders?.map(({ who, comment }) => JSON.stringify([who, comment])) ?? [];
+    digest ^= digestOf(historyKey(event), ...event.ends.map(endKey).sort(), ...holders.sort());
+  }
+  return digest.toString(16);
+}

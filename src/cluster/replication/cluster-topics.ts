@@ -1,0 +1,234 @@
+/**
+ * Topics of a cluster for the API: reads go to a topic's owners, deleting reaches every member.
+ *
+ * A member that owns a topic answers by itself. Another one asks the owners in turn, within one second in all, and falls
+ * back to its own copy without an error. The list is the union over all members; of a topic known to several, its first
+ * owner's word counts.
+ */
+
+import type { EventState } from "#alert/event.ts";
+import type { AlertStory } from "#alert/history/timeline.ts";
+import { type Level, OK } from "#alert/level.ts";
+import type {
+  HandlerHealth,
+  OwnerDuties,
+  OwnerReport,
+  TopicInfo,
+  TopicReads,
+  Topics,
+} from "#alert/ports.ts";
+import { HANDLER_CONDITIONS } from "#delivery/active-handler.ts";
+import type { Clock } from "#lib/clock.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import { compileGlob } from "#lib/glob.ts";
+import {
+  encodeReadAnswer,
+  type ReadAnswer,
+  type ReadRequest,
+  readTopics,
+} from "../calls/read-topics.ts";
+import type { ClusterView, MemberId, Rpc } from "../ports.ts";
+import { ask, serve } from "../rpc/typed-calls.ts";
+import { shownStatus } from "../shown-status.ts";
+import { InlineTopics } from "./inline-topic-reads.ts";
+import { READ_EVENTS_MAX, READ_TIMEOUT_MS } from "./limits.ts";
+
+export interface ClusterTopicsParts {
+  readonly clock: Clock;
+  readonly rpc: Rpc;
+  readonly membership: { view(): ClusterView };
+  readonly local: Topics;
+  /** Owners of a topic that act now, first one first. */
+  readonly acting: (topic: string) => readonly MemberId[];
+  readonly isShared: (topic: string) => boolean;
+  /** All owners of a topic, and the work of this member for it; where absent, answers contain none. */
+  readonly ranked?: (topic: string) => {
+    readonly ranking: readonly MemberId[];
+    readonly home: readonly MemberId[];
+    readonly acting: readonly MemberId[];
+  };
+  readonly duties?: (topic: string) => OwnerDuties;
+  /** The health of the handlers attached here; where absent, answers contain none. */
+  readonly health?: () => readonly HandlerHealth[];
+  /** The stories of a topic's alerts, by event ID; where absent, answers contain none. */
+  readonly stories?: (topic: string, id?: string) => ReadonlyMap<string, AlertStory>;
+}
+
+export class ClusterTopics implements TopicReads {
+  readonly #parts: ClusterTopicsParts;
+  readonly #inline: InlineTopics;
+
+  constructor(parts: ClusterTopicsParts) {
+    this.#parts = parts;
+    this.#inline = new InlineTopics({
+      ...parts,
+      others: () => this.#others(),
+      ask: (member, request) => this.#ask(member, request),
+    });
+  }
+
+  /** Starts answering. Call it before RPC accepts connections. */
+  open(): void {
+    serve(this.#parts.rpc, readTopics, (_from, request) => encodeReadAnswer(this.#answer(request)));
+  }
+
+  async list(pattern: string, minLevel: Level): Promise<readonly TopicInfo[]> {
+    const matches = compileGlob(pattern);
+    const { isShared, local } = this.#parts;
+    const own = local.list("", OK).filter(({ id }) => isShared(id));
+    const known = new Map(own.map((topic) => [topic.id, topic]));
+    const [inline, answers] = await Promise.all([
+      this.#inline.list(),
+      Promise.all(
+        this.#others().map(async (id) => ({ id, answer: await this.#ask(id, { what: "topics" }) })),
+      ),
+    ]);
+    for (const topic of inline) known.set(topic.id, topic);
+    for (const { id, answer } of answers) {
+      for (const topic of answer?.topics ?? []) {
+        const isFirst = this.#parts.acting(topic.id)[0] === id;
+        if (isFirst || !known.has(topic.id)) known.set(topic.id, topic);
+      }
+    }
+    return [...known.values()]
+      .filter((topic) => matches(topic.id) && topic.level >= minLevel)
+      .sort((a, b) => compareBytes(a.id, b.id));
+  }
+
+  async get(topic: string): Promise<TopicInfo | undefined> {
+    if (!this.#parts.isShared(topic)) {
+      return this.#inline.get(topic);
+    }
+    const answer = await this.#fromOwner(topic, { what: "topic", topic });
+    return answer?.topics[0] ?? this.#parts.local.get(topic);
+  }
+
+  async events(topic: string, minLevel: Level): Promise<readonly EventState[] | undefined> {
+    if (!this.#parts.isShared(topic)) return this.#inline.events(topic, minLevel);
+    const answer = await this.#fromOwner(topic, { what: "events", topic, minLevel });
+    return answer?.states ?? this.#parts.local.events(topic, minLevel);
+  }
+
+  async event(topic: string, id: string): Promise<EventState | undefined> {
+    if (!this.#parts.isShared(topic) && !(await this.#inline.isKnown(topic))) return undefined;
+    const answer = await this.#fromOwner(topic, { what: "event", topic, id });
+    return answer?.states[0] ?? this.#parts.local.event(topic, id);
+  }
+
+  async stories(topic: string, id?: string): Promise<ReadonlyMap<string, AlertStory> | undefined> {
+    const request = { what: "stories", topic, ...(id === undefined ? {} : { id }) } as const;
+    return (await this.#fromOwner(topic, request))?.stories;
+  }
+
+  async owners(topic: string): Promise<readonly OwnerReport[]> {
+    const { membership, ranked, duties } = this.#parts;
+    const { members, localId } = membership.view();
+    const { ranking = [], home = [], acting = [] } = ranked?.(topic) ?? {};
+    // The acting members come first, in their order; then the others.
+    const order = [...new Set([...acting, ...ranking])];
+    return Promise.all(
+      order.map(async (id) => {
+        const member = members.find((one) => one.id === id);
+        const known = {
+          id,
+          apiAddress: member?.apiAddress ?? "",
+          home: home.includes(id),
+          status: shownStatus(member?.status ?? "removed"),
+          acting: acting.includes(id),
+        };
+        const own = id === localId ? duties?.(topic) : undefined;
+        const told = own ?? (await this.#ask(id, { what: "duties", topic }))?.duties;
+        return told === undefined ? known : { ...known, duties: told };
+      }),
+    );
+  }
+
+  async health(): Promise<readonly HandlerHealth[]> {
+    const answers = await Promise.all(
+      this.#others().map((id) => this.#ask(id, { what: "health" })),
+    );
+    const worst = new Map<string, HandlerHealth>();
+    for (const one of [this.#parts.health?.(), ...answers.map((answer) => answer?.health)].flat()) {
+      if (one === undefined) continue;
+      const key = JSON.stringify([one.topic, one.id]);
+      const known = worst.get(key);
+      if (known === undefined || badnessOf(one) > badnessOf(known)) worst.set(key, one);
+    }
+    return [...worst.values()];
+  }
+
+  /** Members that may answer. */
+  #others(): readonly MemberId[] {
+    const { members, localId } = this.#parts.membership.view();
+    return members
+      .filter(({ id, status }) => id !== localId && status !== "left" && status !== "dead")
+      .map(({ id }) => id);
+  }
+
+  /** The answer of an owner; `undefined` when this member is one, or none of them knows anything in time. */
+  async #fromOwner(topic: string, request: ReadRequest): Promise<ReadAnswer | undefined> {
+    const { acting, clock, isShared, membership } = this.#parts;
+    if (!isShared(topic)) {
+      const id = request.what === "event" ? request.id : undefined;
+      const holder = await this.#inline.holder(topic, id);
+      return holder === undefined ? undefined : this.#ask(holder, request);
+    }
+    const owners = acting(topic);
+    if (owners.includes(membership.view().localId)) return undefined;
+    const end = clock.monoMs() + READ_TIMEOUT_MS;
+    for (const owner of owners) {
+      const left = end - clock.monoMs();
+      if (left <= 0) return undefined;
+      const answer = await this.#ask(owner, request, left);
+      if (answer?.known === true) return answer;
+    }
+    return undefined;
+  }
+
+  #ask(
+    member: MemberId,
+    request: ReadRequest,
+    timeoutMs = READ_TIMEOUT_MS,
+  ): Promise<ReadAnswer | undefined> {
+    const how = { payload: request, timeoutMs };
+    return ask(this.#parts.rpc, readTopics, member, how).catch(() => undefined);
+  }
+
+  #answer(request: ReadRequest): ReadAnswer {
+    const { local, isShared } = this.#parts;
+    const nothing: ReadAnswer = { known: false, topics: [], states: [] };
+    if (request.what === "topics") {
+      const topics = local.list("", OK).filter(({ id }) => isShared(id));
+      return { ...nothing, known: true, topics };
+    }
+    if (request.what === "health") {
+      const health = this.#parts.health?.();
+      return health === undefined ? nothing : { ...nothing, known: true, health };
+    }
+    if (request.what === "inline") return { ...nothing, known: true, inline: this.#inline.local() };
+    const { topic } = request;
+    if (request.what === "duties") {
+      const duties = this.#parts.duties?.(topic);
+      return duties === undefined ? nothing : { ...nothing, known: true, duties };
+    }
+    if (request.what === "stories") {
+      const stories = this.#parts.stories?.(topic, request.id);
+      return stories === undefined ? nothing : { ...nothing, known: true, stories };
+    }
+    if (request.what === "topic") {
+      const known = local.get(topic);
+      return known === undefined ? nothing : { ...nothing, known: true, topics: [known] };
+    }
+    if (request.what === "event") {
+      const state = local.event(topic, request.id);
+      return state === undefined ? nothing : { ...nothing, known: true, states: [state] };
+    }
+    const states = local.events(topic, request.minLevel);
+    if (states === undefined) return nothing;
+    return { ...nothing, known: true, states: states.slice(0, READ_EVENTS_MAX) };
+  }
+}
+
+function badnessOf({ health }: HandlerHealth): number {
+  return HANDLER_CONDITIONS.indexOf(health);
+}

@@ -1,0 +1,213 @@
+/**
+ * Records that any member may write, whoever is away, on every member: pushed when they are made or changed, repaired by a
+ * sync after each sync of the handlers.
+ *
+ * A record is one person's word (a silence, a mark in the history): the newest version wins and nobody's consent is needed.
+ * An edit is answered when the members that can be reached have it on disk, so whoever lists the records elsewhere
+ * afterwards sees it. Joining a cluster brings one's records along; their IDs never clash.
+ */
+
+import { digestOf } from "#delivery/ownership/owners/ranking.ts";
+import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import type { Log } from "#lib/log.ts";
+import type {
+  RecordPush,
+  RecordSyncAnswer,
+  RecordSyncRequest,
+  WireRecords,
+} from "../calls/payloads/record-payloads.ts";
+import { aheadMs } from "../clock-difference.ts";
+import type { ClusterView, MemberId, Rpc } from "../ports.ts";
+import type { Call } from "../rpc/define-call.ts";
+import { isUnknownCall } from "../rpc/rpc-error.ts";
+import { ask, serve } from "../rpc/typed-calls.ts";
+import { PROBE_TIMEOUT_MS, SYNC_TIMEOUT_MS } from "./limits.ts";
+
+/** The records of this member. */
+export interface RecordTable<Change> {
+  /** Every record that other members may still need. */
+  changes(): readonly Change[];
+  /** False when ours is as new. Rejects with `StorageError`. */
+  apply(change: Change): Promise<boolean>;
+  /** Called after every edit made here; the edit's answer waits for what is returned. */
+  onChange(listener: (change: Change) => Promise<void>): void;
+}
+
+/** The calls and rules by which records of one kind are replicated. */
+export interface RecordForm<Change> {
+  /** In the log and in names of counters: `silence`. */
+  readonly name: string;
+  readonly push: Call<RecordPush<Change>, null>;
+  readonly sync: Call<RecordSyncRequest, RecordSyncAnswer<Change>>;
+  readonly records: WireRecords<Change>;
+  /** The change of a member whose clock is ahead of ours by this, ms, in our time. */
+  inOurTime(change: Change, aheadMs: number): Change;
+  /** The larger counter is newer; of equal ones the member decides. */
+  versionOf(change: Change): { readonly counter: number; readonly member: string };
+}
+
+export interface RecordReplicationParts {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly rpc: Rpc;
+  readonly membership: { view(): ClusterView };
+}
+
+export class RecordReplication<Change> {
+  readonly #parts: RecordReplicationParts;
+  readonly #table: RecordTable<Change>;
+  readonly #form: RecordForm<Change>;
+  readonly #syncing = new Set<MemberId>();
+  readonly #linked = new Set<MemberId>();
+  readonly #counters = { pushed: 0, pushesFailed: 0, taken: 0, syncs: 0, syncsFailed: 0 };
+
+  constructor(parts: RecordReplicationParts, table: RecordTable<Change>, form: RecordForm<Change>) {
+    this.#parts = parts;
+    this.#table = table;
+    this.#form = form;
+  }
+
+  /** Starts answering. Call it before RPC accepts connections. */
+  open(): void {
+    const { rpc } = this.#parts;
+    const { push, sync } = this.#form;
+    serve(rpc, push, async (_from, pushed) => {
+      await this.#takeAll(this.#inOurTime(pushed));
+      return null;
+    });
+    serve(rpc, sync, (_from, request) => this.#answer(request));
+    rpc.onLink((member, state) => {
+      if (state === "up") this.#linked.add(member);
+      else this.#linked.delete(member);
+    });
+    this.#table.onChange(async (change) => {
+      await Promise.all(this.#reachable().map((member) => this.#push(member, [change])));
+    });
+  }
+
+  /** Joins both members' records. Never rejects; a failure is made good by the next sync. */
+  async sync(member: MemberId): Promise<void> {
+    if (this.#syncing.has(member)) return;
+    this.#syncing.add(member);
+    try {
+      const theirs = await this.#pullAll(member);
+      if (theirs !== "same") {
+        await this.#takeAll(theirs);
+        await this.#giveBack(member, theirs);
+      }
+      this.#counters.syncs++;
+    } catch (error) {
+      if (isUnknownCall(error)) return;
+      this.#counters.syncsFailed++;
+      this.#parts.log.debug(`${this.#form.name}s not synced`, { member, err: errorMessage(error) });
+    } finally {
+      this.#syncing.delete(member);
+    }
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    const { pushed, pushesFailed, taken, syncs, syncsFailed } = this.#counters;
+    const { name } = this.#form;
+    return {
+      [`${name}s_pushed`]: pushed,
+      [`${name}_pushes_failed`]: pushesFailed,
+      [`${name}s_taken`]: taken,
+      [`${name}_syncs`]: syncs,
+      [`${name}_syncs_failed`]: syncsFailed,
+    };
+  }
+
+  /** Members with a connection; the others take everything over when theirs comes up. */
+  #reachable(): readonly MemberId[] {
+    const { members, localId } = this.#parts.membership.view();
+    return members.map(({ id }) => id).filter((id) => id !== localId && this.#linked.has(id));
+  }
+
+  async #push(member: MemberId, changes: readonly Change[]): Promise<void> {
+    const { rpc, log } = this.#parts;
+    const { name, push, records } = this.#form;
+    try {
+      await ask(rpc, push, member, {
+        payload: { ...records.encode(changes), now: this.#nowMs() },
+        timeoutMs: PROBE_TIMEOUT_MS,
+      });
+      this.#counters.pushed += changes.length;
+    } catch (error) {
+      // A member of an earlier release takes them over when it runs this one.
+      if (isUnknownCall(error)) return;
+      this.#counters.pushesFailed++;
+      log.warn(`a member has not got a ${name}; it will with the next sync`, {
+        member,
+        err: errorMessage(error),
+      });
+    }
+  }
+
+  #nowMs(): number {
+    return this.#parts.clock.now().ms;
+  }
+
+  #inOurTime({ records, now }: RecordPush<Change>): readonly Change[] {
+    const ahead = aheadMs(now, this.#nowMs());
+    return records.map((one) => this.#form.inOurTime(one, ahead));
+  }
+
+  async #takeAll(changes: readonly Change[]): Promise<void> {
+    const taken = await Promise.all(changes.map((one) => this.#table.apply(one)));
+    this.#counters.taken += taken.filter(Boolean).length;
+  }
+
+  async #pullAll(member: MemberId): Promise<"same" | readonly Change[]> {
+    const all: Change[] = [];
+    const digest = this.#digest();
+    let after = "";
+    do {
+      const payload: RecordSyncRequest = { digest, after };
+      const how = { payload, timeoutMs: SYNC_TIMEOUT_MS };
+      const answer = await ask(this.#parts.rpc, this.#form.sync, member, how);
+      if (answer.same) return "same";
+      all.push(...this.#inOurTime(answer));
+      after = answer.next;
+    } while (after !== "");
+    return all;
+  }
+
+  async #giveBack(member: MemberId, theirs: readonly Change[]): Promise<void> {
+    const { versionOf, records } = this.#form;
+    const { pageMax, kind } = records;
+    const known = new Map(theirs.map((one) => [kind.idOf(one), versionOf(one).counter]));
+    const missing = this.#table
+      .changes()
+      .filter((one) => versionOf(one).counter > (known.get(kind.idOf(one)) ?? -1));
+    for (let at = 0; at < missing.length; at += pageMax) {
+      await this.#push(member, missing.slice(at, at + pageMax));
+    }
+  }
+
+  #answer({ digest, after }: RecordSyncRequest): unknown {
+    const { kind, pageMax, encode } = this.#form.records;
+    const { idOf } = kind;
+    if (after === "" && digest === this.#digest()) return { same: true, ...encode([]), next: "" };
+    const rest = this.#table
+      .changes()
+      .filter((one) => after === "" || compareBytes(idOf(one), after) > 0)
+      .sort((a, b) => compareBytes(idOf(a), idOf(b)));
+    const page = rest.slice(0, pageMax);
+    const last = page.at(-1);
+    const next = rest.length > page.length && last !== undefined ? idOf(last) : "";
+    return { same: false, ...encode(page), next, now: this.#nowMs() };
+  }
+
+  /** Equal for equal records, in whatever order they came. */
+  #digest(): string {
+    const { versionOf, records } = this.#form;
+    let digest = 0n;
+    for (const change of this.#table.changes()) {
+      const { counter, member } = versionOf(change);
+      digest ^= digestOf(records.kind.idOf(change), String(counter), member);
+    }
+    return digest.toString(16);
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Records of all kinds that members share, in one table: see `lib/shared-records.ts` for how a kind is made.
+ *
+ * Members exchange and store records without knowing what they say, so a member whose release lacks a kind keeps it for the
+ * others, and a kind needs no call and no table of its own. Versions are stamps of a hybrid clock: of two edits the later
+ * one wins, and always the one that was made in sight of the other.
+ */
+
+import { HybridClock } from "#delivery/ownership/hybrid-clock.ts";
+import {
+  type Fields,
+  type Saved,
+  type SharedRecord,
+  SharedRecordError,
+  type SharedTable,
+} from "#lib/shared-records.ts";
+import { encodeDefinition } from "../../calls/payloads/definition-payloads.ts";
+import { pushShared } from "../../calls/push-shared.ts";
+import { syncShared } from "../../calls/sync-shared.ts";
+import type { MemberId } from "../../ports.ts";
+import {
+  DefinitionReplication,
+  type ReplicationOptions,
+} from "../definitions/definition-replication.ts";
+import type { VersionClock } from "../definitions/definition-table.ts";
+import { spread } from "../definitions/push.ts";
+import type { ReplicatedKind, ReplicationBase } from "../definitions/replicated-kind.ts";
+import { sharedRecords, sharedState } from "../kinds.ts";
+import { SHARED_ROWS_MAX } from "../limits.ts";
+import { type SharedHost, SharedKind } from "./shared-kind.ts";
+
+const SHARED: ReplicatedKind<Fields> = {
+  noun: "record",
+  definitions: sharedRecords,
+  state: sharedState,
+  push: pushShared,
+  sync: syncShared,
+  encode: encodeDefinition,
+  named: (key) => ({ record: key }),
+  staysWhenRemoved: true,
+};
+
+export class SharedRecords {
+  readonly #base: ReplicationBase;
+  readonly #replication: DefinitionReplication<Fields>;
+  readonly #kinds = new Map<string, Pick<SharedKind<never>, "follow">>();
+  #edits: Promise<unknown> = Promise.resolve();
+
+  /** Reads the records from disk. Throws `StorageError`. */
+  constructor(base: ReplicationBase, { fullSyncMs }: Pick<ReplicationOptions, "fullSyncMs">) {
+    this.#base = base;
+    const options = { fullSyncMs, versions: versionsOf(base) };
+    this.#replication = new DefinitionReplication(base, SHARED, options, {
+      merged: (changes) => this.#follow(changes.map(({ now }) => now.key)),
+      dropped: (definitions) => void this.#follow(definitions.map(({ key }) => key)),
+    });
+  }
+
+  /** Starts answering and repairing. Call it before RPC accepts connections. */
+  open(): void {
+    this.#replication.open();
+  }
+
+  async close(): Promise<void> {
+    this.#replication.close();
+    await this.#edits;
+  }
+
+  /** The table of a kind; once for each. */
+  of<T extends object>(kind: SharedRecord<T>): SharedTable<T> {
+    const { name } = kind;
+    if (this.#kinds.has(name)) throw new Error(`the shared records ${name} are open already`);
+    const prefix = `${name}/`;
+    const keys = [...this.#replication.all()].map(({ key }) => key);
+    const ids = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
+    const host: SharedHost = {
+      log: this.#base.log,
+      fields: (id) => this.#replication.get(prefix + id)?.value ?? undefined,
+      save: (id, decide) => this.#save(prefix + id, decide),
+    };
+    const table = new SharedKind(kind, host, ids);
+    this.#kinds.set(name, table);
+    return table;
+  }
+
+  /** Syncs until the member's records equal this one's; false when that took longer than `boundMs`. */
+  untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
+    return this.#replication.untilEqual(member, boundMs);
+  }
+
+  /** Equal on members whose records are equal. */
+  get digest(): string {
+    return this.#replication.digest;
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return this.#replication.counters();
+  }
+
+  /**
+   * Edits are decided and written one after the other. They go to the other members outside of that order, so that members do
+   * not wait for each other in a circle.
+   */
+  async #save(key: string, decide: () => Fields | null): Promise<Saved> {
+    const saving = this.#edits.then(() => {
+      const value = decide();
+      const known = this.#replication.get(key);
+      if (value === null && known?.value == null) return [];
+      if (known === undefined && this.#replication.size >= SHARED_ROWS_MAX) {
+        throw new SharedRecordError(`members share ${SHARED_ROWS_MAX} records already`);
+      }
+      return this.#replication.save([{ key, value }]);
+    });
+    this.#edits = saving.catch(() => {});
+    const made = await saving;
+    const heard = made.length === 0 ? undefined : spread(this.#base, this.#replication, made);
+    await this.#follow([key]);
+    return {
+      async everywhere() {
+        const { missing = [] } = (await heard) ?? {};
+        return missing.map(({ apiAddress }) => apiAddress);
+      },
+    };
+  }
+
+  /** Never rejects. */
+  async #follow(keys: readonly string[]): Promise<void> {
+    const ids = Map.groupBy(keys, (key) => key.slice(0, key.indexOf("/")));
+    await Promise.all(
+      [...ids].map(([kind, ofKind]) =>
+        this.#kinds.get(kind)?.follow(ofKind.map((key) => key.slice(kind.length + 1))),
+      ),
+    );
+  }
+}
+
+/** Stamps that other members are believed up to a bound, so that one wrong clock does not become everybody's. */
+function versionsOf({ clock }: ReplicationBase): VersionClock {
+  const stamps = new HybridClock();
+  const wallMs = (): number => Math.max(0, clock.now().ms);
+  return {
+    next: () => stamps.tick(wallMs()),
+    heard: (counter) => void stamps.hear(counter, wallMs()),
+  };
+}

@@ -1,0 +1,147 @@
+/**
+ * Cluster tasks and their templates as every member holds them.
+ *
+ * An edit needs nobody's consent: it is good when it is on this member's disk, and is then spread to all that live; who is away
+ * learns it by sync. The task service knows what the fields mean, and follows changes. A member that was removed from its
+ * cluster drops them, unless there was nobody else to keep them.
+ */
+
+import type { Write } from "#storage/store.ts";
+import { encodeDefinition } from "../calls/payloads/definition-payloads.ts";
+import type { TaskDefinition, TaskFields } from "../calls/payloads/task-payloads.ts";
+import { pushTasks } from "../calls/push-tasks.ts";
+import { syncTasks } from "../calls/sync-tasks.ts";
+import { wordsProblem } from "../capabilities/peer-capabilities.ts";
+import type { MemberId } from "../ports.ts";
+import { encodePayload } from "../rpc/codec.ts";
+import {
+  DefinitionReplication,
+  type ReplicationOptions,
+} from "./definitions/definition-replication.ts";
+import { spread } from "./definitions/push.ts";
+import type { ReplicatedKind, ReplicationBase } from "./definitions/replicated-kind.ts";
+import { taskDefinitions, taskState } from "./kinds.ts";
+import { CLUSTER_TASK_LENGTH_MAX, CLUSTER_TASKS_MAX } from "./limits.ts";
+
+/** `null` deletes. */
+export interface TaskEdit {
+  readonly key: string;
+  readonly value: TaskFields | null;
+}
+
+/** Sends saved edits to the live members; resolves when all follow, or after two seconds. Never rejects. */
+export type Spread = () => Promise<void>;
+
+/** Called with the keys that changed without an edit made here; its promise is waited for, within bounds. */
+type Follower = (keys: readonly string[]) => Promise<void>;
+
+const TASKS: ReplicatedKind<TaskFields> = {
+  noun: "task",
+  definitions: taskDefinitions,
+  state: taskState,
+  push: pushTasks,
+  sync: syncTasks,
+  encode: encodeDefinition,
+  named: (key) => ({ definition: key }),
+  staysWhenRemoved: false,
+};
+
+export class TaskReplication {
+  readonly #base: ReplicationBase;
+  readonly #replication: DefinitionReplication<TaskFields>;
+  #follower: Follower = () => Promise.resolve();
+
+  /** Reads the definitions from disk. Throws `StorageError`. */
+  constructor(base: ReplicationBase, options: ReplicationOptions) {
+    this.#base = base;
+    this.#replication = new DefinitionReplication(base, TASKS, options, {
+      merged: (changes) => this.#follower(changes.map(({ now }) => now.key)),
+      dropped: (definitions, why) => {
+        const keys = definitions.filter(({ value }) => value !== null).map(({ key }) => key);
+        if (why === "removed" && keys.length > 0) {
+          base.log.warn("removed from the cluster: its tasks stop here", {
+            definitions: keys.join(" "),
+          });
+        }
+        void this.#follower(keys);
+      },
+    });
+  }
+
+  /** Starts answering and repairing. Call it before RPC accepts connections. */
+  open(): void {
+    this.#replication.open();
+  }
+
+  close(): void {
+    this.#replication.close();
+  }
+
+  /** `null`: deleted. `undefined`: unknown. */
+  get(key: string): TaskFields | null | undefined {
+    return this.#replication.get(key)?.value;
+  }
+
+  /** Keys of definitions that are not deleted, in no order. */
+  keys(): readonly string[] {
+    return [...this.#replication.all()].filter(({ value }) => value !== null).map(({ key }) => key);
+  }
+
+  follow(follower: Follower): void {
+    this.#follower = follower;
+  }
+
+  /**
+   * Makes edits durable here, together with `more`, and returns what is left to do. Rejects with `StorageError`, or with
+   * an `Error` of one line when one is too large or there are too many.
+   */
+  async save(edits: readonly TaskEdit[], more: readonly Write[]): Promise<Spread> {
+    for (const edit of edits) this.#check(edit);
+    const made = await this.#replication.save(edits, more);
+    return () => this.#spread(made);
+  }
+
+  /** The reason why a definition with these words is refused: a member that may have to run it does not know one of them. */
+  unknown(used: () => readonly string[]): string | undefined {
+    const wrong = wordsProblem(this.#base.membership.view().members, used);
+    if (wrong !== undefined) this.#replication.count("edits_refused_unknown");
+    return wrong;
+  }
+
+  /** Syncs until the member's table equals this one's; false when that took longer than `boundMs`. */
+  untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
+    return this.#replication.untilEqual(member, boundMs);
+  }
+
+  get digest(): string {
+    return this.#replication.digest;
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return this.#replication.counters();
+  }
+
+  async #spread(saved: readonly TaskDefinition[]): Promise<void> {
+    if (saved.length === 0) return;
+    const { live, missing } = await spread(this.#base, this.#replication, saved);
+    if (live === 0) return;
+    const definitions = saved.map(({ key }) => key).join(" ");
+    const acknowledged = live - missing.length;
+    this.#base.log.info("cluster task changed", { definitions, acknowledged, live });
+  }
+
+  #check({ key, value }: TaskEdit): void {
+    if (value === null) return;
+    if (this.get(key) === undefined && this.#replication.size >= CLUSTER_TASKS_MAX) {
+      this.#replication.count("edits_refused_full");
+      throw new Error(`at most ${CLUSTER_TASKS_MAX} cluster tasks and templates can be kept`);
+    }
+    const { length } = encodePayload(value);
+    if (length > CLUSTER_TASK_LENGTH_MAX) {
+      this.#replication.count("edits_refused_large");
+      throw new Error(
+        `${length} characters are too many for a cluster task, at most ${CLUSTER_TASK_LENGTH_MAX} are kept`,
+      );
+    }
+  }
+}

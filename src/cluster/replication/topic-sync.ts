@@ -1,0 +1,293 @@
+/**
+ * Topic states joined between members: digests first, then only what differs.
+ *
+ * A member takes over what others know better after each sync of the handlers with them, so deletions of topics are
+ * carried out on both sides before states travel and nothing deleted comes back. Owners get events directly; this walk
+ * repairs what was missed and brings states to a member that was away. A member that starts waits for it, briefly, so
+ * that its tasks know the levels they had. Every member keeps copies; owners are asked where freshness matters
+ * (`cluster-topics.ts`).
+ */
+
+import type { EventState } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import type { TopicStates } from "#alert/ports.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import type { Log } from "#lib/log.ts";
+import type { Random } from "#lib/random.ts";
+import { type DigestAnswer, digestTopics } from "../calls/digest-topics.ts";
+import {
+  encodeSyncTopicAnswer,
+  type SyncTopicAnswer,
+  type SyncTopicRequest,
+  syncTopic,
+} from "../calls/sync-topic.ts";
+import type { EventStamps } from "../event-stamps.ts";
+import type { ClusterView, MemberId, Rpc } from "../ports.ts";
+import { ask, serve } from "../rpc/typed-calls.ts";
+import {
+  DIGEST_PAGE_MAX,
+  READ_TIMEOUT_MS,
+  REFRESH_MEMBERS_MAX,
+  REFRESH_MIN_MS,
+  STATE_PAGE_BYTES,
+  STATE_PAGES_MAX,
+  STATE_TIMEOUT_MS,
+} from "./limits.ts";
+import { bucketDigests, bucketOf, isLongOver, topicDigest } from "./topic-checksums.ts";
+
+export interface TopicSyncParts {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly rpc: Rpc;
+  readonly membership: { view(): ClusterView };
+  readonly states: TopicStates;
+  /** Topics of one member alone (a task's anonymous one) are left out. */
+  readonly isShared: (topic: string) => boolean;
+  /** Judges the stamps of other members; absent: all are believed. */
+  readonly stamps?: Pick<EventStamps, "hear">;
+}
+
+/** One pass over what a member knows better. */
+interface Walk {
+  /** The number of pages that may still be read. */
+  pages: number;
+  /** The other member knows of the recoveries that were known here before; monotonic, ms. */
+  knownUntil: number;
+}
+
+export class TopicSync {
+  readonly #parts: TopicSyncParts;
+  readonly #syncing = new Map<MemberId, Promise<void>>();
+  readonly #unreachable = new Set<MemberId>();
+  /** Members know of the recoveries that were known here before these times; monotonic, ms. */
+  readonly #knownUntil = new Map<MemberId, number>();
+  readonly #counters = { topic_syncs: 0, topic_syncs_failed: 0, topic_states_merged: 0 };
+  #settled: (() => void)[] = [];
+  #refreshedAt = Number.NEGATIVE_INFINITY;
+  /** Buckets of the topic that somebody asks for page by page: after a storm each page would take them anew. */
+  #paged: { readonly topic: string; readonly own: readonly string[] } | undefined;
+  #closed = false;
+
+  constructor(parts: TopicSyncParts) {
+    this.#parts = parts;
+  }
+
+  /** Starts answering. Call it before RPC accepts connections. */
+  open(): void {
+    const { rpc } = this.#parts;
+    serve(rpc, digestTopics, (_from, { after }) => this.#digests(after));
+    serve(rpc, syncTopic, (_from, request) => encodeSyncTopicAnswer(this.#page(request)));
+    rpc.onLink((member, state) => {
+      if (state === "refused") this.#unreachable.add(member);
+      else this.#unreachable.delete(member);
+      if (this.#isAlone()) this.#wake();
+    });
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#wake();
+  }
+
+  /** Resolves when states were taken over from a member, when none can be reached, or after a second. */
+  settled(): Promise<void> {
+    if (this.#closed || this.#counters.topic_syncs > 0 || this.#isAlone()) return Promise.resolve();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const cancel: Cancel = this.#parts.clock.after(READ_TIMEOUT_MS, resolve);
+    this.#settled.push(() => {
+      cancel();
+      resolve();
+    });
+    return promise;
+  }
+
+  /**
+   * Takes over what members that live know better, for a task that is about to start; resolves when that is done
+   * or after a second. Tasks that start together share one refresh.
+   */
+  async refresh(): Promise<void> {
+    const { clock, membership, random } = this.#parts;
+    const now = clock.monoMs();
+    if (this.#closed || this.#isAlone() || now - this.#refreshedAt < REFRESH_MIN_MS) return;
+    this.#refreshedAt = now;
+    const { members, localId } = membership.view();
+    const others = members
+      .filter(({ id, status }) => id !== localId && status === "alive")
+      .map(({ id }) => ({ id, place: random.float() }))
+      .sort((a, b) => a.place - b.place)
+      .slice(0, REFRESH_MEMBERS_MAX);
+    const { promise: late, resolve } = Promise.withResolvers<void>();
+    const cancel: Cancel = clock.after(READ_TIMEOUT_MS, resolve);
+    await Promise.race([late, Promise.all(others.map(({ id }) => this.sync(id)))]);
+    cancel();
+    this.#refreshedAt = clock.monoMs();
+  }
+
+  /** Takes what the member knows better. Never rejects; a failure is made good by the next sync. */
+  sync(member: MemberId): Promise<void> {
+    const running = this.#syncing.get(member);
+    if (this.#closed || running !== undefined) return running ?? Promise.resolve();
+    const sync = this.#sync(member);
+    this.#syncing.set(member, sync);
+    return sync;
+  }
+
+  /** Every member knows of the recoveries that were known here before this time; monotonic, ms. */
+  knownUntil(): number {
+    const { clock, membership } = this.#parts;
+    const { members, localId } = membership.view();
+    const others = members.filter(({ id }) => id !== localId);
+    for (const id of this.#knownUntil.keys())
+      if (others.every((member) => member.id !== id)) this.#knownUntil.delete(id);
+    const known = others.map(({ id }) => this.#knownUntil.get(id) ?? Number.NEGATIVE_INFINITY);
+    return Math.min(clock.monoMs(), ...known);
+  }
+
+  async #sync(member: MemberId): Promise<void> {
+    const walk: Walk = { pages: STATE_PAGES_MAX, knownUntil: this.#parts.clock.monoMs() };
+    try {
+      for (const topic of this.#shuffled(await this.#differing(member))) {
+        await this.#take(member, topic, walk);
+      }
+      if (!this.#closed && walk.pages > 0) this.#knownUntil.set(member, walk.knownUntil);
+      this.#counters.topic_syncs++;
+      this.#wake();
+    } catch (error) {
+      this.#counters.topic_syncs_failed++;
+      this.#parts.log.debug("topic states not synced", { member, err: errorMessage(error) });
+    } finally {
+      this.#syncing.delete(member);
+    }
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return { ...this.#counters };
+  }
+
+  #wake(): void {
+    for (const wake of this.#settled.splice(0)) wake();
+  }
+
+  #isAlone(): boolean {
+    const { members, localId } = this.#parts.membership.view();
+    return members.every(({ id }) => id === localId || this.#unreachable.has(id));
+  }
+
+  async #differing(member: MemberId): Promise<readonly string[]> {
+    const { rpc, isShared } = this.#parts;
+    const differing: string[] = [];
+    let after = "";
+    do {
+      const how = { payload: { after }, timeoutMs: STATE_TIMEOUT_MS };
+      const { topics, collected, next } = await ask(rpc, digestTopics, member, how);
+      for (const [i, [topic, digest]] of topics.entries()) {
+        if (isShared(topic)) this.#parts.states.mergeCollected?.(topic, collected?.[i] ?? 0);
+        if (isShared(topic) && topicDigest(this.#compared(topic)) !== digest) differing.push(topic);
+      }
+      after = next;
+    } while (after !== "" && !this.#closed);
+    return differing;
+  }
+
+  async #take(member: MemberId, topic: string, walk: Walk): Promise<void> {
+    const { rpc } = this.#parts;
+    const buckets = bucketDigests(this.#compared(topic));
+    let after = "";
+    do {
+      if (this.#closed || walk.pages <= 0) return;
+      walk.pages--;
+      const payload: SyncTopicRequest = { topic, buckets, after };
+      const how = { payload, timeoutMs: STATE_TIMEOUT_MS };
+      const answer = await ask(rpc, syncTopic, member, how);
+      for (const state of answer.states) this.#merge(topic, this.#believed(state, member), walk);
+      after = answer.next;
+    } while (after !== "");
+  }
+
+  #merge(topic: string, state: EventState, walk: Walk): void {
+    const { clock, states } = this.#parts;
+    const isKnown = states.event(topic, state.id) !== undefined;
+    if (!isKnown && isLongOver(state, clock.now().ms)) return;
+    if (states.mergeState(topic, state)) {
+      this.#counters.topic_states_merged++;
+    } else if (state.level !== OK) {
+      // The other member believes that the alert goes on.
+      const since = states.recoveredSince?.(topic, state.id) ?? Number.POSITIVE_INFINITY;
+      walk.knownUntil = Math.min(walk.knownUntil, since);
+    }
+  }
+
+  #believed(state: EventState, member: MemberId): EventState {
+    const { stamps } = this.#parts;
+    const { raisedAt, raisedBy } = state;
+    if (stamps === undefined || raisedAt === undefined) return state;
+    const believed = stamps.hear(raisedAt, raisedBy ?? member);
+    return believed === raisedAt ? state : { ...state, raisedAt: believed };
+  }
+
+  #digests(after: string): DigestAnswer {
+    const { states, isShared } = this.#parts;
+    const all = states.list("", OK).filter(({ id }) => isShared(id) && isAfter(id, after));
+    const chosen = all.slice(0, DIGEST_PAGE_MAX);
+    const told = chosen
+      .filter(({ id }) => this.#statesOf(id).length > 0)
+      .map(({ id, collected }) => ({ id, collected, digest: topicDigest(this.#compared(id)) }));
+    const topics = told.map(({ id, digest }) => [id, digest] as const);
+    const collected = told.map((one) => one.collected);
+    return {
+      topics,
+      collected,
+      next: all.length > chosen.length ? cursorOf(chosen.at(-1)?.id) : "",
+    };
+  }
+
+  #page({ topic, buckets, after }: SyncTopicRequest): SyncTopicAnswer {
+    if (!this.#parts.isShared(topic)) return { states: [], next: "" };
+    if (after === "" || this.#paged?.topic !== topic) {
+      this.#paged = { topic, own: bucketDigests(this.#compared(topic)) };
+    }
+    const { own } = this.#paged;
+    const wanted = this.#statesOf(topic)
+      .filter(({ id }) => own[bucketOf(id)] !== buckets[bucketOf(id)])
+      .filter(({ id }) => isAfter(id, after))
+      .sort((a, b) => compareBytes(a.id, b.id));
+    let bytes = 0;
+    const fits = wanted.findIndex(({ id, message, details, tags = {} }) => {
+      bytes += 160 + 2 * (id.length + message.length + details.length);
+      for (const key in tags) bytes += 6 + 2 * (key.length + (tags[key]?.length ?? 0));
+      return bytes > STATE_PAGE_BYTES;
+    });
+    if (fits < 0) return { states: wanted, next: "" };
+    // A state that is larger than a page travels alone.
+    const states = wanted.slice(0, Math.max(1, fits));
+    return { states, next: states.length < wanted.length ? cursorOf(states.at(-1)?.id) : "" };
+  }
+
+  #statesOf(topic: string) {
+    return this.#parts.states.events(topic, OK) ?? [];
+  }
+
+  #compared(topic: string): readonly EventState[] {
+    const nowMs = this.#parts.clock.now().ms;
+    return this.#statesOf(topic).filter((state) => !isLongOver(state, nowMs));
+  }
+
+  #shuffled(topics: readonly string[]): readonly string[] {
+    return topics
+      .map((topic) => ({ topic, place: this.#parts.random.float() }))
+      .sort((a, b) => a.place - b.place)
+      .map(({ topic }) => topic);
+  }
+}
+
+/** Where a page ended. The ID itself may be empty, the cursor is only at the start. */
+function cursorOf(id = ""): string {
+  return `=${id}`;
+}
+
+function isAfter(id: string, cursor: string): boolean {
+  return cursor === "" || compareBytes(id, cursor.slice(1)) > 0;
+}

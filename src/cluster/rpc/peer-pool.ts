@@ -1,0 +1,356 @@
+/**
+ * Calls between members over one TCP connection per pair; implements the `Rpc` port.
+ *
+ * The member with the smaller ID keeps a connection to every member of the view; the other one dials only when it has
+ * something to send, or to find out, after a loss, whether the process is still there. When both dialled, the
+ * connection of the smaller ID survives and the other is drained. Two refused dials 100 ms apart are reported as
+ * `refused`: only a process that is gone (or a host that is set to refuse) causes that, silence never does.
+ * Addresses come from the membership view and are resolved at every dial.
+ */
+
+import { bindError } from "#lib/bind-error.ts";
+import { type Clock, everyInStep } from "#lib/clock.ts";
+import { Closers } from "#lib/closers.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import type { Random } from "#lib/random.ts";
+import type { ClockReading } from "../clock-difference.ts";
+import type { ClusterView, MemberId, MemberView, Rpc } from "../ports.ts";
+import type { KeyReport } from "../swim/packets/key-ring.ts";
+import type { Hello } from "../transport/hello.ts";
+import { encodePayload } from "./codec.ts";
+import type { RpcConnection } from "./connection.ts";
+import { Connections } from "./connections.ts";
+import type { Call } from "./define-call.ts";
+import { Newcomers } from "./dial-throttle.ts";
+import { TICK_MS } from "./limits.ts";
+import { Link, type LinkHost } from "./peer.ts";
+import { RpcError } from "./rpc-error.ts";
+import { type Listening, type RpcSockets, systemSockets } from "./sockets.ts";
+import { type RpcTls, tlsSockets } from "./tls-sockets.ts";
+
+/** The membership, as far as links need it; a view may change at any time. */
+export interface LinkMembership {
+  view(): ClusterView;
+  onChange(listener: (view: ClusterView) => void): void;
+}
+
+export interface RpcLinksOptions {
+  /** Where to listen. Port 0 picks one; see `port`. */
+  readonly bind: { readonly host: string; readonly port: number };
+  /** Boot number of this process. */
+  readonly boot: bigint;
+  /** All calls this build knows. */
+  readonly calls: readonly Call[];
+  /** Was this member removed from our cluster? Then it is informed of that and turned away. */
+  readonly isRemoved?: (member: MemberId) => boolean;
+  /** Another member says that we were removed from the cluster. */
+  readonly onRemoved?: (by: MemberId) => void;
+  /** Default: the system's, with TLS when `tls` is given. */
+  readonly sockets?: RpcSockets;
+  readonly tls?: RpcTls;
+  /** `[cluster] encryption-keys`; none: everything is plain. */
+  readonly encryptionKeys?: readonly Uint8Array[];
+  readonly acceptPlain?: boolean;
+}
+
+type LinkListener = (member: MemberId, state: "up" | "lost" | "refused") => void;
+type ClockListener = (member: MemberId, reading: ClockReading) => void;
+type Answerer = (from: MemberId, payload: unknown) => unknown | Promise<unknown>;
+
+export class RpcLinks implements Rpc {
+  readonly #clock: Clock;
+  readonly #log: Log;
+  readonly #options: RpcLinksOptions;
+  readonly #byName = new Map<string, Call>();
+  readonly #byNumber = new Map<number, Call>();
+  readonly #answerers = new Map<string, Answerer>();
+  readonly #listeners: LinkListener[] = [];
+  readonly #clockListeners: ClockListener[] = [];
+  readonly #links = new Map<MemberId, Link>();
+  readonly #connections: Connections;
+  readonly #linkHost: LinkHost;
+  readonly #newcomers: Newcomers;
+  readonly #counters: Record<string, number> = {};
+  readonly #closers = new Closers();
+  #membership: LinkMembership | undefined;
+  #listening: Listening | undefined;
+  #closed = false;
+
+  constructor(clock: Clock, random: Random, log: Log, options: RpcLinksOptions) {
+    this.#clock = clock;
+    this.#log = log;
+    this.#options = options;
+    for (const call of options.calls) {
+      this.#byName.set(call.name, call);
+      this.#byNumber.set(call.number, call);
+    }
+    this.#connections = this.#makeConnections(random);
+    this.#connections.setKeys(options.encryptionKeys ?? [], options.acceptPlain ?? false);
+    this.#linkHost = this.#makeLinkHost(random);
+    this.#newcomers = new Newcomers(clock, () => this.#follow());
+  }
+
+  /** The port listened on; 0 before `open`. */
+  get port(): number {
+    return this.#listening?.port ?? 0;
+  }
+
+  /**
+   * Listens and starts dialling. The membership is given here and not to the constructor, because it needs an `Rpc`
+   * itself. Throws when the address cannot be bound, unless `onUnbound` takes the error: then nobody can call us.
+   */
+  open(membership: LinkMembership, onUnbound?: (error: Error) => void): void {
+    this.#membership = membership;
+    const { bind } = this.#options;
+    try {
+      this.#listening = this.#connections.listen(bind);
+    } catch (cause) {
+      const error = bindError("tcp", bind, cause);
+      if (onUnbound === undefined) throw error;
+      onUnbound(error);
+    }
+    this.#closers.push(() => this.#listening?.stop());
+    let last = this.#clock.monoMs();
+    this.#closers.push(
+      everyInStep(this.#clock, TICK_MS, () => {
+        const now = this.#clock.monoMs();
+        const slept = now - last > 2 * TICK_MS;
+        last = now;
+        this.#connections.tick(slept);
+        for (const link of this.#links.values()) link.tick();
+      }),
+    );
+    this.#closers.push(() => this.#newcomers.close());
+    this.#follow();
+    membership.onChange(() => {
+      this.#meet();
+      this.#follow();
+    });
+  }
+
+  /** Closes the listener and every connection; calls in flight fail with reason `lost` or `closed`. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    for (const link of this.#links.values()) link.close();
+    this.#connections.close();
+    await this.#closers.close();
+  }
+
+  call(to: MemberId, type: string, payload: unknown, timeoutMs: number): Promise<unknown> {
+    const started = Promise.withResolvers<unknown>();
+    this.#attempt(started.reject, () => {
+      const { resolve, reject } = started;
+      const call = this.#callNamed(type);
+      const text = encodePayload(payload);
+      this.#linkTo(to).call({ call, payload: text, timeoutMs, resolve, reject });
+    });
+    return started.promise;
+  }
+
+  async callAddress(
+    address: string,
+    type: string,
+    payload: unknown,
+    timeoutMs: number,
+  ): Promise<unknown> {
+    const call = this.#callNamed(type);
+    if (!call.joining) throw new RpcError("answered", `${type} needs a common cluster`);
+    const text = encodePayload(payload);
+    if (this.#closed) throw new RpcError("closed", "shutting down");
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
+    const out = { call, payload: text, timeoutMs, resolve, reject };
+    const connection = await this.#connections.dialForCall(address, out);
+    try {
+      return await promise;
+    } finally {
+      connection.close("call ended");
+    }
+  }
+
+  notify(to: MemberId, type: string, payload: unknown): boolean {
+    if (this.#closed || this.#memberView(to) === undefined) return false;
+    try {
+      return this.#linkTo(to).notify(this.#callNamed(type), encodePayload(payload));
+    } catch (error) {
+      this.#log.debug("notice not sent", { member: to, err: errorMessage(error) });
+      this.#count("rpc_notices_refused");
+      return false;
+    }
+  }
+
+  handle(type: string, answer: Answerer): void {
+    this.#answerers.set(this.#callNamed(type).name, answer);
+  }
+
+  onLink(listener: LinkListener): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Members that are connected say what their clocks say, every second or so; released ones do not. */
+  onClock(listener: ClockListener): void {
+    this.#clockListeners.push(listener);
+  }
+
+  /** Live reload. Connections that may not go on as they were agreed are closed and made anew. */
+  setKeys(keys: readonly Uint8Array[], acceptPlain: boolean): void {
+    this.#connections.setKeys(keys, acceptPlain);
+  }
+
+  /** Reports the encryption keys that other members use for calls. */
+  keyReport(): KeyReport {
+    return this.#connections.keyReport();
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    let up = 0;
+    for (const link of this.#links.values()) if (link.isUp) up++;
+    return { ...this.#counters, rpc_connections: this.#connections.size, rpc_links_up: up };
+  }
+
+  /** Bound calls only; runs `act` and turns what it throws into a rejection. */
+  #attempt(reject: (error: unknown) => void, act: () => void): void {
+    try {
+      if (this.#closed) throw new RpcError("closed", "shutting down");
+      act();
+    } catch (error) {
+      reject(error);
+    }
+  }
+
+  #callNamed(type: string): Call {
+    const call = this.#byName.get(type);
+    if (call === undefined) throw new RpcError("answered", `call ${type} is not registered`);
+    return call;
+  }
+
+  #count(counter: string): void {
+    this.#counters[counter] = (this.#counters[counter] ?? 0) + 1;
+  }
+
+  #emit(member: MemberId, state: "up" | "lost" | "refused"): void {
+    this.#log.debug("rpc link", { member, state });
+    this.#count(`rpc_links_${state === "up" ? "opened" : state}`);
+    for (const listener of this.#listeners) listener(member, state);
+  }
+
+  #view(): ClusterView {
+    const view = this.#membership?.view();
+    if (view === undefined) throw new RpcError("closed", "not started");
+    return view;
+  }
+
+  #memberView(member: MemberId): MemberView | undefined {
+    return this.#view().members.find((other) => other.id === member);
+  }
+
+  #linkTo(member: MemberId): Link {
+    const known = this.#links.get(member);
+    if (known !== undefined) return known;
+    if (this.#memberView(member) === undefined || member === this.#view().localId) {
+      throw new RpcError("unreachable", `member ${member} is not in the cluster`);
+    }
+    return this.#newLink(member);
+  }
+
+  #newLink(member: MemberId): Link {
+    const link = new Link(this.#linkHost, member);
+    this.#links.set(member, link);
+    return link;
+  }
+
+  /** Notes who is new, before links are made to them. */
+  #meet(): void {
+    if (this.#closed) return;
+    const { localId, members } = this.#view();
+    const isNew = (id: MemberId): boolean =>
+      id !== localId && !this.#links.has(id) && !this.#newcomers.has(id);
+    this.#newcomers.meet(members.map(({ id }) => id).filter(isNew));
+  }
+
+  /** Adjusts links to the view: members are dialled unless they are new, those that are no more are let go. */
+  #follow(): void {
+    if (this.#closed) return;
+    const view = this.#view();
+    const present = new Set<MemberId>();
+    for (const member of view.members) {
+      if (member.id === view.localId) continue;
+      present.add(member.id);
+      const link = this.#links.get(member.id) ?? this.#newLink(member.id);
+      if (this.#newcomers.has(member.id)) continue;
+      link.setWanted(view.localId < member.id && member.status !== "left", member.status);
+    }
+    for (const [id, link] of this.#links) {
+      if (present.has(id)) continue;
+      // Closed while it is known here, so that a connection that worked is reported as lost: the member may come back.
+      link.close();
+      this.#links.delete(id);
+      this.#newcomers.delete(id);
+    }
+  }
+
+  #makeConnections(random: Random): Connections {
+    const options = this.#options;
+    const count = (counter: string): void => this.#count(counter);
+    return new Connections({
+      clock: this.#clock,
+      random,
+      log: this.#log,
+      sockets:
+        options.sockets ??
+        (options.tls === undefined ? systemSockets : tlsSockets(this.#clock, options.tls, count)),
+      boot: options.boot,
+      view: () => this.#view(),
+      isRemoved: (member) => options.isRemoved?.(member) === true,
+      onRemoved: (by) => options.onRemoved?.(by),
+      callByNumber: (number) => this.#byNumber.get(number),
+      answer: (from, call, payload) => this.#answer(from, call, payload),
+      greeted: (connection, hello) => this.#greeted(connection, hello),
+      onRoom: (member) => this.#links.get(member)?.pump(),
+      clockRead: (member, reading) => {
+        for (const listener of this.#clockListeners) listener(member, reading);
+      },
+      closed: (connection, member) => this.#connectionClosed(connection, member),
+      count,
+    });
+  }
+
+  #makeLinkHost(random: Random): LinkHost {
+    return {
+      clock: this.#clock,
+      random,
+      dial: (member) => {
+        const view = this.#memberView(member);
+        if (view === undefined) {
+          return Promise.reject(new RpcError("unreachable", `member ${member} is not known`));
+        }
+        return this.#connections.dial(member, view.rpcAddress);
+      },
+      emit: (member, state) => this.#emit(member, state),
+      count: (counter) => this.#count(counter),
+      isSmaller: (member) => this.#view().localId < member,
+    };
+  }
+
+  #answer(from: MemberId, call: Call, payload: unknown): unknown | Promise<unknown> {
+    const answerer = this.#answerers.get(call.name);
+    if (answerer === undefined) throw new RpcError("busy", `${call.name} is not served here`);
+    return answerer(from, payload);
+  }
+
+  #greeted(connection: RpcConnection, hello: Hello): void {
+    const { memberId } = hello;
+    // The cluster may know a member that dials us before we do.
+    const link =
+      this.#links.get(memberId) ?? (connection.dialled ? undefined : this.#newLink(memberId));
+    link?.adopt(connection, hello);
+  }
+
+  #connectionClosed(connection: RpcConnection, member: MemberId): void {
+    const link = this.#links.get(member);
+    link?.connectionClosed(connection);
+    if (link === undefined || this.#closed || this.#memberView(member) !== undefined) return;
+    this.#links.delete(member);
+    link.close();
+  }
+}

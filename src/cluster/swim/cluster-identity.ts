@@ -1,0 +1,150 @@
+/**
+ * Changes the cluster that this member belongs to: it is added to one, removed from it, or gives way to a younger process that
+ * has its identity.
+ */
+
+import { randomUuid } from "../messages/member-id.ts";
+import { DEAD, LEFT, type Profile, REMOVED, SUSPECT, type Version } from "../messages/message.ts";
+import type { SyncEntry } from "../messages/sync.ts";
+import type { MemberId } from "../ports.ts";
+import type { Core } from "./core.ts";
+import type { Syncer } from "./dissemination/push-pull.ts";
+import type { Adoption } from "./io.ts";
+import type { Facts } from "./merge-rules.ts";
+
+/** Work that a member does by itself while it has others. */
+export interface Activity {
+  hasStarted(): boolean;
+  /** Does nothing where all runs. */
+  resume(): void;
+  /** Forgets everything that is under way. */
+  stop(): void;
+}
+
+export class Affiliation {
+  readonly #core: Core;
+  readonly #facts: Facts;
+  readonly #syncer: Syncer;
+  readonly #activity: Activity;
+
+  constructor(core: Core, facts: Facts, syncer: Syncer, activity: Activity) {
+    this.#core = core;
+    this.#facts = facts;
+    this.#syncer = syncer;
+    this.#activity = activity;
+  }
+
+  /** The member that this one adds has said yes. */
+  admit(version: Version, profile: Profile): void {
+    const core = this.#core;
+    core.initialized = true;
+    this.#facts.alive(version, profile);
+    core.viewChanged = true;
+    core.persist(true);
+    const entry = core.table.get(profile.id);
+    if (entry !== undefined) this.#syncer.request(entry, "join");
+  }
+
+  /** Another member adds this one to its cluster. */
+  adopt(offer: Adoption): void {
+    const core = this.#core;
+    // Added again before we learned of our removal: what we know of this cluster stays true.
+    const known = core.initialized && core.clusterId === offer.clusterId;
+    if (!known) {
+      this.#activity.stop();
+      core.becomeAlone(offer.clusterId, true, offer.epoch);
+    }
+    core.setProfile({ ...core.profile, joined: offer.joined });
+    const { profile, incarnation } = core.self;
+    core.table.set(
+      core.self,
+      { epoch: offer.epoch, incarnation, rank: 0, profile, reason: "silent" },
+      core.now,
+    );
+    core.setIncarnation(incarnation + 1);
+    core.viewChanged = true;
+    if (known) for (const entry of offer.entries) this.#facts.merge(entry, offer.adder);
+    else this.remember(offer.entries);
+    core.persist(true);
+    if (!this.#activity.hasStarted()) return;
+    this.#activity.resume();
+    this.#facts.announceSelf();
+  }
+
+  /** An operator removes a member, perhaps this one. */
+  remove(id: MemberId): void {
+    const core = this.#core;
+    if (id === core.id) {
+      this.#tellRemoval();
+      this.selfRemoved();
+      return;
+    }
+    const entry = core.table.get(id);
+    // The removal waited here while this member was removed itself: there is nobody to remove any more.
+    if (entry === undefined) return;
+    const { epoch, profile } = entry;
+    const gossip = profile?.gossip;
+    const record = { kind: "removed", epoch, id, remover: core.id } as const;
+    this.#facts.removed(record);
+    if (gossip !== undefined) core.sendUdp(gossip, [record], undefined, false);
+  }
+
+  /** Announces that this member has removed itself, because nobody else can. */
+  #tellRemoval(): void {
+    const core = this.#core;
+    const { id, epoch } = core.self;
+    const record = { kind: "removed", epoch, id, remover: id } as const;
+    for (const entry of core.table.pick(core.random, 2 * core.options.gossipMembers)) {
+      core.send(entry, [record]);
+    }
+  }
+
+  /** Alone again, under a new cluster ID, with the old member ID. */
+  selfRemoved(): void {
+    const core = this.#core;
+    core.count("removed-self");
+    const othersGoOn = core.table.live.length > 0;
+    this.#activity.stop();
+    const clusterId = randomUuid(core.random.bytes(16));
+    // The epoch is kept: whoever adds us later may not know of this removal.
+    core.becomeAlone(clusterId, false, core.self.epoch);
+    core.setIncarnation(core.self.incarnation + 1);
+    core.viewChanged = true;
+    core.out.push({ kind: "reset", clusterId, othersGoOn });
+    core.persist(true);
+  }
+
+  /** Another process lives under this identity, and it stays with that one. */
+  stopAsDuplicate(): void {
+    const core = this.#core;
+    core.halted = true;
+    this.#activity.stop();
+    core.out.push({ kind: "duplicate" });
+    core.log("error", "another live process has this member's identity; not clustering", {
+      member: core.id,
+    });
+  }
+
+  /** Takes entries as they are, from disk or from the adder, without announcing them. */
+  remember(entries: readonly SyncEntry[]): void {
+    const core = this.#core;
+    for (const entry of entries) {
+      const id = entry.rank === REMOVED ? entry.id : entry.profile.id;
+      if (id === core.id || core.table.get(id) !== undefined) continue;
+      if (entry.rank === REMOVED) {
+        const state = { epoch: entry.epoch, incarnation: 0xffffffff, profile: undefined };
+        const added = core.table.add(id, { ...state, rank: REMOVED, reason: "silent" }, core.now);
+        added.remover = entry.remover;
+        continue;
+      }
+      // A suspicion does not survive its process: without its timer it would last for ever.
+      const rank = entry.rank === SUSPECT ? 0 : entry.rank;
+      const { version, profile, reason } = entry;
+      core.table.add(id, { ...version, rank, profile, reason }, core.now);
+    }
+    if (!this.#activity.hasStarted()) return;
+    for (const entry of core.table.all()) {
+      if (entry.rank === DEAD || entry.rank === LEFT) this.#syncer.heal(entry);
+    }
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * Takes packets in: opens and judges them, and hands each of their records to the part that it is for.
+ *
+ * A sender that is no member any more is informed of that, now and then.
+ */
+
+import { errorMessage } from "#lib/errors.ts";
+import { ANSWER_EVERY_MS, DATAGRAM_MAX } from "../../limits.ts";
+import { REMOVED } from "../../messages/message.ts";
+import { type GossipRecord, readRecord } from "../../messages/registry.ts";
+import { type Address, WireError } from "../../ports.ts";
+import type { Link, Links } from "../connections.ts";
+import type { Core } from "../core.ts";
+import type { Entry } from "../table.ts";
+import { Origin } from "./origin.ts";
+import type { Opened } from "./packet.ts";
+import { ReplayGuard } from "./replay-guard.ts";
+
+/** The receivers of records, by kind. */
+export type RecordHandlers = {
+  readonly [K in GossipRecord["kind"]]: (
+    record: Extract<GossipRecord, { kind: K }>,
+    origin: Origin,
+  ) => void;
+};
+
+export interface ReceptionOptions {
+  readonly handlers: RecordHandlers;
+  /** A ping or ack said nothing but what its sender's table comes to. */
+  readonly compareHash: (sender: Entry, high: number, low: number) => void;
+}
+
+export class Reception {
+  readonly #core: Core;
+  readonly #links: Links;
+  readonly #guard: ReplayGuard;
+  readonly #options: ReceptionOptions;
+
+  constructor(core: Core, links: Links, options: ReceptionOptions) {
+    this.#core = core;
+    this.#links = links;
+    this.#guard = new ReplayGuard(core);
+    this.#options = options;
+  }
+
+  /** Replay windows of senders that are no members. */
+  get strangers(): number {
+    return this.#guard.strangers;
+  }
+
+  reset(): void {
+    this.#guard.reset();
+  }
+
+  datagram(from: Address, bytes: Uint8Array): void {
+    const core = this.#core;
+    core.count("datagrams-received");
+    const opened = core.codec.open(bytes, DATAGRAM_MAX);
+    if (typeof opened === "string") {
+      core.count(`dropped-${opened}`);
+      core.keyWarnings.dropped(opened, from, core.now);
+      return;
+    }
+    if (opened.sender === core.id) {
+      core.count("dropped-own-id");
+      return;
+    }
+    if (!this.#isFresh(opened, from)) return;
+    core.count("datagrams-accepted");
+    core.codec.ring.saw(opened.key, core.now);
+    core.codec.heard(from, opened.keyless);
+    this.#read(opened, new Origin(core, this.#links, opened.sender, from, undefined));
+  }
+
+  /** A packet that came over a connection, which has judged it. */
+  frame(packet: Opened, link: Link): void {
+    this.#read(packet, new Origin(this.#core, this.#links, packet.sender, undefined, link));
+  }
+
+  /** Replay check of datagrams. Connections have their own counters. */
+  #isFresh(packet: Opened, from: Address): boolean {
+    const core = this.#core;
+    const entry = core.table.get(packet.sender);
+    const verdict = this.#guard.judge(packet, entry);
+    if (verdict === "fresh") return true;
+    if (verdict === "replay" && core.planted("no-replay-check")) return true;
+    core.count(`dropped-${verdict}`);
+    if (verdict === "old-boot") this.#answerSuperseded(entry, from);
+    return false;
+  }
+
+  /** The sender's identity is in use by a younger process; if the sender lives, it must know. */
+  #answerSuperseded(entry: Entry | undefined, from: Address): void {
+    const core = this.#core;
+    if (entry?.profile === undefined || !this.#mayAnswer(entry)) return;
+    const { epoch, incarnation, profile } = entry;
+    const version = { epoch, incarnation };
+    core.sendUdp(from, [{ kind: "alive", version, profile }], undefined, false);
+  }
+
+  #mayAnswer(entry: Entry): boolean {
+    const path = this.#core.path(entry);
+    if (this.#core.now - path.answeredAt < ANSWER_EVERY_MS) return false;
+    path.answeredAt = this.#core.now;
+    return true;
+  }
+
+  #read(packet: Opened, origin: Origin): void {
+    const core = this.#core;
+    const { records } = packet;
+    const { life } = core;
+    let count = 0;
+    let hash: { readonly hashHigh: number; readonly hashLow: number } | undefined;
+    try {
+      while (records.left > 0 && !core.halted && core.life === life) {
+        const record = readRecord(records, core.ids);
+        count++;
+        if (record === undefined) {
+          core.count("records-unknown");
+          continue;
+        }
+        if (record.kind === "ping" || record.kind === "ack") hash = record;
+        this.#handle(record, origin);
+      }
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      core.count("dropped-malformed");
+      core.log("debug", "malformed record", { member: packet.sender, err: errorMessage(error) });
+    }
+    const entry = core.table.get(packet.sender);
+    if (entry === undefined || core.life !== life) return;
+    entry.heardAt = core.now;
+    if (entry.rank === REMOVED) this.#answerRemoved(entry, origin);
+    else if (hash !== undefined && count === 1) {
+      this.#options.compareHash(entry, hash.hashHigh, hash.hashLow);
+    }
+  }
+
+  #handle<K extends GossipRecord["kind"]>(
+    record: Extract<GossipRecord, { kind: K }>,
+    origin: Origin,
+  ): void {
+    const handler = this.#options.handlers[record.kind as K] as (
+      r: typeof record,
+      o: Origin,
+    ) => void;
+    handler(record, origin);
+  }
+
+  #answerRemoved(entry: Entry, origin: Origin): void {
+    if (origin.link === undefined && !this.#mayAnswer(entry)) return;
+    const { id, epoch } = entry;
+    this.#core.count("removed-answers");
+    const remover = entry.remover ?? this.#core.id;
+    origin.reply([{ kind: "removed", epoch, id, remover }]);
+  }
+}

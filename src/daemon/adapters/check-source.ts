@@ -1,0 +1,88 @@
+/** Self-tests of databases that speak PromQL, clouds, orchestrators and places where scrapers find targets: does it let us in? */
+
+import type { Asking } from "#clients/cloud/request.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { discovererOf } from "../discoverers.ts";
+import { DISCOVERY_SECTIONS } from "../discovery-sections.ts";
+import { kubernetesOf, swarmOf } from "./cloud-access.ts";
+import { prometheusChecks } from "./prometheus-queries.ts";
+
+type Check = () => Promise<void>;
+
+/**
+ * `name`: the section; `id`: its element, or that scraper; "" = all that are enabled. Rejects with why one cannot be used.
+ */
+export async function checkSource(
+  { name, id }: { readonly name: string; readonly id: string },
+  config: DaemonConfig,
+  asking: Asking,
+): Promise<void> {
+  const checks = checksOf(name, config, asking).filter(([own]) => id === "" || own === id);
+  if (checks.length === 0) {
+    throw new Error(absent(name, id));
+  }
+  for (const [own, check] of checks) {
+    try {
+      await check();
+    } catch (error) {
+      throw checks.length === 1 ? error : new Error(`${own}: ${errorMessage(error)}`);
+    }
+  }
+}
+
+/** The reason why nothing was checked; for orchestrators in the words that clients know. */
+function absent(name: string, id: string): string {
+  if (name === "kubernetes") return `unknown kubernetes cluster ${JSON.stringify(id || "default")}`;
+  if (name === "swarm") return `unknown swarm cluster ${JSON.stringify(id)}`;
+  return `no [[${name}]] ${id === "" ? "" : `${JSON.stringify(id)} `}is enabled`;
+}
+
+/** Of each enabled element. */
+function checksOf(
+  name: string,
+  config: DaemonConfig,
+  asking: Asking,
+): readonly (readonly [id: string, check: Check])[] {
+  switch (name) {
+    case "kubernetes":
+      return enabled(config.kubernetes).map((element) => [
+        element.id,
+        async () => (await kubernetesOf(element)).check(asking),
+      ]);
+    case "swarm":
+      return enabled(config.swarm).map((element) => [
+        element.id,
+        async () => (await swarmOf(element)).check(asking),
+      ]);
+    case "prometheus":
+      return prometheusChecks(config, asking.clock, asking.signal ?? new AbortController().signal);
+    case "scraper":
+      return enabled(config.scraper).map((section) => {
+        const of = { service: section["discoverer-service"], id: section["discoverer-id"] };
+        return [section.name, () => findTargets(of, config, asking)];
+      });
+    default: {
+      const service = DISCOVERY_SECTIONS.find((known) => known === name);
+      if (service === undefined) return [];
+      return enabled<{ readonly enabled: boolean; readonly id: string }>(config[service]).map(
+        ({ id }) => [id, () => findTargets({ service, id }, config, asking)],
+      );
+    }
+  }
+}
+
+const enabled = <E extends { readonly enabled: boolean }>(elements: readonly E[]): readonly E[] =>
+  elements.filter((element) => element.enabled);
+
+async function findTargets(
+  of: { readonly service: string; readonly id: string },
+  config: DaemonConfig,
+  { clock }: Asking,
+): Promise<void> {
+  const discoverer = await discovererOf(of, config, clock);
+  const problems: string[] = [];
+  const groups = await discoverer.find((problem) => problems.push(problem));
+  if (problems.length > 0) throw new Error(problems.join("; "));
+  if (groups.every(({ targets }) => targets.length === 0)) throw new Error("it names no targets");
+}

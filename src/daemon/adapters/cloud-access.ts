@@ -1,0 +1,63 @@
+/** Opens the APIs of clouds and orchestrators by their sections, for scaling and for finding targets. */
+
+import { type AwsAccess, AwsApi } from "#clients/cloud/aws.ts";
+import {
+  type AwsCredentials,
+  credentialsFile,
+  environmentKeys,
+  givenKeys,
+  profileKeys,
+  RoleKeys,
+} from "#clients/cloud/aws-credentials.ts";
+import { SwarmApi } from "#clients/cloud/docker.ts";
+import { accessFromPod, KubernetesApi } from "#clients/cloud/kubernetes.ts";
+import { readTlsFiles } from "#clients/tls-files.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import { tlsOf } from "./tls-of.ts";
+
+type Element<N extends "kubernetes" | "swarm" | "ec2"> = DaemonConfig[N][number];
+
+/** Rejects when what it needs cannot be read. */
+export async function kubernetesOf(element: Element<"kubernetes">): Promise<KubernetesApi> {
+  if (element["in-cluster"]) return new KubernetesApi(await accessFromPod(process.env));
+  const files = { ca: element["ca-path"], cert: "", key: "", insecureSkipVerify: false };
+  return new KubernetesApi({
+    servers: element["api-servers"],
+    token: () => Promise.resolve(element.token),
+    tls: await readTlsFiles(files),
+  });
+}
+
+export async function swarmOf(element: Element<"swarm">): Promise<SwarmApi> {
+  return new SwarmApi({ servers: element.servers, tls: await tlsOf(element) });
+}
+
+export function awsOf(element: Element<"ec2">): AwsApi {
+  const access: AwsAccess = {
+    region: element.region,
+    endpoint: element.endpoint,
+    credentials: awsCredentials(element),
+  };
+  return new AwsApi(access);
+}
+
+/** Credentials of the section come first; the rest follows the order of Amazon's own programs. */
+export function awsCredentials(
+  element: Pick<
+    Element<"ec2">,
+    "access-key" | "secret-key" | "instance-role" | "metadata-endpoint" | "profile"
+  >,
+  env: Readonly<Record<string, string | undefined>> = process.env,
+): AwsCredentials {
+  if (element["access-key"] !== "") {
+    return givenKeys({
+      accessKeyId: element["access-key"],
+      secretAccessKey: element["secret-key"],
+    });
+  }
+  if (element["instance-role"]) return new RoleKeys(element["metadata-endpoint"]);
+  const keys = element.profile === "" ? environmentKeys(env) : undefined;
+  if (keys !== undefined) return givenKeys(keys);
+  const profile = element.profile || env["AWS_PROFILE"] || "default";
+  return profileKeys(profile, credentialsFile(env));
+}

@@ -1,0 +1,243 @@
+/**
+ * The engine's outside, made of the configuration and the clients: queries, point writers, posts, sideload files, UDFs,
+ * clusters to scale.
+ *
+ * Everything is looked up in the configuration in force when it is used, so a change through the API counts
+ * with the next query or write. Queries of all tasks to one database share a number of places (`[task]
+ * batch-query-concurrency`), because each costs it a scan; one that hangs holds up none to others.
+ */
+
+import type { BlockList } from "node:net";
+import { BatchQuery } from "#clients/influx/batch-query.ts";
+import { InfluxClient } from "#clients/influx/client.ts";
+import { FluxCsvReader } from "#clients/influx/flux-csv.ts";
+import { InfluxSink } from "#clients/influx/point-sink.ts";
+import { tokenMaker } from "#clients/influx/shared-secret.ts";
+import { streamSeries } from "#clients/influx/stream-series.ts";
+import { Pace } from "#clients/pace.ts";
+import { SideloadSources } from "#clients/sideload-sources.ts";
+import { milliseconds } from "#config/cluster-settings.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import { defaultInfluxdb, type InfluxdbConfig } from "#config/sections/influxdb.ts";
+import {
+  type BatchSource,
+  type FluxSpec,
+  type HttpPoster,
+  type OpenFluxQuery,
+  type OpenPromQuery,
+  type OpenQuery,
+  type OutsidePorts,
+  type PointSink,
+  type PointSinkSpec,
+  type PointWriter,
+  type PostEndpoint,
+  type PromSpec,
+  type QuerySpec,
+  type ScalerSource,
+  type TakeSeries,
+  type UdfSource,
+  UnknownInfluxdb,
+} from "#engine/io-ports.ts";
+import { influxClientOptions } from "#ingest/subscriptions/config.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import type { Random } from "#lib/random.ts";
+import { Slots } from "#lib/semaphore.ts";
+import { formatTime } from "#lib/time.ts";
+import type { RawQueries } from "#tasks/recordings/record-query.ts";
+import type { SharedDuties } from "../cluster/open-cluster.ts";
+import { isBlocked } from "./cidrs.ts";
+import { OutsidePosts } from "./outside-posts.ts";
+import { PrometheusQueries } from "./prometheus-queries.ts";
+import { Scalers } from "./scalers.ts";
+import { sideloadDocument } from "./sideload-document.ts";
+
+export interface OutsideOptions {
+  /** The configuration in force; sections that change come as new objects. */
+  config(): DaemonConfig;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly udfs: UdfSource;
+  /** Addresses that posts must not reach; `undefined` = no limit. */
+  readonly blocked: BlockList | undefined;
+  readonly duties: SharedDuties;
+}
+
+export class Outside implements OutsidePorts {
+  readonly queries: BatchSource & RawQueries;
+  readonly prometheus: PrometheusQueries;
+  readonly points: PointWriter;
+  readonly posts: HttpPoster;
+  readonly sideloads: SideloadSources;
+  readonly udfs: UdfSource;
+  readonly scalers: ScalerSource;
+
+  constructor(options: OutsideOptions) {
+    const clients = new InfluxClients(options);
+    const { clock, blocked, udfs } = options;
+    this.udfs = udfs;
+    this.scalers = new Scalers(options);
+    const guard =
+      blocked === undefined ? {} : { isBlocked: (address: string) => isBlocked(blocked, address) };
+    this.prometheus = new PrometheusQueries(options);
+    this.queries = new Queries(options, clients, this.prometheus);
+    this.points = new Writers(options, clients);
+    const posts = new OutsidePosts({ clock, guard, endpoints: () => options.config().httppost });
+    this.posts = posts;
+    const endpoint = (name: string): PostEndpoint | undefined => posts.endpoint(name);
+    this.sideloads = new SideloadSources({
+      clock,
+      get: (source) => sideloadDocument(source, { endpoint, clock, guard }),
+    });
+  }
+}
+
+/** A client per `[[influxdb]]` element, made when it is first needed. */
+class InfluxClients {
+  readonly #options: OutsideOptions;
+  readonly #known = new WeakMap<InfluxdbConfig, InfluxClient>();
+
+  constructor(options: OutsideOptions) {
+    this.#options = options;
+  }
+
+  /** "" = the default one. Throws `Error` when there is none, or its TLS files are unreadable. */
+  get(name: string): InfluxClient {
+    const element = this.#element(name);
+    let client = this.#known.get(element);
+    if (client === undefined) {
+      client = this.#make(element);
+      this.#known.set(element, client);
+    }
+    return client;
+  }
+
+  #element(name: string): InfluxdbConfig {
+    const elements = this.#options.config().influxdb;
+    if (name === "") {
+      const element = defaultInfluxdb(elements);
+      if (element === undefined) throw new UnknownInfluxdb(name);
+      return element;
+    }
+    const element = elements.find((one) => one.name === name && one.enabled);
+    if (element === undefined) throw new UnknownInfluxdb(name);
+    return element;
+  }
+
+  #make(element: InfluxdbConfig): InfluxClient {
+    const { clock, config } = this.#options;
+    const secret = config().http["shared-secret"];
+    const signs = element["http-shared-secret"] && secret !== "";
+    const bearer = signs ? { bearer: tokenMaker(clock, element.username, secret) } : {};
+    return new InfluxClient({ ...influxClientOptions(element), ...bearer }, clock);
+  }
+}
+
+class Queries implements BatchSource, RawQueries {
+  readonly #clients: InfluxClients;
+  readonly #options: OutsideOptions;
+  readonly #slots = new WeakMap<InfluxClient, Slots>();
+  readonly #prometheus: PrometheusQueries;
+
+  constructor(options: OutsideOptions, clients: InfluxClients, prometheus: PrometheusQueries) {
+    this.#clients = clients;
+    this.#prometheus = prometheus;
+    this.#options = options;
+  }
+
+  get jitterMs(): number {
+    return milliseconds(this.#options.config().task["batch-query-jitter"]);
+  }
+
+  query({ text, dimensions, fill, cluster }: QuerySpec): OpenQuery {
+    const query = new BatchQuery(text, { dimensions, fill });
+    this.#clients.get(cluster);
+    const [first] = query.sources;
+    const source = first === undefined ? {} : { source: first };
+    return {
+      sources: query.sources,
+      run: ({ start, stop, groupOffset }, take, signal) => {
+        const asked = query.text(start, stop, groupOffset);
+        const pace = new Pace(this.#options.clock);
+        return this.#inTurn(cluster, signal, (client) =>
+          streamSeries(client, asked, take, { pace, signal, ...source }),
+        );
+      },
+    };
+  }
+
+  run(
+    { text, cluster, ...source }: Parameters<RawQueries["run"]>[0],
+    take: TakeSeries,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const pace = new Pace(this.#options.clock);
+    return this.#inTurn(cluster, signal, (client) =>
+      streamSeries(client, text, take, { pace, signal, ...source }),
+    );
+  }
+
+  /** Rejects with `Error` when there is no such InfluxDB. */
+  async #inTurn(
+    cluster: string,
+    signal: AbortSignal,
+    work: (client: InfluxClient) => Promise<void>,
+  ): Promise<void> {
+    const client = this.#clients.get(cluster);
+    let slots = this.#slots.get(client);
+    if (slots === undefined) {
+      slots = new Slots(this.#options.config().task["batch-query-concurrency"]);
+      this.#slots.set(client, slots);
+    }
+    await slots.run(() => work(client), signal);
+  }
+
+  prom(spec: PromSpec): OpenPromQuery {
+    return this.#prometheus.open(spec);
+  }
+
+  flux({ text, cluster, org, orgId }: FluxSpec): OpenFluxQuery {
+    this.#clients.get(cluster);
+    return {
+      run: (time, take, signal) => {
+        const now = formatTime(time.ms, time.ns);
+        return this.#inTurn(cluster, signal, async (client) => {
+          const reader = new FluxCsvReader(time);
+          const pace = new Pace(this.#options.clock);
+          await client.fluxStream(
+            { script: text, org, orgId, now },
+            async (piece) => {
+              for (const series of reader.push(piece)) await take(series);
+              await pace.step();
+            },
+            signal,
+          );
+          for (const series of reader.end()) await take(series);
+        });
+      },
+    };
+  }
+}
+
+class Writers implements PointWriter {
+  readonly #options: OutsideOptions;
+  readonly #clients: InfluxClients;
+
+  constructor(options: OutsideOptions, clients: InfluxClients) {
+    this.#options = options;
+    this.#clients = clients;
+  }
+
+  open(spec: PointSinkSpec): PointSink {
+    const { clock, random, log } = this.#options;
+    const { cluster, task, node } = spec;
+    this.#clients.get(cluster);
+    return new InfluxSink(spec, {
+      client: () => this.#clients.get(cluster),
+      log: log.with({ task, node }),
+      clock,
+      random,
+    });
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * The `[[prometheus]]` elements as queryProm nodes ask them.
+ *
+ * Each has places of its own (`[task] batch-query-concurrency`), so that one that hangs holds up no question to another.
+ */
+
+import {
+  askPrometheus,
+  mistakeInQuery,
+  namesInPrometheus,
+  type PrometheusAccess,
+} from "#clients/prometheus/prometheus.ts";
+import { milliseconds } from "#config/cluster-settings.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import { defaultPrometheus, type PrometheusConfig } from "#config/sections/prometheus.ts";
+import type { AnswerEnd, OpenPromQuery, PromRange, PromSpec } from "#engine/io-ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import { Slots } from "#lib/semaphore.ts";
+import { addDuration, type Time } from "#lib/time.ts";
+import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "../limits.ts";
+import { tlsOf } from "./tls-of.ts";
+
+export interface PrometheusOptions {
+  /** The configuration in force. */
+  config(): DaemonConfig;
+  readonly clock: Clock;
+}
+
+export class PrometheusQueries {
+  readonly #options: PrometheusOptions;
+  readonly #slots = new Map<string, Slots>();
+  /** Databases that did not answer a check are not asked for a while. */
+  readonly #silentUntilMs = new Map<string, number>();
+
+  constructor(options: PrometheusOptions) {
+    this.#options = options;
+  }
+
+  /** Throws `Error` when no such element is enabled. */
+  open({ text, cluster }: PromSpec): OpenPromQuery {
+    prometheusOf(this.#options.config(), cluster);
+    return {
+      run: (range, take, signal) => {
+        const element = prometheusOf(this.#options.config(), cluster);
+        const ask = async (): Promise<AnswerEnd> => {
+          const { clock } = this.#options;
+          const access = await accessOf(element);
+          return askPrometheus(access, questionOf(text, range), take, { clock, signal });
+        };
+        return this.#slotsOf(element).run(ask, signal);
+      },
+    };
+  }
+
+  /** The mistake that the database finds in a query. `undefined`: it finds none, or does not answer in time. */
+  async mistakeIn({ text, cluster }: PromSpec): Promise<string | undefined> {
+    const { clock, config } = this.#options;
+    const element = prometheusOf(config(), cluster);
+    if (clock.monoMs() < (this.#silentUntilMs.get(element.name) ?? 0)) return undefined;
+    const { signal } = new AbortController();
+    try {
+      const access = { ...(await accessOf(element)), timeoutMs: PROM_CHECK_MS };
+      return await mistakeInQuery(access, text, { clock, signal });
+    } catch {
+      this.#silentUntilMs.set(element.name, clock.monoMs() + PROM_CHECK_PAUSE_MS);
+      return undefined;
+    }
+  }
+
+  /** Names of those that are enabled, the default one first. */
+  get databases(): readonly string[] {
+    const { prometheus } = this.#options.config();
+    const first = defaultPrometheus(prometheus)?.name;
+    const names = prometheus.filter(({ enabled }) => enabled).map(({ name }) => name);
+    return names.sort((a, b) => Number(b === first) - Number(a === first));
+  }
+
+  /** Metrics that a database has, or labels of one. Rejects with `Error`. */
+  async names(database: string, metric: string | undefined, signal: AbortSignal) {
+    const access = await accessOf(prometheusOf(this.#options.config(), database));
+    return namesInPrometheus(access, metric, { clock: this.#options.clock, signal });
+  }
+
+  #slotsOf({ name }: PrometheusConfig): Slots {
+    let slots = this.#slots.get(name);
+    if (slots === undefined) {
+      slots = new Slots(this.#options.config().task["batch-query-concurrency"]);
+      this.#slots.set(name, slots);
+    }
+    return slots;
+  }
+}
+
+/** By name; "" = the default one. Throws `Error` when there is none. */
+function prometheusOf({ prometheus }: DaemonConfig, name: string): PrometheusConfig {
+  const element =
+    name === ""
+      ? defaultPrometheus(prometheus)
+      : prometheus.find((one) => one.name === name && one.enabled);
+  if (element !== undefined) return element;
+  const which = name === "" ? "" : ` ${JSON.stringify(name)}`;
+  throw new Error(`no [[prometheus]]${which} is configured and enabled`);
+}
+
+/** Rejects when a TLS file cannot be read. */
+async function accessOf(element: PrometheusConfig): Promise<PrometheusAccess> {
+  const { url, token, username, password, headers, timeout } = element;
+  const basic = Buffer.from(`${username}:${password}`).toString("base64");
+  const login = token !== "" ? `Bearer ${token}` : username !== "" ? `Basic ${basic}` : "";
+  return {
+    url,
+    headers: { ...(login === "" ? {} : { Authorization: login }), ...headers },
+    timeoutMs: milliseconds(timeout),
+    tls: await tlsOf(element),
+  };
+}
+
+function questionOf(
+  query: string,
+  { time, steps }: PromRange,
+): Parameters<typeof askPrometheus>[1] {
+  if (steps === undefined) return { path: "/api/v1/query", params: { query, time: seconds(time) } };
+  const { count, distance } = steps;
+  const length = -(count - 1) * Number(distance);
+  const start = addDuration(time.ms, time.ns, length);
+  const step = String(Number(distance) / 1e9);
+  // VictoriaMetrics would move the times for its cache. Other databases pass over the parameter.
+  const params = { query, start: seconds(start), end: seconds(time), step, nocache: "1" };
+  return { path: "/api/v1/query_range", params };
+}
+
+/** Since 1970. */
+function seconds({ ms }: Time): string {
+  return (ms / 1000).toFixed(3);
+}
+
+/** Asks each enabled element, or that of this name, for a number. Rejects with why it does not give it. */
+export function prometheusChecks(
+  { prometheus }: DaemonConfig,
+  clock: Clock,
+  signal: AbortSignal,
+): readonly (readonly [name: string, check: () => Promise<void>])[] {
+  return prometheus
+    .filter(({ enabled }) => enabled)
+    .map((element) => [
+      element.name,
+      async () => {
+        const question = questionOf("vector(1)", { time: clock.now() });
+        let points = 0;
+        const take = (series: { readonly size: number }): Promise<void> => {
+          points += series.size;
+          return Promise.resolve();
+        };
+        await askPrometheus(await accessOf(element), question, take, { clock, signal });
+        if (points !== 1) throw new Error("it has no answer to vector(1)");
+      },
+    ]);
+}

@@ -1,0 +1,101 @@
+/**
+ * Reads and changes the sizes that autoscale nodes control: workloads of `[kubernetes]`, services of `[[swarm]]`, groups
+ * of `[[ec2]]`.
+ *
+ * Each request looks up its element in the configuration in force, so a change through the API holds at once.
+ */
+
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import type { Scaler, ScalerSource, ScalerSpec } from "#engine/io-ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { SharedDuties } from "../cluster/open-cluster.ts";
+import type { Scalable } from "./scalable.ts";
+
+export interface ScalerOptions {
+  config(): Pick<DaemonConfig, ScalerSpec["target"]>;
+  readonly clock: Clock;
+  readonly duties: SharedDuties;
+}
+
+const NOBODYS_DUTIES: SharedDuties = {
+  share() {},
+  end() {},
+  actingFor: () => "alone",
+  done() {},
+  times: () => Promise.resolve(new Map()),
+};
+
+type Apis = typeof import("./scalable.ts");
+
+export class Scalers implements ScalerSource {
+  readonly #options: ScalerOptions;
+  /** By element; a changed one is another object. */
+  readonly #known = new WeakMap<object, Promise<Scalable>>();
+
+  constructor(options: ScalerOptions) {
+    this.#options = options;
+  }
+
+  open({ target, cluster, task, node, isReplay }: ScalerSpec): Scaler {
+    this.#find(target, cluster);
+    const { clock } = this.#options;
+    const duties = isReplay ? NOBODYS_DUTIES : this.#options.duties;
+    const topic = `main:${task}:${node}`;
+    duties.share(topic);
+    return {
+      duty: () => duties.actingFor(topic),
+      size: async (resource, signal) =>
+        (await this.#find(target, cluster)()).size(resource, { clock, signal }),
+      resize: async (resource, copies, signal) =>
+        (await this.#find(target, cluster)()).resize(resource, copies, { clock, signal }),
+      done: (what, atMs) => duties.done(topic, what, atMs),
+      times: () => duties.times(topic),
+      close: () => duties.end(topic),
+    };
+  }
+
+  /** Throws `Error` when there is no such element. */
+  #find(target: ScalerSpec["target"], cluster: string): () => Promise<Scalable> {
+    const { kubernetes, swarm, ec2 } = this.#options.config();
+    switch (target) {
+      case "kubernetes":
+        return this.#making(elementOf(kubernetes, target, cluster), (apis, of) =>
+          apis.workloadsOf(of),
+        );
+      case "swarm":
+        return this.#making(elementOf(swarm, target, cluster), (apis, of) => apis.servicesOf(of));
+      case "ec2":
+        return this.#making(elementOf(ec2, target, cluster), (apis, of) => apis.groupsOf(of));
+    }
+  }
+
+  #making<E extends object>(
+    element: E,
+    make: (apis: Apis, element: E) => Promise<Scalable>,
+  ): () => Promise<Scalable> {
+    return () => {
+      let api = this.#known.get(element);
+      if (api === undefined) {
+        api = import("./scalable.ts").then((apis) => make(apis, element));
+        this.#known.set(element, api);
+        // A file that is missing may be there next time.
+        api.catch(() => this.#known.delete(element));
+      }
+      return api;
+    };
+  }
+}
+
+/** "" = the one without an ID, or the only one. Throws `Error` when there is none. */
+function elementOf<E extends { readonly enabled: boolean; readonly id: string }>(
+  elements: readonly E[],
+  section: string,
+  id: string,
+): E {
+  const enabled = elements.filter((element) => element.enabled);
+  const only = id === "" && enabled.length === 1 ? enabled[0] : undefined;
+  const element = enabled.find((one) => one.id === id) ?? only;
+  if (element !== undefined) return element;
+  const which = id === "" ? "" : ` with id = ${JSON.stringify(id)}`;
+  throw new Error(`there is no enabled [[${section}]]${which}`);
+}

@@ -1,0 +1,63 @@
+/** Documents of sideload sources that are no files: a URL, or an endpoint of `[[httppost]]` by its name. */
+
+import { SIDELOAD_FILE_BYTES_MAX } from "#clients/limits.ts";
+import type { PostEndpoint } from "#engine/io-ports.ts";
+import type { AddressGuard } from "#handlers/http/allowed-address.ts";
+import { connectionError, fetchGuarded } from "#handlers/http/http-sender.ts";
+import { secretsOfUrl, withoutSecrets } from "#handlers/options/secrets.ts";
+import type { Clock } from "#lib/clock.ts";
+import { POST_MS_MAX } from "../limits.ts";
+
+export interface DocumentOptions {
+  endpoint(name: string): PostEndpoint | undefined;
+  readonly clock: Clock;
+  readonly guard: AddressGuard;
+}
+
+/** Asks once. Rejects with a reason that holds no secrets. */
+export async function sideloadDocument(
+  source: string,
+  options: DocumentOptions,
+): Promise<Uint8Array> {
+  const { clock, guard } = options;
+  const isUrl = /^https?:\/\//i.test(source);
+  const target = isUrl ? { url: source, headers: {} } : options.endpoint(source);
+  if (target === undefined) {
+    throw new Error(`sideload: no [[httppost]] endpoint ${JSON.stringify(source)} is configured`);
+  }
+  const { url, headers } = target;
+  const secrets = [...secretsOfUrl(url), ...Object.values(headers).filter((v) => v.length >= 6)];
+  const late = new AbortController();
+  const cancel = clock.after(POST_MS_MAX, () =>
+    late.abort(new Error(`no answer within ${POST_MS_MAX / 1000}s`)),
+  );
+  try {
+    const answer = await fetchGuarded(
+      guard,
+      { method: "GET", url, headers, body: "" },
+      late.signal,
+    );
+    if (!answer.ok) throw new Error(`the answer is ${answer.status}`);
+    return await bounded(answer);
+  } catch (error) {
+    const why = withoutSecrets(connectionError(error, late.signal), secrets);
+    throw new Error(`sideload: failed to read ${withoutSecrets(source, secrets)}: ${why}`, {
+      cause: error,
+    });
+  } finally {
+    cancel();
+  }
+}
+
+async function bounded(answer: Response): Promise<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let size = 0;
+  for await (const part of answer.body ?? []) {
+    size += part.length;
+    if (size > SIDELOAD_FILE_BYTES_MAX) {
+      throw new Error(`the document is larger than ${SIDELOAD_FILE_BYTES_MAX} bytes`);
+    }
+    parts.push(part);
+  }
+  return Buffer.concat(parts, size);
+}

@@ -1,0 +1,154 @@
+/** Opens the parts that watch alerting itself: alerts on the topic `kapacitor`, and the calls to an outside service. */
+
+import { dirname } from "node:path";
+import { INFO } from "#alert/level.ts";
+import { milliseconds } from "#config/cluster-settings.ts";
+import { byteSize } from "#config/sections/shared.ts";
+import type { AlertRates } from "#health/alert-rates.ts";
+import { InputTroubles } from "#health/checks/inputs.ts";
+import { MachineTroubles } from "#health/checks/machine.ts";
+import { memberTroubles } from "#health/checks/members.ts";
+import { type RotaSources, RotaTroubles } from "#health/checks/rotas.ts";
+import { TaskTroubles } from "#health/checks/tasks.ts";
+import { TROUBLES_MAX } from "#health/health-issue.ts";
+import { Heartbeat } from "#health/heartbeat.ts";
+import { SelfAlerts } from "#health/self-monitoring.ts";
+import type { Closers } from "#lib/closers.ts";
+import type { OpenCluster } from "../cluster/open-cluster.ts";
+import type { PointInputs } from "../inputs/point-inputs.ts";
+import type { Alerting } from "./alerting.ts";
+import type { Base } from "./base.ts";
+import type { Engine } from "./engine.ts";
+import type { Subscribing } from "./subscriptions.ts";
+import type { Tasks } from "./tasks.ts";
+
+export interface WatchedParts {
+  readonly base: Base;
+  readonly alerting: Alerting;
+  readonly cluster: OpenCluster;
+  readonly engine: Engine;
+  readonly tasks: Tasks;
+  readonly subscribing: Subscribing;
+  readonly inputs: PointInputs;
+}
+
+export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
+  const { base, alerting, cluster } = parts;
+  const { config, run } = base;
+  const { alert } = config;
+  const inputs = inputTroubles(parts);
+  const machine = new MachineTroubles(
+    dirname(config.storage.boltdb),
+    {
+      diskFreeMin: byteSize(alert["disk-free-min"]) ?? 0,
+      memoryFreeMin: byteSize(alert["memory-free-min"]) ?? 0,
+    },
+    () => localMember(cluster),
+  );
+  const tasks = taskTroubles(parts);
+  const rotas = new RotaTroubles(rotaSources(parts), () => run.clock.now().ms);
+  const lateMs = milliseconds(alert["late-after"]);
+  const members = { watch: cluster.watch, view: () => cluster.membership.view() };
+  const watch = new SelfAlerts({
+    clock: run.clock,
+    alerts: alerting.alerts,
+    settings: { lateMs, lastingMs: milliseconds(alert["trouble-after"]) },
+    lasting: [
+      (nowMs) => tasks.look(nowMs),
+      (nowMs) => inputs.look(nowMs),
+      () => memberTroubles(members, milliseconds(alert["clock-difference-max"])),
+    ],
+    immediate: [
+      () => machine.look(),
+      (nowMs) => rotas.look(nowMs),
+      () => busyTasks(alerting.rates, alert["alerts-per-hour-max"]),
+    ],
+  });
+  cluster.troubles.start(watch);
+  closers.push(() => cluster.troubles.close());
+  openHeartbeat(parts, inputs, lateMs, closers);
+}
+
+/** Each member says which ways do not work from where it is. */
+function rotaSources({ alerting, cluster: { oncall } }: WatchedParts): RotaSources {
+  return {
+    rotas: () => oncall.rotas(),
+    roster: oncall.roster,
+    comingProblems: () => oncall.comingProblems(alerting.alerts.reports.handlerHealth()),
+  };
+}
+
+function localMember({ membership }: OpenCluster): { readonly id: string; readonly name: string } {
+  const { members, localId } = membership.view();
+  const name = members.find(({ id }) => id === localId)?.apiAddress ?? localId;
+  return { id: localId, name };
+}
+
+function inputTroubles({ base, engine, subscribing, inputs }: WatchedParts): InputTroubles {
+  const { config } = base;
+  const sources = {
+    ownDatabase: config.stats.database,
+    ingress: () => engine.engine.ingress(),
+    broken: () => [
+      ...subscribing.subscriptions.silent.map((name) => ({
+        name,
+        problem: "cannot send its writes to this member",
+      })),
+      ...(inputs.problems?.() ?? []),
+      ...(inputs.behind?.() ?? []).map((name) => ({ name, problem: "is read far too late" })),
+    ],
+  };
+  return new InputTroubles(sources, milliseconds(config.alert["silent-after"]));
+}
+
+function taskTroubles({ base, engine, tasks }: WatchedParts): TaskTroubles {
+  const host = engine.engine;
+  return new TaskTroubles(
+    {
+      works: () => host.works(),
+      trouble: (task) => host.trouble(task),
+      ingress: () => host.ingress(),
+      failing: () => tasks.tasks.failing(TROUBLES_MAX),
+    },
+    10 * milliseconds(base.config.alert["trouble-after"]),
+  );
+}
+
+function busyTasks(rates: AlertRates, max: number) {
+  if (max === 0) return [];
+  return rates.above(max).map(([name, alerts]) => {
+    const message = `The task ${name} has raised ${alerts} alerts in the last hour`;
+    return { kind: "rule", name, level: INFO, message };
+  });
+}
+
+function openHeartbeat(
+  { base, alerting }: WatchedParts,
+  inputs: InputTroubles,
+  lateMs: number,
+  closers: Closers,
+): void {
+  const { config, run, log } = base;
+  const { url, interval, "fail-url": failUrl, "points-within": within } = config.heartbeat;
+  if (url === "") return;
+  const { clock } = run;
+  const startMs = clock.monoMs();
+  const heartbeat = new Heartbeat({
+    clock,
+    log: log.with({ service: "heartbeat" }),
+    settings: {
+      url,
+      failUrl,
+      intervalMs: milliseconds(interval),
+      pointsWithinMs: milliseconds(within),
+    },
+    directory: dirname(config.storage.boltdb),
+    pointsAgeMs: () => clock.monoMs() - (inputs.lastPointMs ?? startMs),
+    lateAlerts: () =>
+      [...alerting.alerts.reports.handlerTroubles(lateMs)].filter(
+        ({ waitedMs }) => waitedMs > lateMs,
+      ).length,
+  });
+  heartbeat.open();
+  closers.push(() => heartbeat.close());
+}

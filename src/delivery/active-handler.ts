@@ -1,0 +1,382 @@
+/**
+ * A handler attached to a topic: its checked definition, its queue and its counters.
+ *
+ * A definition this member cannot run (a kind or option of a newer version, a file that is gone) stays attached as
+ * *broken*: its sends end at once as `retry`, so that another owner may do them, and the reason is shown.
+ */
+
+import type { StepPolicy } from "#alert/escalation-policy.ts";
+import type { AlertEvent, EventState } from "#alert/event.ts";
+import type {
+  Delivery,
+  Handler,
+  HandlerKind,
+  HandlerServices,
+  HandlerSpec,
+} from "#alert/handler.ts";
+import { type CheckedHandler, HANDLER_DISABLED } from "#alert/handler-kinds.ts";
+import { type Level, OK } from "#alert/level.ts";
+import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
+import type { Outcome } from "#alert/outcome.ts";
+import type { ReceiverPace } from "#alert/ports.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { withoutAckTokens } from "#lib/http/ack-path.ts";
+import type { StopReason } from "./deliver.ts";
+import type { OpenGroup } from "./grouping/group-table.ts";
+import { Grouping } from "./grouping/grouper.ts";
+import { type DeliveryCounters, HandlerQueue, type QueueParts } from "./handler-queue.ts";
+import type { Notification } from "./notification.ts";
+import { type Addresses, toldEvent, withAddress, withReason } from "./outgoing-event.ts";
+import type { WaitReason } from "./reports/waits.ts";
+import { Fit } from "./template-status.ts";
+
+/** A handler's work, as the API shows it. */
+export interface HandlerReport extends Readonly<DeliveryCounters> {
+  readonly topic: string;
+  readonly id: string;
+  readonly kind: string;
+  /** Events that a stage stopped before sending, by reason. */
+  readonly stopped: Readonly<Record<StopReason, number>>;
+  /** The reason why the handler cannot run here; empty when it can. */
+  readonly broken: string;
+  readonly health: HandlerCondition;
+  /** The time between two requests that the receiver accepts, ms; 0 = it has not asked for fewer lately. */
+  readonly gapMs: number;
+  /** Groups of events that wait to be sent in one message; absent where the handler has no groups. */
+  readonly groups?: readonly OpenGroup[];
+}
+
+/**
+ * `unused`: nothing was sent yet. `slow`: the receiver is well, takes less than there is, and events wait. `failing`: the last
+ * attempt failed. `broken`: it cannot run here.
+ */
+export type HandlerCondition = (typeof HANDLER_CONDITIONS)[number];
+
+/** From well to worst. */
+export const HANDLER_CONDITIONS = ["unused", "ok", "slow", "broken", "failing"] as const;
+
+/** The handler's names; `spec` is undefined for inline handlers. */
+export interface HandlerIdentity {
+  readonly topic: string;
+  /** As in its events. */
+  readonly shownIn?: string;
+  readonly id: string;
+  readonly kind: string;
+  readonly spec: HandlerSpec | undefined;
+}
+
+export interface HandlerOptions extends Omit<QueueParts, "handler"> {
+  /** States of the handler's topic that are not OK and that it is not owed. */
+  standing(): readonly EventState[];
+  /** See `KnownGroupsHost`. */
+  toldLevel(event: AlertEvent, known: Level | undefined): Level | undefined;
+  /** May the event have been sent before this member accepted it? */
+  mayBeSent(event: AlertEvent): boolean;
+  isSilenced(event: AlertEvent): boolean;
+  /** Does this member send for the handler's topic? */
+  isOwner(): boolean;
+  /** Mistakes because of which a part of the handler can never work, though it is attached. */
+  flaws(checked: CheckedHandler): readonly string[];
+}
+
+/** The parts of a handler that runs here. */
+interface Running {
+  readonly queue: HandlerQueue;
+  readonly groups: Grouping | undefined;
+  readonly fit: Fit;
+  readonly opened: Handler;
+  readonly kind: HandlerKind;
+  readonly options: HandlerOptions;
+}
+
+export class AttachedHandler {
+  readonly identity: HandlerIdentity;
+  readonly match: EventMatch;
+  /** Sends outside of the process; the others run on every owner. */
+  readonly external: boolean;
+  readonly stopped: Record<StopReason, number> = { matchFalse: 0, matchError: 0, silenced: 0 };
+  /** See `HandlerSpec.keep`. */
+  readonly keepsAll: boolean;
+  /** When the handler notifies of an alert that nobody has; `undefined`: at once, of every event. */
+  readonly steps: StepPolicy | undefined;
+  /** As it was opened; `undefined`: it cannot run here. */
+  readonly checked: CheckedHandler | undefined;
+  readonly #running: Running | undefined;
+  /** The reason why the handler cannot run here; empty when it can. */
+  readonly #broken: string;
+
+  private constructor(
+    identity: HandlerIdentity,
+    checked: Pick<CheckedHandler, "keepsAll" | "match" | "steps">,
+    running: (Running & { readonly checked: CheckedHandler }) | { readonly broken: string },
+  ) {
+    this.identity = identity;
+    this.match = checked.match;
+    this.keepsAll = checked.keepsAll;
+    this.steps = checked.steps;
+    this.checked = "broken" in running ? undefined : running.checked;
+    this.external = this.checked?.kind.external ?? true;
+    this.#running = "broken" in running ? undefined : running;
+    this.#broken = "broken" in running ? running.broken : "";
+  }
+
+  /** Opens a checked handler. When that fails it is attached as broken. */
+  static open(
+    identity: HandlerIdentity,
+    checked: CheckedHandler,
+    services: HandlerServices,
+    options: HandlerOptions,
+  ): AttachedHandler {
+    const { group: policy, kind, match, person } = checked;
+    if (checked.isDisabled) return AttachedHandler.broken(identity, HANDLER_DISABLED, checked);
+    try {
+      const opened = kind.open(checked.options, services);
+      const fit = new Fit(() => options.flaws(checked));
+      const addresses: Addresses = {
+        publicUrl: services.server.publicUrl ?? "",
+        ackUrl: (event) =>
+          kind.isLog ? "" : (services.ackUrl?.(event, identity.id, person) ?? ""),
+        stuck: (event) => services.stuck?.(event) ?? "",
+      };
+      const handler = kind.external ? telling(opened, { fit, addresses, kind }) : opened;
+      const limits = { ...options.limits, ...(kind.oneByOne ? { inFlightMax: 1 } : {}) };
+      const queue = new HandlerQueue({ ...options, limits, handler });
+      const { topic, id: handlerId } = identity;
+      const isStanding = (state: EventState): boolean =>
+        match === MATCHES_ALL || (groups?.known.wanted(state.id) ?? isWanted(match, topic, state));
+      const standing = () => options.standing().filter(isStanding);
+      const groups: Grouping | undefined =
+        policy === undefined
+          ? undefined
+          : new Grouping(
+              { ...options, policy, match, topic, handlerId, addresses, standing },
+              queue,
+            );
+      const running = { queue, groups, fit, opened, kind, options, checked };
+      return new AttachedHandler(identity, checked, running);
+    } catch (error) {
+      const { keepsAll, steps } = checked;
+      return AttachedHandler.broken(identity, errorMessage(error), { keepsAll, steps });
+    }
+  }
+
+  static broken(
+    identity: HandlerIdentity,
+    broken: string,
+    { keepsAll = false, match = MATCHES_ALL, steps }: Partial<CheckedHandler> = {},
+  ): AttachedHandler {
+    return new AttachedHandler(identity, { keepsAll, match, steps }, { broken });
+  }
+
+  /** The groups whose events go out in one message; `undefined`: each event has its own. */
+  get groups(): Grouping | undefined {
+    return this.#running?.groups;
+  }
+
+  /** See `Handler`; `undefined`: once is enough. */
+  get remindMs(): (() => number) | undefined {
+    const { groups, opened } = this.#running ?? {};
+    // A message that names many is none of the alerts that its receiver could be reminded of.
+    return groups === undefined ? opened?.remindMs?.bind(opened) : undefined;
+  }
+
+  /** Does its service want to know who has an alert? An incident of many alerts is nobody's. */
+  get hearsOfAcks(): boolean {
+    const { groups, kind } = this.#running ?? {};
+    return kind?.hearsOfAcks === true && groups === undefined;
+  }
+
+  /** `alone`: with no others of its group, and at once. */
+  tell(notification: Notification, how?: "alone"): void {
+    const { groups, queue } = this.#running ?? {};
+    if (queue === undefined) {
+      notification.ended({ kind: "retry", error: this.#broken }, "dropped");
+    } else if (groups === undefined || how === "alone") queue.tell(notification);
+    else groups.tell(notification);
+  }
+
+  /** The handler wants an event that this member has accepted; `isNewest`: it is the newest of its ID. */
+  wants(delivery: Delivery, isNewest: boolean): void {
+    const { groups, queue } = this.#running ?? {};
+    if (groups !== undefined) groups.known.heard(delivery, isNewest);
+    // The event waits for earlier ones of its ID.
+    else if (isNewest) queue?.worsened(delivery.event.id, delivery.event.level);
+  }
+
+  /** Another member has sent it an event. */
+  sentElsewhere(event: AlertEvent): void {
+    this.#running?.queue.health.sentElsewhere(event);
+  }
+
+  /** Takes it back. */
+  cancel(notification: Notification): void {
+    this.#running?.groups?.cancel(notification);
+    this.#running?.queue.cancel(notification);
+  }
+
+  /**
+   * The reason why a notification waits: others of its group, or the pace that the receiver has asked for, which may be
+   * nothing; `undefined` when the receiver has begun with it.
+   */
+  waitOf(notification: Notification): ReceiverPace | undefined {
+    const { groups, queue } = this.#running ?? {};
+    if (!queue?.isWaiting(notification) && !groups?.isWaiting(notification)) return undefined;
+    const dueMs = groups?.dueMs(notification);
+    return dueMs === undefined ? this.pace() : { pausedMs: 0, gapMs: 0, dueMs };
+  }
+
+  /** The reason why each waiting notification of the handler is not sent now, and the time until it may be, ms. */
+  *waits(): Iterable<{ readonly reason: WaitReason; readonly nextMs?: number | undefined }> {
+    const { groups, queue } = this.#running ?? {};
+    const { pausedMs } = this.pace();
+    const reason = queue?.line.isPaced === true ? "pace" : "turn";
+    for (const _ of queue?.waiting() ?? []) yield { reason, nextMs: pausedMs };
+    for (const nextMs of groups?.dues() ?? []) yield { reason: "group", nextMs };
+  }
+
+  /** The pace that the receiver has asked for. */
+  pace(): ReceiverPace {
+    const line = this.#running?.queue.line;
+    if (line?.isPaced !== true) return { pausedMs: 0, gapMs: 0 };
+    return { pausedMs: line.pausedMs(), gapMs: line.gapMs };
+  }
+
+  /** See `EventReceiver.heardPace`. */
+  heardPace(pace: ReceiverPace): void {
+    this.#running?.queue.line.heard(pace);
+  }
+
+  /** The number of owed events for which the handler has room now. */
+  get freePlaces(): number {
+    const { limits } = this.#running?.options ?? {};
+    return limits === undefined ? Number.POSITIVE_INFINITY : limits.waitingMax - this.#waiting;
+  }
+
+  get #waiting(): number {
+    const { groups, queue } = this.#running ?? {};
+    return groups?.waiting ?? queue?.counters().waiting ?? 0;
+  }
+
+  report(): HandlerReport {
+    const { topic, id, kind } = this.identity;
+    const { groups, queue } = this.#running ?? {};
+    const waiting = this.#waiting;
+    const counters = { ...(queue?.counters() ?? NO_COUNTERS), waiting };
+    return {
+      topic,
+      id,
+      kind,
+      ...counters,
+      stopped: { ...this.stopped },
+      broken: this.#broken,
+      health: this.#condition(counters),
+      gapMs: queue?.line.gapMs ?? 0,
+      ...(groups === undefined ? {} : { groups: groups.known.open() }),
+    };
+  }
+
+  /** See `Handler.receiver`; files and programs are receivers of their own. */
+  get receiver(): string {
+    const { topic, id } = this.identity;
+    return this.#running?.opened.receiver?.() || JSON.stringify([topic, id]);
+  }
+
+  /** See `Handler`. */
+  receivers(delivery: Delivery): readonly string[] {
+    return this.#running?.opened.receivers?.(delivery) ?? [];
+  }
+
+  /** See `Handler`. */
+  get passesTo(): readonly string[] {
+    return this.#running?.opened.passesTo ?? [];
+  }
+
+  /** The reason why the handler fails, cannot run, or sends another text than its template says; empty when all is well. */
+  get reason(): string {
+    return this.#failure() || this.#broken || (this.#running?.fit.problem ?? "");
+  }
+
+  /** The reason why the last attempt failed; empty once other members send for the topic, because it may be outdated then. */
+  #failure(): string {
+    const { options, queue } = this.#running ?? {};
+    if (queue === undefined || queue.health.reason === "") return "";
+    if (options?.isOwner() === false) queue.health.worked();
+    return queue.health.reason;
+  }
+
+  /** See `HandlerQueue.waitedMs`. */
+  get waitedMs(): number {
+    return this.#running?.queue.waitedMs ?? 0;
+  }
+
+  #condition({ sent, waiting }: Readonly<DeliveryCounters>): HandlerCondition {
+    const { fit, queue } = this.#running ?? {};
+    if (queue === undefined) return "broken";
+    if (this.#failure() !== "") return "failing";
+    if (fit !== undefined && fit.problem !== "") return "broken";
+    if (waiting > 0 && queue.line.isPaced) return "slow";
+    return sent > 0 ? "ok" : "unused";
+  }
+
+  /** Hands over what its receiver has not begun with, oldest first, to the handler that takes the place of this one. */
+  release(): readonly Notification[] {
+    const { groups, queue } = this.#running ?? {};
+    return groups?.release() ?? queue?.release() ?? [];
+  }
+
+  /** Drains and closes; see `HandlerQueue.close`. */
+  async close(): Promise<void> {
+    this.#running?.groups?.hurry();
+    await this.#running?.queue.close();
+  }
+}
+
+/** Receivers get the event with the time of its data; other topics get it as it is. */
+function telling(
+  handler: Handler,
+  {
+    fit,
+    addresses,
+    kind: { hasAckButton },
+  }: { readonly fit: Fit; readonly addresses: Addresses; readonly kind: HandlerKind },
+): Handler {
+  return {
+    async send(delivery, signal) {
+      const outcome = await fit.telling((misfit) => {
+        const known = withAddress(toldEvent(delivery.event, addresses), hasAckButton);
+        const event = withReason(known, addresses);
+        const told = { ...delivery, event, misfit };
+        return handler.send(told, signal);
+      });
+      return withoutTokens(outcome);
+    },
+    receiver: () => handler.receiver?.() ?? "",
+    close: () => handler.close?.(),
+  };
+}
+
+/** Receivers repeat what they refuse, and their words are kept. */
+function withoutTokens(outcome: Outcome): Outcome {
+  if (outcome.kind !== "sent") return { ...outcome, error: withoutAckTokens(outcome.error) };
+  const { note } = outcome;
+  return note === undefined ? outcome : { ...outcome, note: withoutAckTokens(note) };
+}
+
+/** Would the handler want the alert that a topic remembers? Its measurement, task and fields are not known. */
+function isWanted(match: EventMatch, topic: string, state: EventState): boolean {
+  const { tags = {}, ...known } = state;
+  const unknown = { name: "", taskName: "", category: "", group: "", fields: {}, series: null };
+  const event: AlertEvent = { ...unknown, ...known, topic, tags, recoverable: true, hops: 0 };
+  return match(event, OK).kind === "matches";
+}
+
+const NO_COUNTERS: Readonly<DeliveryCounters> = {
+  sent: 0,
+  failed: 0,
+  retried: 0,
+  slowed: 0,
+  dropped: 0,
+  waiting: 0,
+  inFlight: 0,
+  lastError: "",
+};

@@ -1,0 +1,47 @@
+/** One attempt to send a notification to a handler's receiver: bounded in time, and it ends exactly once. */
+
+import type { Delivery, Handler } from "#alert/handler.ts";
+import type { Outcome } from "#alert/outcome.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+
+export class Attempt {
+  readonly #abort = new AbortController();
+  readonly #cancelLimit: Cancel;
+  readonly #ended: (outcome: Outcome) => void;
+  #isOver = false;
+
+  /** `ended` is called once, never within a call of this. */
+  constructor(clock: Clock, limitMs: number, ended: (outcome: Outcome) => void) {
+    this.#ended = ended;
+    this.#cancelLimit = clock.after(limitMs, () =>
+      this.stop(`no answer within ${limitMs / 1000}s`),
+    );
+  }
+
+  begin(handler: Handler, delivery: Delivery): void {
+    void send(handler, delivery, this.#abort.signal).then((outcome) => this.#end(outcome));
+  }
+
+  /** Breaks it off; it ends as `retry`. */
+  stop(error: string): void {
+    // Not within this call: who cancels is in the middle of something.
+    queueMicrotask(() => this.#end({ kind: "retry", error }));
+    this.#abort.abort(new Error(error));
+  }
+
+  #end(outcome: Outcome): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#cancelLimit();
+    this.#ended(outcome);
+  }
+}
+
+async function send(handler: Handler, delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
+  try {
+    return await handler.send(delivery, signal);
+  } catch (error) {
+    return { kind: "retry", error: errorMessage(error) };
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * Message and details of a digest, from the templates of the handler's `group` or the default ones.
+ *
+ * Both see `.Events` (each as options of handlers see an event), `.Level`, `.Count`, `.Group`, `.Tags` and `.Others`.
+ */
+
+import { handlerTemplateData } from "#alert/data.ts";
+import type { AlertEvent } from "#alert/event.ts";
+import type { Delivery } from "#alert/handler.ts";
+import { CRITICAL, type Level, levelName, OK } from "#alert/level.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { JSON_FUNCTIONS } from "#template/functions.ts";
+import { parseHtmlTemplate, parseTextTemplate, type Template } from "#template/template.ts";
+import { TemplateError } from "#template/template-error.ts";
+import { GoStruct, stringMap } from "#template/values.ts";
+
+/** The subject of a digest. */
+export interface DigestSubject {
+  /** The group's name: its topic, with the tags that its events have in common. */
+  readonly group: string;
+  readonly level: Level;
+  readonly tags: Readonly<Record<string, string>>;
+  /** Alerts of the group that were sent earlier and are not over. */
+  readonly others: number;
+  readonly parts: readonly Delivery[];
+  /** The address of the page that shows them; empty where people cannot reach it. */
+  readonly url: string;
+  /** The address of the page that answers them without a login; else the same. */
+  readonly ackUrl: string;
+}
+
+interface Sources {
+  readonly message: string;
+  readonly details: string;
+}
+
+const DEFAULT_DETAILS = `{{ range .Events }}{{ .Level }} {{ .Message }}<br>
+{{ end }}`;
+
+/** The message of a group without a template. One event says it itself. */
+function defaultMessage({ group, level, others, parts, url }: DigestSubject): string {
+  const events = parts.map(({ event }) => event);
+  if (others === 0 && events.length === 1) return events.map(({ message }) => message).join("");
+  const over = events.filter((event) => event.level === OK).length;
+  const counts = Object.entries({ new: events.length - over, over, "going on": others })
+    .filter(([, count]) => count > 0)
+    .map(([what, count]) => `${count} ${what}`);
+  const lines = events.map((event) => `${levelName(event.level)} ${event.message}`);
+  const head = `${group} is ${levelName(level)}: ${counts.join(", ")}`;
+  return [head, ...lines, ...(url === "" ? [] : [url])].join("\n");
+}
+
+const NAMES = { message: "group.message", details: "group.details" } as const;
+
+export class DigestTexts {
+  readonly #message: Template | undefined;
+  readonly #details: Template | undefined;
+
+  /** Throws `Error` when a template does not compile or names a field that there is not. */
+  constructor({ message, details }: Partial<Sources>) {
+    const functions = JSON_FUNCTIONS;
+    if (message !== undefined) {
+      this.#message = parseTextTemplate(message, { name: NAMES.message, functions });
+    }
+    if (details !== undefined) {
+      this.#details = parseHtmlTemplate(details, { name: NAMES.details, functions });
+    }
+    for (const template of [this.#message, this.#details]) {
+      if (template !== undefined) tryOut(template);
+    }
+  }
+
+  message(subject: DigestSubject, problem: (error: string) => void): string {
+    return rendered(this.#message, subject, problem) ?? defaultMessage(subject);
+  }
+
+  /** HTML. An event that is alone has its own. */
+  details(subject: DigestSubject, problem: (error: string) => void): string {
+    const [only, ...more] = subject.parts;
+    if (this.#details === undefined && only !== undefined && more.length === 0) {
+      return only.event.details;
+    }
+    return rendered(this.#details, subject, problem) ?? defaultDetails().render(dataOf(subject));
+  }
+}
+
+/** A template that does not fit costs no alert: the default text takes its place. */
+function rendered(
+  template: Template | undefined,
+  subject: DigestSubject,
+  problem: (error: string) => void,
+): string | undefined {
+  try {
+    return template?.render(dataOf(subject));
+  } catch (error) {
+    if (!(error instanceof TemplateError)) throw error;
+    problem(errorMessage(error));
+    return undefined;
+  }
+}
+
+let parsedDetails: Template | undefined;
+
+/** Parsed when they are wanted first. */
+function defaultDetails(): Template {
+  parsedDetails ??= parseHtmlTemplate(DEFAULT_DETAILS, { name: NAMES.details });
+  return parsedDetails;
+}
+
+function dataOf({ group, level, tags, others, parts, url, ackUrl }: DigestSubject): GoStruct {
+  const fields = {
+    Events: parts.map(handlerTemplateData),
+    Level: levelName(level),
+    Count: parts.length,
+    Group: group,
+    Tags: stringMap(tags),
+    Others: others,
+  };
+  return new GoStruct("alert.digest", fields, undefined, { URL: url, AckURL: ackUrl });
+}
+
+/** A field that there is not fails with every event; what else fails may be the sample's fault. */
+function tryOut(template: Template): void {
+  try {
+    template.render(dataOf(SAMPLE));
+  } catch (error) {
+    if (error instanceof TemplateError && error.message.includes("can't evaluate field")) {
+      throw error;
+    }
+  }
+}
+
+const SAMPLE_EVENT: AlertEvent = {
+  topic: "cpu",
+  id: "cpu:host=a",
+  message: "cpu:host=a is CRITICAL",
+  details: "",
+  time: { ms: 0, ns: 0 },
+  duration: 0,
+  level: CRITICAL,
+  name: "cpu",
+  taskName: "cpu",
+  category: "",
+  group: "host=a",
+  tags: { host: "a" },
+  fields: { value: 1 },
+  recoverable: true,
+  series: null,
+  hops: 0,
+};
+
+const SAMPLE: DigestSubject = {
+  group: "cpu",
+  level: CRITICAL,
+  tags: {},
+  others: 1,
+  url: "",
+  ackUrl: "",
+  parts: [
+    { event: SAMPLE_EVENT, previousLevel: OK },
+    { event: { ...SAMPLE_EVENT, id: "cpu:host=b" }, previousLevel: OK },
+  ],
+};

@@ -1,0 +1,255 @@
+/**
+ * Keeps the handlers that are attached to each topic, and closes those that are detached.
+ *
+ * Topic handlers are in ascending order of IDs, inline ones in script order. A detached handler sends the events it holds within
+ * its drain time; those of a closed inline topic stay until its events are sent (`draining-handlers.ts`).
+ */
+
+import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { Gathered, HandlerServices, HandlerSpec } from "#alert/handler.ts";
+import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import type { Level } from "#alert/level.ts";
+import type { DeliveryLimits } from "#alert/limits.ts";
+import type { SendEnd } from "#alert/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import type { Log } from "#lib/log.ts";
+import { AttachedHandler, type HandlerIdentity, type HandlerOptions } from "./active-handler.ts";
+import { LeavingHandlers } from "./draining-handlers.ts";
+import { ReceiverLines } from "./queue/receiver-queue.ts";
+
+export interface AttachmentsHost {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly limits: DeliveryLimits;
+  readonly services: HandlerServices;
+  /** See `HandlerServices`. */
+  gathered(topic: string, handlerId: string): Gathered;
+  /** States of a topic that are not OK and that the handler is not owed. */
+  standing(topic: string, handlerId: string): readonly EventState[];
+  /** See `KnownGroupsHost`. */
+  toldLevel(event: AlertEvent, known: Level | undefined, handlerId: string): Level | undefined;
+  /** May the event have been sent before this member accepted it? */
+  mayBeSent(event: AlertEvent): boolean;
+  isSilenced(event: AlertEvent): boolean;
+  /** Does this member send for the topic? */
+  isOwner(topic: string): boolean;
+  /** See `HandlerKinds`. */
+  flaws(checked: CheckedHandler): readonly string[];
+  /** Events of a topic for which notifications may still have to be sent. */
+  pending(topic: string): number;
+}
+
+/** A handler that is not there any more, as it was. */
+export interface Former {
+  readonly identity: HandlerIdentity;
+  readonly checked: CheckedHandler;
+}
+
+export class Attachments {
+  readonly #host: AttachmentsHost;
+  readonly #handlers = new Map<string, readonly AttachedHandler[]>();
+  readonly #leaving: LeavingHandlers;
+  readonly #lines: ReceiverLines;
+  readonly #closing = new Set<Promise<void>>();
+  /** Attached handlers whose receivers need reminders. */
+  #reminded = 0;
+  /** Attached handlers that put events together in one message. */
+  #grouping = 0;
+
+  constructor(host: AttachmentsHost) {
+    this.#host = host;
+    const { clock, limits } = host;
+    this.#lines = new ReceiverLines(clock, limits.inFlightMax);
+    this.#leaving = new LeavingHandlers({
+      clock,
+      drainMs: limits.drainMs,
+      ageMaxMs: limits.ageMaxMs,
+      pending: (topic) => host.pending(topic),
+      retire: (handler) => this.#retire(handler),
+    });
+  }
+
+  of(topic: string): readonly AttachedHandler[] {
+    return this.#handlers.get(topic) ?? [];
+  }
+
+  all(): readonly AttachedHandler[] {
+    return [...this.#handlers.values()].flat();
+  }
+
+  find(topic: string, id: string): AttachedHandler | undefined {
+    const all = this.of(topic);
+    if (!isLong(all)) return all.find((handler) => handler.identity.id === id);
+    const known = all[placeOf(id, all)];
+    return known?.identity.id === id ? known : undefined;
+  }
+
+  /** Also finds a handler of an inline topic that was closed: it still sends what was raised before. */
+  findToSend(topic: string, id: string): AttachedHandler | undefined {
+    return this.find(topic, id) ?? this.#leaving.find(topic, id);
+  }
+
+  /** Attaches a topic handler. One that cannot run here is attached as broken. */
+  attach(spec: HandlerSpec, checked: Checked): AttachedHandler {
+    const { topic, id, kind } = spec;
+    const identity = { topic, id, kind, spec };
+    const handler = checked.ok
+      ? this.#open(identity, checked.handler)
+      : AttachedHandler.broken(identity, checked.error);
+    this.#logBroken(handler);
+    if (handler.groups !== undefined) this.#grouping++;
+    const others = this.of(topic);
+    const all = isLong(others)
+      ? others.toSpliced(placeOf(id, others), 0, handler)
+      : [...others, handler].sort((a, b) => compareBytes(a.identity.id, b.identity.id));
+    this.#handlers.set(topic, all);
+    return handler;
+  }
+
+  /** Opens a handler that no topic has, until the answer's `close`. */
+  openAlone({ identity, checked }: Former): AttachedHandler {
+    return AttachedHandler.open(
+      identity,
+      checked,
+      { ...this.#host.services, log: this.log(identity) },
+      this.#optionsOf(identity),
+    );
+  }
+
+  detach(topic: string, id: string): void {
+    const handler = this.find(topic, id);
+    if (handler === undefined) return;
+    if (handler.groups !== undefined) this.#grouping--;
+    const left = this.of(topic).filter((other) => other !== handler);
+    if (left.length === 0) this.#handlers.delete(topic);
+    else this.#handlers.set(topic, left);
+    this.#retire(handler);
+  }
+
+  /** `named`: the topic that the script names, or "". */
+  openInline(topic: string, checked: readonly CheckedHandler[], named = ""): void {
+    this.closeInline(topic);
+    this.#leaving.reopened(topic);
+    const handlers = checked.map((handler, place) => {
+      const { kind } = handler.kind;
+      const identity = { topic, id: inlineId(kind, place), kind, spec: undefined };
+      return this.#open(named === "" ? identity : { ...identity, shownIn: named }, handler);
+    });
+    for (const handler of handlers) this.#logBroken(handler);
+    this.#handlers.set(topic, handlers);
+  }
+
+  closeInline(topic: string): void {
+    const handlers = this.#handlers.get(topic);
+    if (handlers === undefined) return;
+    this.#handlers.delete(topic);
+    this.#leaving.add(topic, handlers);
+  }
+
+  /** Called on every owner when a handler's notification has ended; handlers with groups know by that which events are left. */
+  ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void {
+    if (this.#grouping === 0 && by === undefined) return;
+    const handler = this.find(event.topic, handlerId);
+    handler?.groups?.known.ended(event, end);
+    if (by !== undefined) handler?.sentElsewhere(event);
+  }
+
+  /** Is any handler attached whose receiver needs reminders? */
+  get isAnyReminded(): boolean {
+    return this.#reminded > 0;
+  }
+
+  /** See `KnownGroups`. */
+  forgetGroups(): void {
+    for (const { groups } of this.all()) groups?.known.forget();
+  }
+
+  /** See `Groups`. */
+  hurry(): void {
+    for (const { groups } of this.all()) groups?.hurry();
+  }
+
+  /** Calls `next` once no handler of a closed inline topic has anything left to send. */
+  whenGone(topic: string, next: () => void): void {
+    this.#leaving.whenGone(topic, next);
+  }
+
+  log({ topic, id, kind }: HandlerIdentity): Log {
+    return this.#host.log.with({ topic, handler: id, kind });
+  }
+
+  /** Drains and closes all handlers, each within its drain time. */
+  async close(): Promise<void> {
+    for (const handler of this.all()) this.#retire(handler);
+    this.#handlers.clear();
+    this.#leaving.endAll();
+    await Promise.all(this.#closing);
+  }
+
+  #open(identity: HandlerIdentity, checked: CheckedHandler): AttachedHandler {
+    const services = {
+      ...this.#host.services,
+      log: this.log(identity),
+      gathered: this.#host.gathered(identity.topic, identity.id),
+    };
+    const handler = AttachedHandler.open(identity, checked, services, this.#optionsOf(identity));
+    if (handler.remindMs !== undefined) this.#reminded++;
+    return handler;
+  }
+
+  #logBroken(handler: AttachedHandler): void {
+    const { broken } = handler.report();
+    if (broken !== "") this.log(handler.identity).error("handler cannot run here", { err: broken });
+  }
+
+  #optionsOf(handler: HandlerIdentity): HandlerOptions {
+    const { clock, limits } = this.#host;
+    return {
+      clock,
+      limits,
+      log: this.log(handler),
+      lines: this.#lines,
+      standing: () => this.#host.standing(handler.topic, handler.id),
+      toldLevel: (event, known) => this.#host.toldLevel(event, known, handler.id),
+      mayBeSent: (event) => this.#host.mayBeSent(event),
+      isSilenced: (event) => this.#host.isSilenced(event),
+      isOwner: () => this.#host.isOwner(handler.topic),
+      flaws: (checked) => this.#host.flaws(checked),
+    };
+  }
+
+  #retire(handler: AttachedHandler): void {
+    if (handler.remindMs !== undefined) this.#reminded--;
+    const closed = handler.close().catch((error: unknown) => {
+      this.log(handler.identity).warn("handler did not close", { err: errorMessage(error) });
+    });
+    this.#closing.add(closed);
+    void closed.then(() => this.#closing.delete(closed));
+  }
+}
+
+/** The ID of a handler in a script: the same after a restart. */
+export function inlineId(kind: string, place: number): string {
+  return `${kind}${place}`;
+}
+
+/** From so many handlers on the order of IDs is used to find one: people on call are thousands of one topic. */
+const LONG = 32;
+
+/** In order of IDs, and worth it; those of scripts are in another order, and few. */
+function isLong(handlers: readonly AttachedHandler[]): boolean {
+  return handlers.length >= LONG && handlers[0]?.identity.spec !== undefined;
+}
+
+/** Where an ID is among those of a long list, or would be. */
+function placeOf(id: string, handlers: readonly AttachedHandler[]): number {
+  let [from, until] = [0, handlers.length];
+  while (from < until) {
+    const middle = (from + until) >> 1;
+    if (compareBytes(handlers[middle]?.identity.id ?? "", id) < 0) from = middle + 1;
+    else until = middle;
+  }
+  return from;
+}

@@ -1,0 +1,134 @@
+/**
+ * Notes which member raised which event of an ID, and keeps events back while it is open which of these producers is believed.
+ *
+ * Only the first acting owner decides, because two owners could disagree. The others note the events that they receive, so that
+ * one of them can continue, and are informed of dropped events. Kept events wait for less than `delay-per-member`: the next owner
+ * learns of the decision before it would act. `producer-arbiter.ts` has the rules for the decision.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { MemberId } from "#cluster/ports.ts";
+import type { Host } from "../components.ts";
+import { KEPT_BACK_MAX, KEPT_SHARE } from "../limits.ts";
+import type { Held } from "../pending/pending-event.ts";
+import type { Before } from "../protocol/peer-messages.ts";
+import { stampOf } from "../stamp.ts";
+import { Leads, type Said, type Verdict } from "./producer-arbiter.ts";
+
+type KeptHost = Host<"acceptance" | "dispatch" | "events" | "runners">;
+
+export class KeptEvents {
+  readonly #host: KeptHost;
+  readonly #leads: Leads;
+  readonly #kept = new Map<Said, Held>();
+
+  constructor(host: KeptHost) {
+    this.#host = host;
+    const { delayMs } = host;
+    this.#leads = new Leads({
+      delayMs,
+      now: () => host.now(),
+      isActive: (member, topic) => this.#isActive(member, topic),
+      decided: (said, how) => this.#decided(said, how),
+    });
+  }
+
+  get size(): number {
+    return this.#kept.size;
+  }
+
+  /** This member raises an event that it had not known. */
+  say(held: Held): Verdict {
+    const { self } = this.#host;
+    const { topic, id } = held.event;
+    held.before = this.#leads.lastOf(topic, id, self) ?? "first";
+    return this.judge(held, self, held.before);
+  }
+
+  /** This member raises what another one did; returns what it raised of the ID before. */
+  sayKnown(event: AlertEvent): Before {
+    const { self } = this.#host;
+    const before = this.#leads.lastOf(event.topic, event.id, self) ?? "first";
+    this.note(self, event, before);
+    return before;
+  }
+
+  /** Do its producers disagree, as far as this member knows? */
+  isDisputed({ topic, id }: AlertEvent): boolean {
+    return this.#leads.isDisputed(topic, id);
+  }
+
+  /** Was the event dropped when another producer raised it, but not for this one's reasons? */
+  isOverruled(event: AlertEvent, producer: MemberId, last: Before): boolean {
+    const { topic, id } = event;
+    const before = producer === this.#host.self ? this.#leads.lastOf(topic, id, producer) : last;
+    return this.#leads.isOverruled(saidBy(producer, event, before, true));
+  }
+
+  /** A producer said what is known already. */
+  note(producer: MemberId, event: AlertEvent, last: Before): void {
+    if (last === undefined) return;
+    this.#leads.said(saidBy(producer, event, last, false), false);
+  }
+
+  /** A producer said something new; what is to be kept is decided later through the host. */
+  judge(held: Held, producer: MemberId, last: Before): Verdict {
+    if (last === undefined) return "take";
+    const { counts, delayMs, now, rankings, self, timers } = this.#host;
+    const said = saidBy(producer, held.event, last, true);
+    const isFirst = rankings.of(said.topic).acting[0] === self;
+    const verdict = this.#leads.said(said, isFirst && this.#kept.size < KEPT_BACK_MAX);
+    if (verdict !== "keep") return verdict;
+    counts.add("kept_for_lead");
+    held.kept = said;
+    this.#kept.set(said, held);
+    timers.set(now() + KEPT_SHARE * delayMs, () => {
+      if (held.kept === said) this.#leads.expire(said);
+    });
+    return verdict;
+  }
+
+  /** The event was taken or given up for another reason. */
+  letGo(held: Held): void {
+    const { kept } = held;
+    if (kept === undefined) return;
+    held.kept = undefined;
+    this.#kept.delete(kept);
+    this.#leads.forgetKept(kept);
+  }
+
+  forgetTopic(topic: string): void {
+    this.#leads.forgetTopic(topic);
+  }
+
+  #isActive(member: MemberId, topic: string): boolean {
+    const { rankings, self } = this.#host;
+    return (member === self || !rankings.isAway(member)) && this.#runs(member, topic);
+  }
+
+  /** Does the member run the task, as far as that is known? */
+  #runs(member: MemberId, topic: string): boolean {
+    const { isInline, runners, self } = this.#host;
+    if (!isInline(topic)) return true;
+    return member === self ? runners.isOpen(topic) : runners.isInGroup(topic, member);
+  }
+
+  #decided(said: Said, how: "take" | "drop"): void {
+    const held = this.#kept.get(said);
+    if (held === undefined) return;
+    this.letGo(held);
+    if (how === "drop") this.#host.events.dropKept(held, "lead_said_same");
+    else {
+      const { acceptance, counts, dispatch } = this.#host;
+      counts.add("kept_taken");
+      dispatch.sends.hurry();
+      acceptance.becomeOwner(held);
+    }
+  }
+}
+
+function saidBy(producer: MemberId, event: AlertEvent, last: Before, isNew: boolean): Said {
+  const { topic, id } = event;
+  const before = last === "first" ? undefined : last;
+  return { topic, id, stamp: stampOf(event), producer, before, isNew };
+}

@@ -1,0 +1,75 @@
+/**
+ * Events that are older than what the topic knew before this member first raised one of their ID.
+ *
+ * Two things look alike then. Senders and brokers give points again after a start, and they must not be news. Or the clock of a
+ * host has fallen behind, and each of its alerts would be lost until that clock has caught up. Points that come again are soon
+ * followed by newer ones. So the last event of an ID is kept for a while, and is raised again as news if nothing newer has come and
+ * the topic still says something else. From then on the order of the ID is known.
+ */
+
+import type { AlertEvent, EventState } from "#alert/event.ts";
+import { levelName } from "#alert/level.ts";
+import type { Log } from "#lib/log.ts";
+import { compareTime, formatTime } from "#lib/time.ts";
+import { DOUBTFUL_FOR_MS, RAISED_IDS_MAX } from "../limits.ts";
+import { keyOf, type RaisedOrder } from "./event-sequencer.ts";
+
+export interface DoubtfulEventsHost {
+  readonly log: Log;
+  readonly order: Pick<RaisedOrder, "goOn" | "knows" | "stateOf">;
+  after(ms: number, run: () => void): void;
+  publish(event: AlertEvent, scope: Scope): void;
+}
+
+type Scope = "cluster" | "local";
+
+export class DoubtfulEvents {
+  readonly #host: DoubtfulEventsHost;
+  /** The last one of each ID. */
+  readonly #events = new Map<string, { readonly event: AlertEvent; readonly scope: Scope }>();
+
+  constructor(host: DoubtfulEventsHost) {
+    this.#host = host;
+  }
+
+  /** This member is about to raise an event. */
+  raised(event: AlertEvent, scope: Scope): void {
+    const { after, order } = this.#host;
+    const key = keyOf(event);
+    const isKnown = this.#events.has(key);
+    if (event.hops > 0 || (!isKnown && order.knows(event))) return;
+    const state = order.stateOf(event);
+    if (state === undefined || !isBefore(event, state)) {
+      this.#events.delete(key);
+      return;
+    }
+    if (!isKnown && this.#events.size >= RAISED_IDS_MAX) return;
+    this.#events.set(key, { event, scope });
+    if (!isKnown) after(DOUBTFUL_FOR_MS, () => this.#decide(key));
+  }
+
+  #decide(key: string): void {
+    const doubtful = this.#events.get(key);
+    if (doubtful === undefined) return;
+    this.#events.delete(key);
+    const { event, scope } = doubtful;
+    const { log, order, publish } = this.#host;
+    const state = order.stateOf(event);
+    if (state === undefined) return;
+    order.goOn(event, state);
+    if (state.level === event.level) return;
+    log.warn("an alert is older than the one before it, and is sent nevertheless", {
+      topic: event.topic,
+      event: event.id,
+      level: levelName(event.level),
+      time: formatTime(event.time.ms, event.time.ns),
+      time_before: formatTime(state.time.ms, state.time.ns),
+      likely_cause: "the clock of its host was ahead, or is behind now",
+    });
+    publish(event, scope);
+  }
+}
+
+function isBefore({ time: a }: AlertEvent, { time: b }: EventState): boolean {
+  return compareTime(a.ms, a.ns, b.ms, b.ns) < 0;
+}

@@ -1,0 +1,110 @@
+/**
+ * Decides what follows a failed notification: the next owner's turn, and the end when all have failed. Every owner owes it to
+ * the handler then, and tries it again from there (`delivery/retry/`).
+ *
+ * A work that this member gave up is *passed*: it stays here until another owner says that it was done, or nobody is left that
+ * could.
+ */
+
+import type { MemberId } from "#cluster/ports.ts";
+import type { Host } from "../components.ts";
+import { NOBODY, type Work } from "../pending/pending-event.ts";
+import type { PassNotice } from "../protocol/peer-messages.ts";
+
+type FailuresHost = Host<"dispatch" | "outbox">;
+
+export class Failures {
+  readonly #host: FailuresHost;
+
+  constructor(host: FailuresHost) {
+    this.#host = host;
+  }
+
+  /** A send of this member failed: the next owner goes at once. `kept`: none is to try it now. */
+  failedHere(work: Work, how: "failed" | "refused" | "kept"): void {
+    const { counts, outbox, rankings } = this.#host;
+    const { handler, held, lane } = work;
+    counts.add(how === "kept" ? "kept_behind" : "send_failed");
+    this.markPassed(work, how === "refused" ? "for good" : "for now");
+    if (how === "kept") work.failed = withAll(work.failed, rankings.of(lane.topic).acting);
+    if (!held.solo) {
+      const [failed, never] = [[...work.failed], [...work.never]];
+      const pass = { kind: "pass", event: held.event, handlers: [handler], failed, never } as const;
+      outbox.tellOwners(held, pass);
+    }
+    this.#endIfAllFailed(work);
+  }
+
+  /** Other members could not send the event for this handler. */
+  failedElsewhere(work: Work, { failed, never = failed }: PassNotice): void {
+    work.never = withAll(work.never, never);
+    work.failed = withAll(work.failed, failed);
+    const { lane } = work;
+    if (lane.holder !== undefined && failed.includes(lane.holder)) lane.holder = undefined;
+    this.#endIfAllFailed(work);
+  }
+
+  /** This member has done what it could; `for good`: there is no use in asking it again. */
+  markPassed(work: Work, how: "for now" | "for good"): void {
+    const { now, self } = this.#host;
+    work.state = "passed";
+    work.passedAt = now();
+    work.failed = withAll(work.failed, [self]);
+    if (how === "for good") work.never = withAll(work.never, [self]);
+  }
+
+  /** Nobody answered for what was passed on. */
+  unanswered(work: Work): void {
+    if (this.#host.isLeaving()) work.passedAt = this.#host.now();
+    else this.#host.dispatch.settle(work, "passed_unanswered");
+  }
+
+  /** Everybody it was passed to is gone: this member tries once more. */
+  retryIfLast(work: Work): void {
+    const { rankings, self } = this.#host;
+    const { acting } = rankings.of(work.lane.topic);
+    if (acting.length !== 1 || acting[0] !== self) return;
+    work.failed = NOBODY;
+    work.never = NOBODY;
+    work.state = "waiting";
+  }
+
+  /** A member that left is back, or stayed: it can try like the others. */
+  cameBack(work: Work, member: MemberId): void {
+    work.failed = without(work.failed, member);
+    work.never = without(work.never, member);
+    if (member === this.#host.self && work.state === "passed") work.state = "waiting";
+  }
+
+  /**
+   * An owner that leaves did not try: where all owners leave, there will be others. Events behind one that nobody could send
+   * wait with it; where it was refused, the next one may be taken.
+   */
+  #endIfAllFailed(work: Work): void {
+    const { dispatch, isLeaving, rankings, self } = this.#host;
+    const { held, lane } = work;
+    const isOver = work.state !== "sending" && work.failed.has(self) && !isLeaving();
+    if (!held.solo && !(isOver && dispatch.turns.candidates(work).length === 0)) return;
+    const { acting } = rankings.of(lane.topic);
+    const wasRefused = held.solo ? work.never.size > 0 : acting.every((one) => work.never.has(one));
+    if (wasRefused) {
+      dispatch.settle(work, "all_refused");
+      return;
+    }
+    for (const one of [...lane.works]) {
+      const isBehind = one.state === "waiting" && one.held.solo === held.solo;
+      if (one === work || isBehind) dispatch.settle(one, "all_failed");
+    }
+  }
+}
+
+function withAll(set: ReadonlySet<MemberId>, members: readonly MemberId[]): ReadonlySet<MemberId> {
+  if (members.every((member) => set.has(member))) return set;
+  return new Set([...set, ...members]);
+}
+
+function without(set: ReadonlySet<MemberId>, member: MemberId): ReadonlySet<MemberId> {
+  if (!set.has(member)) return set;
+  const left = [...set].filter((one) => one !== member);
+  return left.length === 0 ? NOBODY : new Set(left);
+}

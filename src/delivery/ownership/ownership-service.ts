@@ -1,0 +1,582 @@
+/**
+ * Alert ownership on the real world: the `Ownership` port over the core, RPC, the store and the clock.
+ *
+ * Inputs run the core at once, one after the other; what they ask for is performed together at the end of the turn, so
+ * a thousand events published in one go leave in a few batches and one commit. Stalls of the process are measured here
+ * and taken out of the core's time.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { Outcome } from "#alert/outcome.ts";
+import type { EventReceiver, Ownership, Told } from "#alert/ports.ts";
+import { announceInline } from "#cluster/calls/announce-inline.ts";
+import { deliverAlerts, encodeBatch } from "#cluster/calls/deliver-alerts.ts";
+import { encodePullAnswer, pullCompletions } from "#cluster/calls/pull-completions.ts";
+import { isBehind } from "#cluster/capabilities/peer-capabilities.ts";
+import type { EventStamps } from "#cluster/event-stamps.ts";
+import { BEAT_MS } from "#cluster/limits.ts";
+import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
+import { EncodedPayload, PATIENT } from "#cluster/rpc/codec.ts";
+import { RpcError } from "#cluster/rpc/rpc-error.ts";
+import { ask, serve } from "#cluster/rpc/typed-calls.ts";
+import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import type { Random } from "#lib/random.ts";
+import type { Time } from "#lib/time.ts";
+import { put, remove, StorageError, type Store, type Write } from "#storage/store.ts";
+import type { CoreParts } from "./components.ts";
+import { OwnershipCore } from "./core.ts";
+import type { RaisedOrder } from "./dedup/event-sequencer.ts";
+import { DoubtfulEvents } from "./dedup/out-of-order-events.ts";
+import {
+  batchTimeoutMs,
+  CALL_TIMEOUT_MS,
+  INLINE_MEET_MS,
+  LEAVE_MAX_MS,
+  STALL_MIN_MS,
+} from "./limits.ts";
+import type { Output } from "./outputs.ts";
+import type { TopicOwners } from "./owners/ranking.ts";
+import { ClosedTopics } from "./pending/closed-topics.ts";
+import { rowKey } from "./pending/completions.ts";
+import { compareRows, type StoredWrite } from "./pending/journal.ts";
+import type { CoreOptions, PendingRow } from "./ports.ts";
+import { type Batch, type CompletionEntry, isSameBatch } from "./protocol/peer-messages.ts";
+import { alertCompletions, pendingAlerts } from "./tables.ts";
+
+/** The membership, as far as it is needed. */
+export interface OwnershipMembership {
+  view(): ClusterView;
+  onChange(listener: (view: ClusterView) => void): void;
+}
+
+export interface OwnershipParts {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly store: Store;
+  readonly rpc: Rpc;
+  readonly membership: OwnershipMembership;
+  readonly receiver: EventReceiver;
+  /** Stamps what is raised here, and cuts stamps of others that are too far ahead; absent: neither. */
+  readonly stamps?: Pick<EventStamps, "stamped" | "taken">;
+  /** Makes news of late points; absent: what is raised here with an older time is older. */
+  readonly order?: RaisedOrder;
+  /** Is it a task's own topic, and the task does not run? Absent: no topic is one. */
+  readonly isClosed?: (topic: string) => boolean;
+  /** See `CorePorts`. */
+  readonly settledByOwners?: (event: AlertEvent, told: readonly string[]) => void;
+}
+
+export interface OwnershipOptions extends Omit<CoreOptions, "boot"> {
+  /** Boot number of this process. */
+  readonly boot: bigint;
+  /** `[alert] deduplicate-inline`: share them with the members that run the same. Default true. */
+  readonly sharesInline?: boolean;
+}
+
+interface SettledWaiter {
+  readonly generation: number;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const ENDS = { sent: "sent", rejected: "refused" } as const;
+
+/** On leaving, what the hand-over itself takes at most beyond the sends in flight, ms. */
+const LEAVE_MARGIN_MS = 500;
+
+export class OwnershipService implements Ownership {
+  readonly #parts: OwnershipParts;
+  readonly #options: OwnershipOptions;
+  readonly #core: OwnershipCore;
+  /** Woken when everything is handed over. */
+  #leavers: (() => void)[] = [];
+  #waiters: SettledWaiter[] = [];
+  /** Inputs that arrived while the core was running. */
+  #later: ((parts: CoreParts) => void)[] = [];
+  #running = false;
+  #flushSet = false;
+  #beatAt: number;
+  #stalledMs = 0;
+  /** The last payload of the flush under way. */
+  #lastSent: { readonly batch: Batch; readonly payload: EncodedPayload } | undefined;
+  /** Events that an earlier start left on disk, until they are taken up. */
+  #unsettled: readonly PendingRow[];
+  readonly #closedTopics = new ClosedTopics();
+  readonly #doubtful: DoubtfulEvents | undefined;
+  #timerAt = Number.POSITIVE_INFINITY;
+  #cancelTimer: Cancel = () => {};
+  #cancelBeat: Cancel = () => {};
+  #closed = false;
+
+  /** Reads what an earlier start left on disk. Events may be published from now on. Throws `StorageError`. */
+  constructor(parts: OwnershipParts, options: OwnershipOptions) {
+    this.#parts = parts;
+    this.#options = options;
+    const { clock, membership, random, receiver, store, settledByOwners } = parts;
+    this.#beatAt = clock.monoMs();
+    this.#core = new OwnershipCore(
+      {
+        accept: (...event) => receiver.accept(...event),
+        record: (event) => receiver.record(event),
+        overruled: (...seen) => receiver.overruled(...seen),
+        takenOver: (event) => receiver.takenOver(event),
+        levelBefore: (event) => receiver.levelBefore(event),
+        waitOf: (ticket) => receiver.waitOf(ticket),
+        cancel: (ticket) => receiver.cancel(ticket),
+        heardPace: (...pace) => receiver.heardPace(...pace),
+        ended: (...end) => receiver.ended(...end),
+        settledByOwners: (...settled) => settledByOwners?.(...settled),
+      },
+      random,
+      { ...options, boot: options.boot.toString(16) },
+      { view: membership.view(), now: this.#beatAt, completions: storedCompletions(store) },
+    );
+    const { log, order } = parts;
+    this.#doubtful =
+      order &&
+      new DoubtfulEvents({
+        log,
+        order,
+        after: (ms, run) => void this.#core.parts.timers.set(this.#now() + ms, run),
+        publish: (event, scope) => this.publish(event, scope),
+      });
+    this.#unsettled = unsettledAlerts(store);
+    for (const { event, before } of this.#unsettled) receiver.acceptedEarlier(event, before);
+  }
+
+  /** Starts answering and listening to other members. Call it before RPC accepts connections. */
+  open(): void {
+    const { clock, membership, rpc } = this.#parts;
+    serve(rpc, deliverAlerts, (from, batch) => {
+      const taken = this.#parts.stamps?.taken(batch, from) ?? batch;
+      this.#input(({ inbox }) => inbox.received(from, taken));
+      return this.#core.parts.inbox.isAwaited(from, taken) ? null : PATIENT;
+    });
+    serve(rpc, pullCompletions, (from, request) =>
+      encodePullAnswer(this.#answer(({ pullAnswers }) => pullAnswers.answer(from, request))),
+    );
+    serve(rpc, announceInline, (from, announcement) =>
+      this.#answer(({ inline }) => inline.announcements.received(from, announcement)),
+    );
+    rpc.onLink((member, state) => this.#input(({ topology }) => topology.link(member, state)));
+    membership.onChange((view) => this.#input(({ topology }) => topology.setView(view)));
+    this.#beatAt = clock.monoMs();
+    this.#cancelBeat = everyInStep(clock, BEAT_MS, () => this.#beat());
+    this.#input(({ topology }) => topology.setView(membership.view()));
+  }
+
+  /**
+   * Takes up the events that an earlier start left unsettled on disk. Call it when topic handlers are attached and
+   * tasks run, because an event for which no handler is found is settled.
+   */
+  recover(): void {
+    this.#input(({ inline }) => inline.announcements.ready());
+    const { isClosed = () => false } = this.#parts;
+    const rows = this.#closedTopics.keep(this.#unsettled, isClosed);
+    this.#unsettled = [];
+    if (rows.length > 0) {
+      this.#parts.log.info("unsettled alerts of the last run are taken up", { count: rows.length });
+      this.#recover(rows);
+    }
+    this.#parts.receiver.recovered();
+  }
+
+  #recover(rows: readonly PendingRow[]): void {
+    this.#input(({ intake }) => {
+      for (const row of rows) intake.recover(row);
+    });
+  }
+
+  /** Something newer has come, or the topic was deleted. */
+  #discard(rows: readonly PendingRow[]): void {
+    if (rows.length === 0) return;
+    this.#input(({ journal }) => {
+      for (const { row } of rows) journal.removeRow(row);
+    });
+  }
+
+  publish(event: AlertEvent, scope: "cluster" | "local"): void {
+    this.#discard(this.#closedTopics.take(event.topic, event.id));
+    this.#input(({ intake, isAlone }) => {
+      const { order, stamps } = this.#parts;
+      // The order is decided only here: by now, events that were raised before this one are in their topics.
+      const how = isAlone() && event.isDivided !== true ? "placedAlone" : "placed";
+      if (how === "placed") this.#doubtful?.raised(event, scope);
+      const placed = order?.[how](event) ?? event;
+      const isStamped = scope === "cluster" && stamps !== undefined;
+      intake.publish(isStamped ? stamps.stamped(placed) : placed, scope);
+    });
+  }
+
+  repeated(event: AlertEvent): AlertEvent {
+    return this.#parts.order?.placed(event) ?? event;
+  }
+
+  tellLate(event: AlertEvent, handlerId: string): void {
+    this.#input(({ intake }) => {
+      if (event.isReminder === true) intake.remind(event, handlerId);
+      else intake.tellLate(event, handlerId);
+    });
+  }
+
+  tellAgain(event: AlertEvent, handlerId: string, since: Time): void {
+    this.#input(({ intake }) => intake.tellAgain(event, handlerId, since));
+  }
+
+  lastTold(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Told | undefined {
+    const { completions } = this.#core.parts;
+    const last = completions.last(event.topic, event.id, handlerId)?.stamp;
+    return last && { time: { ms: last.ms, ns: last.ns }, level: last.level };
+  }
+
+  isTelling({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
+    const { works = [] } = this.#core.parts.dispatch.lanes.get({ topic, id, handler }) ?? {};
+    return works.length > 0;
+  }
+
+  openInline(topic: string, handlers: string): void {
+    const { isInline, sharesInline = true } = this.#options;
+    if (sharesInline && isInline?.(topic) === true) {
+      this.#input(({ inline }) => inline.open(topic, handlers));
+    }
+    const waiting = this.#closedTopics.take(topic);
+    if (waiting.length > 0) this.#recover(waiting);
+  }
+
+  closeInline(topic: string): void {
+    this.#input(({ inline }) => inline.close(topic));
+  }
+
+  /** A task has something that one of the members that run it does for all. `topic`: as of an alert node. */
+  shareDuty(topic: string): void {
+    this.#input(({ inline }) => inline.open(topic, "duty"));
+  }
+
+  /** See `InlineTopics`. */
+  actingFor(topic: string): "alone" | "first" | "other" {
+    return this.#core.at(this.#now()).inline.actingFor(topic);
+  }
+
+  async isFirst(topic: string): Promise<boolean> {
+    if (this.#core.parts.isAlone()) return true;
+    await new Promise<void>((resolve) => void this.#parts.clock.after(INLINE_MEET_MS, resolve));
+    const { localId, members } = this.#parts.membership.view();
+    const group = this.#core.parts.runners.groupOf(topic);
+    // Members of an earlier release do not know that they are to do something.
+    const able = members.filter(
+      (member) => member.status === "alive" && group.includes(member.id) && !isBehind(member),
+    );
+    return able.every(({ id }) => id >= localId);
+  }
+
+  pending(topic: string): number {
+    return this.duties(topic).pending;
+  }
+
+  isOwner(topic: string): boolean {
+    const { localId } = this.#parts.membership.view();
+    return this.owners(topic).acting.includes(localId);
+  }
+
+  isHomeOwner(topic: string): boolean {
+    const { localId } = this.#parts.membership.view();
+    const { acting, home } = this.owners(topic);
+    const there = acting.filter((member) => home.includes(member));
+    return (there.length === 0 ? acting : there).includes(localId);
+  }
+
+  isShared(topic: string): boolean {
+    const { localId } = this.#parts.membership.view();
+    return this.owners(topic).acting.some((member) => member !== localId);
+  }
+
+  sendFinished(ticket: number, outcome: Outcome, how?: "kept"): void {
+    const isFinal = outcome.kind === "sent" || outcome.kind === "rejected";
+    const end = how ?? (isFinal ? ENDS[outcome.kind] : "failed");
+    const newest = outcome.kind === "sent" ? outcome.newest : undefined;
+    this.#input(({ dispatch }) => dispatch.sendFinished(ticket, end, newest));
+  }
+
+  /** Rejects with `StorageError` when the disk did not take what had to be written. */
+  settled(): Promise<void> {
+    const { journal } = this.#core.parts;
+    const generation = journal.closeGeneration();
+    if (this.#later.length === 0 && journal.isSafe(generation)) return Promise.resolve();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    this.#waiters.push({ generation, resolve, reject });
+    return promise;
+  }
+
+  /** The handlers of the cluster that this member joined are known here: events may be matched to them. */
+  handlersKnown(): void {
+    this.#input(({ acceptance }) => acceptance.handlersKnown());
+  }
+
+  forgetTopic(topic: string, before?: number): void {
+    this.#discard(this.#closedTopics.take(topic));
+    this.#input(({ events }) => events.forgetTopic(topic, before));
+  }
+
+  owners(topic: string): TopicOwners {
+    return this.#core.parts.rankings.of(topic);
+  }
+
+  /** The time since the completions of each other member were last read, ms; without members that were never asked. */
+  syncAges(): ReadonlyMap<MemberId, number> {
+    return this.#core.parts.pulls.ages();
+  }
+
+  /** Events kept for a topic, and sends of it under way. */
+  duties(topic: string): { readonly pending: number; readonly sending: number } {
+    return this.#core.parts.events.duties(topic);
+  }
+
+  /**
+   * Hands unsettled events over to other members; resolves when that is done, after 10 s at the latest. A member that is
+   * removed goes on by itself as soon as its view shows no others.
+   */
+  async handOver(why: "leaving" | "removed"): Promise<void> {
+    if (this.#closed) return;
+    this.#input(({ departure }) => departure.leave(why));
+    // Sends that others can take over were taken back by now.
+    this.#parts.receiver.leaving(why);
+    if (this.#core.parts.departure.hasLeft) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#leavers.push(resolve);
+    const cancel = this.#parts.clock.after(LEAVE_MAX_MS + LEAVE_MARGIN_MS, resolve);
+    await promise;
+    cancel();
+  }
+
+  /** Hands over if that was not done, writes what is left to disk, and stops. */
+  async close(): Promise<void> {
+    if (this.#closed) return;
+    await this.handOver("leaving");
+    this.#core.closing();
+    this.#flush();
+    this.#closed = true;
+    this.#cancelBeat();
+    this.#cancelTimer();
+    for (const { resolve } of this.#waiters) resolve();
+    this.#waiters = [];
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return { ...this.#core.counters(), stalled_ms: Math.round(this.#stalledMs) };
+  }
+
+  /** Runs the core now, or after the run that is under way: accepting an event may publish another one. */
+  #input(run: (parts: CoreParts) => void): void {
+    if (this.#closed) return;
+    this.#later.push(run);
+    if (this.#running) return;
+    this.#running = true;
+    try {
+      this.#checkStall();
+      for (let next = this.#later.shift(); next !== undefined; next = this.#later.shift()) {
+        next(this.#core.at(this.#now()));
+      }
+    } finally {
+      this.#running = false;
+    }
+    if (this.#flushSet) return;
+    this.#flushSet = true;
+    queueMicrotask(() => {
+      this.#flushSet = false;
+      if (!this.#closed) this.#flush();
+    });
+  }
+
+  /** Core time: monotonic, without the stalls. */
+  #now(): number {
+    return this.#parts.clock.monoMs() - this.#stalledMs;
+  }
+
+  #beat(): void {
+    this.#checkStall();
+    this.#beatAt = this.#parts.clock.monoMs();
+  }
+
+  /** A heartbeat that is late by too much means that this process was away; the core learns it before anything else. */
+  #checkStall(): void {
+    const mono = this.#parts.clock.monoMs();
+    const late = mono - this.#beatAt - BEAT_MS;
+    if (late <= STALL_MIN_MS || this.#options.planted?.has("no-stall") === true) return;
+    this.#beatAt = mono;
+    this.#stalledMs += late;
+    this.#parts.log.warn("the process did not run for a while", { duration_ms: Math.round(late) });
+    this.#core.at(this.#now()).dispatch.wokeUp(late);
+  }
+
+  #flush(): void {
+    this.#core.at(this.#now());
+    for (const output of this.#core.flush()) this.#perform(output);
+    for (const output of this.#core.flushWaiting()) this.#perform(output);
+    this.#lastSent = undefined;
+    this.#wakeWaiters();
+    this.#armTimer();
+  }
+
+  #armTimer(): void {
+    const at = this.#core.parts.timers.nextAt() ?? Number.POSITIVE_INFINITY;
+    if (at === this.#timerAt) return;
+    // Also when it is later than before: what was waited for has mostly happened, and waking up in vain costs far more.
+    this.#cancelTimer();
+    this.#timerAt = at;
+    if (at === Number.POSITIVE_INFINITY) return;
+    this.#cancelTimer = this.#parts.clock.after(Math.max(0, at - this.#now()), () => {
+      this.#timerAt = Number.POSITIVE_INFINITY;
+      // Adding and subtracting stalls may lose the last bit: never tick before the time that was asked for.
+      this.#input(({ timers }) => {
+        const now = this.#now();
+        const due = now < at && at - now < 1 ? at : now;
+        this.#core.at(due);
+        timers.runDue(due);
+      });
+    });
+  }
+
+  #perform(output: Output): void {
+    const { receiver } = this.#parts;
+    switch (output.kind) {
+      case "batch":
+        this.#sendBatch(output);
+        return;
+      case "start":
+        receiver.send(output.ticket, output.event, output.handler);
+        return;
+      case "write":
+        this.#write(output.number, output.writes);
+        return;
+      case "pull":
+        this.#pull(output);
+        return;
+      case "announce":
+        this.#announce(output);
+        return;
+      case "left":
+        for (const wake of this.#leavers.splice(0)) wake();
+        return;
+    }
+  }
+
+  #sendBatch({ to, number, batch }: Extract<Output, { kind: "batch" }>): void {
+    const timeoutMs = batchTimeoutMs(this.#options.delayMs);
+    ask(this.#parts.rpc, deliverAlerts, to, { payload: this.#payloadOf(batch), timeoutMs }).then(
+      () => this.#input(({ outbox }) => outbox.delivered(to, number)),
+      (error) => {
+        const why = isRefusal(error) ? "refused" : "failed";
+        if (why === "refused") this.#logRefusal(to, error);
+        this.#input(({ outbox }) => outbox.undelivered(to, number, why));
+      },
+    );
+  }
+
+  /** A batch that goes to several members alike is encoded once. */
+  #payloadOf(batch: Batch): EncodedPayload {
+    const last = this.#lastSent;
+    if (last !== undefined && isSameBatch(last.batch, batch)) return last.payload;
+    const payload = new EncodedPayload(encodeBatch(batch));
+    this.#lastSent = { batch, payload };
+    return payload;
+  }
+
+  #pull({ from, request }: Extract<Output, { kind: "pull" }>): void {
+    const how = { payload: request, timeoutMs: CALL_TIMEOUT_MS };
+    ask(this.#parts.rpc, pullCompletions, from, how).then(
+      (answer) => this.#input(({ pulls }) => pulls.answered(from, answer)),
+      () => this.#input(({ pulls }) => pulls.answered(from, undefined)),
+    );
+  }
+
+  #announce({ to, announcement }: Extract<Output, { kind: "announce" }>): void {
+    const how = { payload: announcement, timeoutMs: CALL_TIMEOUT_MS };
+    ask(this.#parts.rpc, announceInline, to, how).then(
+      (answer) => this.#input(({ inline }) => inline.announcements.answered(to, answer)),
+      (error) => {
+        const answer = isRefusal(error) ? "refused" : undefined;
+        this.#input(({ inline }) => inline.announcements.answered(to, answer));
+      },
+    );
+  }
+
+  /** An input with an answer, also while this member stops: no call comes from within the core, so it runs now. */
+  #answer<T>(run: (parts: CoreParts) => T): T {
+    const answers: T[] = [];
+    this.#input((parts) => answers.push(run(parts)));
+    const [answer = run(this.#core.at(this.#now()))] = answers;
+    return answer;
+  }
+
+  #logRefusal(member: MemberId, error: unknown): void {
+    this.#parts.log.warn("a member refused alerts", { member, err: errorMessage(error) });
+  }
+
+  #write(number: number, writes: readonly StoredWrite[]): void {
+    this.#parts.store.commit(writes.map(toWrite)).then(
+      () => this.#input(({ persistence }) => persistence.written(number, "stored")),
+      (error: unknown) => {
+        this.#parts.log.error("alerts are not on disk yet", { err: errorMessage(error) });
+        const isInDoubt = error instanceof StorageError && error.mayHaveHappened;
+        this.#input(({ persistence }) => {
+          const unsafe = persistence.written(number, isInDoubt ? "in doubt" : "refused");
+          if (unsafe !== undefined) this.#rejectFrom(unsafe, error);
+        });
+      },
+    );
+  }
+
+  /** Nobody else has what those wait for. */
+  #rejectFrom(generation: number, error: unknown): void {
+    const waiters = this.#waiters;
+    this.#waiters = waiters.filter((waiter) => waiter.generation < generation);
+    for (const waiter of waiters) if (waiter.generation >= generation) waiter.reject(error);
+  }
+
+  #wakeWaiters(): void {
+    while (this.#waiters.length > 0) {
+      const [first] = this.#waiters;
+      if (first === undefined || !this.#core.parts.journal.isSafe(first.generation)) return;
+      this.#waiters.shift();
+      first.resolve();
+    }
+  }
+}
+
+/** The peer will never take it: its payload was understood to be wrong, or no frame can carry it. */
+function isRefusal(error: unknown): boolean {
+  return error instanceof RpcError && (error.reason === "answered" || error.reason === "too-large");
+}
+
+function toWrite(write: StoredWrite): Write {
+  switch (write.kind) {
+    case "put-pending":
+      return put(pendingAlerts, write.key, write);
+    case "remove-pending":
+      return remove(pendingAlerts, write.key);
+    case "put-completions":
+      return put(alertCompletions, rowKey(write.row.topic, write.row.id), write.row);
+    case "remove-completions":
+      return remove(alertCompletions, rowKey(write.topic, write.id));
+  }
+}
+
+/** In the order in which they were taken in. */
+function unsettledAlerts(store: Store): readonly PendingRow[] {
+  return store
+    .table(pendingAlerts)
+    .entries()
+    .map(([row, pending]) => ({ row, ...pending }))
+    .sort((a, b) => compareRows(a.row, b.row));
+}
+
+function* storedCompletions(store: Store): Iterable<CompletionEntry> {
+  for (const [, { topic, id, handlers }] of store.table(alertCompletions).entries()) {
+    for (const [handler, { stamp, by }] of Object.entries(handlers)) {
+      yield { topic, id, handler, stamp, by };
+    }
+  }
+}

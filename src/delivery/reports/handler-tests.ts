@@ -1,0 +1,63 @@
+/**
+ * Test messages: one handler notifies its receiver of an alert that nobody raised, and then of its end, so that no incident stays
+ * open. Test messages go through the handler's queue like any event, and leave no trace in topics.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { HANDLER_TEST_MS } from "#alert/limits.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { AttachedHandler } from "../active-handler.ts";
+import { notificationOf } from "../notification.ts";
+
+/** Resolves with why the receiver did not take it; empty when it did. Bounded in time. */
+export async function testHandler(handler: AttachedHandler, clock: Clock): Promise<string> {
+  const { topic, id } = handler.identity;
+  const text = `This is a test of the handler ${id}. Nothing is wrong.`;
+  const raised: AlertEvent = {
+    topic,
+    id: `kapacitor-test:${id}`,
+    time: clock.now(),
+    duration: 0,
+    level: CRITICAL,
+    message: text,
+    details: text,
+    name: "kapacitor",
+    taskName: "kapacitor",
+    category: "",
+    group: "nil",
+    tags: {},
+    fields: {},
+    recoverable: true,
+    series: null,
+    hops: 0,
+  };
+  const problem = await sendOnce(handler, raised, clock);
+  if (problem !== "") return problem;
+  const over = { ...raised, level: OK, message: `The test of the handler ${id} is over.` };
+  const end = { event: over, previousLevel: CRITICAL, standing: raised };
+  handler.tell(
+    notificationOf(end, () => {}),
+    "alone",
+  );
+  return "";
+}
+
+/** Sends what no topic knows of. Resolves with why the receiver did not take it; empty when it did. Bounded in time. */
+export function sendOnce(
+  handler: AttachedHandler,
+  event: AlertEvent,
+  clock: Clock,
+): Promise<string> {
+  return new Promise<string>((done) => {
+    const notification = notificationOf({ event, previousLevel: OK }, (outcome, why) => {
+      cancelLimit();
+      done(outcome.kind === "sent" ? "" : outcome.error || why);
+    });
+    const cancelLimit = clock.after(HANDLER_TEST_MS, () => {
+      handler.cancel(notification);
+      done(handler.reason || "it waits behind others: the receiver accepts fewer messages");
+    });
+    handler.tell(notification, "alone");
+  });
+}

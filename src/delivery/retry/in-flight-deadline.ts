@@ -1,0 +1,17 @@
+/** Events that are on their way to a handler, until their outcome is known. */
+
+import { OWED_UNDER_WAY_MAX_MS } from "#alert/limits.ts";
+import type { Clock } from "#lib/clock.ts";
+
+export interface Sendable {
+  /** Monotonic, ms: by then its outcome would be known. */
+  underWayUntil: number;
+}
+
+export function sendOff(entry: Sendable, clock: Clock): void {
+  entry.underWayUntil = clock.monoMs() + OWED_UNDER_WAY_MAX_MS;
+}
+
+export function isUnderWay({ underWayUntil }: Sendable, clock: Clock): boolean {
+  return clock.monoMs() < underWayUntil;
+}

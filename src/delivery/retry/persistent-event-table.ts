@@ -1,0 +1,151 @@
+/**
+ * Events that are kept for handlers, by key: on disk, and checked again and again for as long as there are any. Owed events,
+ * reminders and steps differ in when an event is sent; they are kept in the same way.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { OwedEvent, OwedStore } from "#alert/ports.ts";
+import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import { FORGETTING, keyOf, OwedRows } from "./retry-store.ts";
+
+export interface KeptEventsParts {
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Absent: they are forgotten with the process. */
+  readonly store: OwedStore | undefined;
+  readonly lookEveryMs: number;
+  look(): void;
+}
+
+export class KeptEvents<Entry extends OwedEvent> {
+  readonly #parts: KeptEventsParts;
+  /** The one that is kept longest first. */
+  readonly #entries = new Map<string, Entry>();
+  readonly #rows: OwedRows;
+  #cancelLooks: Cancel | undefined;
+  #isOpen = false;
+
+  constructor(parts: KeptEventsParts) {
+    this.#parts = parts;
+    const { log, store = FORGETTING } = parts;
+    this.#rows = new OwedRows({ log, store }, (key) => this.#entries.get(key));
+  }
+
+  /** Takes up what an earlier start left; `undefined`: it is somebody else's. */
+  load(
+    read: (owed: OwedEvent) => { readonly key: string; readonly entry: Entry } | undefined,
+  ): void {
+    for (const owed of this.#parts.store?.load() ?? []) {
+      const known = read(owed);
+      if (known !== undefined) this.#entries.set(known.key, known.entry);
+    }
+  }
+
+  /** Handlers are attached: from now on there are looks. */
+  open(): void {
+    this.#isOpen = true;
+    this.#begin();
+  }
+
+  close(): void {
+    this.#isOpen = false;
+    this.#end();
+  }
+
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  get(key: string): Entry | undefined {
+    return this.#entries.get(key);
+  }
+
+  all(): IterableIterator<Entry> {
+    return this.#entries.values();
+  }
+
+  /** Events that a handler is owed, in the order in which they came. */
+  eventsFor(topic: string, handler: string): readonly AlertEvent[] {
+    return [...this.#entries.values()].flatMap((entry) =>
+      entry.event.topic === topic && entry.handler === handler ? [entry.event] : [],
+    );
+  }
+
+  /** The entry may be written later than it is set. */
+  set(key: string, entry: Entry): void {
+    this.#entries.set(key, entry);
+    this.#begin();
+  }
+
+  write(key: string): void {
+    this.#rows.write(key);
+  }
+
+  forget(key: string): boolean {
+    const isKnown = this.#entries.delete(key);
+    if (isKnown) this.#rows.write(key);
+    return isKnown;
+  }
+
+  /** `before`: but for events stamped after it. */
+  forgetTopic(topic: string, before = Number.POSITIVE_INFINITY): void {
+    this.forgetWhere(({ event }) => event.topic === topic && (event.raisedAt ?? 0) <= before);
+  }
+
+  forgetHandler(topic: string, handler: string): void {
+    this.forgetWhere((entry) => entry.event.topic === topic && entry.handler === handler);
+  }
+
+  /** Handlers of a topic have other IDs from now on, by their earlier ones. */
+  renameHandlers(topic: string, ids: ReadonlyMap<string, string>): void {
+    const renamed = [...this.#entries].flatMap(([key, entry]) => {
+      const handler = entry.event.topic === topic ? ids.get(entry.handler) : undefined;
+      return handler === undefined ? [] : [{ key, entry: { ...entry, handler } }];
+    });
+    for (const { key } of renamed) this.forget(key);
+    for (const { entry } of renamed) {
+      const key = keyOf(entry.event, entry.handler);
+      // The other handler has an entry of its own for the ID.
+      if (this.#entries.has(key)) continue;
+      this.set(key, entry);
+      this.write(key);
+    }
+  }
+
+  /** Forgets what is kept longest while there are more than `most`. */
+  keepNewest(most: number): void {
+    for (const key of this.#entries.keys()) {
+      if (this.#entries.size <= most) return;
+      this.forget(key);
+    }
+  }
+
+  forgetWhere(isGone: (entry: Entry) => boolean): void {
+    for (const [key, entry] of this.#entries) if (isGone(entry)) this.forget(key);
+  }
+
+  /** Resolves when all is on disk, or `isElsewhere`; rejects when the disk refuses it. */
+  settled(isElsewhere?: (event: AlertEvent) => boolean): Promise<void> {
+    return this.#rows.settled(isElsewhere);
+  }
+
+  #begin(): void {
+    if (!this.#isOpen || this.#cancelLooks !== undefined || !this.#isNeeded()) return;
+    const { clock, lookEveryMs } = this.#parts;
+    this.#cancelLooks = everyInStep(clock, lookEveryMs, () => {
+      this.#parts.look();
+      this.#rows.writeAgain();
+      if (!this.#isNeeded()) this.#end();
+    });
+  }
+
+  #end(): void {
+    this.#cancelLooks?.();
+    this.#cancelLooks = undefined;
+  }
+
+  #isNeeded(): boolean {
+    return this.#entries.size > 0 || !this.#rows.areWritten;
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * Alerts that go on in another topic, because their script was changed.
+ *
+ * Handlers of both topics may notify the same receiver, and one that keeps incidents by the alert's ID would close the incident
+ * when the end comes last. Topics have owners of their own, so the member that raises the event keeps it, and later events of its
+ * ID, until the end has been sent.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import { MOVED_LOOK_MS, MOVED_WAIT_MAX_MS } from "#alert/limits.ts";
+import type { Clock } from "#lib/clock.ts";
+
+type Scope = "cluster" | "local";
+
+export interface MovedAlertsParts {
+  readonly clock: Clock;
+  /** The number of events of a topic that are still to be sent, as far as this member knows. */
+  pending(topic: string): number;
+  publish(event: AlertEvent, scope: Scope): void;
+}
+
+export class MovedAlerts {
+  readonly #parts: MovedAlertsParts;
+  /** By topic and ID. */
+  readonly #waiting = new Map<string, (readonly [AlertEvent, Scope])[]>();
+  #waiters: (() => void)[] = [];
+
+  constructor(parts: MovedAlertsParts) {
+    this.#parts = parts;
+  }
+
+  /** True when the event is published later. `behind`: see the engine's `AlertPort`. */
+  takes(event: AlertEvent, scope: Scope, behind: readonly string[] = []): boolean {
+    if (behind.length === 0 && this.#waiting.size === 0) return false;
+    const key = JSON.stringify([event.topic, event.id]);
+    const known = this.#waiting.get(key);
+    if (known === undefined && behind.length === 0) return false;
+    if (known !== undefined) known.push([event, scope]);
+    else {
+      this.#waiting.set(key, [[event, scope]]);
+      this.#look(key, behind, this.#parts.clock.monoMs() + MOVED_WAIT_MAX_MS);
+    }
+    return true;
+  }
+
+  /** Resolves when no event waits. */
+  settled(): Promise<void> {
+    if (this.#waiting.size === 0) return Promise.resolve();
+    return new Promise((resolve) => void this.#waiters.push(resolve));
+  }
+
+  #look(key: string, behind: readonly string[], until: number): void {
+    const { clock, pending, publish } = this.#parts;
+    clock.after(MOVED_LOOK_MS, () => {
+      const isTold = behind.every((topic) => pending(topic) === 0);
+      if (!isTold && clock.monoMs() < until) return this.#look(key, behind, until);
+      const events = this.#waiting.get(key) ?? [];
+      this.#waiting.delete(key);
+      for (const [event, scope] of events) publish(event, scope);
+      if (this.#waiting.size > 0) return;
+      for (const resolve of this.#waiters.splice(0)) resolve();
+    });
+  }
+}

@@ -1,0 +1,334 @@
+/** Makes the events of an alert node, counts them, and hands them to its topics unless they are inhibited. */
+
+import type { AlertEvent, EventState } from "#alert/event.ts";
+import { type Level, levelName, OK } from "#alert/level.ts";
+import { alertAddress } from "#alert/page-url.ts";
+import { retold } from "#alert/synthetic-recovery.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { type Time, timeDifference } from "#lib/time.ts";
+import type { Group } from "#model/group.ts";
+import type { Point } from "#model/point.ts";
+import type { Row } from "#model/result.ts";
+import type { Series } from "#model/series.ts";
+import type { FieldType, Shape } from "#model/shape.ts";
+import type { NodeContext } from "../node.ts";
+import type { AlertGroup } from "./alert-history.ts";
+import type { ServerNames } from "./alert-json-details.ts";
+import type { AlertOptions } from "./alert-options.ts";
+import type { Raised } from "./alert-output.ts";
+import { type AlertSubject, AlertTexts, groupText, serverNames } from "./alert-texts.ts";
+import type { AlertTopics } from "./alert-topics.ts";
+
+/** The data for an event, besides the group's state. */
+export interface Occurrence {
+  readonly name: string;
+  /** Has the event's tags. */
+  readonly series: Series;
+  /** The point that decided the level. */
+  readonly point: Point;
+  readonly rows: () => readonly Row[];
+  /** The earlier notification, where the level in the data is not known any more. */
+  readonly before?: Pick<EventState, "message" | "level"> | undefined;
+}
+
+/** The template of an alert node's event IDs, and its topics. */
+export type AlertNames = readonly string[];
+
+/** The data for an event ID. */
+interface Named extends Pick<Occurrence, "name" | "series"> {
+  readonly group: Group;
+}
+
+type CounterName =
+  | "alerts_triggered"
+  | "alerts_inhibited"
+  | "oks_triggered"
+  | "infos_triggered"
+  | "warns_triggered"
+  | "crits_triggered"
+  | "events_dropped";
+
+const LEVEL_COUNTERS: readonly [CounterName, CounterName, CounterName, CounterName] = [
+  "oks_triggered",
+  "infos_triggered",
+  "warns_triggered",
+  "crits_triggered",
+];
+
+const NO_TYPES: Readonly<Record<string, FieldType>> = {};
+
+export class AlertEvents {
+  readonly #options: AlertOptions;
+  readonly #context: NodeContext;
+  readonly #topics: AlertTopics;
+  readonly #server: ServerNames;
+  readonly #counters: { [Name in CounterName]: number };
+  /** Made when somebody asks for a text. */
+  #madeTexts: AlertTexts | undefined = undefined;
+  #typesShape: Shape | undefined;
+  #types = NO_TYPES;
+  /** The ID that the topics were last asked about. */
+  #asked: { readonly group: Group; readonly series: Series; readonly id: string } | undefined;
+
+  constructor(options: AlertOptions, context: NodeContext, topics: AlertTopics) {
+    this.#options = options;
+    this.#context = context;
+    this.#topics = topics;
+    this.#server = serverNames(context.services.server);
+    this.#counters = context.counts({
+      alerts_triggered: 0,
+      alerts_inhibited: 0,
+      oks_triggered: 0,
+      infos_triggered: 0,
+      warns_triggered: 0,
+      crits_triggered: 0,
+      events_dropped: 0,
+    });
+  }
+
+  /** The state of a new group's alert in the topics. */
+  stateOf(group: Group, name: string, series: Series): EventState | undefined {
+    if (this.#topics.areBlank) return undefined;
+    try {
+      const id = this.#texts.id(name, group, series.tags());
+      this.#asked = { group, series, id };
+      return this.#topics.lastState(id);
+    } catch (error) {
+      this.#context.error("failed to render the event ID", errorMessage(error));
+      return undefined;
+    }
+  }
+
+  /** Events that the topics remember as not over. */
+  open(): ReturnType<AlertTopics["open"]> {
+    return this.#topics.open();
+  }
+
+  /** The ID of a group's events; "" when it cannot be rendered. */
+  idIn(group: Group, tags: Readonly<Record<string, string>>): string {
+    try {
+      return this.#texts.id(group.name, group, tags);
+    } catch {
+      return "";
+    }
+  }
+
+  /** The names under which the node raises its alerts. */
+  get names(): AlertNames {
+    return [this.#options.templates.id, ...this.#topics.names];
+  }
+
+  /** The group's alert, if it is open under these names. */
+  openAs(names: AlertNames, what: Named): EventState | undefined {
+    const id = this.#idAs(names, what);
+    const [, ...topics] = names;
+    return topics.map((topic) => this.#topics.openIn(topic, id)).find((one) => one !== undefined);
+  }
+
+  /** Ends the group's alert under the names of a node that is gone. */
+  endAs(names: AlertNames, at: Time, what: Named): void {
+    const id = this.#idAs(names, what);
+    const why = `The task ${this.#context.task.id} does not have this alert any more.`;
+    for (const topic of names.slice(1)) this.#topics.end(topic, id, { at, why });
+  }
+
+  /** Ends the alert of a group that no data can reach any more. */
+  endGroup({ id, movedFrom = [] }: AlertGroup, at: Time): void {
+    if (this.#options.noRecoveries) return;
+    const why = `The task ${this.#context.task.id} groups its data by other tags now.`;
+    const topics = new Set([...movedFrom, ...this.#topics.names]);
+    for (const topic of topics) this.#topics.end(topic, id, { at, why });
+  }
+
+  #idAs([id = ""]: AlertNames, { group, name, series }: Named): string {
+    const templates = { ...this.#options.templates, id };
+    return new AlertTexts(templates, this.#context, this.#server).id(name, group, series.tags());
+  }
+
+  /** See `AlertTopics`. */
+  takeFrom(topic: string): () => void {
+    const states = this.#topics.takeFrom(topic);
+    return () => this.#topics.goOn(states);
+  }
+
+  /** Is any alert of the task open in the topics of these names? */
+  areOpen([, ...topics]: AlertNames): boolean {
+    return topics.some((topic) => this.#topics.hasOpen(topic));
+  }
+
+  /**
+   * The script names a group's alert in another way than when the alert began. Topics that do not know the new name are owed the
+   * alert, and the old one ends: nobody else would end it.
+   */
+  moved(known: AlertGroup, at: Time, what: Pick<Occurrence, "name" | "series">): void {
+    const { id: before, lastMs: ms, lastNs: ns, movedFrom = [] } = known;
+    known.movedFrom = undefined;
+    // Members get the new script one after the other. By this time they know that they mean the same.
+    if (known.told === known.level) known.movedAt = { ms, ns };
+    const id = this.idOf(known, what);
+    // Asked first, because `lastState` makes both topics agree, without an event for their handlers.
+    known.isOwnTold = this.#topics.isNewsToNamed(id, known.level);
+    known.told = known.isOwnTold ? OK : (this.#topics.lastState(id)?.level ?? OK);
+    if (this.#options.noRecoveries) return;
+    const [named, own] = this.#topics.names;
+    const task = `The task ${this.#context.task.id}`;
+    const called = id === before ? "sends this alert" : `calls this alert ${id} and sends it`;
+    const to = named === "" ? "to the handlers in its script" : `to the topic ${named}`;
+    const why =
+      named + own === "" ? `${task} notifies nobody any more.` : `${task} ${called} ${to} now.`;
+    // The node's own topic may have the alert since the node has handlers.
+    const topics = [...new Set([...movedFrom, ...this.#topics.names])];
+    const ended = topics.filter(
+      (topic) =>
+        (id !== before || !this.#topics.has(topic)) && this.#topics.end(topic, before, { at, why }),
+    );
+    if (id === before) known.behind = ended;
+  }
+
+  /** See `AlertTopics`. */
+  takesOver(state: EventState): void {
+    this.#topics.takesOver(state);
+  }
+
+  /** The state of an alert in the topics. */
+  lastState(id: string): EventState | undefined {
+    return this.#topics.lastState(id);
+  }
+
+  /** See `AlertTopics`. */
+  savedState(id: string): EventState | undefined {
+    return this.#topics.savedState(id);
+  }
+
+  /** Raises the event of what the group has come to; `undefined` when it could not be made. */
+  raise(known: AlertGroup, time: Time, what: Occurrence): Raised | undefined {
+    const { level } = known;
+    // A late point may be older than the one that began it.
+    const sinceNs = timeDifference(time.ms, time.ns, known.firstMs, known.firstNs);
+    const duration = sinceNs < 0 ? 0 : sinceNs;
+    try {
+      const id = this.idOf(known, what);
+      const subject: AlertSubject = {
+        id,
+        name: what.name,
+        group: known.group,
+        tags: what.series.tags(),
+        point: what.point,
+        level,
+        time,
+        duration,
+      };
+      return { level, id, duration, message: this.#tell(known, subject, what) };
+    } catch (error) {
+      this.#counters.events_dropped++;
+      this.#context.error("failed to create event", error);
+      return undefined;
+    }
+  }
+
+  get #texts(): AlertTexts {
+    if (this.#madeTexts !== undefined) return this.#madeTexts;
+    const { publicUrl = "" } = this.#context.services.server;
+    const { shown } = this.#topics;
+    this.#madeTexts = new AlertTexts(this.#options.templates, this.#context, this.#server, (id) =>
+      shown === "" ? "" : alertAddress(publicUrl, shown, id),
+    );
+    return this.#madeTexts;
+  }
+
+  /** The ID of a group's events. */
+  idOf(known: AlertGroup, what: Pick<Occurrence, "name" | "series">): string {
+    const isStream = this.#context.input === "stream";
+    const { series } = what;
+    if (known.idSeries !== series) {
+      const asked = this.#asked;
+      const isAsked = isStream && asked?.series === series && asked.group === known.group;
+      known.id = isAsked ? asked.id : this.#texts.id(what.name, known.group, series.tags());
+      known.idSeries = series;
+    }
+    return known.id;
+  }
+
+  /** Counts the event and hands it to the topics; returns its message. */
+  #tell(known: AlertGroup, subject: AlertSubject, what: Occurrence): string {
+    const { category, messageField } = this.#options;
+    const { inhibitors } = this.#context;
+    const { tags, id, time, level } = subject;
+    if (category !== "" && inhibitors.isInhibited(category, (key) => tags[key])) {
+      known.told ??= known.previous;
+      this.#counters.alerts_inhibited++;
+      this.#topics.inhibited({ id, time, level, category });
+      return messageField === "" ? "" : this.#texts.message(subject);
+    }
+    const message = messageOf(this.#texts.message(subject), level, what.before);
+    this.#logTriggered(subject, message, what);
+    this.#counters.alerts_triggered++;
+    this.#counters[LEVEL_COUNTERS[level]]++;
+    if (!this.#topics.areNone) {
+      const details = this.#texts.details(subject, message);
+      const event = this.#event(subject, what, { message, details });
+      const { behind, isOwnTold, movedAt } = known;
+      known.movedAt = undefined;
+      known.behind = undefined;
+      known.isOwnTold = false;
+      this.#topics.publish(
+        movedAt === undefined ? event : { ...event, time: movedAt, toldTime: event.time },
+        { behind, isOwnTold },
+      );
+    }
+    return message;
+  }
+
+  /** The data is made when somebody prints it. */
+  #logTriggered({ id, level }: AlertSubject, message: string, what: Occurrence): void {
+    this.#context.log("debug", "alert triggered", {
+      level: levelName(level),
+      id,
+      event_message: message,
+      data: { toJSON: () => what.rows() },
+    });
+  }
+
+  #event(
+    subject: AlertSubject,
+    what: Occurrence,
+    { message, details }: Pick<AlertEvent, "message" | "details">,
+  ): Omit<AlertEvent, "topic"> {
+    const { id, name, group, tags, point, level, time, duration } = subject;
+    return {
+      id,
+      message,
+      details,
+      time,
+      duration,
+      level,
+      name,
+      taskName: this.#context.task.id,
+      category: this.#options.category,
+      group: groupText(group),
+      tags,
+      fields: point.fields(),
+      fieldTypes: this.#typesOf(point.shape),
+      recoverable: !this.#options.noRecoveries,
+      series: what.rows(),
+      hops: 0,
+    };
+  }
+
+  #typesOf(shape: Shape): Readonly<Record<string, FieldType>> {
+    if (shape !== this.#typesShape) {
+      this.#typesShape = shape;
+      const named = shape.names.map((name, slot) => [name, shape.types[slot] as FieldType]);
+      this.#types = Object.fromEntries(named);
+    }
+    return this.#types;
+  }
+}
+
+/** The text that templates print for a missing field. */
+const NO_VALUE = "<no value>";
+
+/** A message that speaks of data that is not known any more is the earlier one, with the level of now. */
+function messageOf(message: string, level: Level, before: Occurrence["before"]): string {
+  return before !== undefined && message.includes(NO_VALUE) ? retold(before, level) : message;
+}

@@ -1,0 +1,286 @@
+/**
+ * The groups of an alert node: how the memory of each begins, and how it outlives a restart.
+ *
+ * Groups that were never anything but OK, mostly nearly all, have no memory of their own but share `FRESH`, unless
+ * flapping is watched. Others go on from what the topics remember.
+ */
+
+import type { EventState } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import { compareTime, type Time, ZERO_TIME } from "#lib/time.ts";
+import { Group, NO_DIMENSIONS } from "#model/group.ts";
+import type { Series } from "#model/series.ts";
+import type { GroupState } from "../groups/group-state.ts";
+import { groupedBy, measurementOf } from "../groups/grouping.ts";
+import type { GroupKeeper, NodeContext } from "../node.ts";
+import {
+  type SavedPart,
+  type StateCodec,
+  savedList,
+  savedNumber,
+  savedText,
+  savedTuple,
+} from "../snapshots/snapshot.ts";
+import type { AbsentSeries } from "./absent-series.ts";
+import type { AlertEvents, AlertNames } from "./alert-events.ts";
+import { AlertGroup } from "./alert-history.ts";
+import type { AlertOptions } from "./alert-options.ts";
+import { LevelHold } from "./for-duration.ts";
+import type { InhibitingGroups } from "./inhibiting-groups.ts";
+import { EarlierNames, successors } from "./previous-ids.ts";
+
+const NO_GROUP = new Group("", NO_DIMENSIONS, []);
+/** The memory that all groups share that were never anything but OK; not to be changed. */
+export const FRESH = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
+/** The same after a restart, until the topics were asked about the group. */
+const UNASKED = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
+
+/** Other parts that follow the groups, where the script needs them. */
+export interface GroupWatchers {
+  readonly inhibiting: InhibitingGroups | undefined;
+  readonly absent: AbsentSeries | undefined;
+}
+
+export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
+  /** Levels that each group keeps, for flapping; 0 = only the last. */
+  readonly #history: number;
+  readonly #holds: boolean;
+  readonly #events: AlertEvents;
+  readonly #inhibiting: InhibitingGroups | undefined;
+  readonly #absent: AbsentSeries | undefined;
+  readonly #states: GroupState<AlertGroup>;
+  /** Groups with an open alert, while a saved state is read. */
+  readonly #loaded: AlertGroup[] = [];
+  /** Those that were open when the script changed their names. */
+  readonly #moved = new Set<AlertGroup>();
+  /** Earlier names of the node's alerts, and the names of alerts of nodes that are gone. */
+  readonly #earlier = new EarlierNames();
+  readonly #gone = new EarlierNames();
+
+  /** The measurement that the script takes, if it names one and event IDs contain it. */
+  readonly #measurement: string | undefined;
+  /** The tags by which the script groups, if it names them and event IDs contain the group … */
+  readonly #groupedBy: readonly string[] | undefined;
+  /** … and open alerts of groups by other tags, from before the script was changed. */
+  #unreached: readonly AlertGroup[] = [];
+
+  constructor(
+    options: AlertOptions,
+    context: NodeContext,
+    events: AlertEvents,
+    { inhibiting, absent }: GroupWatchers,
+  ) {
+    this.#history = options.flapping?.history ?? 0;
+    this.#holds = options.hold !== undefined;
+    this.#events = events;
+    this.#inhibiting = inhibiting;
+    this.#absent = absent;
+    const { id } = options.templates;
+    this.#measurement = id.includes(".Name") ? measurementOf(context.definition) : undefined;
+    this.#groupedBy = id.includes(".Group") ? groupedBy(context.definition) : undefined;
+    this.#states = context.groupState(this);
+    context.keeps(this);
+    context.saved(this.#names(events.names));
+  }
+
+  /** Where the script names alerts in another way than it did, open ones are others now. Last of the saved parts: earlier releases lack it. */
+  #names(names: AlertNames): SavedPart {
+    return {
+      isBlank: true,
+      save: (out) => {
+        const moved = this.#stillMoved().map(({ group, movedFrom = [] }) => [
+          out.group(group),
+          ...movedFrom,
+        ]);
+        const [earlier, gone] = [this.#earlier, this.#gone].map((all) =>
+          all.keep((one) => this.#events.areOpen(one)),
+        );
+        if (earlier?.length || gone?.length) return [...names, moved, earlier, gone];
+        return moved.length === 0 ? names : [...names, moved];
+      },
+      load: (saved, from) => {
+        const loaded = this.#loaded.splice(0);
+        const parts = savedList(saved);
+        if (parts.length < names.length) return;
+        const before = parts.slice(0, names.length).map(savedText);
+        const [earlierNames = [], gone = []] = parts
+          .slice(names.length + 1)
+          .map((all) => savedList(all).map((one) => savedList(one).map(savedText)));
+        this.#earlier.take([...earlierNames, before], names);
+        this.#gone.take(gone, names);
+        const [, ...topics] = names.every((name, i) => name === before[i]) ? [] : before;
+        const earlier = new Map(
+          savedList(parts[names.length] ?? []).map((one) => {
+            const [group, ...movedFrom] = savedList(one);
+            return [from.group(group), movedFrom.map(savedText)];
+          }),
+        );
+        for (const known of loaded) {
+          this.#renamed(known, [...(earlier.get(known.group) ?? []), ...topics]);
+        }
+        this.#unreached = loaded.filter(({ group }) => !this.#isGroupedSo(group));
+      },
+      takeOver: (saved, place, now) => {
+        const read = (one: unknown): AlertNames =>
+          savedList(one).slice(0, names.length).map(savedText);
+        const before = saved.filter((one) => Array.isArray(one) && one.length >= names.length);
+        return this.#takeOver(before.map(read), place, now.map(read));
+      },
+    };
+  }
+
+  /** The script has other nodes, so nothing else is known of the groups. The node may have another number, and so its own topic. */
+  #takeOver(before: readonly AlertNames[], place: number, now: readonly AlertNames[]): () => void {
+    const { had, gone } = successors(before, now);
+    const names = now[place] ?? [];
+    const [id = "", named = "", own = ""] = had[place] ?? [];
+    const ownNow = names[2] ?? "";
+    const hasMoved = own !== "" && ownNow !== "" && own !== ownNow;
+    const mine = had[place] === undefined ? [] : [[id, named, ownNow || own]];
+    this.#earlier.take(mine, names);
+    this.#gone.take(gone, names);
+    return hasMoved ? this.#events.takeFrom(own) : () => {};
+  }
+
+  /** `movedFrom`: the topics that know an open alert under other names; none: it is called as before. */
+  #renamed(known: AlertGroup, movedFrom: readonly string[]): void {
+    if (movedFrom.length > 0) known.movedFrom = [...new Set(movedFrom)];
+    else {
+      const { name = this.#measurement } = this.#events.lastState(known.id) ?? {};
+      if (this.#measurement === undefined || name === this.#measurement) return;
+      known.movedFrom = this.#events.names.slice(1).filter((topic) => topic !== "");
+    }
+    known.told ??= known.level;
+    this.#moved.add(known);
+  }
+
+  /** Open alerts that no data came for since the script changed. */
+  #stillMoved(): readonly AlertGroup[] {
+    for (const known of this.#moved) {
+      const isGone = this.#states.get(known.group) !== known;
+      if (isGone || known.movedFrom === undefined) this.#moved.delete(known);
+    }
+    return [...this.#moved];
+  }
+
+  /** `undefined` for one that has to be opened. */
+  get(group: Group): AlertGroup | undefined {
+    const known = this.#states.get(group);
+    return known === UNASKED ? undefined : known;
+  }
+
+  /** A group is seen for the first time: takes up the state that its topic remembers. */
+  open(group: Group, name: string, series: Series, at: Time): AlertGroup {
+    if (this.#unreached.length > 0 && this.#isGroupedSo(group)) {
+      for (const known of this.#unreached) {
+        this.#events.endGroup(known, at);
+        this.delete(known.group);
+      }
+      this.#unreached = [];
+    }
+    for (const names of this.#gone) this.#events.endAs(names, at, { group, name, series });
+    const state = this.#events.stateOf(group, name, series);
+    if (state !== undefined && state.level !== OK) {
+      const known = this.begin(group);
+      known.takeUp(state);
+      // It is called so until the script changes that, or somebody ends it.
+      known.id = state.id;
+      this.#events.takesOver(state);
+      return known;
+    }
+    for (const names of this.#earlier) {
+      const open = this.#events.openAs(names, { group, name, series });
+      if (open === undefined) continue;
+      const known = this.begin(group);
+      known.takeUp(open);
+      known.id = open.id;
+      this.#renamed(
+        known,
+        names.slice(1).filter((topic) => topic !== ""),
+      );
+      return known;
+    }
+    return this.#history === 0 ? this.#states.set(group, FRESH) : this.begin(group);
+  }
+
+  /** True while its alert is open, or its topics are owed a level. */
+  needs(group: Group): boolean {
+    const known = this.#states.get(group);
+    if (known === undefined) return false;
+    return known.level !== OK || known.told !== undefined || known.isFlapping;
+  }
+
+  calls(group: Group, id: string): boolean {
+    return this.#states.get(group)?.id === id;
+  }
+
+  /** Does the script group by these tags, as far as it says? */
+  #isGroupedSo({ dimensions }: Group): boolean {
+    const names = this.#groupedBy ?? dimensions.tagNames;
+    return (
+      names.length === dimensions.tagNames.length &&
+      names.every((name, i) => name === dimensions.tagNames[i])
+    );
+  }
+
+  /** Gives the group a memory of its own. */
+  begin(group: Group): AlertGroup {
+    return this.#states.set(group, this.#make(group));
+  }
+
+  /** False when it was not known. */
+  delete(group: Group): boolean {
+    const known = this.#states.get(group);
+    if (known === undefined) return false;
+    if (!isShared(known)) {
+      this.#inhibiting?.set(known, false);
+      this.#absent?.forget(known);
+    }
+    return this.#states.delete(group);
+  }
+
+  save(known: AlertGroup): unknown {
+    if (isShared(known)) return 0;
+    const { id, hold } = known;
+    return hold === undefined ? [id, known.save()] : [id, known.save(), hold.save()];
+  }
+
+  /** The saved state, unless the topic knows of a later event. */
+  load(saved: unknown, group: Group): AlertGroup {
+    if (saved === 0) return UNASKED;
+    const parts = savedList(saved);
+    const [id, numbers, hold] = savedTuple(parts, parts.length === 3 ? 3 : 2);
+    const known = this.#make(group);
+    known.load(savedList(numbers).map(savedNumber));
+    if (this.#holds && hold !== undefined) {
+      known.hold = new LevelHold(known.level);
+      known.hold.load(savedList(hold).map((part) => (part === null ? null : savedNumber(part))));
+    }
+    known.id = savedText(id);
+    const inhibits = known.inhibits;
+    known.inhibits = false;
+    const state = known.id === "" ? undefined : this.#events.savedState(known.id);
+    if (state !== undefined && isLater(state, known)) {
+      known.takeUp(state);
+      known.hold = undefined;
+    }
+    this.#inhibiting?.set(known, inhibits);
+    this.#absent?.loaded(known, state);
+    if (known.level !== OK && known.id !== "") this.#loaded.push(known);
+    return known;
+  }
+
+  #make(group: Group): AlertGroup {
+    return new AlertGroup(group, this.#history, ZERO_TIME.ms, ZERO_TIME.ns);
+  }
+}
+
+/** An event whose times run backwards counts as later than all that were saved, also when it was saved itself. */
+function isLater({ level, time, toldTime }: EventState, known: AlertGroup): boolean {
+  if (compareTime(time.ms, time.ns, known.lastMs, known.lastNs) <= 0) return false;
+  return toldTime === undefined || level !== known.level;
+}
+
+function isShared(known: AlertGroup): boolean {
+  return known === FRESH || known === UNASKED;
+}

@@ -1,0 +1,159 @@
+/**
+ * The memory of an alert node for one group: levels, times, flapping.
+ *
+ * Only the last level is kept unless flapping is watched; then a ring of levels is. The weighted sum is
+ * computed over the ring exactly as the original does: newest pair first, then oldest against newest, and one
+ * pair left out.
+ */
+
+import { type EventState, toldTimeOf } from "#alert/event.ts";
+import { type Level, OK } from "#alert/level.ts";
+import { compareTime, type Time } from "#lib/time.ts";
+import type { Group } from "#model/group.ts";
+import type { Series } from "#model/series.ts";
+
+import type { LevelHold } from "./for-duration.ts";
+
+export interface FlappingRule {
+  readonly low: number;
+  readonly high: number;
+  /** Levels in the ring. */
+  readonly history: number;
+}
+
+export class AlertGroup {
+  readonly group: Group;
+  /** Last level. */
+  level: Level = 0;
+  /** The level before. */
+  previous: Level = 0;
+  isFlapping = false;
+  /** When an event was last triggered. */
+  lastMs: number;
+  lastNs: number;
+  /** When the level last left OK. */
+  firstMs: number;
+  firstNs: number;
+  /** True while this group inhibits others. */
+  inhibits = false;
+  /** The level that the topics know, while inhibition keeps later ones from them; `undefined`: they know the last. */
+  told: Level | undefined;
+  /** The topics that knew its alert before the script changed, until its next data; see `AlertEvents.moved`. */
+  movedFrom: readonly string[] | undefined;
+  /** When its last event was raised under the earlier name, for the first one under the new name. */
+  movedAt: Time | undefined;
+  /** Topics whose receivers are notified first that the alert has ended under the same ID. */
+  behind: readonly string[] | undefined;
+  /** True when the node's own topic has the event already, and only the topic that the script names now needs it. */
+  isOwnTold = false;
+  /** Only where levels have to hold for a time. */
+  hold: LevelHold | undefined;
+  /** The rendered event ID, and the series it was rendered for. */
+  id = "";
+  idSeries: Series | undefined;
+  readonly #ring: Uint8Array | undefined;
+  #newest = 0;
+
+  constructor(group: Group, ringSize: number, ms: number, ns: number) {
+    this.group = group;
+    this.lastMs = ms;
+    this.lastNs = ns;
+    this.firstMs = ms;
+    this.firstNs = ns;
+    this.#ring = ringSize > 0 ? new Uint8Array(ringSize) : undefined;
+  }
+
+  /** Plain numbers, for snapshots; the event ID is saved beside them. */
+  save(): readonly number[] {
+    const { level, previous, lastMs, lastNs, firstMs, firstNs } = this;
+    const told = this.told === undefined ? 0 : 4 * (this.told + 1);
+    const flags = (this.isFlapping ? 1 : 0) + (this.inhibits ? 2 : 0) + told;
+    const times = [lastMs, lastNs, firstMs, firstNs];
+    return [level, previous, flags, ...times, this.#newest, ...(this.#ring ?? [])];
+  }
+
+  /** Takes back what `save` gave; a ring of another size starts empty. */
+  load(saved: readonly number[]): void {
+    const [level = 0, previous = 0, flags = 0, lastMs = 0, lastNs = 0, ...rest] = saved;
+    const [firstMs = 0, firstNs = 0, newest = 0, ...ring] = rest;
+    this.level = levelOf(level);
+    this.previous = levelOf(previous);
+    this.isFlapping = (flags & 1) !== 0;
+    this.inhibits = (flags & 2) !== 0;
+    this.told = flags < 4 ? undefined : levelOf((flags >> 2) - 1);
+    this.lastMs = lastMs;
+    this.lastNs = lastNs;
+    this.firstMs = firstMs;
+    this.firstNs = firstNs;
+    if (this.#ring === undefined || ring.length !== this.#ring.length) return;
+    this.#ring.set(ring.map(levelOf));
+    this.#newest = Math.min(Math.max(0, newest), ring.length - 1);
+  }
+
+  /** Takes the next level; true when it differs from the last. */
+  push(level: Level): boolean {
+    const changed = level !== this.level;
+    this.previous = this.level;
+    this.level = level;
+    const ring = this.#ring;
+    if (ring !== undefined) {
+      this.#newest = (this.#newest + 1) % ring.length;
+      ring[this.#newest] = level;
+    }
+    return changed;
+  }
+
+  /** An event of the last level is triggered now. */
+  triggered(ms: number, ns: number): void {
+    if (compareTime(ms, ns, this.lastMs, this.lastNs) > 0) {
+      this.lastMs = ms;
+      this.lastNs = ns;
+    }
+    if (this.previous === OK && this.level !== OK) {
+      const since = this.hold?.since ?? { ms, ns };
+      this.firstMs = since.ms;
+      this.firstNs = since.ns;
+    }
+  }
+
+  /** Goes on from what a topic remembers. */
+  takeUp(state: Pick<EventState, "level" | "time" | "toldTime">): void {
+    const { ms, ns } = toldTimeOf(state);
+    this.push(state.level);
+    this.lastMs = ms;
+    this.lastNs = ns;
+    this.firstMs = ms;
+    this.firstNs = ns;
+  }
+
+  /** Judges flapping anew; call after `push`. */
+  watchFlapping(rule: FlappingRule): void {
+    const share = this.#changeShare();
+    if (this.isFlapping) {
+      if (share < rule.low) this.isFlapping = false;
+    } else if (share > rule.high) {
+      this.isFlapping = true;
+    }
+  }
+
+  /** The weighted share of changes in the ring, 0 … about 1. */
+  #changeShare(): number {
+    const ring = this.#ring;
+    if (ring === undefined) return 0;
+    const size = ring.length;
+    const step = 0.4 / (size - 1);
+    let weight = 0.8;
+    let changes = 0;
+    for (let i = 0; i < size - 1; i++) {
+      const at = (this.#newest + i) % size;
+      const before = (at + size - 1) % size;
+      if (ring[at] !== ring[before]) changes += weight;
+      weight += step;
+    }
+    return changes / (size - 1);
+  }
+}
+
+function levelOf(number: number): Level {
+  return number === 1 || number === 2 || number === 3 ? number : 0;
+}

@@ -1,0 +1,364 @@
+/**
+ * The texts of an alert node's events: ID, message and details, from their templates.
+ *
+ * Templates are parsed when the task starts. The ID is rendered once per series of a group; message and details only for an event
+ * that is sent. The default templates are not run, because their texts are known. A default text also replaces one whose template
+ * fails on an event's values, so that the event is still sent.
+ */
+
+import { ackPlace } from "#alert/acks/ack-url.ts";
+import { CRITICAL, type Level, levelName } from "#alert/level.ts";
+import type { DurationNs } from "#lib/int64.ts";
+import type { Time } from "#lib/time.ts";
+import { Group, NO_DIMENSIONS } from "#model/group.ts";
+import type { Point } from "#model/point.ts";
+import { JSON_FUNCTIONS } from "#template/functions.ts";
+import { TEMPLATE_OUTPUT_MAX } from "#template/limits.ts";
+import {
+  parseHtmlTemplate,
+  parseTextTemplate,
+  type Template,
+  templateMistakes,
+} from "#template/template.ts";
+import { TemplateError } from "#template/template-error.ts";
+import { withTemplateAdvice } from "#template/template-hints.ts";
+import { GoDuration, GoFloat, GoStruct, GoTime, stringMap } from "#template/values.ts";
+import { ALERT_TEMPLATES_MAX } from "../limits.ts";
+import type { NodeContext } from "../node.ts";
+import { JSON_DETAILS, JsonDetails, type ServerNames } from "./alert-json-details.ts";
+
+export interface AlertTemplates {
+  readonly id: string;
+  readonly message: string;
+  readonly details: string;
+  /** The ID where `id` gives none, as for a `deadman` that knows no group yet; absent: it stays empty. */
+  readonly idOfNobody?: string;
+}
+
+/** The data of an event for its message and details. */
+export interface AlertSubject {
+  readonly id: string;
+  readonly name: string;
+  readonly group: Group;
+  readonly tags: Readonly<Record<string, string>>;
+  /** The point that decided the level. */
+  readonly point: Point;
+  readonly level: Level;
+  readonly time: Time;
+  readonly duration: DurationNs;
+}
+
+type TextName = "id" | "message" | "details";
+
+type SeenByTexts = Readonly<Record<string, unknown>>;
+
+/** The templates of a node that has no properties for them. */
+export const DEFAULT_TEMPLATES: AlertTemplates = {
+  id: "{{ .Name }}:{{ .Group }}",
+  message: "{{ .ID }} is {{ .Level }}",
+  details: JSON_DETAILS,
+};
+
+/** Go's names of what templates see, for error texts. */
+const ID_TYPE = "kapacitor.idInfo";
+const MESSAGE_TYPE = "kapacitor.messageInfo";
+const DETAILS_TYPE = "kapacitor.detailsInfo";
+
+/** Parsed templates by name and source. Most tasks have the default ones; parsing them was half of their start. */
+let parsed = new Map<string, Template>();
+
+/** Templates that were found good. */
+const checked = new WeakSet<AlertTemplates>();
+
+/** Throws the `TemplateError` that a task with these cannot run with; those of one script are looked at once. */
+export function checkTemplates(templates: AlertTemplates): void {
+  if (checked.has(templates)) return;
+  const { id, message, details } = templates;
+  const parsedId = advised(id, () => sharedTemplate("id", id));
+  advised(message, () => sharedTemplate("message", message));
+  advised(details, () => sharedTemplate("details", details));
+  if (id !== DEFAULT_TEMPLATES.id) {
+    const nothing = { hostname: "", clusterId: "", serverId: "" };
+    const seen = commonFields("", "", NO_GROUP, {}, serverInfo(nothing));
+    advised(id, () => refuseHopeless(id, () => parsedId.render(new GoStruct(ID_TYPE, seen))));
+  }
+  checked.add(templates);
+}
+
+/** Adds advice to the error, for the person who enables the task. */
+function advised<T>(source: string, run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    if (!(error instanceof TemplateError)) throw error;
+    const { message, line, column } = error;
+    throw new TemplateError(withTemplateAdvice(message, source), line, column);
+  }
+}
+
+/** Finds mistakes in a template that show with any event; such events get the default text. */
+export function textFlaws(name: TextName, source: string): readonly string[] {
+  return mistakesIn(name, source).map((message) => withTemplateAdvice(message, source));
+}
+
+function mistakesIn(name: TextName, source: string): readonly string[] {
+  const nobody = serverInfo({ hostname: "", clusterId: "", serverId: "" });
+  const common = commonFields("", "", NO_GROUP, {}, nobody);
+  if (name === "id") return templateMistakes(source, new GoStruct(ID_TYPE, common), { name });
+  const time = { ms: 0, ns: 0 };
+  const seen = {
+    ...common,
+    ID: "",
+    Fields: {},
+    Level: levelName(CRITICAL),
+    Time: new GoTime(time),
+    Duration: new GoDuration(0),
+  };
+  if (name === "message") {
+    return templateMistakes(source, seenAs(MESSAGE_TYPE, seen, NOWHERE), { name });
+  }
+  const options = { name, functions: JSON_FUNCTIONS, isHtml: true };
+  return templateMistakes(source, seenAs(DETAILS_TYPE, { ...seen, Message: "" }, NOWHERE), options);
+}
+
+/** Takes the place of a group that is not known. */
+const ANY_GROUP = "\u0000";
+
+/** Might an alert node with this template call an alert so? Its group is not known; where that leaves a doubt, it might. */
+export function mayBeCalled(
+  { id: template, idOfNobody }: AlertTemplates,
+  {
+    id,
+    task,
+    name,
+    tags,
+  }: Readonly<Record<"id" | "task" | "name", string>> & Pick<AlertSubject, "tags">,
+): boolean {
+  if (idOfNobody === id || template.includes("ServerInfo")) return true;
+  const nobody = serverInfo({ hostname: "", clusterId: "", serverId: "" });
+  const seen = { ...commonFields(task, name, NO_GROUP, tags, nobody), Group: ANY_GROUP };
+  try {
+    const called = sharedTemplate("id", template).render(new GoStruct(ID_TYPE, seen));
+    const parts = called.split(ANY_GROUP);
+    if (parts.length === 1) return called === id || template.includes(".Group");
+    const [first = "", last = ""] = [parts[0], parts.at(-1)];
+    return id.length >= called.length - 1 && id.startsWith(first) && id.endsWith(last);
+  } catch {
+    return true;
+  }
+}
+
+let lastNames: ServerNames = { hostname: "", clusterId: "", serverId: "" };
+
+/** The names of this server; the same object as long as they stay the same. */
+export function serverNames({ hostname, clusterId, serverId }: ServerNames): ServerNames {
+  const isSame =
+    lastNames.hostname === hostname &&
+    lastNames.clusterId === clusterId &&
+    lastNames.serverId === serverId;
+  if (!isSame) lastNames = { hostname, clusterId, serverId };
+  return lastNames;
+}
+
+/** Throws `TemplateError`. */
+function sharedTemplate(name: "id" | "message" | "details", source: string): Template {
+  const key = `${name} ${source}`;
+  let template = parsed.get(key);
+  if (template === undefined) {
+    template =
+      name === "details"
+        ? parseHtmlTemplate(source, { name, functions: JSON_FUNCTIONS })
+        : parseTextTemplate(source, { name });
+    if (parsed.size >= ALERT_TEMPLATES_MAX) parsed = new Map();
+    parsed.set(key, template);
+  }
+  return template;
+}
+
+export class AlertTexts {
+  readonly #context: NodeContext;
+  readonly #task: string;
+  /** As it was when the task started. */
+  readonly #names: ServerNames;
+  #server: GoStruct | undefined;
+  readonly #id: Template;
+  readonly #idOfNobody: Template | undefined;
+  readonly #message: Template;
+  readonly #details: Template;
+  readonly #hasDefaultId: boolean;
+  readonly #hasDefaultMessage: boolean;
+  readonly #hasDefaultDetails: boolean;
+  /** In place of the default details. */
+  readonly #jsonDetails: JsonDetails;
+  readonly #addressOf: (id: string) => string;
+  /** The fields that templates see of the last event. */
+  #seen: { readonly of: AlertSubject; readonly fields: SeenByTexts } | undefined;
+
+  /**
+   * `server`: its names when the task started. `addressOf`: gives the address of an event's page by ID; empty where people cannot
+   * reach it. Throws `TemplateError` for templates that `checkTemplates` refuses.
+   */
+  constructor(
+    templates: AlertTemplates,
+    context: NodeContext,
+    server: ServerNames,
+    addressOf: (id: string) => string = () => "",
+  ) {
+    this.#addressOf = addressOf;
+    this.#context = context;
+    this.#task = context.task.id;
+    this.#names = server;
+    this.#id = sharedTemplate("id", templates.id);
+    const { idOfNobody } = templates;
+    this.#idOfNobody = idOfNobody === undefined ? undefined : sharedTemplate("id", idOfNobody);
+    this.#message = sharedTemplate("message", templates.message);
+    this.#details = sharedTemplate("details", templates.details);
+    this.#hasDefaultId = templates.id === DEFAULT_TEMPLATES.id;
+    this.#hasDefaultMessage = templates.message === DEFAULT_TEMPLATES.message;
+    this.#hasDefaultDetails = templates.details === JSON_DETAILS;
+    this.#jsonDetails = new JsonDetails(this.#task, this.#names);
+  }
+
+  id(name: string, group: Group, tags: Readonly<Record<string, string>>): string {
+    const plain = (): string => `${name}:${groupText(group)}`;
+    if (this.#hasDefaultId) return cut(plain());
+    const seen = new GoStruct(ID_TYPE, this.#common(name, group, tags));
+    const id = this.#render(this.#id, seen, plain);
+    if (id !== "" || this.#idOfNobody === undefined) return id;
+    return this.#render(this.#idOfNobody, seen, plain);
+  }
+
+  message(subject: AlertSubject): string {
+    const { id, level } = subject;
+    const plain = (): string => `${id} is ${levelName(level)}`;
+    if (this.#hasDefaultMessage) return cut(plain());
+    const seen = seenAs(MESSAGE_TYPE, this.#seenOf(subject), () => this.#addressOf(id));
+    return this.#render(this.#message, seen, plain);
+  }
+
+  /** `message` is the subject's. */
+  details(subject: AlertSubject, message: string): string {
+    const plain = (): string =>
+      this.#jsonDetails.render(subject, groupText(subject.group), message);
+    if (this.#hasDefaultDetails) return cut(plain());
+    const fields = { ...this.#seenOf(subject), Message: message };
+    const seen = seenAs(DETAILS_TYPE, fields, () => this.#addressOf(subject.id));
+    return this.#render(this.#details, seen, plain);
+  }
+
+  /** Renders a text of an event. When the template fails, the error is logged and the plain text is sent. */
+  #render(template: Template, seen: GoStruct, plain: () => string): string {
+    try {
+      return template.render(seen);
+    } catch (error) {
+      this.#context.error("failed to render a text of an event, a plain text is sent", error);
+      return cut(plain());
+    }
+  }
+
+  /** Worked out once for both. */
+  #seenOf(subject: AlertSubject): SeenByTexts {
+    if (this.#seen?.of === subject) return this.#seen.fields;
+    const fields = {
+      ...this.#common(subject.name, subject.group, subject.tags),
+      ID: subject.id,
+      Fields: templateFields(subject.point),
+      Level: levelName(subject.level),
+      Time: new GoTime(subject.time),
+      Duration: new GoDuration(subject.duration),
+    };
+    this.#seen = { of: subject, fields };
+    return fields;
+  }
+
+  #common(
+    name: string,
+    group: Group,
+    tags: Readonly<Record<string, string>>,
+  ): Record<string, unknown> {
+    this.#server ??= serverInfo(this.#names);
+    return commonFields(this.#task, name, group, tags, this.#server);
+  }
+}
+
+/** The event's address is no part of its JSON, which the default details are. It is made for templates that ask for it. */
+function seenAs(type: string, fields: SeenByTexts, address: () => string): GoStruct {
+  const methods = {
+    get URL() {
+      return address();
+    },
+    get AckURL() {
+      return ackPlace(address());
+    },
+  };
+  return new GoStruct(type, fields, undefined, methods);
+}
+
+const NOWHERE = (): string => "";
+
+function commonFields(
+  task: string,
+  name: string,
+  group: Group,
+  tags: Readonly<Record<string, string>>,
+  server: GoStruct,
+): Record<string, unknown> {
+  return {
+    Name: name,
+    TaskName: task,
+    Group: groupText(group),
+    Tags: stringMap(tags),
+    ServerInfo: server,
+  };
+}
+
+function serverInfo({ hostname, clusterId, serverId }: ServerNames): GoStruct {
+  const fields = { Hostname: hostname, ClusterID: clusterId, ServerID: serverId };
+  return new GoStruct("kapacitor.serverInfo", fields);
+}
+
+const NO_GROUP = new Group("", NO_DIMENSIONS, []);
+
+/** Words after which a template may go another way for other data. */
+const BRANCHES = /\{\{-?\s*(if|with|range|template|block)\b/;
+
+/**
+ * Throws what an ID's template throws for whatever data: it names something that does not exist. No event of such a task
+ * would ever have the ID that was meant; the original ends it at its first point.
+ */
+function refuseHopeless(source: string, render: () => string): void {
+  if (BRANCHES.test(source)) return;
+  try {
+    render();
+  } catch (error) {
+    if (error instanceof TemplateError && error.message.includes("can't evaluate field"))
+      throw error;
+  }
+}
+
+function cut(text: string): string {
+  return text.length > TEMPLATE_OUTPUT_MAX ? text.slice(0, TEMPLATE_OUTPUT_MAX) : text;
+}
+
+/** The group as events and templates show it. */
+export function groupText(group: Group): string {
+  return group.id === "" ? "nil" : group.id;
+}
+
+/** Fields with the types that templates print: floats stay floats also when they are whole. */
+function templateFields(point: Point): Readonly<Record<string, unknown>> {
+  const { shape, values } = point;
+  const fields: Record<string, unknown> = {};
+  for (const name of shape.sortedNames) {
+    const slot = shape.slot(name);
+    const held = values[slot];
+    const type = shape.types[slot];
+    fields[name] =
+      type === "float"
+        ? new GoFloat(held as number)
+        : type === "duration"
+          ? new GoDuration(held as number | bigint)
+          : held;
+  }
+  return fields;
+}

@@ -1,0 +1,390 @@
+/**
+ * The running half of autoscale nodes: each point says how many copies of something there should be.
+ *
+ * The number of copies is read per resource, then remembered for a while, because others may change it, too. While it is known
+ * and no change is under way, points are judged at once. Other points wait for the answer beside the task, in order, as posts do.
+ * Of the members that run a task one scales, and informs the others of each change; a member that takes over reads the number and
+ * the changes anew. A replay changes nothing, and only reports the changes.
+ */
+
+import type { Group } from "#model/group.ts";
+import { Point } from "#model/point.ts";
+import { makeSeries } from "#model/series.ts";
+import { internShape } from "#model/shape.ts";
+import { GroupLambdas } from "../groups/group-lambdas.ts";
+import { SeriesMemo } from "../groups/series-memo.ts";
+import type { ScaledResource, Scaler, ScalerSpec } from "../io-ports.ts";
+import { SCALE_KNOWN_MS, SCALE_RETRY_FIRST_MS, SCALE_RETRY_MAX_MS } from "../limits.ts";
+import type { Counter, NodeContext } from "../node.ts";
+import { FieldWriter } from "../points/field-writer.ts";
+import { PostQueue } from "../points/post-queue.ts";
+import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { savedList, savedNumber } from "../snapshots/snapshot.ts";
+import type { ScalingOptions } from "./scaling-options.ts";
+
+/** The resource that a point's tags name. */
+export interface Named {
+  readonly resource: ScaledResource;
+  /** Tags of emitted points that name the resource. */
+  readonly tags: Readonly<Record<string, string>>;
+}
+
+interface Copies {
+  readonly resource: ScaledResource;
+  /** `undefined` = to be asked for. */
+  current: number | undefined;
+  /** Until then it is believed; monotonic ms. */
+  knownUntil: number;
+  /** Data time, ms. */
+  increasedAt: number;
+  decreasedAt: number;
+  /** After a failure nobody is asked before this; monotonic ms. */
+  retryAt: number;
+  waitMs: number;
+}
+
+interface Change {
+  readonly old: number;
+  readonly wanted: number;
+}
+
+const EVENT_SHAPE = internShape(["new", "old"], ["int", "int"]);
+const LONG_AGO = Number.NEGATIVE_INFINITY;
+
+export class Autoscaler extends Forwarding {
+  readonly wantsProgress: boolean;
+  readonly #options: ScalingOptions;
+  readonly #context: NodeContext;
+  readonly #scaler: Scaler;
+  readonly #isReplay: boolean;
+  readonly #name: (tags: Readonly<Record<string, string>>) => Named;
+  readonly #named: SeriesMemo<Named | Error>;
+  readonly #lambdas: GroupLambdas;
+  readonly #writer: FieldWriter | undefined;
+  readonly #queue: PostQueue;
+  readonly #stop = new AbortController();
+  readonly #copies = new Map<string, Copies>();
+  readonly #increases: Counter;
+  readonly #decreases: Counter;
+  readonly #dropped: Counter;
+  /** Another member scaled until now. */
+  #followed = true;
+  /** When members last changed what, learnt at a takeover; data time, ms. */
+  #changes: Promise<ReadonlyMap<string, number>> | undefined;
+  #batchName = "";
+
+  /** `name` throws `Error` for tags that name nothing. */
+  constructor(
+    target: ScalerSpec["target"],
+    options: ScalingOptions,
+    context: NodeContext,
+    name: (tags: Readonly<Record<string, string>>) => Named,
+  ) {
+    super(context.out);
+    this.wantsProgress = context.out.wantsProgress === true;
+    this.#options = options;
+    this.#context = context;
+    this.#name = name;
+    this.#named = new SeriesMemo(context.seriesSlot());
+    this.#lambdas = new GroupLambdas([options.replicas], context);
+    const { currentField, cluster } = options;
+    this.#writer = currentField === "" ? undefined : new FieldWriter(currentField, "int");
+    this.#queue = new PostQueue({ resume: (run) => context.resume(run) });
+    this.#increases = context.counter("increase_events");
+    this.#decreases = context.counter("decrease_events");
+    this.#dropped = context.counter("cooldown_drops");
+    context.saved({
+      save: () => [...this.#copies].flatMap(saveCopies),
+      load: (saved) => {
+        for (const one of savedList(saved)) this.#restore(savedList(one));
+      },
+    });
+    const { definition, task } = context;
+    this.#isReplay = context.taskMaster !== "main";
+    this.#scaler = context.services.scalers.open({
+      target,
+      cluster,
+      task: task.id,
+      node: definition.name,
+      isReplay: this.#isReplay,
+    });
+    context.onStop(() => {
+      this.#queue.close();
+      this.#stop.abort(new Error("the task was stopped"));
+      this.#scaler.close();
+    });
+  }
+
+  override point(group: Group, point: Point): void {
+    this.#take(group, point, point.series.name);
+  }
+
+  override beginBatch(_group: Group, begin: BatchBegin): void {
+    this.#batchName = begin.name;
+  }
+
+  override batchPoint(group: Group, point: Point): void {
+    this.#take(group, point, this.#batchName);
+  }
+
+  override endBatch(): void {}
+
+  override barrier(group: Group, ms: number, ns: number): void {
+    this.#queue.follow(() => this.out.barrier(group, ms, ns), { always: false });
+  }
+
+  progress(group: Group, ms: number, ns: number): void {
+    this.#queue.follow(() => this.out.progress?.(group, ms, ns), { always: false });
+  }
+
+  override deleteGroup(group: Group): void {
+    this.#queue.follow(
+      () => {
+        this.#lambdas.delete(group);
+        this.out.deleteGroup(group);
+      },
+      { always: true },
+    );
+  }
+
+  override finish(): void {
+    this.#queue.follow(() => this.out.finish(), { always: true });
+    if (this.#queue.waiting > 0) this.#context.drains(this.#queue.emptied());
+  }
+
+  #take(group: Group, point: Point, name: string): void {
+    const leads = this.#leads();
+    const named = leads ? this.#namedBy(point) : undefined;
+    if (!leads) this.#follow(group, point);
+    if (named === undefined || !this.#mayChange(group, point, name, named)) {
+      if (this.wantsProgress) this.progress(group, point.timeMs, point.timeNs);
+    }
+  }
+
+  /** Judges at once if possible; true when the rest follows beside the task. */
+  #mayChange(group: Group, point: Point, name: string, named: Named): boolean {
+    const copies = this.#copiesOf(named.resource);
+    if (this.#isResting(copies)) return false;
+    this.#doubt(copies);
+    const isKnown = copies.current !== undefined && this.#queue.waiting === 0;
+    const change = isKnown ? this.#judge(group, point, copies) : undefined;
+    if (isKnown && change === undefined) return false;
+    this.#enqueue(copies, change, { group, point, name, named });
+    return true;
+  }
+
+  #enqueue(
+    copies: Copies,
+    judged: Change | undefined,
+    { group, point, name, named }: { group: Group; point: Point; name: string; named: Named },
+  ): void {
+    const { held } = this.#context;
+    let done: Change | undefined;
+    const taken = this.#queue.add({
+      lane: copies,
+      points: 1,
+      run: async () => {
+        done = await this.#scale(group, point, copies, judged);
+      },
+      deliver: () => {
+        held.release(1);
+        if (done !== undefined) this.out.point(group, eventOf(group, point, { name, named, done }));
+        else if (this.wantsProgress) this.out.progress?.(group, point.timeMs, point.timeNs);
+      },
+    });
+    if (taken) held.add(1);
+    else this.#context.error("failed to scale", new Error("too many points are waiting"));
+  }
+
+  /** Is it this member that scales? */
+  #leads(): boolean {
+    const duty = this.#scaler.duty();
+    if (duty === "other") {
+      this.#followed = true;
+      return false;
+    }
+    if (this.#followed) {
+      for (const copies of this.#copies.values()) copies.current = undefined;
+      this.#changes = duty === "first" ? this.#scaler.times() : undefined;
+    }
+    this.#followed = false;
+    return true;
+  }
+
+  /** Keeps the state of the expression up to date, for the time when this member takes over. */
+  #follow(group: Group, point: Point): void {
+    const [lambda] = this.#lambdas.lambdas;
+    if (lambda?.isStateful !== true) return;
+    try {
+      this.#evaluate(group, point, 0);
+    } catch {
+      // The member that scales reports the error.
+    }
+  }
+
+  #namedBy({ series }: Point): Named | undefined {
+    let named = this.#named.get(series);
+    if (named === undefined) {
+      try {
+        named = this.#name(series.tags());
+      } catch (error) {
+        named = error instanceof Error ? error : new Error(String(error));
+      }
+      this.#named.set(series, named);
+    }
+    if (!(named instanceof Error)) return named;
+    this.#context.error("failed to determine what to scale", named);
+    return undefined;
+  }
+
+  #copiesOf(resource: ScaledResource): Copies {
+    const key = keyOf(resource);
+    let copies = this.#copies.get(key);
+    if (copies === undefined) {
+      copies = freshCopies(resource);
+      this.#copies.set(key, copies);
+    }
+    return copies;
+  }
+
+  #restore([namespace, kind, name, increasedAt, decreasedAt]: readonly unknown[]): void {
+    const resource = { namespace: String(namespace), kind: String(kind), name: String(name) };
+    const at = (saved: unknown): number => (saved === null ? LONG_AGO : savedNumber(saved));
+    const times = { increasedAt: at(increasedAt), decreasedAt: at(decreasedAt) };
+    this.#copies.set(keyOf(resource), { ...freshCopies(resource), ...times });
+  }
+
+  /** Forgets the number of copies after a while: an operator or a manifest may have changed it. A replay keeps its own. */
+  #doubt(copies: Copies): void {
+    if (this.#isReplay || this.#context.services.clock.monoMs() < copies.knownUntil) return;
+    copies.current = undefined;
+  }
+
+  #isResting({ retryAt }: Copies): boolean {
+    return this.#context.services.clock.monoMs() < retryAt;
+  }
+
+  /** The change that the point asks for; `undefined` = none, or not now. */
+  #judge(group: Group, point: Point, copies: Copies): Change | undefined {
+    const { current: old } = copies;
+    if (old === undefined) return undefined;
+    const { min, max, increaseCooldownMs, decreaseCooldownMs } = this.#options;
+    let wanted: number;
+    try {
+      wanted = Math.min(max, Math.max(min, this.#evaluate(group, point, old)));
+    } catch (error) {
+      this.#context.error("failed to evaluate the number of replicas", error);
+      return undefined;
+    }
+    if (wanted === old) return undefined;
+    const [last, cooldownMs] =
+      wanted > old
+        ? [copies.increasedAt, increaseCooldownMs]
+        : [copies.decreasedAt, decreaseCooldownMs];
+    if (point.timeMs < last + cooldownMs) {
+      this.#dropped.value++;
+      return undefined;
+    }
+    return { old, wanted };
+  }
+
+  #evaluate(group: Group, point: Point, current: number): number {
+    const [lambda] = this.#lambdas.lambdas;
+    const [state] = this.#lambdas.of(group);
+    if (lambda === undefined || state === undefined) return current;
+    const value = lambda.evaluate(this.#writer?.write(point, current) ?? point, state);
+    if (state.resultType !== "int") {
+      throw new Error(`replicas must be an int, got ${state.resultType}`);
+    }
+    return Number(value);
+  }
+
+  /** Asks for the number if need be, and changes it. `undefined` = nothing was changed. Never rejects. */
+  async #scale(
+    group: Group,
+    point: Point,
+    copies: Copies,
+    judged: Change | undefined,
+  ): Promise<Change | undefined> {
+    if (this.#isResting(copies)) return undefined;
+    const { resource } = copies;
+    const { signal } = this.#stop;
+    try {
+      if (copies.current === undefined) {
+        await this.#catchUp(copies);
+        copies.current = await this.#scaler.size(resource, signal);
+        copies.knownUntil = this.#context.services.clock.monoMs() + SCALE_KNOWN_MS;
+      }
+      const change = judged ?? this.#judge(group, point, copies);
+      if (change === undefined) return undefined;
+      if (!this.#isReplay) await this.#scaler.resize(resource, change.wanted, signal);
+      this.#changed(copies, change, point.timeMs);
+      return change;
+    } catch (error) {
+      if (!signal.aborted) this.#failed(copies, error);
+      return undefined;
+    }
+  }
+
+  /** Adds the changes that other members made to the cool-downs. */
+  async #catchUp(copies: Copies): Promise<void> {
+    const changes = await this.#changes;
+    if (changes === undefined) return;
+    const name = nameOf(copies.resource);
+    const last = (what: string): number => changes.get(`${what} ${name}`) ?? LONG_AGO;
+    copies.increasedAt = Math.max(copies.increasedAt, last("increase"));
+    copies.decreasedAt = Math.max(copies.decreasedAt, last("decrease"));
+  }
+
+  #changed(copies: Copies, { old, wanted }: Change, atMs: number): void {
+    copies.current = wanted;
+    copies.waitMs = 0;
+    if (wanted > old) {
+      copies.increasedAt = atMs;
+      this.#increases.value++;
+    } else {
+      copies.decreasedAt = atMs;
+      this.#decreases.value++;
+    }
+    const name = nameOf(copies.resource);
+    this.#scaler.done(`${wanted > old ? "increase" : "decrease"} ${name}`, atMs);
+    this.#context.log("info", "scaled", { resource: name, old, new: wanted });
+  }
+
+  /** It may have changed nevertheless: the number is asked for anew, after a while. */
+  #failed(copies: Copies, error: unknown): void {
+    copies.current = undefined;
+    copies.waitMs = Math.min(SCALE_RETRY_MAX_MS, 2 * copies.waitMs || SCALE_RETRY_FIRST_MS);
+    copies.retryAt = this.#context.services.clock.monoMs() + copies.waitMs;
+    this.#context.error("failed to scale", error, { resource: nameOf(copies.resource) });
+  }
+}
+
+function freshCopies(resource: ScaledResource): Copies {
+  const times = { increasedAt: LONG_AGO, decreasedAt: LONG_AGO, retryAt: LONG_AGO };
+  return { resource, current: undefined, knownUntil: LONG_AGO, ...times, waitMs: 0 };
+}
+
+const keyOf = ({ namespace, kind, name }: ScaledResource): string =>
+  JSON.stringify([namespace, kind, name]);
+
+const nameOf = ({ namespace, kind, name }: ScaledResource): string =>
+  [namespace, kind, name].filter((part) => part !== "").join("/");
+
+/** Only what cool-downs depend on; how many copies there are is asked for after a start. */
+function saveCopies([, { resource, increasedAt, decreasedAt }]: [string, Copies]): unknown[] {
+  if (increasedAt === LONG_AGO && decreasedAt === LONG_AGO) return [];
+  const { namespace, kind, name } = resource;
+  const at = (ms: number): number | null => (ms === LONG_AGO ? null : ms);
+  return [[namespace, kind, name, at(increasedAt), at(decreasedAt)]];
+}
+
+function eventOf(
+  group: Group,
+  { series, timeMs, timeNs }: Point,
+  { name, named, done }: { name: string; named: Named; done: Change },
+): Point {
+  const tags = { ...group.series.tags(), ...named.tags };
+  const shown = makeSeries(series.db, series.rp, name, tags);
+  return new Point(shown, EVENT_SHAPE, [done.wanted, done.old], timeMs, timeNs);
+}

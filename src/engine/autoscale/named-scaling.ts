@@ -1,0 +1,65 @@
+/** Autoscale nodes whose resources have a name and nothing else. */
+
+import { Calls } from "../calls.ts";
+import type { ScalerSpec } from "../io-ports.ts";
+import { type AnyNodeSpec, defineNode } from "../node.ts";
+import { value } from "../properties.ts";
+import { withReferences } from "../runtime/projection.ts";
+import { Autoscaler } from "./autoscaler.ts";
+import {
+  nameIn,
+  readName,
+  readScaling,
+  SCALING_PROPERTIES,
+  type ScalingOptions,
+} from "./scaling-options.ts";
+
+export interface NamedScaling {
+  readonly target: ScalerSpec["target"];
+  readonly method: string;
+  readonly desc: string;
+  readonly goType: string;
+  readonly doc: string;
+  /** Property that holds the name; with `Tag` behind it the one that names a tag. */
+  readonly property: string;
+  /** Property that names the tag of results. */
+  readonly output: string;
+  /** That tag where nothing names one. */
+  readonly usually: string;
+}
+
+export function defineNamedScaling(spec: NamedScaling): AnyNodeSpec {
+  const { target, method, desc, goType, doc, property, output, usually } = spec;
+  return defineNode<ScalingOptions>({
+    method,
+    desc,
+    goType,
+    doc,
+    wants: "either",
+    provides: "stream",
+    mustDrain: true,
+    properties: [
+      value(property, "string", `Name of the ${usually}.`),
+      value(`${property}Tag`, "string", "Tag that holds the name, in place of it."),
+      value(output, "string", `Tag of results with the name; default: that of ${property}Tag.`),
+      ...SCALING_PROPERTIES,
+    ],
+    options({ calls: made }) {
+      const calls = new Calls(made);
+      const name = readName(calls, property);
+      return readScaling(calls, {
+        ...name,
+        shownAs: calls.string(output) || name.tag || usually,
+      });
+    },
+    needs: ({ replicas }) => withReferences(new Set(), [replicas]),
+    start: (options, context) =>
+      new Autoscaler(target, options, context, (tags) => {
+        const name = nameIn(tags, options.name);
+        return {
+          resource: { namespace: "", kind: "", name },
+          tags: { [options.name.shownAs]: name },
+        };
+      }),
+  });
+}

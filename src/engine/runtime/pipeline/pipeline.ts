@@ -1,0 +1,395 @@
+/**
+ * The running nodes of one task, and what they share: time, limits, what has to be done when the task stops.
+ *
+ * There may be a hundred thousand tasks that wait for their first point, so what only some need is made when it is used.
+ */
+
+import type { Cancel } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import type { Group } from "#model/group.ts";
+import type { Point } from "#model/point.ts";
+import type { Result, Row } from "#model/result.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
+import type { Inhibitors } from "../../alert-node/inhibitors.ts";
+import { BatchGate } from "../../batches/batch-gate.ts";
+import type { PointFilter, PointFilters } from "../../filters/point-filters.ts";
+import type { GroupCounts } from "../../groups/group-counts.ts";
+import { type ExpiringTable, GroupExpiry, type TaskTicks } from "../../groups/group-expiry.ts";
+import { GroupState } from "../../groups/group-state.ts";
+import { GroupTable } from "../../groups/group-table.ts";
+import { SILENT_LOOKS_SOON } from "../../limits.ts";
+import type { AnyNodeSpec, Expiring, GroupKeeper } from "../../node.ts";
+import { NodeError } from "../../node-error.ts";
+import type { EngineServices, RunningTask } from "../../ports.ts";
+import type { Receiver } from "../../receiver.ts";
+import type { SnapshotSources, StateCodec } from "../../snapshots/snapshot.ts";
+import type { PointRun } from "../point-run.ts";
+import { TaskBudget, type TaskLimits } from "../task-budget.ts";
+import type { MessageTimer } from "../timer.ts";
+import { outlineOf } from "./outline.ts";
+import { PipelineBuilder } from "./pipeline-builder.ts";
+import type { NodeHost, RunningNode } from "./running-node.ts";
+
+/** The parts of the engine that a pipeline uses. */
+export interface PipelineSurroundings {
+  readonly services: EngineServices;
+  readonly specs: ReadonlyMap<string, AnyNodeSpec>;
+  readonly inhibitors: Inhibitors;
+  readonly filters: PointFilters;
+  /** The points that are being pushed into the tasks. */
+  readonly run: PointRun;
+  readonly timer: MessageTimer;
+  /** Prefix of anonymous topics: `main`, or the ID of a replay. */
+  readonly taskMaster: string;
+  /** True when batches are handed in (`Pipeline.feeds`), as replays do: query nodes do not run their queries. */
+  readonly takesBatches: boolean;
+  readonly limits: TaskLimits;
+  /** After this long without a message a group is forgotten; 0 = never. */
+  readonly groupIdleMs: number;
+  /** Groups that are silent for far longer than usual are forgotten; see engine/groups/idle-groups.ts. */
+  readonly forgetsSilent: boolean;
+  /** Called with the number of groups that have expired. */
+  expired(groups: number): void;
+  writeBack(point: Point): boolean;
+}
+
+/** The task that a pipeline belongs to. */
+export interface PipelineOwner {
+  readonly definition: RunningTask;
+  /** Points, or batches of a batch task, that entered the task. */
+  readonly received: number;
+  /** A timer of a node threw; the task has to be stopped. */
+  failed(error: NodeError): void;
+}
+
+/** A callback that runs, or a filter that is given back, when a task stops. */
+export type Stopper = PointFilter | (() => void | Promise<void>);
+
+/** Where nobody looks at groups. */
+const STILL: TaskTicks = { now: 0 };
+
+const NO_ENDPOINTS: ReadonlyMap<string, () => Result> = new Map();
+
+export class Pipeline implements NodeHost {
+  readonly nodes: readonly RunningNode[];
+  /** Takes what enters the task. */
+  readonly source: Receiver;
+  /** Counts the groups and points that the nodes hold. */
+  readonly budget: TaskBudget;
+  readonly around: PipelineSurroundings;
+  readonly expiry: GroupExpiry | undefined;
+  readonly ticks: TaskTicks;
+  readonly #owner: PipelineOwner;
+  /** Until it has started. */
+  #builder: PipelineBuilder | undefined;
+  readonly #groupStates: GroupState<unknown>[] = [];
+  #stoppers: Stopper[] = [];
+  #endpoints: Map<string, () => Result> | undefined = undefined;
+  #ruleRows: (() => readonly Row[])[] | undefined = undefined;
+  #drains: Promise<void>[] | undefined = undefined;
+  #keepers: GroupKeeper[] | undefined = undefined;
+  #gate: BatchGate | undefined = undefined;
+  /** Something may come other than points. */
+  #isAwake = false;
+  #takesNoMore = false;
+  #stopped = false;
+
+  /** Throws `Error` with the node's text when the task cannot run; nothing is left behind then. */
+  constructor(
+    owner: PipelineOwner,
+    definitions: readonly NodeDefinition[],
+    around: PipelineSurroundings,
+  ) {
+    this.#owner = owner;
+    this.around = around;
+    this.budget = new TaskBudget(around.limits);
+    this.expiry = this.#makeExpiry();
+    this.ticks = this.expiry?.ticks ?? (around.forgetsSilent ? { now: 0 } : STILL);
+    this.#builder = new PipelineBuilder(this, definitions);
+    this.nodes = this.#builder.nodes;
+    try {
+      this.source = this.#builder.build();
+    } catch (error) {
+      void this.stop();
+      throw error;
+    }
+  }
+
+  start(): void {
+    for (const start of this.#builder?.starters ?? []) start();
+    if (this.expiry !== undefined) {
+      for (const table of this.#expiring()) this.expiry.add(table);
+      this.expiry.start();
+    }
+    this.#builder = undefined;
+    // Only a start reads calls and arguments, with the expressions in them, so their memory is freed.
+    const outline = outlineOf(this.nodes.map(({ definition }) => definition));
+    this.nodes.forEach((node, i) => {
+      node.definition = outline[i] ?? node.definition;
+    });
+  }
+
+  get task(): RunningTask {
+    return this.#owner.definition;
+  }
+
+  get received(): number {
+    return this.#owner.received;
+  }
+
+  /** Made when something is logged, which few tasks ever do. */
+  get log(): Log {
+    const { services, taskMaster } = this.around;
+    return services.log.with({ task_master: taskMaster, task: this.task.id });
+  }
+
+  get endpoints(): ReadonlyMap<string, () => Result> {
+    return this.#endpoints ?? NO_ENDPOINTS;
+  }
+
+  /** Where the results of each query of a batch task go, in the order of the script. */
+  get feeds(): readonly Receiver[] {
+    return this.nodes.flatMap((node) => (isQuery(node.definition) ? node.inEdges : []));
+  }
+
+  isSource(node: RunningNode): boolean {
+    return node === this.nodes[0];
+  }
+
+  /** The way in for batches that queries give. */
+  get gate(): BatchGate {
+    if (this.#gate === undefined) {
+      const { timer, services } = this.around;
+      const failed = (error: unknown): void => this.#failed(error, this.nodes[0]);
+      this.#gate = new BatchGate({ clock: services.clock, timer, failed });
+      if (this.#takesNoMore) this.#gate.close();
+    }
+    return this.#gate;
+  }
+
+  /** True while a batch is under way; the task is then not between two messages. */
+  get isInBatch(): boolean {
+    return this.#gate?.isOpen === true;
+  }
+
+  /** Runs at once, or when the batch under way has ended. */
+  defer(run: () => void): void {
+    if (this.#gate === undefined) run();
+    else this.#gate.defer(run);
+  }
+
+  /** Forgets groups in every node, as if they had been silent for long. */
+  forgetGroups(isOver: (group: Group) => boolean): void {
+    for (const each of this.#expiring()) {
+      for (const group of each.table.groups()) if (isOver(group)) this.#end(each, group);
+    }
+  }
+
+  /** Forgets the groups of an alert that somebody has ended: they may be gone for good, and begin anew if they are not. */
+  forgetAlert(id: string): void {
+    this.forgetGroups(
+      (group) => this.#keepers?.some((keeper) => keeper.calls?.(group, id)) === true,
+    );
+  }
+
+  /** Groups that end by silence. The group of all is none: it costs nothing and has no end. */
+  *mortal(): Generator<Group> {
+    for (const { table } of this.#expiring()) {
+      for (const group of table.groups()) if (group.dimensions.tagNames.length > 0) yield group;
+    }
+  }
+
+  /** Forgets those of the groups that no node needs. */
+  forgetSilent(groups: readonly Group[]): void {
+    const tables = new Map<object, ExpiringTable>(this.#expiring().map((one) => [one.table, one]));
+    for (const group of groups) {
+      const own = group.owner === undefined ? undefined : tables.get(group.owner);
+      if (own !== undefined && !this.isNeeded(group)) this.#end(own, group);
+    }
+  }
+
+  #end({ table, expire }: ExpiringTable, group: Group): void {
+    expire(group);
+    table.remove(group);
+    this.#forget(group);
+  }
+
+  /** A batch comes from outside. */
+  wake(): void {
+    this.#isAwake = true;
+  }
+
+  /** True when it never had a timer or a batch, and its nodes have nothing to save. */
+  get isAtRest(): boolean {
+    if (this.#isAwake) return false;
+    return this.nodes.every(({ parts }) => parts.every(({ isBlank }) => isBlank === true));
+  }
+
+  /** The parts of the task that a snapshot saves; `loose` are the groups that no node made. */
+  snapshotSources(loose: readonly Group[]): SnapshotSources {
+    return {
+      names: this.nodes.map((node) => node.name),
+      tables: this.nodes.flatMap((node) => node.tables),
+      loose,
+      nodes: this.nodes.map((node) => ({
+        version: node.spec.stateVersion ?? 1,
+        groups: node.states,
+        parts: node.parts,
+      })),
+    };
+  }
+
+  /** Lets everything out that waits for later messages. Nothing may come afterwards. */
+  drain(): void {
+    this.#takesNoMore = true;
+    this.#gate?.drain();
+    this.source.finish();
+  }
+
+  /** Resolves when the nodes have finished their work after `drain()`; `undefined` when nothing is left. */
+  draining(): Promise<unknown> | undefined {
+    const drains = this.#drains;
+    this.#drains = undefined;
+    return drains === undefined ? undefined : Promise.all(drains);
+  }
+
+  /**
+   * Cancels timers and gives everything back. Does not drain; call `drain()` before. The promise, when there is one, is
+   * for what nodes still have to write; it does not reject.
+   */
+  stop(): Promise<unknown> | undefined {
+    this.#takesNoMore = true;
+    this.#gate?.close();
+    const stoppers = this.#stoppers;
+    this.#stoppers = [];
+    const ends: Promise<void>[] = [];
+    for (const stop of stoppers.toReversed()) {
+      if (typeof stop !== "function") this.around.filters.release(stop);
+      else ends.push(...[stop() ?? []].flat());
+    }
+    this.#stopped = true;
+    return ends.length === 0 ? undefined : Promise.allSettled(ends);
+  }
+
+  // The following methods are for the pipeline's nodes.
+
+  groupState<S>(codec?: StateCodec<S>): GroupState<S> {
+    const state = new GroupState<S>(this.#groupStates.length, codec);
+    this.#groupStates.push(state as GroupState<unknown>);
+    return state;
+  }
+
+  groupTable(expire: Expiring | undefined): GroupTable {
+    return new GroupTable(this.budget, expire);
+  }
+
+  touch(group: Group): void {
+    group.seen = this.ticks.now;
+  }
+
+  keeps(keeper: GroupKeeper): void {
+    if (!this.around.forgetsSilent) return;
+    this.#keepers ??= [];
+    this.#keepers.push(keeper);
+  }
+
+  isNeeded(group: Group): boolean {
+    return this.#keepers?.some((keeper) => keeper.needs(group)) === true;
+  }
+
+  isFresh(group: Group): boolean {
+    return this.ticks.now - group.seen <= SILENT_LOOKS_SOON;
+  }
+
+  watchedBy(definition: NodeDefinition): GroupCounts {
+    if (this.#builder === undefined) throw new Error("counts are asked for when a node starts");
+    return this.#builder.watchedBy(definition);
+  }
+
+  /** Not for what must not begin by itself, since batches are handed in. */
+  onStart(definition: NodeDefinition, run: () => void): void {
+    if (this.around.takesBatches && isQuery(definition)) return;
+    this.#builder?.starters.push(run);
+  }
+
+  onStop(end: Stopper): void {
+    this.#stoppers.push(end);
+  }
+
+  drains(until: Promise<void>): void {
+    this.#drains ??= [];
+    this.#drains.push(until);
+  }
+
+  /** Nodes are built from the last to the first, and of several with one name the last one is served. */
+  endpoint(name: string, read: () => Result): void {
+    this.#endpoints ??= new Map();
+    if (!this.#endpoints.has(name)) this.#endpoints.set(name, read);
+  }
+
+  ruleRows(read: () => readonly Row[]): void {
+    this.#ruleRows ??= [];
+    this.#ruleRows.push(read);
+  }
+
+  /** The state of the task's Prometheus rules; see `prometheus/rule-report.ts`. */
+  ruleReport(): Result {
+    return { series: (this.#ruleRows ?? []).flatMap((read) => read()) };
+  }
+
+  after(node: RunningNode, delayMs: number, run: () => void): Cancel {
+    this.#isAwake = true;
+    return this.around.services.clock.after(delayMs, () => this.defer(() => this.run(node, run)));
+  }
+
+  run(node: RunningNode, run: () => void): void {
+    this.#isAwake = true;
+    if (this.#stopped) return;
+    try {
+      run();
+    } catch (error) {
+      this.#failed(error, node);
+    }
+  }
+
+  /** A node threw; by itself, or while a batch of its source went through. */
+  #failed(error: unknown, node: RunningNode | undefined): void {
+    const known = error instanceof NodeError ? error : new NodeError(node?.name ?? "", error);
+    this.#owner.failed(known);
+  }
+
+  #makeExpiry(): GroupExpiry | undefined {
+    const { groupIdleMs, expired } = this.around;
+    if (groupIdleMs <= 0) return undefined;
+    return new GroupExpiry(groupIdleMs, {
+      after: (delayMs, run) => {
+        const [node] = this.nodes;
+        if (node !== undefined) this.after(node, delayMs, run);
+      },
+      forget: (group) => this.#forget(group),
+      walked: expired,
+    });
+  }
+
+  /** Tables whose groups end when they are idle, those of the last node first. */
+  #expiring(): readonly ExpiringTable[] {
+    return this.nodes.toReversed().flatMap(({ tables, out }) =>
+      tables.flatMap((table) => {
+        const { expire } = table;
+        if (expire === undefined) return [];
+        const passOn = (group: Group): void => out.deleteGroup(group);
+        return { table, expire: expire === "passed on" ? passOn : expire };
+      }),
+    );
+  }
+
+  /** Nodes drop their own states when a group ends; this drops everything else that is kept in it, so that memory returns. */
+  #forget(group: Group): void {
+    for (const state of this.#groupStates) state.delete(group);
+  }
+}
+
+/** True for the nodes directly below `batch`. */
+function isQuery({ parents }: NodeDefinition): boolean {
+  return parents[0]?.type.method === "batch";
+}

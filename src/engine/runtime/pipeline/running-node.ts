@@ -1,0 +1,345 @@
+/**
+ * One running node: the parts of its task that it may use (`NodeContext`), and data for statistics, snapshots and the DOT form.
+ *
+ * A hundred thousand tasks have some three hundred thousand of these, so there is one object with shared methods, and parts that
+ * most nodes never have (errors, times, lists with something in them) are made when they are needed.
+ */
+
+import type { Cancel } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import type { Group } from "#model/group.ts";
+import type { Point } from "#model/point.ts";
+import type { Result, Row } from "#model/result.ts";
+import { releaseSlot, takeSlot } from "#model/series.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
+import type { Expression } from "#tick/syntax/ast.ts";
+import type { Inhibitors } from "../../alert-node/inhibitors.ts";
+import type { BatchGate, OutgoingBatch } from "../../batches/batch-gate.ts";
+import type { Edge } from "../../edge.ts";
+import type { PointFilter } from "../../filters/point-filters.ts";
+import type { GroupCounts } from "../../groups/group-counts.ts";
+import type { GroupState } from "../../groups/group-state.ts";
+import type { GroupTable } from "../../groups/group-table.ts";
+import {
+  type AnyNodeSpec,
+  type Counter,
+  type CountsByName,
+  type EdgeType,
+  type Expiring,
+  type GroupKeeper,
+  inputType,
+  type NodeContext,
+} from "../../node.ts";
+import type { EngineServices, RunningTask } from "../../ports.ts";
+import { FanOut, NOWHERE, type Receiver } from "../../receiver.ts";
+import type { SavedPart, StateCodec } from "../../snapshots/snapshot.ts";
+import type { TaskBudget } from "../task-budget.ts";
+import { NodeTimer } from "../timer.ts";
+import { NodeJournal } from "./node-journal.ts";
+import type { PipelineSurroundings, Stopper } from "./pipeline.ts";
+
+/** The pipeline as its nodes see it: the parts that all nodes of a task share. */
+export interface NodeHost {
+  readonly task: RunningTask;
+  readonly around: PipelineSurroundings;
+  readonly gate: BatchGate;
+  readonly budget: TaskBudget;
+  readonly log: Log;
+  /** Messages that reached the source from outside. */
+  readonly received: number;
+  isSource(node: RunningNode): boolean;
+  groupState<S>(codec?: StateCodec<S>): GroupState<S>;
+  touch(group: Group): void;
+  keeps(keeper: GroupKeeper): void;
+  isNeeded(group: Group): boolean;
+  isFresh(group: Group): boolean;
+  after(node: RunningNode, delayMs: number, run: () => void): Cancel;
+  run(node: RunningNode, run: () => void): void;
+  watchedBy(definition: NodeDefinition): GroupCounts;
+  onStart(definition: NodeDefinition, run: () => void): void;
+  /** Runs it, or gives a filter back. */
+  onStop(end: Stopper): void;
+  drains(until: Promise<void>): void;
+  endpoint(name: string, read: () => Result): void;
+  ruleRows(read: () => readonly Row[]): void;
+  groupTable(expire: Expiring | undefined): GroupTable;
+}
+
+export interface NamedCounter {
+  readonly name: string;
+  readonly value: number;
+}
+
+/** For nodes that have nothing of a sort, which are many; never changed. */
+const NONE: readonly never[] = [];
+const NO_FIELDS: Readonly<Record<string, unknown>> = {};
+
+export class RunningNode implements NodeContext {
+  /** The node as the script describes it; without calls and arguments when the task runs (`Pipeline.start`). */
+  definition: NodeDefinition;
+  out: Receiver = NOWHERE;
+  outEdges: readonly Edge[] = NONE;
+  inEdges: readonly Edge[] = NONE;
+  #counters: readonly (NamedCounter | Readonly<Record<string, number>>)[] = NONE;
+  /** State whose number of groups is the node's `working_cardinality`. */
+  cardinality: GroupState<unknown> | undefined = undefined;
+  /** Of the groups that it makes. */
+  tables: readonly GroupTable[] = NONE;
+  /** The node's state that snapshots save. */
+  states: readonly GroupState<unknown>[] = NONE;
+  parts: readonly SavedPart[] = NONE;
+  readonly #host: NodeHost;
+  #timer: NodeTimer | undefined = undefined;
+  #journal: NodeJournal | undefined = undefined;
+
+  constructor(definition: NodeDefinition, host: NodeHost) {
+    this.definition = definition;
+    this.#host = host;
+  }
+
+  get name(): string {
+    return this.definition.name;
+  }
+
+  get spec(): AnyNodeSpec {
+    return specOf(this.definition, this.#host.around);
+  }
+
+  /** Its children are ready; `outs` are the ways to them. */
+  linked(outs: readonly Receiver[]): void {
+    this.out = outs.length > 1 ? new FanOut(outs) : (outs[0] ?? NOWHERE);
+  }
+
+  /** Counters of this kind of node with their names. */
+  get counters(): readonly (readonly [name: string, value: number])[] {
+    return this.#counters.flatMap((some) =>
+      isNamed(some) ? [[some.name, some.value] as const] : Object.entries(some),
+    );
+  }
+
+  /** Points or batches that reached the node. */
+  get collected(): number {
+    let sum = this.#host.isSource(this) ? this.#host.received : 0;
+    for (const edge of this.inEdges) sum += edge.collected;
+    return sum;
+  }
+
+  /** Points or batches that left the node, counted once per child. */
+  get emitted(): number {
+    let sum = 0;
+    for (const edge of this.outEdges) sum += edge.collected;
+    return sum;
+  }
+
+  get errors(): number {
+    return this.#journal?.errors ?? 0;
+  }
+
+  get lastError(): NodeJournal["lastError"] {
+    return this.#journal?.lastError;
+  }
+
+  /** The reason why the node cannot work at present; `undefined` when it can. */
+  get currentTrouble(): Error | undefined {
+    return this.#journal?.trouble;
+  }
+
+  /** Mean time of a message, ns; 0 before the first that was timed. */
+  get averageNs(): number {
+    return this.#timer?.averageNs ?? 0;
+  }
+
+  /** A message was timed. */
+  took(ms: number): void {
+    this.#timer ??= new NodeTimer();
+    this.#timer.add(ms);
+  }
+
+  get #told(): NodeJournal {
+    if (this.#journal === undefined) {
+      const { log, around } = this.#host;
+      this.#journal = new NodeJournal(log.with({ node: this.name }), around.services.clock);
+    }
+    return this.#journal;
+  }
+
+  // The following members are for the node's own code (`NodeContext`).
+
+  get firstOut(): Receiver {
+    return this.outEdges[0] ?? this.out;
+  }
+
+  get task(): RunningTask {
+    return this.#host.task;
+  }
+
+  get taskMaster(): string {
+    return this.#host.around.taskMaster;
+  }
+
+  get services(): EngineServices {
+    return this.#host.around.services;
+  }
+
+  get inhibitors(): Inhibitors {
+    return this.#host.around.inhibitors;
+  }
+
+  filter(expression: Expression): PointFilter {
+    const filter = this.#host.around.filters.take(expression);
+    this.#host.onStop(filter);
+    return filter;
+  }
+
+  whole(point: Point): Point {
+    return this.#host.around.run.whole(point);
+  }
+
+  get input(): EdgeType {
+    return inputType(this.definition);
+  }
+
+  get parents(): readonly string[] {
+    return this.definition.parents.map((parent) => parent.name);
+  }
+
+  get held(): TaskBudget {
+    return this.#host.budget;
+  }
+
+  groupState<S>(codec?: StateCodec<S>): GroupState<S> {
+    const state = this.#host.groupState(codec);
+    this.cardinality ??= state as GroupState<unknown>;
+    this.states = [...this.states, state as GroupState<unknown>];
+    return state;
+  }
+
+  groupMemo<S>(): GroupState<S> {
+    return this.#host.groupState<S>();
+  }
+
+  groupTable(expire?: Expiring): GroupTable {
+    const table = this.#host.groupTable(expire);
+    this.tables = [...this.tables, table];
+    return table;
+  }
+
+  touch(group: Group): void {
+    this.#host.touch(group);
+  }
+
+  keeps(keeper: GroupKeeper): void {
+    this.#host.keeps(keeper);
+  }
+
+  isAlive(group: Group): boolean {
+    return this.#host.isFresh(group) || this.#host.isNeeded(group);
+  }
+
+  saved(part: SavedPart): void {
+    this.parts = [...this.parts, part];
+  }
+
+  seriesSlot(): number {
+    const slot = takeSlot();
+    this.#host.onStop(() => releaseSlot(slot));
+    return slot;
+  }
+
+  counter(name: string): Counter {
+    return this.#count({ name, value: 0 });
+  }
+
+  figure(name: string, read: () => number): void {
+    this.#count({
+      name,
+      get value() {
+        return read();
+      },
+    });
+  }
+
+  counts<C extends CountsByName<C>>(counts: C): C {
+    this.#counters = [...this.#counters, counts as Readonly<Record<string, number>>];
+    return counts;
+  }
+
+  #count<C extends NamedCounter>(counter: C): C {
+    this.#counters = [...this.#counters, counter];
+    return counter;
+  }
+
+  error(message: string, error: unknown, fields = NO_FIELDS): void {
+    const isQuiet = this.definition.calls.some(({ name }) => name === "quiet");
+    if (isQuiet && this.spec.quietErrors === "uncounted") return;
+    this.#told.error(message, error, fields, isQuiet);
+  }
+
+  trouble(error: Error | undefined): void {
+    if (error !== undefined) this.#told.trouble = error;
+    else if (this.#journal !== undefined) this.#journal.trouble = undefined;
+  }
+
+  log(
+    level: "debug" | "info" | "error",
+    message: string,
+    fields?: Readonly<Record<string, unknown>>,
+  ): void {
+    this.#told.log[level](message, fields);
+  }
+
+  after(delayMs: number, run: () => void): Cancel {
+    return this.#host.after(this, delayMs, run);
+  }
+
+  onStop(run: () => void | Promise<void>): void {
+    this.#host.onStop(run);
+  }
+
+  drains(until: Promise<void>): void {
+    this.#host.drains(until);
+  }
+
+  sendBatch(batch: OutgoingBatch): Promise<void> {
+    const sent = this.#host.gate.send(this.inEdges[0] ?? this.firstOut, batch);
+    return sent.then(() => this.services.udfs.caughtUp());
+  }
+
+  resume(run: () => void): void {
+    this.#host.gate.defer(() => this.#host.run(this, run));
+  }
+
+  onStart(run: () => void): void {
+    this.#host.onStart(this.definition, run);
+  }
+
+  endpoint(name: string, read: () => Result): void {
+    this.#host.endpoint(name, read);
+  }
+
+  ruleRows(read: () => readonly Row[]): void {
+    this.#host.ruleRows(read);
+  }
+
+  watched(): GroupCounts {
+    return this.#host.watchedBy(this.definition);
+  }
+
+  writeBack(point: Point): boolean {
+    return this.#host.around.writeBack(point);
+  }
+}
+
+function isNamed(some: NamedCounter | Readonly<Record<string, number>>): some is NamedCounter {
+  return typeof some.name === "string";
+}
+
+/** Throws `Error` for a node that this program lacks. */
+export function specOf(
+  { type }: NodeDefinition,
+  { specs }: Pick<PipelineSurroundings, "specs">,
+): AnyNodeSpec {
+  const spec = specs.get(type.method);
+  if (spec === undefined) throw new Error(`${type.method} is not available yet`);
+  return spec;
+}

@@ -1,0 +1,405 @@
+/**
+ * A running task: its pipeline and its life.
+ *
+ * `push` runs one point through the whole task. A node that throws ends the task: it takes nothing more, its
+ * timers are cancelled, and the cause is logged and reported; other tasks go on. Stopping drains first:
+ * nodes that hold messages back for other inputs let them go.
+ */
+
+import { errorMessage } from "#lib/errors.ts";
+import type { Time } from "#lib/time.ts";
+import type { Dbrp } from "#model/dbrp.ts";
+import { Group, NO_DIMENSIONS } from "#model/group.ts";
+import type { Point } from "#model/point.ts";
+import type { NodeDefinition, ScriptResult } from "#tick/environment.ts";
+import { Calls } from "../calls.ts";
+import type { TaskTicks } from "../groups/group-expiry.ts";
+import type { AgingTask } from "../groups/idle-groups.ts";
+import { DRAIN_MS_MAX, SHARED_VALUES_MAX } from "../limits.ts";
+import { NodeError } from "../node-error.ts";
+import type { RunningTask, TaskDefinition } from "../ports.ts";
+import { type BatchBegin, nextTimeOf, type Receiver, sendRun } from "../receiver.ts";
+import { SharedValues } from "../shared-values.ts";
+import {
+  restoreSnapshot,
+  snapshotFits,
+  type TaskSnapshot,
+  takeOverSnapshot,
+  takeSnapshot,
+} from "../snapshots/snapshot.ts";
+import { type ForkTarget, hasOneRoute } from "./fork.ts";
+import { Pipeline, type PipelineOwner, type PipelineSurroundings } from "./pipeline/pipeline.ts";
+import type { RunningNode } from "./pipeline/running-node.ts";
+import {
+  type FieldNeeds,
+  NO_FIELDS,
+  type SourceNeeds,
+  sourceNeeds,
+  unionOf,
+} from "./projection.ts";
+import { groupsByTags, isUngrouped, type TaskCondition, taskConditionOf } from "./tag-condition.ts";
+import type { PointTally } from "./tag-index.ts";
+import { memoryOf, type TaskMemory } from "./task-memory.ts";
+
+/** One batch from outside. */
+export interface TaskBatch {
+  readonly group: Group;
+  readonly begin: BatchBegin;
+  readonly points: readonly Point[];
+}
+
+/** The services and callbacks of the engine that a task uses. */
+export interface TaskSurroundings extends PipelineSurroundings {
+  /** Takes the task out of the engine; called once, after it has stopped itself. */
+  failed(task: Task, error: NodeError): void;
+  /** Called when the task ends well, drained, while its state is still there. */
+  ending(task: Task): void;
+  /** State to go on with, when there is one. */
+  saved(task: RunningTask): TaskSnapshot | undefined;
+}
+
+const sources = new SharedValues<readonly Dbrp[]>(SHARED_VALUES_MAX);
+const NO_VALUES: readonly string[] = [];
+/** A task's own group as often as the run at hand is long; only one run is under way at a time. */
+const roots: Group[] = [];
+
+export class Task implements AgingTask, ForkTarget, PipelineOwner {
+  readonly definition: RunningTask;
+  readonly pipeline: Pipeline;
+  /** Measurements named in `from` nodes; "" stands for all. */
+  readonly measurements: ReadonlySet<string>;
+  readonly startedMs: number;
+  readonly keepsRuns: boolean;
+  readonly condition: TaskCondition | undefined;
+  /** The stretch of past data that the task needs; see task-memory.ts. */
+  readonly memory: TaskMemory;
+  /** Set when a node has failed. */
+  death: NodeError | undefined = undefined;
+  readonly #around: TaskSurroundings;
+  /** The group of what enters it, made with the first point. */
+  #root: Group | undefined = undefined;
+  readonly #entry: Receiver;
+  readonly #needs: readonly SourceNeeds[];
+  /** Points that were pushed into it. */
+  #received = 0;
+  /** Counts the points of its measurement, those included that stay away since they fail its condition; … */
+  #tally: PointTally | undefined = undefined;
+  /** … beside what stays the same while it follows a tally, and what there was before. */
+  #unseenBase = 0;
+  /** Ways to what waits for time that points bring which stay away. */
+  #timed: readonly Receiver[] | undefined = undefined;
+  #running = true;
+  #drained = false;
+
+  /** Throws `Error` when the task cannot run. */
+  constructor(definition: TaskDefinition, script: ScriptResult, around: TaskSurroundings) {
+    const { id, type, dbrps } = definition;
+    this.definition = { id, type, dbrps: sources.of(JSON.stringify(dbrps), () => dbrps) };
+    this.#around = around;
+    this.pipeline = this.#build(script, around.saved(this.definition));
+    this.#entry = this.pipeline.source;
+    this.measurements = measurementsOf(script.nodes);
+    this.keepsRuns = this.#entry.takesRuns === true && hasOneRoute(this);
+    this.memory = memoryOf(script.nodes);
+    this.#needs = sourceNeeds(script.nodes, around.specs, around.services);
+    this.condition = hasOneRoute(this) ? this.#tagCondition(script.nodes) : undefined;
+    this.startedMs = around.services.clock.monoMs();
+    this.#guard(() => this.pipeline.start());
+  }
+
+  /** The pipeline with its saved state; without it when that is damaged. */
+  #build(script: ScriptResult, saved: TaskSnapshot | undefined): Pipeline {
+    const around = this.#around;
+    const pipeline = new Pipeline(this, script.nodes, around);
+    if (saved === undefined) return pipeline;
+    try {
+      const sources = pipeline.snapshotSources([this.#rootGroup]);
+      if (snapshotFits(saved, sources.names)) restoreSnapshot(saved, sources);
+      else takeOverSnapshot(saved, sources);
+      return pipeline;
+    } catch (error) {
+      void pipeline.stop();
+      around.services.log.error("the saved state of the task is left out", {
+        task: this.definition.id,
+        err: errorMessage(error),
+      });
+      return this.#build(script, undefined);
+    }
+  }
+
+  get #source(): RunningNode {
+    return this.pipeline.nodes[0] as RunningNode;
+  }
+
+  get #rootGroup(): Group {
+    this.#root ??= new Group("", NO_DIMENSIONS, NO_VALUES);
+    return this.#root;
+  }
+
+  get id(): string {
+    return this.definition.id;
+  }
+
+  get dbrps(): readonly Dbrp[] {
+    return this.definition.dbrps;
+  }
+
+  get isRunning(): boolean {
+    return this.#running;
+  }
+
+  /** Points, or batches of a batch task, that entered the task. */
+  get received(): number {
+    if (this.definition.type === "batch") return this.#source.emitted;
+    return this.#received + this.unseen;
+  }
+
+  /** Points that stayed away, since they fail its condition; counted without touching the task for each. */
+  get unseen(): number {
+    return this.#unseenBase + (this.#tally === undefined ? 0 : this.#tally.points - this.#received);
+  }
+
+  follow(tally: PointTally | undefined): void {
+    const { unseen } = this;
+    this.#tally = tally;
+    this.#unseenBase = tally === undefined ? unseen : unseen - (tally.points - this.#received);
+  }
+
+  /**
+   * The condition on tags that lets other points stay away. Time that they would bring is only missed by nobody where
+   * streams do not meet and each group has one value of the tags; the same holds for keeping groups alive.
+   */
+  #tagCondition(nodes: readonly NodeDefinition[]): TaskCondition | undefined {
+    const { specs, groupIdleMs } = this.#around;
+    const condition = taskConditionOf(
+      nodes,
+      ({ type }) => specs.get(type.method)?.observesParent === true,
+    );
+    if (condition === undefined) return undefined;
+    const { outEdges, definition: source } = this.#source;
+    const branches = this.pipeline.nodes.filter(
+      ({ definition }) => definition.parents[0] === source,
+    );
+    const tellsTime = branches.some((branch) => branch.outEdges.some((edge) => edge.wantsProgress));
+    if (tellsTime || groupIdleMs > 0) {
+      if (nodes.some(({ parents }) => parents.length > 1)) return undefined;
+      if (!branches.every(({ definition }) => groupsByTags(definition, condition))) {
+        // Without groups, time also passes with points that stay away, but the index knows when that matters.
+        if (groupIdleMs > 0 || !branches.every(({ definition }) => isUngrouped(definition)))
+          return undefined;
+        this.#timed = branches.flatMap(({ outEdges }) => outEdges);
+        if (this.nextTime() === Number.NEGATIVE_INFINITY) return undefined;
+      }
+    }
+    for (const edge of outEdges) edge.unseen = this;
+    if (condition.isBehindFrom) {
+      for (const branch of branches) for (const edge of branch.outEdges) edge.unseen = this;
+    }
+    return condition;
+  }
+
+  get waitsForTime(): boolean {
+    return this.#timed !== undefined;
+  }
+
+  nextTime(): number {
+    let ms = Number.POSITIVE_INFINITY;
+    for (const edge of this.#timed ?? []) ms = Math.min(ms, nextTimeOf(edge));
+    return ms;
+  }
+
+  /** The fields of a measurement that the task looks at. */
+  fieldsOf(measurement: string): FieldNeeds {
+    let all: FieldNeeds = NO_FIELDS;
+    for (const need of this.#needs) {
+      if (need.measurement === "" || need.measurement === measurement) {
+        all = unionOf(all, need.fields);
+      }
+    }
+    return all;
+  }
+
+  /** Runs one point through the task. Never throws. */
+  push(point: Point): void {
+    if (!this.#running || this.#drained) return;
+    this.#received++;
+    try {
+      this.#entry.point(this.#root ?? this.#rootGroup, point);
+    } catch (error) {
+      this.failed(this.#nodeError(error));
+    }
+  }
+
+  /** The same for several points in order; the list may be overwritten unless `keepsRuns`. */
+  pushRun(points: Point[], count: number): void {
+    if (!this.#running || this.#drained) return;
+    this.#received += count;
+    const root = this.#root ?? this.#rootGroup;
+    try {
+      if (this.keepsRuns) {
+        sendRun(this.#entry, root, points, count);
+        return;
+      }
+      // Nodes write the groups that they choose over these.
+      for (let i = 0; i < count; i++) roots[i] = root;
+      this.#entry.points(roots, points, count);
+    } catch (error) {
+      this.failed(this.#nodeError(error));
+    }
+  }
+
+  /** Hands in the result of one query. Never throws. */
+  pushBatch(query: number, { group, begin, points }: TaskBatch): void {
+    this.pipeline.wake();
+    const feed = this.pipeline.feeds[query];
+    if (!this.#running || feed === undefined) return;
+    this.#guard(() => {
+      feed.beginBatch(group, begin);
+      for (const point of points) feed.batchPoint(group, point);
+      feed.endBatch(group);
+    });
+  }
+
+  /** Reports that the batches handed in for a query are its complete answer for this time. Never throws. */
+  endAnswer(query: number, { ms, ns }: Time): void {
+    const feed = this.pipeline.feeds[query];
+    if (this.#running) this.#guard(() => feed?.answered?.(ms, ns));
+  }
+
+  /** Ends the stream: nodes that hold messages back let them go. The task still answers; nothing may follow. */
+  drain(): void {
+    if (!this.#running || this.#drained) return;
+    this.#drained = true;
+    this.follow(undefined);
+    this.#guard(() => this.pipeline.drain());
+  }
+
+  /** Resolves when nodes have finished their work after `drain`, or `DRAIN_MS_MAX` later; `undefined` when none is left. */
+  drained(): Promise<void> | undefined {
+    const first = this.pipeline.draining();
+    return first === undefined ? undefined : this.#drains(first);
+  }
+
+  async #drains(first: Promise<unknown>): Promise<void> {
+    const late = Promise.withResolvers<void>();
+    const cancel = this.#around.services.clock.after(DRAIN_MS_MAX, late.resolve);
+    const all = async (): Promise<void> => {
+      // Messages that one node lets go may have to be drained by the next.
+      let waiting: Promise<unknown> | undefined = first;
+      for (; waiting !== undefined; waiting = this.pipeline.draining()) await waiting;
+    };
+    await Promise.race([all(), late.promise]);
+    cancel();
+  }
+
+  /**
+   * Drains and stops. Stopping twice does nothing. `undefined` when everything is done at once; else a promise
+   * for what nodes still have to send, bounded in time.
+   */
+  stop(): Promise<unknown> | undefined {
+    this.drain();
+    return this.drained()?.then(() => this.#end()) ?? this.#end();
+  }
+
+  /** True while nothing has reached its nodes, and nothing that they wait for: thousands of tasks may be so. */
+  get isUntouched(): boolean {
+    return this.#received === 0 && this.pipeline.isAtRest;
+  }
+
+  /** False when a node or a batch is under way that no snapshot can hold; then only `stop` will do. */
+  get canSuspend(): boolean {
+    const { nodes, isInBatch } = this.pipeline;
+    return !isInBatch && nodes.every(({ spec }) => spec.mustDrain !== true);
+  }
+
+  /** Stops without draining; for tasks whose state was saved. */
+  suspend(): Promise<unknown> | undefined {
+    if (!this.#running) return undefined;
+    this.#running = false;
+    return this.pipeline.stop();
+  }
+
+  /** The state of all nodes. Only between messages. */
+  snapshot(): TaskSnapshot {
+    return takeSnapshot(this.pipeline.snapshotSources([this.#rootGroup]));
+  }
+
+  get ticks(): TaskTicks {
+    return this.pipeline.ticks;
+  }
+
+  get patienceMs(): number {
+    return this.memory.patienceMs;
+  }
+
+  get groups(): number {
+    return this.pipeline.budget.groups;
+  }
+
+  get given(): number {
+    return this.received - this.unseen;
+  }
+
+  mortal(): Iterable<Group> {
+    return this.pipeline.mortal();
+  }
+
+  forget(groups: readonly Group[], isOver: (group: Group) => boolean): void {
+    if (groups.length === 0) return;
+    this.betweenMessages(() =>
+      this.#guard(() => this.pipeline.forgetSilent(groups.filter(isOver))),
+    );
+  }
+
+  /** Runs now, or when the batch under way has ended; not at all when the task has stopped by then. */
+  betweenMessages(run: () => void): void {
+    this.pipeline.defer(() => {
+      if (this.#running && !this.#drained) run();
+    });
+  }
+
+  #end(): Promise<unknown> | undefined {
+    if (!this.#running) return undefined;
+    this.#around.ending(this);
+    this.#running = false;
+    return this.pipeline.stop();
+  }
+
+  #guard(run: () => void): void {
+    try {
+      run();
+    } catch (error) {
+      this.failed(this.#nodeError(error));
+    }
+  }
+
+  #nodeError(error: unknown): NodeError {
+    return error instanceof NodeError ? error : new NodeError(this.#source.name, error);
+  }
+
+  failed(error: NodeError): void {
+    if (!this.#running) return;
+    this.death = error;
+    this.#running = false;
+    const { services, taskMaster } = this.#around;
+    services.log
+      .with({ task_master: taskMaster, task: this.definition.id, node: error.node })
+      .error("node failed", { err: errorMessage(error.cause) });
+    void this.pipeline.stop();
+    this.#around.failed(this, error);
+  }
+}
+
+/** Measurements named in `from` nodes; "" stands for all. */
+export function measurementsOf(nodes: readonly NodeDefinition[]): ReadonlySet<string> {
+  const measurements = new Set<string>();
+  for (const node of nodes) {
+    if (node.type.method !== "from") continue;
+    measurements.add(new Calls(node.calls).string("measurement") ?? "");
+  }
+  const [only = ""] = measurements;
+  return measurements.size === 1 ? single.of(only, () => measurements) : measurements;
+}
+
+/** Sets of one measurement. */
+const single = new SharedValues<ReadonlySet<string>>(SHARED_VALUES_MAX);

@@ -1,0 +1,69 @@
+/** Little room on this member's disk or in its memory. */
+
+import { statfs } from "node:fs/promises";
+import { CRITICAL } from "#alert/level.ts";
+import { freeMemory } from "#daemon/process/free-memory.ts";
+import type { Trouble } from "../health-issue.ts";
+
+const MIB = 1024 * 1024;
+
+export interface MachineLimits {
+  /** Bytes. */
+  readonly diskFreeMin: number;
+  readonly memoryFreeMin: number;
+}
+
+export class MachineTroubles {
+  readonly #directory: string;
+  readonly #limits: MachineLimits;
+  readonly #member: () => { readonly id: string; readonly name: string };
+  /** Bytes; a file system that does not answer leaves it as it was. */
+  #diskFree = Number.POSITIVE_INFINITY;
+  #isAsking = false;
+
+  constructor(
+    directory: string,
+    limits: MachineLimits,
+    member: () => { readonly id: string; readonly name: string },
+  ) {
+    this.#directory = directory;
+    this.#limits = limits;
+    this.#member = member;
+  }
+
+  get diskFree(): number {
+    return this.#diskFree;
+  }
+
+  look(): readonly Trouble[] {
+    void this.#askDisk();
+    const { diskFreeMin, memoryFreeMin } = this.#limits;
+    const free = freeMemory();
+    const { id, name } = this.#member();
+    const about = { name, level: CRITICAL, member: id } as const;
+    return [
+      ...(this.#diskFree >= diskFreeMin
+        ? []
+        : [{ ...about, kind: "disk", message: `${room(this.#diskFree)} on the disk of ${name}` }]),
+      ...(free === undefined || free >= memoryFreeMin
+        ? []
+        : [{ ...about, kind: "memory", message: `${room(free)} in the memory of ${name}` }]),
+    ];
+  }
+
+  async #askDisk(): Promise<void> {
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    try {
+      const { bavail, bsize } = await statfs(this.#directory);
+      this.#diskFree = bavail * bsize;
+    } catch {
+      // A directory that cannot be looked at is found out by the writes to it.
+    }
+    this.#isAsking = false;
+  }
+}
+
+function room(bytes: number): string {
+  return `Only ${Math.floor(bytes / MIB)} MiB are free`;
+}

@@ -1,0 +1,52 @@
+/** Members that are missing, do not see each other, or have another clock. All members name a trouble alike. */
+
+import { CRITICAL, WARNING } from "#alert/level.ts";
+import type { ClusterView, MemberId } from "#cluster/ports.ts";
+import type { Trouble } from "../health-issue.ts";
+import type { MemberWatch } from "../member-watch.ts";
+
+export interface MemberSources {
+  readonly watch: Pick<MemberWatch, "missing" | "cutPairs" | "clocks">;
+  readonly view: () => ClusterView;
+}
+
+export function* memberTroubles(
+  { watch, view }: MemberSources,
+  clockMaxMs: number,
+): Generator<Trouble> {
+  const { members, localId } = view();
+  const nameOf = (id: MemberId): string =>
+    members.find((member) => member.id === id)?.apiAddress ?? id;
+  for (const { apiAddress: name, status } of watch.missing()) {
+    const message =
+      status === "left"
+        ? `The member ${name} was stopped and has not come back`
+        : `The member ${name} does not answer`;
+    yield { kind: "member", name, level: CRITICAL, message };
+  }
+  for (const { members: pair } of watch.cutPairs()) {
+    const [a, b] = pair.map(nameOf);
+    const message = `The members ${a} and ${b} do not see each other`;
+    yield { kind: "member", name: `${a},${b}`, level: CRITICAL, message };
+  }
+  const clocks = watch.clocks();
+  const wrong = clocks.filter(({ offsetMs, errorMs }) => Math.abs(offsetMs) - errorMs > clockMaxMs);
+  for (const id of wrongClocks(localId, wrong, clocks.length)) {
+    const offsetMs = wrong.find((one) => one.id === id)?.offsetMs ?? wrong[0]?.offsetMs ?? 0;
+    const seconds = Math.round(Math.abs(offsetMs) / 1000);
+    const message = `The clock of ${nameOf(id)} differs from that of other members by ${seconds} s`;
+    yield { kind: "clock", name: nameOf(id), level: WARNING, message };
+  }
+}
+
+/** A clock that differs from most others is wrong. Of two, nobody can say which it is: both name the same one. */
+function wrongClocks(
+  self: MemberId,
+  differing: readonly { readonly id: MemberId }[],
+  others: number,
+): readonly MemberId[] {
+  const [first] = differing;
+  if (first === undefined) return [];
+  if (others === 1) return [self < first.id ? first.id : self];
+  return differing.length > others / 2 ? [self] : differing.map(({ id }) => id);
+}

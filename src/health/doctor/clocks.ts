@@ -1,0 +1,45 @@
+/** Finds wrong clocks: those of the others against that of the asked member, which can be the wrong one itself. Pure. */
+
+import type { MemberId } from "#cluster/ports.ts";
+import type { ClockOffset, Problem } from "./report.ts";
+
+/** Wall clocks may differ by this, milliseconds, beyond what the measurement may be wrong. */
+const CLOCK_MAX_MS = 1_000;
+
+const ADVICE = "let NTP or chrony set the clocks; notifications do not depend on them, logs do";
+
+export interface Asked {
+  /** The name of the member whose clock the offsets are against. */
+  readonly asked: string;
+  /** The number of other members. */
+  readonly others: number;
+  readonly nameOf: (id: MemberId) => string;
+}
+
+export function clockProblems(
+  clocks: readonly ClockOffset[],
+  { asked, others, nameOf }: Asked,
+): readonly Problem[] {
+  const wrong = clocks.filter((one) => Math.abs(one.offsetMs) - one.errorMs > CLOCK_MAX_MS);
+  const [first] = wrong;
+  if (first !== undefined && others > 1 && wrong.length === others && areAlike(wrong)) {
+    const offset = shown({ ...first, offsetMs: -first.offsetMs });
+    const problem = `its clock is ${offset} those of all others`;
+    return [{ from: "all", to: asked, check: "clock", problem, advice: ADVICE }];
+  }
+  return wrong.map((one) => {
+    const problem = `its clock is ${shown(one)} that of ${asked}`;
+    return { from: asked, to: nameOf(one.to), check: "clock", problem, advice: ADVICE };
+  });
+}
+
+function areAlike(clocks: readonly ClockOffset[]): boolean {
+  const offsets = clocks.map(({ offsetMs }) => offsetMs);
+  return Math.max(...offsets) - Math.min(...offsets) <= CLOCK_MAX_MS;
+}
+
+function shown({ offsetMs, errorMs }: ClockOffset): string {
+  const seconds = (Math.abs(offsetMs) / 1000).toFixed(1);
+  const side = offsetMs > 0 ? "ahead of" : "behind";
+  return `${seconds}s (± ${(errorMs / 1000).toFixed(3)}s) ${side}`;
+}

@@ -1,0 +1,47 @@
+/** Definitions of the cluster that a member does not understand, as after going back to an earlier release. Pure. */
+
+import { firstUnknown, isBehind } from "#cluster/capabilities/peer-capabilities.ts";
+import type { MemberView } from "#cluster/ports.ts";
+import type { Problem } from "./report.ts";
+
+/** A handler, cluster task or template, and what it says. */
+export interface Defined {
+  /** `handler TOPIC/ID`, `task ID`. */
+  readonly name: string;
+  readonly words: readonly string[];
+}
+
+/** Names in one line; the rest is counted. */
+const NAMED_MAX = 5;
+
+/** The words that the member does not know, and where they stand; `undefined`: it knows all. */
+export function misunderstood(
+  member: MemberView,
+  defined: () => Iterable<Defined>,
+): string | undefined {
+  if (!isBehind(member)) return undefined;
+  const words = new Set<string>();
+  const names: string[] = [];
+  for (const { name, words: used } of defined()) {
+    const word = firstUnknown(member, used);
+    if (word === undefined) continue;
+    words.add(word);
+    names.push(name);
+  }
+  if (names.length === 0) return undefined;
+  const more = names.length - NAMED_MAX;
+  const where = names.slice(0, NAMED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  return `it does not know ${[...words].join(", ")} (${where})`;
+}
+
+export function unknownWords(
+  members: readonly MemberView[],
+  defined: () => Iterable<Defined>,
+): readonly Problem[] {
+  return members.flatMap((member) => {
+    const problem = misunderstood(member, defined);
+    if (problem === undefined) return [];
+    const advice = "upgrade it: what it is to send or run of these is not sent and does not run";
+    return [{ from: "all", to: member.apiAddress, check: "version", problem, advice }];
+  });
+}

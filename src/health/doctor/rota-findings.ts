@@ -1,0 +1,26 @@
+/** Reports the problems of rotas in the next days to a check-up, with advice for each. */
+
+import type { TopicReads } from "#alert/ports.ts";
+import { type DutyProblem, problemText } from "#oncall/coverage-gaps.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
+import type { Problem } from "./report.ts";
+
+export async function rotaFindings(
+  oncall: OncallService,
+  topics: Pick<TopicReads, "health">,
+): Promise<readonly Problem[]> {
+  const zones = new Map(oncall.rotas().map(({ id, zone }) => [id, zone]));
+  return (await oncall.comingProblems(await topics.health())).map((problem) => ({
+    from: "all",
+    to: "all",
+    check: "rota",
+    problem: problemText(problem, zones.get(problem.rota) ?? "UTC"),
+    advice: adviceOn(problem),
+  }));
+}
+
+function adviceOn({ kind, rota, who }: DutyProblem): string {
+  if (kind === "no-way")
+    return `change the ways of ${who}, then: kapacitor oncall rehearse ${rota}`;
+  return `have somebody take over: kapacitor oncall give ${rota} PERSON -from TIME -until TIME`;
+}

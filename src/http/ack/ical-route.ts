@@ -1,0 +1,27 @@
+/** `/ack/calendar/<token>.ics`: a rota as a calendar, for programs that subscribe to it. */
+
+import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
+import { calendarText } from "#oncall/ical/calendar-text.ts";
+import { rotaCalendar } from "#oncall/ical/rota-calendar.ts";
+import type { HttpServices } from "../services.ts";
+
+const HEADERS = {
+  "Content-Type": "text/calendar; charset=utf-8",
+  "Cache-Control": "no-store",
+  "X-Content-Type-Options": "nosniff",
+  "X-Robots-Tag": "noindex, nofollow",
+} as const;
+
+/** `undefined`: the address opens nothing. */
+export function answerCalendar(
+  method: string,
+  path: string,
+  { clock, oncall }: HttpServices,
+): Response | undefined {
+  if (!path.endsWith(CALENDAR_END)) return undefined;
+  const token = path.slice(CALENDAR_PATH.length, -CALENDAR_END.length);
+  const rota = oncall.calendars.rotaOf(token);
+  if (rota === undefined || !oncall.roster.has(rota)) return undefined;
+  const calendar = rotaCalendar(oncall.roster, rota, oncall.people(), clock.now().ms);
+  return new Response(method === "HEAD" ? null : calendarText(calendar), { headers: HEADERS });
+}

@@ -1,0 +1,74 @@
+/**
+ * Counts requests, and refused ones by reason. The statistic `http` shows the counters, so that no refusal stays unseen.
+ *
+ * Each set of services has its own counters, so two servers in one process count separately. Only the memory of unfinished
+ * bodies, which they share, is counted for both.
+ */
+
+import { SENDERS_NAMED_MAX } from "../limits.ts";
+import { unfinishedBodies } from "../middleware/body.ts";
+import type { Statistic } from "../services.ts";
+
+class HttpCounters {
+  requests = 0;
+  /** 401 and 403. */
+  denied = 0;
+  /** 413, 414 and 431. */
+  tooLarge = 0;
+  /** 503: too much is waiting, or too many are at work. */
+  overloaded = 0;
+  /** Other 5xx. */
+  failed = 0;
+  /** Lines of writes that were no UTF-8 and were read as Windows-1252. */
+  recoded = 0;
+  /** The senders of such lines that were named in the log. */
+  readonly #recodedFrom = new Set<string>();
+
+  /** Counts such lines; true when the sender is to be named, which it is once. */
+  countRecoded(lines: number, sender: string): boolean {
+    this.recoded += lines;
+    const isNew = !this.#recodedFrom.has(sender) && this.#recodedFrom.size < SENDERS_NAMED_MAX;
+    if (isNew) this.#recodedFrom.add(sender);
+    return isNew;
+  }
+
+  count(status: number): void {
+    this.requests++;
+    if (status < 400) return;
+    if (status === 401 || status === 403) this.denied++;
+    else if (status === 413 || status === 414 || status === 431) this.tooLarge++;
+    else if (status === 503) this.overloaded++;
+    else if (status >= 500) this.failed++;
+  }
+}
+
+const counters = new WeakMap<object, HttpCounters>();
+
+/** The counters of the server with these services. */
+export function httpCounters(services: object): HttpCounters {
+  const known = counters.get(services);
+  if (known !== undefined) return known;
+  const fresh = new HttpCounters();
+  counters.set(services, fresh);
+  return fresh;
+}
+
+export function httpStatistic(services: object): Statistic {
+  const { requests, denied, tooLarge, overloaded, failed, recoded } = httpCounters(services);
+  const { givenUp, bytes } = unfinishedBodies;
+  return {
+    name: "http",
+    tags: {},
+    values: {
+      requests,
+      requests_denied: denied,
+      requests_too_large: tooLarge,
+      requests_overloaded: overloaded,
+      requests_failed: failed,
+      // A new sender's word, not an everyday figure: it is there when it says something.
+      ...(recoded > 0 ? { lines_recoded: recoded } : {}),
+      bodies_given_up: givenUp,
+      bodies_unfinished_bytes: bytes,
+    },
+  };
+}

@@ -1,0 +1,50 @@
+/** Open alerts as requests name them: by IDs, or by patterns. */
+
+import type { AlertName } from "#alert/acks/ack-service.ts";
+import { INFO } from "#alert/level.ts";
+import { compileGlob } from "#lib/glob.ts";
+import { badRequest, unknown } from "../errors.ts";
+import { ACKS_AT_ONCE_MAX } from "../limits.ts";
+import type { HttpServices } from "../services.ts";
+
+interface Wanted {
+  readonly topic: string;
+  readonly event: string;
+}
+
+/** Open alerts by their names, or by patterns; an alert that is called like a pattern goes first. */
+export async function namedBy(
+  wanted: readonly Wanted[],
+  { topicReads, topics }: HttpServices,
+): Promise<readonly AlertName[]> {
+  const reads = topicReads ?? topics;
+  const found = new Map<string, AlertName>();
+  for (const { topic, event } of wanted) {
+    const isOne = !/[*?[{]/.test(topic + event) || (await reads.event(topic, event)) !== undefined;
+    const ids = isOne ? [{ topic, id: event }] : await matching(topic, event);
+    if (ids.length === 0) {
+      const what = `event ${JSON.stringify(event)} in topic ${JSON.stringify(topic)}`;
+      throw unknown(`${what}: there is no such open alert`);
+    }
+    for (const alert of ids) found.set(JSON.stringify([alert.topic, alert.id]), alert);
+    if (found.size > ACKS_AT_ONCE_MAX) {
+      throw badRequest(`these are more than ${ACKS_AT_ONCE_MAX} alerts; name fewer at once`);
+    }
+  }
+  return [...found.values()];
+
+  async function matching(topic: string, event: string): Promise<readonly AlertName[]> {
+    try {
+      const isNamed = compileGlob(event);
+      const known = await reads.list(topic, INFO);
+      const all = await Promise.all(
+        known.map(async ({ id }) =>
+          ((await reads.events(id, INFO)) ?? []).map((state) => ({ topic: id, id: state.id })),
+        ),
+      );
+      return all.flat().filter(({ id }) => isNamed(id));
+    } catch {
+      throw badRequest(`invalid pattern: ${JSON.stringify(topic)} or ${JSON.stringify(event)}`);
+    }
+  }
+}

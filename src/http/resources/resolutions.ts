@@ -1,0 +1,98 @@
+/** `/alerts/ends`: ends open alerts that no task ends. Ours. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { Value } from "@sinclair/typebox/value";
+import { wrongMember } from "#lib/formats/schema-error.ts";
+import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
+import { ApiError, badRequest, unknown } from "../errors.ts";
+import { readJson } from "../middleware/body.ts";
+import { namedBy } from "../middleware/named-alerts.ts";
+import { answerJson } from "../response.ts";
+import { type Call, defineResource } from "../route.ts";
+import type { HttpServices } from "../services.ts";
+
+const EndBody = Type.Object({
+  alerts: Type.Optional(
+    Type.Array(
+      Type.Object({
+        topic: Type.String({ description: "ID, or a glob." }),
+        event: Type.String({ description: "ID, or a glob." }),
+      }),
+    ),
+  ),
+  task: Type.Optional(Type.String({ description: "All that this task raised last." })),
+  force: Type.Optional(Type.Boolean({ description: "Also alerts that a task may end." })),
+  user: Type.Optional(Type.String()),
+});
+
+export const ends = defineResource({
+  name: "ends",
+  doc: "The end of alerts that no task ends.",
+  routes: [
+    {
+      method: "POST",
+      path: "/alerts/ends",
+      summary:
+        "Ends open alerts whose task is gone, disabled or changed. Handlers that notified of them notify of the recovery.",
+      body: EndBody,
+      answers: {
+        200: '{"ended": [{"topic", "event"}]}',
+        400: "error",
+        404: "no such alert is open",
+        409: "a task may end one of them",
+      },
+      answer: endAlerts,
+    },
+  ],
+});
+
+async function endAlerts(call: Call, services: HttpServices): Promise<Response> {
+  const { openAlerts, settings, stuck } = services;
+  const body = await readJson(call.request);
+  if (!body.ok) throw badRequest(`invalid end json: ${body.error}`);
+  if (!Value.Check(EndBody, body.value)) {
+    throw badRequest(`invalid end json: ${wrongMember(EndBody, body.value)}`);
+  }
+  const { force = false, user = "" } = body.value;
+  const wanted = await wantedBy(body.value, services);
+  await stuck.learn(wanted);
+  const isFree = (alert: OpenAlert): boolean => force || stuck.why(alert) !== "";
+  // A task that was changed has newer alerts, which it ends.
+  const free = body.value.task === undefined ? [] : wanted.filter(isFree);
+  const alerts = free.length > 0 ? free : wanted;
+  for (const alert of alerts) refuseRunning(alert, force, services);
+  const who = settings.authEnabled ? call.user.name : user;
+  await openAlerts.end(alerts, `${who || "Somebody"} ended this alert.`);
+  const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
+  return answerJson({ ended });
+}
+
+async function wantedBy(
+  { alerts = [], task }: Static<typeof EndBody>,
+  services: HttpServices,
+): Promise<readonly OpenAlert[]> {
+  const { openAlerts, topicReads } = services;
+  if (task !== undefined) {
+    const found = await openAlerts.of(new Set([task]));
+    if (found.length === 0) throw unknown(`task ${JSON.stringify(task)} has no open alerts`);
+    return found;
+  }
+  if (alerts.length === 0) throw badRequest("invalid end: name alerts or a task");
+  const named = await namedBy(alerts, services);
+  return Promise.all(
+    named.map(async ({ topic, id }) => {
+      const state = await topicReads.event(topic, id);
+      if (state !== undefined && state.level !== 0) return openAlerts.whole({ topic, state });
+      const what = `event ${JSON.stringify(id)} in topic ${JSON.stringify(topic)}`;
+      throw unknown(`${what}: there is no such open alert`);
+    }),
+  );
+}
+
+function refuseRunning(alert: OpenAlert, force: boolean, { stuck }: HttpServices): void {
+  const { id, task = "" } = alert.state;
+  if (force || task === "" || stuck.why(alert) !== "") return;
+  const why = `task ${task} runs, and ends event ${JSON.stringify(id)} itself`;
+  const how = "with force it ends now, and is raised again when its data says so";
+  throw new ApiError(409, `${why}; ${how}`);
+}

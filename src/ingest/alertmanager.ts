@@ -1,0 +1,261 @@
+/**
+ * Alerts that other programs judge and send as they do to Alertmanager: Prometheus, vmalert, Loki, Grafana.
+ *
+ * A sender repeats an alert while it lasts, at every member. The alert is over when the sender says so, or when it leaves the
+ * alert out while it sends others. A sender that is silent may be down, so its alerts stay open.
+ */
+
+import { type AlertEvent, type EventState, toldTimeOf } from "#alert/event.ts";
+import { INFO, levelName, OK } from "#alert/level.ts";
+import type { TopicReads } from "#alert/ports.ts";
+import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
+import type { Clock } from "#lib/clock.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import { compareTime, formatTime, type Time } from "#lib/time.ts";
+import { groupIdOf } from "#model/group.ts";
+import {
+  RECEIVED_AGAIN_MS,
+  RECEIVED_APART_MS,
+  RECEIVED_AT_ONCE,
+  RECEIVED_LAST_MS,
+  RECEIVED_WAITING_MAX,
+} from "#tasks/limits.ts";
+import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
+import { RULES_TOPIC } from "#tasks/prometheus-rules/rule-script.ts";
+import { levelOfSeverity, TELLING_ANNOTATIONS } from "#tasks/prometheus-rules/severity.ts";
+
+/** An alert as its sender describes it. */
+export interface SentAlert {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+  readonly starts?: Time | undefined;
+  /** Later than now: the alert lasts at least so long. */
+  readonly ends?: Time | undefined;
+  /** Where the sender shows the alert; its host says who the sender is. */
+  readonly generatorUrl: string;
+}
+
+export interface ReceivedAlertsParts {
+  readonly clock: Clock;
+  /** Of the whole cluster. */
+  readonly reads: Pick<TopicReads, "event" | "events">;
+  readonly publish: (event: AlertEvent, scope: "cluster") => void;
+  /** See `AlertService`. */
+  readonly settled: () => Promise<void>;
+}
+
+/** Until when each sender vouches for an alert, ms. Several Prometheus servers can judge the same rules. */
+type Vouched = Map<string, number>;
+
+export class ReceivedAlerts {
+  readonly #parts: ReceivedAlertsParts;
+  readonly #startMs: number;
+  /** Alerts that lasted at the start: another server may see them, too, and has not repeated them since. */
+  readonly #unrepeated = new Set<string>();
+  /** Those of them that one server has ended. */
+  readonly #doubted = new Set<string>();
+  /** When senders first sent an alert again that had ended; monotonic, ms. */
+  readonly #ended = new Map<string, number>();
+  /** By event ID. */
+  #lasting: Map<string, Vouched> | undefined;
+  #turn: Promise<void> = Promise.resolve();
+  #waiting = 0;
+
+  constructor(parts: ReceivedAlertsParts) {
+    this.#parts = parts;
+    this.#startMs = parts.clock.now().ms;
+  }
+
+  /** The sender of an open alert, where it has not repeated the alert in time and sends no others either. */
+  silentSender({ topic, state }: OpenAlert): string | undefined {
+    if (topic !== RULES_TOPIC || !isReceived(state)) return undefined;
+    const vouched = this.#lasting?.get(state.id)?.values() ?? [this.#startMs + RECEIVED_LAST_MS];
+    return Math.max(...vouched) > this.#parts.clock.now().ms ? undefined : state.name;
+  }
+
+  /** False while so many calls wait that more of them would only fill the memory. */
+  hasRoom(): boolean {
+    return this.#waiting < RECEIVED_WAITING_MAX;
+  }
+
+  /** Resolves when the events are safe. One call after the other, because each must see what the one before it has raised. */
+  take(alerts: readonly SentAlert[]): Promise<void> {
+    this.#waiting++;
+    const taken = this.#turn.then(() => this.#take(alerts)).finally(() => this.#waiting--);
+    this.#turn = taken.catch(() => {});
+    return taken;
+  }
+
+  async #take(alerts: readonly SentAlert[]): Promise<void> {
+    const { clock, settled } = this.#parts;
+    const now = clock.now();
+    const fallback = { ms: now.ms + RECEIVED_LAST_MS, ns: 0 };
+    this.#lasting ??= await this.#earlier(fallback.ms);
+    const lasting = this.#lasting;
+    const senders = new Set<string>();
+    const begun = new Map<string, Begun>();
+    for (const alert of alerts) {
+      const { starts = now, ends = fallback } = alert;
+      const id = idOf(alert);
+      const sender = senderOf(alert);
+      senders.add(sender);
+      lasting.set(id, (lasting.get(id) ?? new Map()).set(sender, ends.ms));
+      if (ends.ms > now.ms) begun.set(id, { ...alert, id, sender, starts, ends });
+    }
+    await inTurns([...begun.values()], (alert) => this.#begin(alert));
+    const told = [...lasting].filter(([, by]) => by.keys().some((sender) => senders.has(sender)));
+    await this.#endOver(told);
+    await settled();
+  }
+
+  /** Ends those of the alerts that no sender vouches for any more. */
+  async #endOver(told: Iterable<readonly [id: string, Vouched]>): Promise<void> {
+    const nowMs = this.#parts.clock.now().ms;
+    const over: { readonly id: string; readonly endMs: number }[] = [];
+    for (const [id, vouched] of told) {
+      const endMs = Math.max(...vouched.values());
+      if (endMs > nowMs) continue;
+      if (vouched.size === 1 && this.#unrepeated.has(id)) this.#doubted.add(id);
+      else over.push({ id, endMs });
+    }
+    await inTurns(over, (alert) => this.#end(alert));
+    for (const { id } of over) {
+      this.#lasting?.delete(id);
+      this.#unrepeated.delete(id);
+      this.#ended.delete(id);
+    }
+  }
+
+  /** All servers have repeated what lasts, so the word of one is enough. */
+  #endDoubted(): void {
+    const ended = this.#turn.then(() => {
+      const doubted = [...(this.#lasting ?? [])].filter(([id]) => this.#doubted.has(id));
+      this.#unrepeated.clear();
+      this.#doubted.clear();
+      return this.#endOver(doubted);
+    });
+    this.#turn = ended.catch(() => {});
+  }
+
+  /** The alerts that lasted at the last stop: their senders may have left them out since. */
+  async #earlier(untilMs: number): Promise<Map<string, Vouched>> {
+    const { clock, reads } = this.#parts;
+    const open = (await reads.events(RULES_TOPIC, INFO)) ?? [];
+    const earlier = open.filter(isReceived);
+    for (const { id } of earlier) this.#unrepeated.add(id);
+    if (earlier.length > 0) clock.after(RECEIVED_AGAIN_MS, () => this.#endDoubted());
+    return new Map(earlier.map(({ id, name = "" }) => [id, new Map([[name, untilMs]])]));
+  }
+
+  async #begin(alert: Begun): Promise<void> {
+    const { reads, publish } = this.#parts;
+    const last = await reads.event(RULES_TOPIC, alert.id);
+    if (last === undefined) return publish(eventOf(alert, alert.starts), "cluster");
+    // A member whose clock is behind takes an ended alert for one that lasts.
+    const endedMs = toldTimeOf(last).ms;
+    if (last.level !== OK || alert.ends.ms <= endedMs) return;
+    const { starts } = alert;
+    if (starts.ms <= endedMs && !this.#isRepeated(alert.id)) return;
+    const isLater = compareTime(starts.ms, starts.ns, last.time.ms, last.time.ns) > 0;
+    const time = isLater ? starts : { ms: last.time.ms + 1, ns: last.time.ns };
+    publish({ ...eventOf(alert, time), ...(isLater ? {} : { toldTime: starts }) }, "cluster");
+  }
+
+  /**
+   * An alert that has ended counts as open again when its sender repeats it: one message alone can have waited while this process
+   * was paused.
+   */
+  #isRepeated(id: string): boolean {
+    const now = this.#parts.clock.monoMs();
+    const first = this.#ended.get(id);
+    if (first === undefined) this.#ended.set(id, now);
+    return first !== undefined && now - first >= RECEIVED_APART_MS;
+  }
+
+  async #end({ id, endMs }: { readonly id: string; readonly endMs: number }): Promise<void> {
+    const { reads, publish } = this.#parts;
+    const last = await reads.event(RULES_TOPIC, id);
+    if (last === undefined || last.level === OK) return;
+    const why = `${last.name} does not report this alert any more.`;
+    publish(sharedRecoveryOf(RULES_TOPIC, last, { at: { ms: endMs, ns: 0 }, why }), "cluster");
+  }
+}
+
+/** Events of `aggregate` handlers have no task either, and no name. */
+function isReceived({ task, name = "" }: EventState): boolean {
+  return task === "" && name !== "";
+}
+
+interface Begun extends SentAlert {
+  readonly id: string;
+  readonly sender: string;
+  readonly starts: Time;
+  readonly ends: Time;
+}
+
+async function inTurns<T>(all: readonly T[], act: (one: T) => Promise<void>): Promise<void> {
+  for (let i = 0; i < all.length; i += RECEIVED_AT_ONCE) {
+    await Promise.all(all.slice(i, i + RECEIVED_AT_ONCE).map(act));
+  }
+}
+
+/** The same as in the alerts of rule files, so that it stays when a rule moves from Prometheus to a task. */
+function idOf({ labels }: SentAlert): string {
+  const tagNames = Object.keys(labels).sort(compareBytes);
+  const values = tagNames.map((name) => labels[name] ?? "");
+  return groupIdOf("", { byName: false, tagNames }, values);
+}
+
+function senderOf({ generatorUrl }: SentAlert): string {
+  const url = URL.parse(generatorUrl);
+  return url === null || url.origin === "null" ? "unknown sender" : url.origin;
+}
+
+function eventOf(alert: Begun, time: Time): AlertEvent {
+  const { id, sender, labels, annotations, generatorUrl } = alert;
+  const level = levelOfSeverity(labels["severity"] ?? "");
+  const fields = { ...annotations, ...(generatorUrl === "" ? {} : { generatorURL: generatorUrl }) };
+  return {
+    topic: RULES_TOPIC,
+    id,
+    time,
+    level,
+    message: `${levelName(level)}: ${textOf(labels, annotations) || id}`,
+    details: detailsOf(fields),
+    duration: 0,
+    name: sender,
+    taskName: "",
+    category: "",
+    group: id,
+    tags: labels,
+    fields,
+    recoverable: true,
+    series: [
+      {
+        name: sender,
+        tags: labels,
+        columns: ["time", ...Object.keys(fields)],
+        values: [[formatTime(time.ms, time.ns), ...Object.values(fields)]],
+      },
+    ],
+    hops: 0,
+  };
+}
+
+/** The body of a mail. */
+function detailsOf(fields: Readonly<Record<string, string>>): string {
+  const lines = Object.values(fields).map((text) => {
+    const shown = Bun.escapeHTML(text);
+    return /^https?:\/\/\S+$/i.test(text) ? `<a href="${shown}">${shown}</a>` : shown;
+  });
+  return lines.map((line) => `<p>${line}</p>`).join("\n");
+}
+
+/** The summary, and the description where the summary does not say which of several hosts or services it is about. */
+function textOf(labels: SentAlert["labels"], annotations: SentAlert["annotations"]): string {
+  const texts = TELLING_ANNOTATIONS.flatMap((name) => annotations[name] || []);
+  const [first = ""] = texts;
+  const { alertname: _, severity: _severity, ...others } = labels;
+  const isEnough = Object.values(others).some((value) => first.includes(value));
+  return texts.slice(0, isEnough ? 1 : 2).join(" ");
+}

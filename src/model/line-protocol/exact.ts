@@ -1,0 +1,79 @@
+/**
+ * Finds names that line protocol cannot hold. It has no form for names, tags and keys that end in a backslash, as `C:\` does, or
+ * have one before certain characters, and none for line breaks in them: its readers would find another series, or none.
+ */
+
+import { Point } from "../point.ts";
+import { makeSeries } from "../series.ts";
+import { internShape, type Shape } from "../shape.ts";
+import { formatKey, formatPoint } from "./format.ts";
+import { lineEnd, parseLine } from "./line.ts";
+
+interface Names {
+  readonly name: string;
+  readonly tagKeys: readonly string[];
+  readonly tagValues: readonly string[];
+}
+
+const encoder = new TextEncoder();
+const MEASUREMENT = makeSeries("", "", "m", {});
+
+/** The reason why line protocol cannot hold a series' measurement and tags; `undefined` when it can. */
+export function unwritable({ name, tagKeys, tagValues }: Names): string | undefined {
+  if (![name, ...tagKeys, ...tagValues].some(isOdd)) return undefined;
+  if (!isReadBack({ name, tagKeys: [], tagValues: [] })) return because("measurement", name);
+  for (const [i, key] of tagKeys.entries()) {
+    const value = tagValues[i] ?? "";
+    if (isReadBack({ name: "m", tagKeys: [key], tagValues: [value] })) continue;
+    return because("tag", `${key}=${value}`);
+  }
+  const text = formatKey(name, tagKeys, tagValues);
+  return endsThere(`${text} `) ? undefined : because("series", text);
+}
+
+const fieldProblems = new WeakMap<Shape, string>();
+
+/** The reason why line protocol cannot hold the name of a field; worked out once for each shape. */
+export function unwritableFields(shape: Shape): string | undefined {
+  let problem = fieldProblems.get(shape);
+  if (problem === undefined) {
+    const odd = shape.names.find((key) => isOdd(key) && !isFieldReadBack(key));
+    problem = odd === undefined ? "" : because("field", odd);
+    fieldProblems.set(shape, problem);
+  }
+  return problem === "" ? undefined : problem;
+}
+
+/** All others are written and read without doubt. */
+const isOdd = (text: string): boolean => /[\\\n\r]|^[#\t\0]/.test(text);
+
+function isReadBack({ name, tagKeys, tagValues }: Names): boolean {
+  const text = formatKey(name, tagKeys, tagValues);
+  if (/[\n\r]|^[#\t\0]/.test(text)) return false;
+  const parsed = parseLine(encoder.encode(`${text} v=1`), "ns");
+  if (typeof parsed === "string") return false;
+  const { key } = parsed;
+  return key.name === name && key.tagKeys[0] === tagKeys[0] && key.tagValues[0] === tagValues[0];
+}
+
+function isFieldReadBack(key: string): boolean {
+  const line = formatPoint(new Point(MEASUREMENT, internShape([key], ["float"]), [1], 0, 0)) ?? "";
+  if (/[\n\r]/.test(line) || !endsThere(line.replace(/ 0$/, ","))) return false;
+  const parsed = parseLine(encoder.encode(line), "ns");
+  return typeof parsed !== "string" && parsed.names[0] === key;
+}
+
+/**
+ * Readers look for the end of a line first, and take a backslash for an escape whatever follows. Would one that begins like this end with
+ * itself, whether a quote behind it opens a text or does not?
+ */
+function endsThere(begun: string): boolean {
+  return ['v="\n"\n', '"v=1\n'].every((rest) => {
+    const bytes = encoder.encode(begun + rest);
+    return lineEnd(bytes, 0) === bytes.length - 1;
+  });
+}
+
+function because(what: string, text: string): string {
+  return `line protocol cannot hold the ${what} ${JSON.stringify(text)}`;
+}

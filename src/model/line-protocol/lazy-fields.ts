@@ -1,0 +1,56 @@
+/**
+ * Fields of a body's lines that were only checked when they were read, since few of them are ever looked at: where they stand,
+ * by the place of their point among the points of the body.
+ */
+
+import { Point } from "../point.ts";
+import type { FieldValue } from "../shape.ts";
+import { UNKNOWN } from "./bytes.ts";
+import type { FieldLayout } from "./layout.ts";
+import { readFields } from "./scan.ts";
+
+const NEWLINE = 10;
+
+export class LeftFields {
+  readonly #body: Uint8Array;
+  readonly #view: DataView;
+  /** Behind the last newline: scans may run to here without asking for the end. */
+  readonly #end: number;
+  readonly #layouts: (FieldLayout | undefined)[] = [];
+  readonly #places: number[] = [];
+
+  constructor(body: Uint8Array) {
+    this.#body = body;
+    this.#view = new DataView(body.buffer, body.byteOffset, body.byteLength);
+    this.#end = body.lastIndexOf(NEWLINE) + 1;
+  }
+
+  /** The fields of the point at `index` begin at `at`. */
+  add(index: number, layout: FieldLayout, at: number): void {
+    while (this.#layouts.length < index) {
+      this.#layouts.push(undefined);
+      this.#places.push(0);
+    }
+    this.#layouts.push(layout);
+    this.#places.push(at);
+  }
+
+  /** The point with all fields of its line; `undefined` when it has them. */
+  whole({ series, timeMs, timeNs }: Point, index: number): Point | undefined {
+    const layout = this.#layouts[index];
+    if (layout === undefined) return undefined;
+    const { shape } = layout;
+    const all = layout.select(true);
+    const at = this.#places[index] as number;
+    const values = new Array<FieldValue>(shape.names.length);
+    const end = readFields(this.#body, this.#view, at, this.#end, layout, all, values);
+    if (end === UNKNOWN) {
+      // The last line, behind which no newline stands.
+      const tail = new Uint8Array(this.#body.length - at + 1);
+      tail.set(this.#body.subarray(at));
+      tail[tail.length - 1] = NEWLINE;
+      readFields(tail, new DataView(tail.buffer), 0, tail.length, layout, all, values);
+    }
+    return new Point(series, shape, values, timeMs, timeNs);
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Problems of a rota that somebody has to look after before they happen: nobody is on call, somebody is away during the own
+ * turn, or somebody cannot be notified. Hours that a rota leaves out without naming another one for them are nobody's on
+ * purpose.
+ */
+
+import { shownTime } from "#lib/zones/wall-time.ts";
+import type { PersonDefinition, Span } from "./person.ts";
+import type { Rota } from "./rota.ts";
+import { isLeftOut, type Turn } from "./shifts.ts";
+
+export interface DutyProblem extends Span {
+  readonly rota: string;
+  readonly kind: "gap" | "absence" | "no-way";
+  /** ID of the person whom it is about; a gap is about nobody. */
+  readonly who?: string;
+  /** For people, without the times. */
+  readonly says: string;
+}
+
+/** With its times, where they say something: for messages. */
+export function problemText({ kind, from, until, says }: DutyProblem, zone: string): string {
+  if (kind === "no-way") return says;
+  return `${says} (from ${shownTime(zone, from)}, until ${shownTime(zone, until)}; ${zone})`;
+}
+
+export class ProblemFinder {
+  readonly #people: ReadonlyMap<string, PersonDefinition>;
+  readonly #whyUnreached: (person: PersonDefinition) => string | undefined;
+  /** By ID: somebody may be in many rotas. */
+  readonly #unreached = new Map<string, string | undefined>();
+
+  /** `whyUnreached`: why a person cannot be notified. */
+  constructor(
+    people: readonly PersonDefinition[],
+    whyUnreached: (person: PersonDefinition) => string | undefined,
+  ) {
+    this.#people = new Map(people.map((person) => [person.id, person]));
+    this.#whyUnreached = whyUnreached;
+  }
+
+  /** `turns`: all of the rota in the time that is asked; what is over is no problem. */
+  find({ id, people }: Rota, turns: readonly Turn[], nowMs: number): readonly DutyProblem[] {
+    const coming = turns.filter(({ until }) => until > nowMs);
+    const [first, last] = [coming.at(0), coming.at(-1)];
+    if (first === undefined || last === undefined) return [];
+    const span = { from: Math.max(nowMs, first.from), until: last.until };
+    const taking = coming.flatMap(({ rota, who }) => (rota !== id || who === undefined ? [] : who));
+    const unreached = [...new Set([...people, ...taking])].flatMap((who): DutyProblem[] => {
+      const says = this.#unreachedSays(who);
+      return says === undefined ? [] : [{ ...span, rota: id, kind: "no-way", who, says }];
+    });
+    const own = joined(id, coming).map((one) => ({ ...one, from: Math.max(nowMs, one.from) }));
+    return [...own, ...unreached];
+  }
+
+  #unreachedSays(id: string): string | undefined {
+    if (this.#unreached.has(id)) return this.#unreached.get(id);
+    const person = this.#people.get(id);
+    const why = person && this.#whyUnreached(person);
+    const says = why === undefined ? undefined : `${id} cannot be notified: ${why}`;
+    this.#unreached.set(id, says);
+    return says;
+  }
+}
+
+/** Gaps and absences; one that goes on after hours that are nobody's on purpose is one problem. */
+function joined(rota: string, turns: readonly Turn[]): readonly DutyProblem[] {
+  const problems: DutyProblem[] = [];
+  let isGoingOn = false;
+  for (const turn of turns) {
+    const problem = problemOf(rota, turn);
+    const before = problems.at(-1);
+    if (problem === undefined) {
+      const isOwn = turn.rota === rota && turn.turnOf !== undefined;
+      if (isOwn || (before?.kind === "gap" && turn.who !== undefined)) isGoingOn = false;
+    } else if (isGoingOn && before !== undefined && isSame(before, problem)) {
+      problems[problems.length - 1] = { ...before, until: problem.until };
+    } else {
+      problems.push(problem);
+      isGoingOn = true;
+    }
+  }
+  return problems;
+}
+
+function problemOf(rota: string, turn: Turn): DutyProblem | undefined {
+  const { from, until, who, turnOf, missing, gap } = turn;
+  const span = { from, until, rota };
+  const isOwn = turn.rota === rota;
+  if (who === undefined) {
+    const isOfOther = !isOwn && turnOf !== undefined;
+    if (isOfOther || isLeftOut(rota, turn)) return undefined;
+    return { ...span, kind: "gap", says: `Nobody is on call for ${rota}: ${gap}` };
+  }
+  if (!isOwn || missing === undefined) return undefined;
+  const why = missing.why === "away" ? "is away" : "is no longer there";
+  const says = `${missing.who} ${why}, and nobody has taken over; ${who} is notified first`;
+  return { ...span, kind: "absence", who: missing.who, says };
+}
+
+function isSame(a: DutyProblem, b: DutyProblem): boolean {
+  return a.kind === b.kind && a.who === b.who && a.says === b.says;
+}

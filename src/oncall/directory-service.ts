@@ -1,0 +1,180 @@
+/** The rotas, from the records that members share. */
+
+import type { SharedTable } from "#lib/shared-records.ts";
+import type { Person, Roster } from "./directory.ts";
+import { wayOf } from "./person.ts";
+import {
+  type PersonRecord,
+  personVersions,
+  type RotaRecord,
+  rotaVersions,
+  type Swap,
+} from "./records.ts";
+import type { Versions } from "./revisions.ts";
+import {
+  type CalendarRecords,
+  type Duty,
+  dutyAt,
+  type PersonState,
+  type RotaState,
+} from "./schedule.ts";
+
+export interface OncallTables {
+  readonly people: SharedTable<PersonRecord>;
+  readonly rotas: SharedTable<RotaRecord>;
+  readonly swaps: SharedTable<Swap>;
+}
+
+/** A swap that begins so soon after it was made was not planned, ms. */
+const SUDDEN_MS = 60_000;
+
+/** Clocks that are further apart are wrong, and said to be; ms. */
+const CLOCKS_APART_MS = 5 * 60_000;
+
+interface KnownDuty extends Duty {
+  readonly from: number;
+}
+
+export class RosterService implements Roster, CalendarRecords {
+  readonly #tables: OncallTables;
+  readonly #people = new Map<string, Versions<PersonState>>();
+  readonly #rotas = new Map<string, Versions<RotaState>>();
+  readonly #swaps = new Map<string, readonly Swap[]>();
+  /** The last answer for each rota: alerts of a storm ask for the same moments. */
+  readonly #duties = new Map<string, KnownDuty>();
+  readonly #listeners: (() => void)[] = [];
+
+  constructor(tables: OncallTables) {
+    this.#tables = tables;
+    const { people, rotas, swaps } = tables;
+    for (const record of people.list())
+      this.#people.set(record.definition.id, personVersions(record));
+    for (const record of rotas.list()) this.#rotas.set(record.definition.id, rotaVersions(record));
+    this.#readSwaps();
+    people.onChange((changes) => {
+      for (const { id, now } of changes) {
+        if (now === undefined) this.#people.delete(id);
+        else this.#people.set(id, personVersions(now));
+      }
+      this.#changed();
+    });
+    rotas.onChange((changes) => {
+      for (const { id, now } of changes) {
+        if (now === undefined) this.#rotas.delete(id);
+        else this.#rotas.set(id, rotaVersions(now));
+      }
+      this.#changed();
+    });
+    swaps.onChange(() => {
+      this.#readSwaps();
+      this.#changed();
+    });
+  }
+
+  people(rota?: string): readonly Person[] {
+    const taking = rota === undefined ? undefined : this.#taking(rota);
+    return this.#tables.people
+      .list()
+      .filter(({ isGone, definition: { id } }) => !isGone && taking?.has(id) !== false)
+      .map(({ definition: { id, name, ways } }) => ({ id, name, ways: ways.map(wayOf) }));
+  }
+
+  /** Also whoever was in the rota, and may be notified of what began then. */
+  #taking(wanted: string): ReadonlySet<string> {
+    const rotas = new Set([wanted]);
+    const taking = new Set<string>();
+    for (const id of rotas) {
+      for (const { value } of this.rota(id)) {
+        for (const person of value?.people ?? []) taking.add(person);
+        if (value?.rest !== undefined) rotas.add(value.rest);
+      }
+    }
+    for (const { rota, who } of this.#tables.swaps.list()) if (rotas.has(rota)) taking.add(who);
+    return taking;
+  }
+
+  has(rota: string): boolean {
+    return this.#tables.rotas.get(rota)?.isGone === false;
+  }
+
+  line(rota: string, atMs: number): readonly string[] {
+    const known = this.#duties.get(rota);
+    if (known !== undefined && known.from <= atMs && atMs < known.until) return known.line;
+    const duty = dutyAt(this, rota, atMs);
+    if (this.#rotas.has(rota)) this.#duties.set(rota, { ...duty, from: atMs });
+    return duty.line;
+  }
+
+  takenOverAt(rota: string): number {
+    const sudden = this.swaps(rota).filter(({ at, from }) => from - at < SUDDEN_MS);
+    return Math.max(this.#madeAt(rota), ...sudden.map(({ from }) => from));
+  }
+
+  /**
+   * The people of a rota that is made have the alerts that were open before, and so have those who are left when somebody is taken
+   * out. By the clock of a member that is behind it may be made soon.
+   */
+  #madeAt(rota: string): number {
+    const versions = this.rota(rota);
+    const made = versions.findLast(({ value }, i) => {
+      const before = versions[i - 1]?.value;
+      if (value === undefined) return false;
+      return before === undefined || before.people.some((one) => !value.people.includes(one));
+    });
+    return made?.since ?? 0;
+  }
+
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  // Records of the calendar.
+
+  rota(id: string): Versions<RotaState> {
+    return this.#rotas.get(id) ?? [];
+  }
+
+  person(id: string): Versions<PersonState> {
+    return this.#people.get(id) ?? [];
+  }
+
+  swaps(rota: string): readonly Swap[] {
+    return this.#swaps.get(rota) ?? [];
+  }
+
+  /**
+   * The present moment, ms, by this member's clock: clocks of members differ, and a change on a member that is ahead has begun
+   * on all.
+   */
+  now(clockMs: number): number {
+    const { people, rotas, swaps } = this.#tables;
+    let now = clockMs;
+    const take = (since: number): void => {
+      if (since > now && since < clockMs + CLOCKS_APART_MS) now = since;
+    };
+    for (const { since } of people.list()) take(since);
+    for (const { since } of rotas.list()) take(since);
+    for (const { at, undone } of swaps.list()) take(undone?.at ?? at);
+    return now;
+  }
+
+  /** Swaps that were made, accepted or undone since a moment, ms. */
+  changedSwaps(since: number): readonly Swap[] {
+    return this.#tables.swaps.list().filter(({ at, undone }) => (undone?.at ?? at) >= since);
+  }
+
+  #readSwaps(): void {
+    this.#swaps.clear();
+    const counted = this.#tables.swaps
+      .list()
+      .filter(({ isAsked, from, until }) => isAsked !== true && from < until);
+    const inOrder = counted.toSorted((a, b) => a.at - b.at);
+    for (const [rota, ofRota] of Map.groupBy(inOrder, (swap) => swap.rota))
+      this.#swaps.set(rota, ofRota);
+  }
+
+  #changed(): void {
+    this.#duties.clear();
+    for (const listener of this.#listeners) listener();
+  }
+}

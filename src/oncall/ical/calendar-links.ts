@@ -1,0 +1,63 @@
+/**
+ * Addresses at which people subscribe to a rota as a calendar: each ends in a random word, and opens without a login.
+ *
+ * A rota has one at most. A new address ends the one before.
+ */
+
+import { ROTAS_MAX } from "#alert/limits.ts";
+import type { Random } from "#lib/random.ts";
+import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
+
+export interface CalendarLink {
+  /** ID of the rota. */
+  readonly rota: string;
+  readonly token: string;
+}
+
+export const calendarLinks = sharedRecord<CalendarLink>({
+  name: "calendar-link",
+  idOf: ({ rota }) => rota,
+  countMax: ROTAS_MAX,
+  decode({ rota, token }) {
+    if (typeof rota !== "string" || typeof token !== "string") throw new Error("a link expected");
+    return { rota, token };
+  },
+});
+
+/** As many as nobody guesses, and of letters that no program takes for the end of an address. */
+const TOKEN_BYTES = 24;
+
+export interface CalendarParts {
+  readonly random: Random;
+  readonly table: SharedTable<CalendarLink>;
+}
+
+export class CalendarLinks {
+  readonly #parts: CalendarParts;
+
+  constructor(parts: CalendarParts) {
+    this.#parts = parts;
+  }
+
+  tokenOf(rota: string): string | undefined {
+    return this.#parts.table.get(rota)?.token;
+  }
+
+  /** ID of the rota that a token opens. */
+  rotaOf(token: string): string | undefined {
+    return this.#parts.table.list().find((link) => link.token === token)?.rota;
+  }
+
+  /** Makes the first one, or another one. Rejects like `SharedTable.put`. */
+  async renew(rota: string): Promise<string> {
+    const { random, table } = this.#parts;
+    const token = Buffer.from(random.bytes(TOKEN_BYTES)).toString("hex");
+    await (await table.put({ rota, token })).everywhere();
+    return token;
+  }
+
+  async end(rota: string): Promise<void> {
+    const { table } = this.#parts;
+    if (table.get(rota) !== undefined) await (await table.delete(rota)).everywhere();
+  }
+}

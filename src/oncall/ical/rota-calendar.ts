@@ -1,0 +1,34 @@
+/** The calendar of a rota: who has it from when until when, or that nobody has. */
+
+import type { PersonDefinition } from "../person.ts";
+import type { CalendarRecords } from "../schedule.ts";
+import { isLeftOut, turnsBetween } from "../shifts.ts";
+import type { Calendar, CalendarEvent } from "./calendar-text.ts";
+
+const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
+/** So much of what is over, and of what comes. */
+const WEEKS_BEFORE = 4;
+const WEEKS_AHEAD = 14;
+
+export function rotaCalendar(
+  records: CalendarRecords,
+  rota: string,
+  people: readonly PersonDefinition[],
+  nowMs: number,
+): Calendar {
+  const names = new Map(people.map(({ id, name }) => [id, name]));
+  // The first turn begins there, and keeps its ID for a week.
+  const week = Math.floor(nowMs / WEEK_MS);
+  const span = { from: (week - WEEKS_BEFORE) * WEEK_MS, until: (week + WEEKS_AHEAD) * WEEK_MS };
+  const events: CalendarEvent[] = [];
+  for (const turn of turnsBetween(records, rota, span)) {
+    const { from, until, who } = turn;
+    if (who === undefined && isLeftOut(rota, turn)) continue;
+    const title = `${rota}: ${who === undefined ? "nobody" : (names.get(who) ?? who)}`;
+    const before = events.at(-1);
+    if (before?.until === from && before.title === title) {
+      events[events.length - 1] = { ...before, until };
+    } else events.push({ id: `${rota}-${from}@kapacitor`, title, from, until });
+  }
+  return { name: `${rota}: on call`, at: nowMs, events };
+}

@@ -1,0 +1,175 @@
+/**
+ * Handlers that notify people of their turns, and try their ways: one for each way of each person, on a topic of their own.
+ *
+ * Nobody defines these handlers: they follow the records of people. Each sends only notices that are meant for it by name.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { Handler, HandlerKind, HandlerSpec } from "#alert/handler.ts";
+import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import { OK } from "#alert/level.ts";
+import { oncallAddress } from "#alert/page-url.ts";
+import type { Ownership } from "#alert/ports.ts";
+import type { AttachedHandler } from "#delivery/active-handler.ts";
+import { sendOnce } from "#delivery/reports/handler-tests.ts";
+import type { Clock } from "#lib/clock.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+import type { Log } from "#lib/log.ts";
+import { parseTime } from "#lib/time.ts";
+import type { Roster, Way } from "../directory.ts";
+import { ONCALL_PAGE, PEOPLE_TOPIC, wayId } from "./shift-notification-event.ts";
+import type { NoticeSender } from "./shift-notification-service.ts";
+
+export interface PeopleHost {
+  readonly clock: Clock;
+  readonly log: Log;
+  check(spec: HandlerSpec): Checked;
+  attach(spec: HandlerSpec, checked: Checked): void;
+  detach(topic: string, id: string): void;
+  find(topic: string, id: string): AttachedHandler | undefined;
+  ownership(): Pick<Ownership, "isHomeOwner" | "lastTold" | "tellLate"> | undefined;
+  isSilenced(event: AlertEvent): boolean;
+}
+
+export class PeopleHandlers implements NoticeSender {
+  readonly #host: PeopleHost;
+  #roster: Pick<Roster, "people"> = { people: () => [] };
+  /** The definition that each was made of, by ID. */
+  #texts: ReadonlyMap<string, string> = new Map();
+  /** Ways whose handlers are still to be attached, by their IDs. */
+  readonly #waiting = new Map<string, Way>();
+  #isFollowing = true;
+  #isOpen = false;
+
+  constructor(host: PeopleHost) {
+    this.#host = host;
+  }
+
+  setRoster(roster: Pick<Roster, "people" | "onChange">): void {
+    this.#roster = roster;
+    const changed = (): void => {
+      if (!this.#isFollowing) return;
+      this.#isFollowing = false;
+      // Many people are often saved at once.
+      this.#host.clock.after(0, () => this.#follow());
+    };
+    roster.onChange(changed);
+    changed();
+  }
+
+  /** Notices that an earlier start left are taken up, and new ones may be sent from now on. */
+  open(): void {
+    this.#isOpen = true;
+  }
+
+  get isOwner(): boolean {
+    return this.#isOpen && this.#host.ownership()?.isHomeOwner(PEOPLE_TOPIC) === true;
+  }
+
+  send(person: string, event: AlertEvent): boolean {
+    const ownership = this.#host.ownership();
+    if (ownership === undefined || this.#host.isSilenced(event)) return false;
+    if (this.#find(person, 0) === undefined) return false;
+    if (ownership.lastTold(event, person) === undefined) ownership.tellLate(event, person);
+    return true;
+  }
+
+  /** Sends from this member by one of the ways, from 0 on; see `RehearsalParts`. */
+  async try(person: string, way: number, event: AlertEvent): Promise<string> {
+    const handler = this.#find(person, way);
+    if (handler === undefined) return "there is no such way any more";
+    return sendOnce(handler, event, this.#host.clock);
+  }
+
+  #find(person: string, way: number): AttachedHandler | undefined {
+    this.#follow();
+    const id = wayId(person, way);
+    const waiting = this.#waiting.get(id);
+    if (waiting !== undefined) this.#attach(id, waiting);
+    return this.#host.find(PEOPLE_TOPIC, id);
+  }
+
+  /** Makes them those of the people that there are now. */
+  #follow(): void {
+    if (this.#isFollowing) return;
+    this.#isFollowing = true;
+    const before = this.#texts;
+    const texts = new Map<string, string>();
+    for (const { id: person, ways } of this.#roster.people()) {
+      for (const [at, way] of ways.entries()) {
+        const id = wayId(person, at);
+        const text = encodeJson([way.kind, way.options]);
+        texts.set(id, text);
+        if (before.get(id) === text) continue;
+        if (before.has(id)) this.#detach(id);
+        this.#waiting.set(id, way);
+      }
+    }
+    this.#texts = texts;
+    for (const id of before.keys()) if (!texts.has(id)) this.#detach(id);
+    this.#attachSome();
+  }
+
+  /** Attaches some of thousands at a time: alerts must not wait for them. */
+  #attachSome(): void {
+    for (const [id, way] of [...this.#waiting].slice(0, AT_ONCE)) this.#attach(id, way);
+    if (this.#waiting.size > 0) this.#host.clock.after(0, () => this.#attachSome());
+  }
+
+  #attach(id: string, { kind, options }: Way): void {
+    this.#waiting.delete(id);
+    const spec = { id, topic: PEOPLE_TOPIC, kind, match: "", options };
+    const checked = this.#host.check(spec);
+    this.#host.attach(
+      spec,
+      checked.ok ? { ok: true, handler: noticing(checked.handler) } : checked,
+    );
+  }
+
+  #detach(id: string): void {
+    if (!this.#waiting.delete(id)) this.#host.detach(PEOPLE_TOPIC, id);
+  }
+}
+
+/** Handlers that are attached without letting others work: some milliseconds. */
+const AT_ONCE = 50;
+
+/** The same handler, which sends notices alone. */
+function noticing(handler: CheckedHandler): CheckedHandler {
+  return {
+    ...handler,
+    kind: noticingKind(handler.kind),
+    keepsAll: false,
+    match: ({ name }) => ({ kind: name === PEOPLE_TOPIC ? "matches" : "differs" }),
+  };
+}
+
+/** The same kind, for notices: one that comes too late is left out, and no incident stays open. */
+function noticingKind(kind: HandlerKind): HandlerKind {
+  return {
+    ...kind,
+    open(options, services) {
+      const handler = kind.open(options, services);
+      const { publicUrl = "" } = services.server;
+      const send: Handler["send"] = async (delivery, signal) => {
+        const { ackUrl: _, ...event } = delivery.event;
+        const worthUntil = parseTime(event.tags["until"] ?? "");
+        if (worthUntil !== undefined && worthUntil.ms <= services.clock.now().ms) {
+          return { kind: "sent", note: "left out: it would come too late" };
+        }
+        const url = oncallAddress(publicUrl);
+        const [message = "", details = ""] = [event.message, event.details].map((text) =>
+          url === "" ? text : text.replace(ONCALL_PAGE, url),
+        );
+        const notice = { ...event, url, message, details };
+        const outcome = await handler.send({ ...delivery, event: notice }, signal);
+        if (outcome.kind === "sent" && kind.hearsOfAcks === true) {
+          const over = { ...notice, level: OK };
+          await handler.send({ event: over, previousLevel: event.level, standing: notice }, signal);
+        }
+        return outcome;
+      };
+      return { send, receiver: () => handler.receiver?.() ?? "", close: () => handler.close?.() };
+    },
+  };
+}

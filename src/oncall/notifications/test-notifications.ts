@@ -1,0 +1,67 @@
+/** Rehearsals: a marked test goes through all ways of all people of a rota, so that no night is the first try. */
+
+import type { AlertEvent } from "#alert/event.ts";
+import { CRITICAL } from "#alert/level.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { PersonDefinition } from "../person.ts";
+import type { Rota } from "../rota.ts";
+import { noticeEvent } from "./shift-notification-event.ts";
+
+export interface RehearsedWay {
+  /** ID of the person. */
+  readonly who: string;
+  /** Its place among the person's ways, from 1 on; 0: there is none. */
+  readonly way: number;
+  /** The kind of the handler. */
+  readonly kind: string;
+  /** The reason why the receiver did not accept the message; absent when it did. */
+  readonly error?: string;
+}
+
+export interface RehearsalParts {
+  readonly clock: Clock;
+  /** Sends to a person by one of the ways, from 0 on; resolves with why it was not accepted, or "". Bounded in time. */
+  send(person: string, way: number, event: AlertEvent): Promise<string>;
+}
+
+export class Rehearsals {
+  readonly #parts: RehearsalParts;
+  /** Running rehearsals by rota: a second request meanwhile gets the same answer, and nobody is notified twice. */
+  readonly #running = new Map<string, Promise<readonly RehearsedWay[]>>();
+
+  constructor(parts: RehearsalParts) {
+    this.#parts = parts;
+  }
+
+  rehearse(
+    { id, people }: Rota,
+    definitions: readonly PersonDefinition[],
+  ): Promise<readonly RehearsedWay[]> {
+    const running = this.#running.get(id);
+    if (running !== undefined) return running;
+    const wanted = people.flatMap((who) => definitions.find((one) => one.id === who) ?? []);
+    const all = Promise.all(wanted.flatMap((person) => this.#try(id, person)));
+    const begun = all.finally(() => this.#running.delete(id));
+    this.#running.set(id, begun);
+    return begun;
+  }
+
+  #try(rota: string, { id: who, name, ways }: PersonDefinition): readonly Promise<RehearsedWay>[] {
+    if (ways.length === 0) {
+      const error = "there is no way to notify this person; add ways";
+      return [Promise.resolve({ who, way: 0, kind: "", error })];
+    }
+    return ways.map(async ({ kind }, at) => {
+      const place = ways.length === 1 ? "" : ` This is way ${at + 1} of ${ways.length}.`;
+      const event = noticeEvent({
+        id: `rehearsal:${rota}:${who}:${at + 1}`,
+        time: this.#parts.clock.now(),
+        level: CRITICAL,
+        tags: { rota, person: who },
+        message: `TEST for ${name}: the rota ${rota} is rehearsed, and nothing is wrong.${place}`,
+      });
+      const error = await this.#parts.send(who, at, event);
+      return { who, way: at + 1, kind, ...(error === "" ? {} : { error }) };
+    });
+  }
+}

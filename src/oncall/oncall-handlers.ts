@@ -1,0 +1,230 @@
+/**
+ * Handlers that notify the person on call: each way of each person is a handler of its own, with steps of its own.
+ *
+ * The first in the line is notified at once, the next one when nobody has the alert after some time, and so on. So order,
+ * takeover, repeats and "once" hold as for any handler with `after`, and lists name the person.
+ */
+
+import { withRecoveries } from "#alert/escalation-properties.ts";
+import type { Delivery, Handler, HandlerKind, HandlerSpec } from "#alert/handler.ts";
+import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { AttachedHandler } from "#delivery/active-handler.ts";
+import { notificationOf } from "#delivery/notification.ts";
+import type { Clock } from "#lib/clock.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+import type { Log } from "#lib/log.ts";
+import type { Roster, Way } from "./directory.ts";
+
+/** The options of such a handler. */
+export interface OnCall {
+  readonly rota: string;
+  /** From one person to the next, ms; `undefined`: nobody is next. */
+  readonly nextMs: number | undefined;
+  /** A handler of the same topic that notifies when nobody is left; empty: none. */
+  readonly otherwise: string;
+}
+
+export interface OnCallHost {
+  readonly clock: Clock;
+  readonly log: Log;
+  check(spec: HandlerSpec): Checked;
+  attach(spec: HandlerSpec, checked: Checked): void;
+  detach(topic: string, id: string): void;
+  find(topic: string, id: string): AttachedHandler | undefined;
+  /** Open alerts of a topic may be somebody's turn that were not before. */
+  reconsider(topic: string): void;
+}
+
+/** A handler by which the defined one notifies. */
+interface Part {
+  readonly spec: HandlerSpec;
+  readonly checked: CheckedHandler;
+  /** Equal texts: nothing has changed. */
+  readonly text: string;
+}
+
+interface Defined {
+  readonly spec: HandlerSpec;
+  readonly checked: CheckedHandler;
+  readonly onCall: OnCall;
+  /** By ID. */
+  parts: ReadonlyMap<string, Part>;
+}
+
+export class OnCallHandlers {
+  readonly #host: OnCallHost;
+  readonly #defined = new Map<string, Defined>();
+  #roster: Roster = NOBODY;
+
+  constructor(host: OnCallHost) {
+    this.#host = host;
+  }
+
+  setRoster(roster: Roster): void {
+    this.#roster = roster;
+    let isPlanned = false;
+    const followAll = (): void => {
+      isPlanned = false;
+      for (const defined of this.#defined.values()) this.#follow(defined);
+    };
+    roster.onChange(() => {
+      // Many people and rotas are often saved at once.
+      if (!isPlanned) this.#host.clock.after(0, followAll);
+      isPlanned = true;
+    });
+    followAll();
+  }
+
+  /** The handler that is attached for the definition itself: it passes test messages on to the first in the line. */
+  define(spec: HandlerSpec, checked: CheckedHandler, onCall: OnCall): CheckedHandler {
+    const { topic, id } = spec;
+    this.remove(topic, id);
+    const defined: Defined = { spec, checked, onCall, parts: new Map() };
+    this.#defined.set(keyOf(topic, id), defined);
+    this.#follow(defined);
+    const kind = this.#relaying(checked.kind, topic, () => this.#first(defined));
+    const { steps: _, group: __, ...rest } = checked;
+    return { ...rest, kind, match: () => ({ kind: "differs" }), keepsAll: false };
+  }
+
+  remove(topic: string, id: string): void {
+    const defined = this.#defined.get(keyOf(topic, id));
+    if (defined === undefined) return;
+    this.#defined.delete(keyOf(topic, id));
+    for (const part of defined.parts.keys()) this.#host.detach(topic, part);
+  }
+
+  /** Makes its parts those of the people that there are now. */
+  #follow(defined: Defined): void {
+    const { attach, detach, reconsider } = this.#host;
+    const { topic } = defined.spec;
+    const parts = new Map(this.#partsOf(defined).map((part) => [part.spec.id, part]));
+    const before = defined.parts;
+    defined.parts = parts;
+    for (const [id, { text }] of before) if (parts.get(id)?.text !== text) detach(topic, id);
+    for (const [id, { checked, spec, text }] of parts) {
+      if (before.get(id)?.text !== text) attach(spec, { ok: true, handler: checked });
+    }
+    reconsider(topic);
+  }
+
+  #partsOf(defined: Defined): readonly Part[] {
+    const parts = this.#roster
+      .people(defined.onCall.rota)
+      .flatMap(({ id, ways }) => ways.flatMap((way, at) => this.#partOf(defined, id, way, at)));
+    return defined.onCall.otherwise === "" ? parts : [...parts, this.#otherwise(defined)];
+  }
+
+  #partOf({ spec, checked, onCall, parts }: Defined, person: string, way: Way, at: number): Part[] {
+    const { kind, options } = way;
+    const part: HandlerSpec = { ...spec, id: partId(spec.id, person, at), kind, options };
+    const text = encodeJson([part, way.afterMs]);
+    const known = parts.get(part.id);
+    if (known?.text === text) return [known];
+    const found = this.#host.check(part);
+    if (!found.ok) {
+      const { log } = this.#host;
+      log.error("a person cannot be notified in this way", { person, kind, err: found.error });
+      return [];
+    }
+    const { steps } = checked;
+    const afterMs = (beganMs: number): number => {
+      const place = this.#lineOf(onCall.rota, beganMs).indexOf(person);
+      if (place < 0) return Number.POSITIVE_INFINITY;
+      // Not times infinity, which is no number.
+      const waitMs = place === 0 ? 0 : place * (onCall.nextMs ?? Number.POSITIVE_INFINITY);
+      return (steps?.afterMs(beganMs) ?? 0) + waitMs + way.afterMs;
+    };
+    const handler: CheckedHandler = {
+      ...found.handler,
+      keepsAll: false,
+      match: withRecoveries(checked.match),
+      steps: {
+        afterMs,
+        repeatMs: steps?.repeatMs,
+        line: { id: spec.id, person, isFirstWay: at === 0 },
+      },
+      person,
+    };
+    return [{ spec: part, checked: handler, text }];
+  }
+
+  /** A handler of the topic, whatever its own `match` says, when nobody is on call or left. */
+  #otherwise({ spec, checked, onCall }: Defined): Part {
+    const { nextMs = Number.POSITIVE_INFINITY, otherwise, rota } = onCall;
+    const afterMs = (beganMs: number): number => {
+      const { length } = this.#lineOf(rota, beganMs);
+      return (checked.steps?.afterMs(beganMs) ?? 0) + (length === 0 ? 0 : length * nextMs);
+    };
+    const kind = this.#relaying(checked.kind, spec.topic, () => [otherwise]);
+    const handler: CheckedHandler = {
+      ...checked,
+      kind,
+      keepsAll: false,
+      match: withRecoveries(checked.match),
+      steps: {
+        afterMs,
+        repeatMs: checked.steps?.repeatMs,
+        line: { id: spec.id, isFirstWay: true },
+      },
+    };
+    const part = { ...spec, id: `${spec.id}:${otherwise}` };
+    return { spec: part, checked: handler, text: encodeJson(part) };
+  }
+
+  /** The line for an incident. A person who took over since the alert began has it with the turn. */
+  #lineOf(rota: string, beganMs: number): readonly string[] {
+    return this.#roster.line(rota, Math.max(beganMs, this.#roster.takenOverAt(rota)));
+  }
+
+  /** The parts by which whoever is first now is notified at once. */
+  #first({ onCall, parts, spec }: Defined): readonly string[] {
+    const [person] = this.#lineOf(onCall.rota, this.#host.clock.now().ms);
+    if (person === undefined) return onCall.otherwise === "" ? [] : [onCall.otherwise];
+    const ids = [...parts.keys()];
+    return ids.filter((id) => id === partId(spec.id, person, 0));
+  }
+
+  /** A kind whose handlers notify by others of the topic, with these IDs. */
+  #relaying(kind: HandlerKind, topic: string, ids: () => readonly string[]): HandlerKind {
+    const send: Handler["send"] = async (delivery, signal) => {
+      const outcomes = await Promise.all(
+        ids().map((id) => this.#relay(topic, id, delivery, signal)),
+      );
+      if (outcomes.length === 0) return { kind: "retry", error: "nobody is on call" };
+      return outcomes.find((outcome) => outcome.kind !== "sent") ?? SENT;
+    };
+    return { ...kind, open: () => ({ send }) };
+  }
+
+  #relay(topic: string, id: string, delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
+    const handler = this.#host.find(topic, id);
+    if (handler === undefined) {
+      const error = `topic ${JSON.stringify(topic)} has no handler ${JSON.stringify(id)}`;
+      return Promise.resolve({ kind: "retry", error });
+    }
+    return new Promise((resolve) => {
+      const notification = notificationOf(delivery, resolve);
+      signal.addEventListener("abort", () => handler.cancel(notification), { once: true });
+      handler.tell(notification, "alone");
+    });
+  }
+}
+
+/** As lists show it: `night:anna`, `night:anna:2` for the second way. */
+function partId(handler: string, person: string, at: number): string {
+  return at === 0 ? `${handler}:${person}` : `${handler}:${person}:${at + 1}`;
+}
+
+function keyOf(topic: string, id: string): string {
+  return JSON.stringify([topic, id]);
+}
+
+const NOBODY: Roster = {
+  people: () => [],
+  has: () => false,
+  line: () => [],
+  takenOverAt: () => 0,
+  onChange() {},
+};

@@ -1,0 +1,120 @@
+/** A person who can be on call: as users write it, and when that person is away. */
+
+import { AWAY_MAX, PERSON_NAME_MAX, WAY_AFTER_MAX_MS, WAYS_MAX } from "#alert/limits.ts";
+import { parseInfluxDuration } from "#lib/duration.ts";
+import { momentOf, readDay } from "#lib/zones/wall-time.ts";
+import type { Way } from "./directory.ts";
+import { readZone } from "./rota.ts";
+import { type Read, Refusal, readId, reading, readList, readMap, shown } from "./validation.ts";
+
+/** `people/anna.yaml`. */
+export interface PersonDefinition {
+  readonly id: string;
+  readonly name: string;
+  /** IANA name; its clocks say when days of an absence begin. */
+  readonly zone: string;
+  /** In the order in which they are tried. */
+  readonly ways: readonly WayDefinition[];
+  /** `2027-04-02/2027-04-09`: both days included. Or one day. */
+  readonly away: readonly string[];
+}
+
+export interface WayDefinition {
+  readonly kind: string;
+  /** `3m`; absent: at once. */
+  readonly after?: string;
+  readonly options?: Readonly<Record<string, unknown>>;
+}
+
+/** From a moment on, and up to another one. */
+export interface Span {
+  readonly from: number;
+  readonly until: number;
+}
+
+const KEYS = ["id", "name", "zone", "ways", "away"] as const;
+const EXAMPLE =
+  "write {id: anna, zone: Europe/Berlin, ways: [{kind: ntfy, options: {topic: anna}}]}";
+
+export function readPerson(given: unknown): Read<PersonDefinition> {
+  return reading(() => {
+    const { id, name, zone, ways, away } = readMap(given, KEYS, { place: "", right: EXAMPLE });
+    const known = readId("id", id, "anna");
+    return {
+      id: known,
+      name: name == null ? known : readName(name),
+      zone: readZone(zone),
+      ways: ways == null ? [] : readWays(ways),
+      away: away == null ? [] : readAway(away),
+    };
+  });
+}
+
+/** When a person is away. */
+export function absencesOf({ zone, away }: Pick<PersonDefinition, "zone" | "away">): Span[] {
+  return away.map((text, i) => {
+    const { first, last } = readDays(text, i);
+    return { from: momentOf(zone, first, 0), until: momentOf(zone, last + 1, 0) };
+  });
+}
+
+export function wayOf({ kind, after, options }: WayDefinition): Way {
+  const afterMs = after === undefined ? 0 : Number(parseInfluxDuration(after) ?? 0n) / 1e6;
+  return { kind, options: options ?? null, afterMs };
+}
+
+function readName(given: unknown): string {
+  const name = typeof given === "string" ? given.trim() : "";
+  if (name !== "" && name.length <= PERSON_NAME_MAX) return name;
+  throw new Refusal(
+    `name: ${shown(given)} is no name of 1 to ${PERSON_NAME_MAX} characters; write name: Anna`,
+  );
+}
+
+function readWays(given: unknown): readonly WayDefinition[] {
+  const right = "write ways: [{kind: ntfy, after: 3m, options: {topic: anna}}]";
+  return readList("ways", given, { max: WAYS_MAX, right }).map((one, i) => {
+    const place = `ways[${i}]`;
+    const { kind, after, options } = readMap(one, ["kind", "after", "options"], { place, right });
+    if (typeof kind !== "string" || kind === "") {
+      const why = kind == null ? "is missing" : `${shown(kind)} is no kind of handler`;
+      throw new Refusal(`${place}.kind: ${why}; write kind: ntfy`);
+    }
+    if (options != null && (typeof options !== "object" || Array.isArray(options))) {
+      throw new Refusal(`${place}.options: ${shown(options)} is no map; ${right}`);
+    }
+    return {
+      kind,
+      ...(after == null ? {} : { after: readAfter(`${place}.after`, after) }),
+      ...(options == null ? {} : { options: { ...options } }),
+    };
+  });
+}
+
+function readAfter(key: string, given: unknown): string {
+  const duration = typeof given === "string" ? parseInfluxDuration(given) : undefined;
+  const ms = duration === undefined ? Number.NaN : Number(duration) / 1e6;
+  if (typeof given === "string" && ms >= 0 && ms <= WAY_AFTER_MAX_MS) return given;
+  const why = Number.isNaN(ms) ? "is no duration" : "is not between 0s and 1d";
+  throw new Refusal(`${key}: ${shown(given)} ${why}; write after: 3m`);
+}
+
+function readAway(given: unknown): readonly string[] {
+  const right = "write away: [2027-04-02/2027-04-09], both days included";
+  return readList("away", given, { max: AWAY_MAX, right }).map((one, i) => {
+    const text = typeof one === "string" ? one.trim() : shown(one);
+    readDays(text, i);
+    return text;
+  });
+}
+
+function readDays(text: string, i: number): { readonly first: number; readonly last: number } {
+  const [from = "", until = from, ...more] = text.split("/");
+  const [first, last] = [readDay(from), readDay(until)];
+  const right = "write 2027-04-02/2027-04-09, both days included";
+  if (first === undefined || last === undefined || more.length > 0) {
+    throw new Refusal(`away[${i}]: ${shown(text)} are no days; ${right}`);
+  }
+  if (first <= last) return { first, last };
+  throw new Refusal(`away[${i}]: ${shown(text)} ends before it begins; ${right}`);
+}

@@ -1,0 +1,182 @@
+/** People, rotas and swaps as members share them, with what held before an edit. */
+
+import { PEOPLE_MAX, ROTA_LENGTH_MAX, ROTAS_MAX, SWAPS_MAX } from "#alert/limits.ts";
+import { type Fields, sharedRecord } from "#lib/shared-records.ts";
+import { absencesOf, type PersonDefinition, readPerson, type Span } from "./person.ts";
+import { nextMoment, pastAt, type Version, type Versions } from "./revisions.ts";
+import { type Rota, readRota, ruleOf } from "./rota.ts";
+import type { PersonState, RotaState, Swapped } from "./schedule.ts";
+import type { Read } from "./validation.ts";
+
+export interface Edited<T> {
+  /** When it was edited last, ms. */
+  readonly since: number;
+  /** Deleted, and kept for its past. */
+  readonly isGone: boolean;
+  readonly past: Versions<T>;
+}
+
+/** The days of a person, for the calendar. */
+type PersonDays = Pick<PersonDefinition, "zone" | "away">;
+
+export interface PersonRecord extends Edited<PersonDays> {
+  readonly definition: PersonDefinition;
+}
+
+/** The person whose turn began on a day: from there on the turns are counted. */
+export interface RotaStart {
+  readonly day: number;
+  readonly place: number;
+}
+
+type RotaPast = Omit<Rota, "id"> & RotaStart;
+
+export interface RotaRecord extends Edited<RotaPast> {
+  readonly definition: Rota;
+  readonly start: RotaStart;
+}
+
+/** A turn, or a part of it, that somebody has in place of another. */
+export interface Swap extends Swapped {
+  readonly rota: string;
+  /** When it was made, ms. */
+  readonly at: number;
+  /** The person who made it. */
+  readonly by: string;
+  /** The person is asked to take over at once, and has not answered: it does not count yet. */
+  readonly isAsked?: true;
+  /** The swap was undone; `from` and `until` say what was left of it. */
+  readonly undone?: Undone;
+}
+
+interface Undone extends Span {
+  /** When that was, ms, and by whom; empty: nobody said it. */
+  readonly at: number;
+  readonly by: string;
+}
+
+export const people = sharedRecord<PersonRecord>({
+  name: "person",
+  idOf: ({ definition }) => definition.id,
+  countMax: PEOPLE_MAX,
+  encode: ({ definition, ...edited }) => ({ ...definition, ...edited }),
+  decode: ({ id, name, zone, ways, away, ...edited }) => ({
+    definition: accepted(readPerson({ id, name, zone, ways, away })),
+    ...readEdited(edited, (past) => {
+      const { zone: before, away: days } = accepted(readPerson({ id, ...past }));
+      return { zone: before, away: days };
+    }),
+  }),
+});
+
+export const rotas = sharedRecord<RotaRecord>({
+  name: "rota",
+  idOf: ({ definition }) => definition.id,
+  countMax: ROTAS_MAX,
+  lengthMax: ROTA_LENGTH_MAX,
+  encode: ({ definition, start, ...edited }) => ({ ...definition, ...start, ...edited }),
+  decode: ({ id, zone, people: line, turn, hours, rest, day, place, ...edited }) => ({
+    definition: accepted(readRota({ id, zone, people: line, turn, hours, rest })),
+    start: readStart({ day, place }),
+    ...readEdited(edited, ({ day: first, place: at, ...past }) => {
+      const { id: _, ...before } = accepted(readRota({ id, ...past }));
+      return { ...before, ...readStart({ day: first, place: at }) };
+    }),
+  }),
+});
+
+export const swaps = sharedRecord<Swap>({
+  name: "swap",
+  idOf: ({ id }) => id,
+  countMax: SWAPS_MAX,
+  decode: ({ id, rota, who, from, until, at, by, isAsked, undone }) => ({
+    id: readText(id),
+    rota: readText(rota),
+    who: readText(who),
+    by: readText(by),
+    from: readNumber(from),
+    until: readNumber(until),
+    at: readNumber(at),
+    ...(isAsked === true ? { isAsked } : {}),
+    ...(undone === undefined ? {} : { undone: readUndone({ ...Object(undone) }) }),
+  }),
+});
+
+export function personEdit(known: PersonRecord | undefined, nowMs: number): Edited<PersonDays> {
+  if (known === undefined) return { since: nowMs, isGone: false, past: [] };
+  const { zone, away } = known.definition;
+  return editedAt(known, { zone, away }, nowMs);
+}
+
+export function rotaEdit(known: RotaRecord | undefined, nowMs: number): Edited<RotaPast> {
+  if (known === undefined) return { since: nowMs, isGone: false, past: [] };
+  const { id: _, ...held } = known.definition;
+  return editedAt(known, { ...held, ...known.start }, nowMs);
+}
+
+export function personVersions(record: PersonRecord): Versions<PersonState> {
+  return versionsOf(record, record.definition, (days) => ({ away: absencesOf(days) }));
+}
+
+export function rotaVersions(record: RotaRecord): Versions<RotaState> {
+  const now = { ...record.definition, ...record.start };
+  return versionsOf(record, now, ({ day, place, ...rota }) => ({ ...ruleOf(rota), day, place }));
+}
+
+/** An edit at a moment of what was edited before; `held`: what holds until then. */
+function editedAt<T>(known: Edited<T>, held: T, nowMs: number): Edited<T> {
+  const versions = allVersions(known, held);
+  const since = nextMoment(versions, nowMs);
+  return { since, isGone: false, past: pastAt(versions, since) };
+}
+
+/** `now` is of no account for what was deleted. */
+function allVersions<T>({ past, since, isGone }: Edited<T>, now: T): Versions<T> {
+  return [...past, isGone ? { since } : { since, value: now }];
+}
+
+function versionsOf<T, State>(
+  edited: Edited<T>,
+  now: T,
+  stateOf: (value: T) => State,
+): Versions<State> {
+  return allVersions(edited, now).map(({ since, value }) =>
+    value === undefined ? { since } : { since, value: stateOf(value) },
+  );
+}
+
+function readEdited<T>({ since, isGone, past }: Fields, read: (value: Fields) => T): Edited<T> {
+  const versions = Array.isArray(past) ? past.map((one) => readVersion(one, read)) : [];
+  return { since: readNumber(since), isGone: isGone === true, past: versions };
+}
+
+function readVersion<T>(given: unknown, read: (value: Fields) => T): Version<T> {
+  const { since, value }: Fields = { ...Object(given) };
+  if (value == null) return { since: readNumber(since) };
+  return { since: readNumber(since), value: read({ ...Object(value) }) };
+}
+
+function readUndone({ at, by, from, until }: Fields): Undone {
+  const span = { from: readNumber(from), until: readNumber(until) };
+  return { ...span, at: readNumber(at), by: readText(by) };
+}
+
+function readStart({ day, place }: Fields): RotaStart {
+  return { day: readNumber(day), place: readNumber(place) };
+}
+
+/** Throws on what is refused. */
+function accepted<T>(read: Read<T>): T {
+  if (read.ok) return read.value;
+  throw new Error(read.error);
+}
+
+function readText(input: unknown): string {
+  if (typeof input === "string") return input;
+  throw new Error("a text expected");
+}
+
+function readNumber(input: unknown): number {
+  if (typeof input === "number" && Number.isSafeInteger(input)) return input;
+  throw new Error("a whole number expected");
+}

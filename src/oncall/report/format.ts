@@ -1,0 +1,130 @@
+/** A report in words, for a terminal and for whoever copies it into a chat. */
+
+import { levelName } from "#alert/level.ts";
+import { shownTime } from "#lib/zones/wall-time.ts";
+import { firstOf, type Wake } from "./interruptions.ts";
+import { type People, wokenBy } from "./night-hours.ts";
+
+export interface Report {
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** Clocks by which times are shown. */
+  readonly zone: string;
+  readonly people: People;
+  /** IDs of those who take turns in what is reported. */
+  readonly members: readonly string[];
+  /** Notified in this time, the latest first. */
+  readonly wakes: readonly Wake[];
+  /** So many alerts reached other handlers only. */
+  readonly others: number;
+  /** When somebody was woken last, also before this time, ms; absent: not within a month. */
+  readonly lastMs?: number;
+}
+
+export interface Words {
+  /** `3 alerts woke 2 people`. */
+  readonly title: string;
+  readonly lead: string;
+}
+
+export function wordsOf(report: Report): Words {
+  const { members, others, people, wakes, zone } = report;
+  const woken = wakes.map((wake) => wokenBy(wake, people, zone));
+  const night = wakes.filter((_, at) => woken[at]?.length !== 0);
+  const awake = [...new Set(woken.flat())];
+  const day = wakes.length - night.length;
+  const byDay = day === 0 ? [] : [`${many(day, "alert")} notified people by day.`];
+  if (night.length === 0) {
+    const rest = others === 0 ? [] : [`${many(others, "alert")} went to channels only.`];
+    const { lastMs } = report;
+    const last =
+      lastMs === undefined ? [] : [`Somebody was woken last on ${shownTime(zone, lastMs)}.`];
+    return { title: "Everybody slept", lead: [...byDay, ...rest, ...last].join(" ") };
+  }
+  const asleep = members.filter((who) => !awake.includes(who));
+  const slept =
+    asleep.length === 0 ? [] : [`${listed(asleep.map((who) => nameOf(who, people)))} slept.`];
+  return {
+    title: `${many(night.length, "alert")} woke ${awake.length === 1 ? "1 person" : `${awake.length} people`}`,
+    lead: [hadWords(night), ...slept, ...byDay].join(" "),
+  };
+}
+
+function hadWords(wakes: readonly Wake[]): string {
+  const held = wakes.flatMap((wake) => (wake.holder === undefined ? [] : [heldAfter(wake)]));
+  const within = `within ${lengthText(Math.max(...held))}`;
+  if (held.length === 0) return wakes.length === 1 ? "Nobody took it." : "Nobody took any of them.";
+  if (wakes.length === 1) return `Somebody had it ${within}.`;
+  if (held.length === wakes.length) return `Somebody had each of them ${within}.`;
+  return `Somebody had ${held.length} of them ${within}; nobody took the others.`;
+}
+
+/** From the first notification until somebody had the alert, ms. */
+export const heldAfter = (wake: Wake): number => (wake.holder?.atMs ?? 0) - firstOf(wake);
+
+/** The end of an alert in words: who had it, and when it was over. */
+export function outcomeWords(wake: Wake, people: People): readonly [had: string, over: string] {
+  const { beganMs, holder, overMs } = wake;
+  const had =
+    holder === undefined
+      ? "nobody took it"
+      : `${nameOf(holder.who, people)} had it after ${lengthText(heldAfter(wake))}`;
+  if (overMs === undefined) return [had, "not over yet"];
+  const over = `over after ${lengthText(overMs - beganMs)}`;
+  return [had, holder === undefined ? `${over}, by itself` : over];
+}
+
+/** A rule that woke people, and what would have spared them that. */
+export interface NoisyRule {
+  readonly task: string;
+  readonly woke: number;
+  /** `for 5 min leaves 7 of 37`, or why there is no proposal. */
+  readonly says: string;
+}
+
+/** The report without marks, line by line. */
+export function reportText(report: Report, rules: readonly NoisyRule[]): string {
+  const { people, wakes, zone } = report;
+  const { title, lead } = wordsOf(report);
+  const happened = wakes.toReversed().flatMap((wake) => {
+    const { holder, id, level, message, notices } = wake;
+    const who = [...new Set(notices.map((notice) => nameOf(notice.who, people)))];
+    const { comment = "" } = holder ?? {};
+    return [
+      `${shownTime(zone, firstOf(wake))}  ${levelName(level)}  ${oneLine(message || id)}`,
+      `  notified ${listed(who)}; ${outcomeWords(wake, people).join("; ")}`,
+      ...(comment === "" ? [] : [`  “${oneLine(comment)}”`]),
+    ];
+  });
+  const noisy = rules.map(
+    ({ task, woke, says }) => `${task} woke people ${many(woke, "time")} in 30 days: ${says}`,
+  );
+  return [
+    title,
+    ...(lead === "" ? [] : [lead]),
+    ...(happened.length === 0 ? [] : ["", ...happened]),
+    ...(noisy.length === 0 ? [] : ["", "Changes that would let people sleep:", ...noisy]),
+  ].join("\n");
+}
+
+const oneLine = (text: string): string => text.replace(/\s+/g, " ").trimEnd();
+
+/** The name of a person; others, as users who signed in, are called as they signed. */
+export const nameOf = (who: string, people: People): string => people.get(who)?.name ?? who;
+
+const many = (count: number, one: string): string => `${count} ${one}${count === 1 ? "" : "s"}`;
+
+export function listed(names: readonly string[]): string {
+  const last = names.at(-1) ?? "";
+  return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
+}
+
+const MINUTE_MS = 60_000;
+
+export function lengthText(ms: number): string {
+  if (ms < MINUTE_MS) return `${Math.max(1, Math.round(ms / 1000))} s`;
+  const minutes = Math.round(ms / MINUTE_MS);
+  if (minutes < 120) return `${minutes} min`;
+  const hours = Math.round(minutes / 60);
+  return hours < 48 ? `${hours} h` : `${Math.round(hours / 24)} days`;
+}

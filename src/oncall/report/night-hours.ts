@@ -1,0 +1,22 @@
+/** Whom an alert woke: somebody who was notified while it was night where that person lives. */
+
+import { localTime } from "#lib/zones/wall-time.ts";
+import type { PersonDefinition } from "../person.ts";
+import type { Notice, Wake } from "./interruptions.ts";
+
+/** Minutes of the day between which people sleep. */
+const [FROM, UNTIL] = [22 * 60, 8 * 60];
+
+export type People = ReadonlyMap<string, Pick<PersonDefinition, "name" | "zone">>;
+
+/** `zone`: where nobody knows the person any more. */
+export function isAtNight({ who, atMs }: Notice, people: People, zone: string): boolean {
+  const { minute } = localTime(people.get(who)?.zone ?? zone, atMs);
+  return minute >= FROM || minute < UNTIL;
+}
+
+/** Each person once, in the order in which they were woken. */
+export function wokenBy(wake: Wake, people: People, zone: string): readonly string[] {
+  const woken = wake.notices.filter((notice) => isAtNight(notice, people, zone));
+  return [...new Set(woken.map(({ who }) => who))];
+}

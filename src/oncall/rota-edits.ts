@@ -1,0 +1,57 @@
+/** The needs of an edit of a rota: the people and rotas that it names, and whose turn goes on. */
+
+import { isSameTurn, lastBegin, slotAt } from "./handoff-rule.ts";
+import type { PersonDefinition } from "./person.ts";
+import { type RotaRecord, type RotaStart, rotaVersions } from "./records.ts";
+import { heldAt } from "./revisions.ts";
+import { type Rota, ruleOf } from "./rota.ts";
+import { orderAt } from "./schedule.ts";
+
+export interface KnownDefinitions {
+  people(): readonly Pick<PersonDefinition, "id">[];
+  /** All rotas; of two with an ID the first counts. */
+  rotas(): readonly Rota[];
+}
+
+/** The mistake in a rota, which is refused for it; undefined when there is none. */
+export function rotaProblem(rota: Rota, known: KnownDefinitions): string | undefined {
+  const people = new Set(known.people().map(({ id }) => id));
+  const at = rota.people.findIndex((id) => !people.has(id));
+  if (at !== -1) {
+    return `people[${at}]: there is no person ${rota.people[at]}; define that person first`;
+  }
+  const all = known.rotas();
+  const path = [rota.id];
+  for (let next = rota.rest; next !== undefined; ) {
+    if (next === rota.id) {
+      return `rest: ${[...path, next].join(" → ")} is a circle; one of them must have no rest`;
+    }
+    const id = next;
+    const other = all.find((one) => one.id === id);
+    if (other === undefined && path.length === 1) {
+      return `rest: there is no rota ${next}; define that one first`;
+    }
+    if (other === undefined || path.includes(next)) return undefined;
+    path.push(next);
+    next = other.rest;
+  }
+  return undefined;
+}
+
+/**
+ * The turn from which the turns of a rota are counted. The present person keeps it; when that one is no longer in the rota, the
+ * next one has it.
+ */
+export function startOf(rota: Rota, known: RotaRecord | undefined, nowMs: number): RotaStart {
+  const rule = ruleOf(rota);
+  const before = known === undefined ? undefined : heldAt(rotaVersions(known), nowMs).value;
+  if (before === undefined) return { day: lastBegin(rule.turn, rule.zone, nowMs), place: 0 };
+  const day = Math.max(before.day, slotAt(before.turn, before.zone, before.day, nowMs).day);
+  const places = orderAt(before, day).map((id) => rota.people.indexOf(id));
+  const place = places.find((one) => one >= 0) ?? 0;
+  if (!isSameTurn(before.turn, rule.turn)) {
+    return { day: lastBegin(rule.turn, rule.zone, nowMs), place };
+  }
+  // In another zone the next turn may have begun.
+  return { day: Math.max(day, slotAt(rule.turn, rule.zone, day, nowMs).day), place };
+}

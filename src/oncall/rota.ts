@@ -1,0 +1,95 @@
+/** A rota: people who take turns, as users write it, and what it means. */
+
+import { ROTA_PEOPLE_MAX } from "#alert/limits.ts";
+import { isZone } from "#lib/zones/wall-time.ts";
+import { readTurn, type TurnRule } from "./handoff-rule.ts";
+import { daysWithHours, type Hours, readHours } from "./rota-hours.ts";
+import {
+  type Read,
+  Refusal,
+  readId,
+  reading,
+  readList,
+  readMap,
+  shown,
+  textOf,
+} from "./validation.ts";
+
+/** `rotas/storage.yaml`. */
+export interface Rota {
+  readonly id: string;
+  /** IANA name; its clocks say when turns change and what the hours are. */
+  readonly zone: string;
+  /** IDs, in the order of their turns. */
+  readonly people: readonly string[];
+  readonly turn: string;
+  /** Absent: always. */
+  readonly hours?: string;
+  /** ID of the rota for the other hours. */
+  readonly rest?: string;
+}
+
+export interface RotaRule {
+  readonly zone: string;
+  readonly people: readonly string[];
+  readonly turn: TurnRule;
+  readonly hours: Hours | undefined;
+  readonly rest: string | undefined;
+  /** For turns of a day that begin on Monday to Sunday: does somebody have them? One without hours is nobody's. */
+  readonly countedDays: readonly boolean[];
+}
+
+const KEYS = ["id", "zone", "people", "turn", "hours", "rest"] as const;
+const EXAMPLE =
+  "write {id: storage, zone: Europe/Berlin, people: [anna, ben], turn: weekly, monday 09:00}";
+
+export function readRota(given: unknown): Read<Rota> {
+  return reading(() => {
+    const { id, zone, people, turn, hours, rest } = readMap(given, KEYS, {
+      place: "",
+      right: EXAMPLE,
+    });
+    const rota = {
+      id: readId("id", id, "storage"),
+      zone: readZone(zone),
+      people: readPeople(people),
+      turn: textOf(turn).trim(),
+      ...(hours == null ? {} : { hours: textOf(hours).trim() }),
+      ...(rest == null ? {} : { rest: readId("rest", rest, "web") }),
+    };
+    readTurn(turn);
+    if (hours != null) readHours(hours);
+    if (rest == null) return rota;
+    if (hours == null) {
+      throw new Refusal("rest: there are no other hours; write hours: mon-fri 08:00-18:00, too");
+    }
+    if (rest === id) throw new Refusal("rest: it is the rota itself; name another one");
+    return rota;
+  });
+}
+
+/** Throws `Refusal`. */
+export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
+  const turn = readTurn(rota.turn);
+  const hours = rota.hours === undefined ? undefined : readHours(rota.hours);
+  const countedDays =
+    hours === undefined ? Array<boolean>(7).fill(true) : daysWithHours(hours, turn);
+  return { zone: rota.zone, people: rota.people, turn, hours, rest: rota.rest, countedDays };
+}
+
+export function readZone(given: unknown): string {
+  if (typeof given === "string" && isZone(given)) return given;
+  const why = given == null ? "is missing" : `${shown(given)} is no time zone`;
+  throw new Refusal(`zone: ${why}; write zone: Europe/Berlin, or another name of that kind`);
+}
+
+function readPeople(given: unknown): readonly string[] {
+  const right = "write people: [anna, ben], in the order of their turns";
+  const people = readList("people", given, { max: ROTA_PEOPLE_MAX, right });
+  if (people.length === 0) throw new Refusal(`people: the list is empty; ${right}`);
+  return people.map((one, i) => {
+    const id = readId(`people[${i}]`, one, "anna");
+    if (people.indexOf(one) === i) return id;
+    throw new Refusal(`people[${i}]: ${shown(id)} is there twice; ${right}`);
+  });
+}

@@ -1,0 +1,176 @@
+/**
+ * The calendar of rotas: who is on call at a moment, until when that holds, and why nobody is.
+ *
+ * It is a function of records and a moment, so all members answer alike. At each moment the records count as they were then.
+ * The people of a rota are in line: first the one whose turn it is, then those who come next. A swap puts somebody in front and
+ * the one who gave the turn away behind all others; nobody else's turn moves. A person who is away, or has left, is not in
+ * line: the next one stands in.
+ */
+
+import { weekday } from "#lib/zones/wall-time.ts";
+import { slotAt } from "./handoff-rule.ts";
+import type { Span } from "./person.ts";
+import { heldAt, type Versions } from "./revisions.ts";
+import type { RotaRule } from "./rota.ts";
+import { hoursAt } from "./rota-hours.ts";
+
+export interface RotaState extends RotaRule {
+  /** The turn that begins on this day … */
+  readonly day: number;
+  /** … is that of the person at this place. */
+  readonly place: number;
+}
+
+export interface PersonState {
+  readonly away: readonly Span[];
+}
+
+/** Somebody has a rota for a while, in place of whose turn it is. */
+export interface Swapped extends Span {
+  readonly id: string;
+  readonly who: string;
+}
+
+export interface CalendarRecords {
+  rota(id: string): Versions<RotaState>;
+  person(id: string): Versions<PersonState>;
+  /** Swaps of a rota; of two for the same moment the later one counts. */
+  swaps(rota: string): readonly Swapped[];
+}
+
+/** The line of people from a moment on. */
+export interface Duty {
+  /** IDs of people, each once; none: nobody is on call. */
+  readonly line: readonly string[];
+  /** The line may be another from this moment on, ms. */
+  readonly until: number;
+  /** The rota that says so: the one asked for, or the one for its other hours. */
+  readonly rota: string;
+  /** The person whose turn it is by the order of the rota. */
+  readonly turnOf?: string;
+  /** ID of the swap by which another person has it. */
+  readonly swap?: string;
+  /** The person who should be first, and is not there. */
+  readonly missing?: Missing;
+  /** The reason why nobody is on call; absent when somebody is. */
+  readonly gap?: string;
+}
+
+export interface Missing {
+  readonly who: string;
+  readonly why: "away" | "gone";
+}
+
+export function dutyAt(records: CalendarRecords, rota: string, ms: number): Duty {
+  return findDuty(records, rota, ms, []);
+}
+
+function findDuty(
+  records: CalendarRecords,
+  rota: string,
+  ms: number,
+  before: readonly string[],
+): Duty {
+  const { value: state, until } = heldAt(records.rota(rota), ms);
+  if (state === undefined) return { line: [], until, rota, gap: `there is no rota ${rota}` };
+  const { hours, rest, zone } = state;
+  const open = hours === undefined ? { isOpen: true, until } : hoursAt(hours, zone, ms);
+  const ends = Math.min(until, open.until);
+  if (open.isOpen) return inHours(records, { id: rota, state, ends }, ms);
+  const asked = [...before, rota];
+  if (rest === undefined) {
+    return {
+      line: [],
+      until: ends,
+      rota,
+      gap: `${rota} has no hours then, and no other rota for them`,
+    };
+  }
+  // Two people who edit at once may close a circle.
+  if (asked.includes(rest)) {
+    const gap = `${asked.join(", ")} and ${rest} have no hours then, and each leaves them to the next`;
+    return { line: [], until: ends, rota, gap };
+  }
+  const other = findDuty(records, rest, ms, asked);
+  return { ...other, until: Math.min(ends, other.until) };
+}
+
+function inHours(
+  records: CalendarRecords,
+  { id, state, ends }: { readonly id: string; readonly state: RotaState; readonly ends: number },
+  ms: number,
+): Duty {
+  const slot = slotAt(state.turn, state.zone, state.day, ms);
+  const order = orderAt(state, slot.day);
+  const [turnOf = ""] = order;
+  let until = Math.min(ends, slot.until);
+  let swap: Swapped | undefined;
+  for (const one of records.swaps(id)) {
+    if (one.from > ms) until = Math.min(until, one.from);
+    else if (one.until > ms) {
+      swap = one;
+      until = Math.min(until, one.until);
+    }
+  }
+  const wanted = swap === undefined ? order : [swap.who, ...order.slice(1), turnOf];
+  const line: string[] = [];
+  const missing: Missing[] = [];
+  for (const who of new Set(wanted)) {
+    const there = presence(records.person(who), ms);
+    until = Math.min(until, there.until);
+    if (there.why === undefined) line.push(who);
+    else missing.push({ who, why: there.why });
+  }
+  const first = missing.find(({ who }) => who === wanted[0]);
+  return {
+    line,
+    until,
+    rota: id,
+    turnOf,
+    ...(swap === undefined ? {} : { swap: swap.id }),
+    ...(first === undefined ? {} : { missing: first }),
+    ...(line.length > 0 ? {} : { gap: missing.map(sayMissing).toSorted().join(", ") }),
+  };
+}
+
+/**
+ * People, beginning with the one whose turn begins on a day. Turns without hours are nobody's, and are not counted. After a change
+ * to a zone whose clocks are behind, the first turn is longer.
+ */
+export function orderAt(state: RotaState, begin: number): readonly string[] {
+  const { people, place, turn } = state;
+  const day = Math.max(begin, state.day);
+  const turns = turn.days > 1 ? (day - state.day) / turn.days : countedDays(state, day);
+  const at = (((place + turns) % people.length) + people.length) % people.length;
+  return [...people.slice(at), ...people.slice(0, at)];
+}
+
+/** Turns of a day with hours, from the first known one up to a day. */
+function countedDays({ countedDays: counts, day: first }: RotaState, day: number): number {
+  const weeks = Math.floor((day - first) / 7);
+  let count = weeks * counts.filter(Boolean).length;
+  for (let one = first + weeks * 7; one < day; one++) if (counts[weekday(one)] === true) count++;
+  return count;
+}
+
+function presence(
+  versions: Versions<PersonState>,
+  ms: number,
+): { readonly until: number; readonly why?: Missing["why"] } {
+  const { value: person, until } = heldAt(versions, ms);
+  if (person === undefined) return { until, why: "gone" };
+  let change = until;
+  let isAway = false;
+  for (const span of person.away) {
+    if (span.from > ms) change = Math.min(change, span.from);
+    else if (span.until > ms) {
+      isAway = true;
+      change = Math.min(change, span.until);
+    }
+  }
+  return isAway ? { until: change, why: "away" } : { until: change };
+}
+
+function sayMissing({ who, why }: Missing): string {
+  return why === "away" ? `${who} is away` : `${who} is no longer there`;
+}

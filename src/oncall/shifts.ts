@@ -1,0 +1,156 @@
+/** Turns as people read them: who has a rota from when until when, and what is to be known of it. */
+
+import { ONCALL_AHEAD_MAX_MS, ROTAS_AT_ONCE } from "#alert/limits.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Span } from "./person.ts";
+import { type CalendarRecords, type Duty, dutyAt } from "./schedule.ts";
+
+/** Somebody's, or nobody's: then `gap` says why. */
+export interface Turn extends Span, Omit<Duty, "until" | "line"> {
+  readonly who: string | undefined;
+}
+
+/** Hours that a rota leaves out without naming another one for them, or a time before there was the rota. */
+export function isLeftOut(rota: string, turn: Turn): boolean {
+  return turn.rota === rota && turn.turnOf === undefined;
+}
+
+/** Without a hole, from a moment up to another one. The first and the last may go on beyond. */
+export function turnsBetween(
+  records: CalendarRecords,
+  rota: string,
+  { from, until }: Span,
+): readonly Turn[] {
+  const turns: Turn[] = [];
+  for (let at = from; at < until; ) {
+    const turn = turnAt(records, rota, at);
+    const before = turns.at(-1);
+    if (before !== undefined && isSame(before, turn)) {
+      turns[turns.length - 1] = { ...before, until: turn.until };
+    } else turns.push(turn);
+    at = turn.until;
+  }
+  const last = turns.at(-1);
+  if (last !== undefined) turns[turns.length - 1] = { ...last, until: Math.min(last.until, until) };
+  return turns;
+}
+
+/** A turn as whoever has it knows it: hours that are nobody's, or another rota's, do not end it. */
+export interface Stint extends Span {
+  readonly who: string;
+  /** The person whose turn it is by the order of the rota, where that is another. */
+  readonly insteadOf?: string;
+  /** ID of the swap that it begins with. */
+  readonly swap?: string;
+  /** Nobody has planned it: that person is not there. */
+  readonly isStandIn: boolean;
+  /** For so long the person has not had the rota, ms; infinite: for a week at least. */
+  readonly pauseMs: number;
+}
+
+/** Stints of a rota that begin in a time. */
+export function stintsFrom(
+  records: CalendarRecords,
+  rota: string,
+  { from, until }: Span,
+): readonly Stint[] {
+  const stints: Stint[] = [];
+  let before: string | undefined;
+  const ends = new Map<string, number>();
+  for (const turn of ownTurns(records, rota, from - WEEK_MS)) {
+    if (turn.from >= until) break;
+    const { who, turnOf, missing, swap } = turn;
+    if (who !== undefined && who !== before && turn.from >= from) {
+      stints.push({
+        who,
+        from: turn.from,
+        until: endOfStint(records, rota, turn),
+        ...(turnOf === undefined || turnOf === who ? {} : { insteadOf: turnOf }),
+        ...(swap === undefined ? {} : { swap }),
+        isStandIn: missing !== undefined,
+        pauseMs: turn.from - (ends.get(who) ?? Number.NEGATIVE_INFINITY),
+      });
+    }
+    before = who;
+    if (who !== undefined) ends.set(who, turn.until);
+  }
+  return stints;
+}
+
+const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
+
+/** Infinite for whoever has it for months. */
+function endOfStint(records: CalendarRecords, rota: string, first: Turn): number {
+  let { until } = first;
+  for (const { from, who, ...turn } of ownTurns(records, rota, first.until)) {
+    if (who !== first.who) return until;
+    if (from > first.from + ONCALL_AHEAD_MAX_MS) break;
+    until = turn.until;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+/** In the hours of the rota, one after the other, as long as there are any. */
+function* ownTurns(records: CalendarRecords, rota: string, from: number): Generator<Turn> {
+  const last = from + 2 * ONCALL_AHEAD_MAX_MS;
+  for (let at = from; at < last; ) {
+    const turn = turnAt(records, rota, at);
+    if (turn.rota === rota && turn.turnOf !== undefined) yield turn;
+    at = turn.until;
+  }
+}
+
+/** The person who has a rota at a moment, and the next one. */
+export interface NowAndNext {
+  readonly now: Turn;
+  /** Absent: it stays so for months. */
+  readonly next?: Turn;
+}
+
+export function nowAndNext(records: CalendarRecords, rota: string, ms: number): NowAndNext {
+  let now = turnAt(records, rota, ms);
+  while (now.until < ms + ONCALL_AHEAD_MAX_MS) {
+    const next = turnAt(records, rota, now.until);
+    if (next.who !== now.who) return { now, next: endOf(records, rota, next) };
+    now = { ...now, until: next.until };
+  }
+  return { now: { ...now, until: Number.POSITIVE_INFINITY } };
+}
+
+/** A turn as long as the same person has it; infinite: for months. */
+function endOf(records: CalendarRecords, rota: string, turn: Turn): Turn {
+  let { until } = turn;
+  while (until < turn.from + ONCALL_AHEAD_MAX_MS) {
+    const next = turnAt(records, rota, until);
+    if (next.who !== turn.who) return { ...turn, until };
+    until = next.until;
+  }
+  return { ...turn, until: Number.POSITIVE_INFINITY };
+}
+
+function turnAt(records: CalendarRecords, rota: string, from: number): Turn {
+  const { line, ...duty } = dutyAt(records, rota, from);
+  return { ...duty, from, who: line[0] };
+}
+
+function isSame(a: Turn, b: Turn): boolean {
+  return (
+    a.who === b.who &&
+    a.rota === b.rota &&
+    a.turnOf === b.turnOf &&
+    a.swap === b.swap &&
+    a.gap === b.gap &&
+    a.missing?.who === b.missing?.who &&
+    a.missing?.why === b.missing?.why
+  );
+}
+
+/** To count the turns of many rotas takes long, and alerts must not wait for it. */
+export async function* unhurried<T>(rotas: readonly T[], clock: Clock): AsyncGenerator<T> {
+  for (const [i, rota] of rotas.entries()) {
+    if (i > 0 && i % ROTAS_AT_ONCE === 0) {
+      await new Promise<void>((resolve) => void clock.after(0, resolve));
+    }
+    yield rota;
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * Swaps: somebody takes a turn, or a part of it, in place of another. Nobody else's turn moves.
+ *
+ * A person who gives away a running turn keeps it until the other one accepts: nobody is given a night in their sleep.
+ */
+
+import { ONCALL_AHEAD_MAX_MS } from "#alert/limits.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
+import type { SharedTable } from "#lib/shared-records.ts";
+import { uuid4 } from "#lib/uuid.ts";
+import { type Edits, type OncallEdit, type Refused, refused, saving } from "./edits.ts";
+import { slotAt } from "./handoff-rule.ts";
+import type { Swap } from "./records.ts";
+import { heldAt } from "./revisions.ts";
+import type { CalendarRecords } from "./schedule.ts";
+import { turnsBetween } from "./shifts.ts";
+
+export interface SwapDraft {
+  readonly rota: string;
+  /** ID of the person who is to have it. */
+  readonly who: string;
+  /** ms; absent: from now on. */
+  readonly from?: number;
+  /** Absent: to the end of the turn in which it begins. */
+  readonly until?: number;
+  /** Name of who makes it. */
+  readonly by: string;
+}
+
+export interface SwapParts {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly table: SharedTable<Swap>;
+  readonly records: CalendarRecords;
+  readonly edits: Edits;
+}
+
+export class Swaps {
+  readonly #parts: SwapParts;
+
+  constructor(parts: SwapParts) {
+    this.#parts = parts;
+  }
+
+  /** Swaps of a rota that are not over, by their beginning. */
+  of(rota: string): readonly Swap[] {
+    const nowMs = this.#parts.clock.now().ms;
+    return this.#parts.table
+      .list()
+      .filter((swap) => swap.rota === rota && swap.until > nowMs)
+      .toSorted((a, b) => a.from - b.from);
+  }
+
+  make(draft: SwapDraft): Promise<OncallEdit<Swap>> {
+    const { edits, random, records, table } = this.#parts;
+    return edits.edit({ ok: true, value: draft }, ({ rota, who, by, ...span }, nowMs) => {
+      if (heldAt(records.rota(rota), nowMs).value === undefined) {
+        return refused("unknown", `there is no rota ${rota}`);
+      }
+      if (heldAt(records.person(who), nowMs).value === undefined) {
+        const advice = who === by ? "; say who you are, or define that person" : "";
+        return refused("unknown", `there is no person ${who}${advice}`);
+      }
+      const from = Math.max(nowMs, span.from ?? nowMs);
+      const until = span.until ?? this.#endOfTurn(rota, from);
+      const problem = this.#problemOf(rota, { from, until }, nowMs);
+      if (problem !== undefined) return problem;
+      const isAsked = from === nowMs && by !== who;
+      const swap: Swap = {
+        id: uuid4(random),
+        rota,
+        who,
+        from,
+        until,
+        at: nowMs,
+        by,
+        ...(isAsked ? { isAsked } : {}),
+      };
+      return saving(swap, table.put(swap));
+    });
+  }
+
+  /** The person who was asked takes over. */
+  accept(id: string): Promise<OncallEdit<Swap>> {
+    const { edits, table } = this.#parts;
+    return edits.edit({ ok: true, value: id }, (_, nowMs) => {
+      const known = table.get(id);
+      if (known === undefined || known.until <= nowMs) return over(id);
+      if (known.isAsked !== true) return saving(known);
+      const { isAsked: _asked, ...swap } = { ...known, from: nowMs, at: nowMs };
+      return saving(swap, table.put(swap));
+    });
+  }
+
+  /** From now on everything is as without it. `by`: who wants that, as far as it is known. */
+  end(id: string, by = ""): Promise<OncallEdit<Swap>> {
+    const { edits, table } = this.#parts;
+    return edits.edit({ ok: true, value: id }, (_, nowMs) => {
+      const known = table.get(id);
+      if (known === undefined || known.until <= nowMs) return over(id);
+      const from = Math.max(nowMs, known.from);
+      const undone = { at: nowMs, by, from, until: known.until };
+      const swap = { ...known, from: Math.min(nowMs, known.from), until: nowMs, undone };
+      return saving(swap, table.put(swap));
+    });
+  }
+
+  /** The turn that somebody has at a moment, by the order of the rota or by a swap. */
+  #endOfTurn(rota: string, ms: number): number {
+    const { records } = this.#parts;
+    const { value: state } = heldAt(records.rota(rota), ms);
+    const swap = records.swaps(rota).findLast(({ from, until }) => from <= ms && until > ms);
+    const ends = state && slotAt(state.turn, state.zone, state.day, ms).until;
+    return Math.min(ends ?? ms, swap?.until ?? Number.POSITIVE_INFINITY);
+  }
+
+  #problemOf(
+    rota: string,
+    { from, until }: Pick<Swap, "from" | "until">,
+    nowMs: number,
+  ): Refused | undefined {
+    if (until <= from) return refused("invalid", "it ends before it begins, or is over");
+    if (until > nowMs + ONCALL_AHEAD_MAX_MS) {
+      const days = ONCALL_AHEAD_MAX_MS / (24 * 60 * 60 * 1000);
+      return refused("invalid", `it ends in more than ${days} days`);
+    }
+    const turns = turnsBetween(this.#parts.records, rota, { from, until });
+    if (turns.some((turn) => turn.rota === rota && turn.turnOf !== undefined)) return undefined;
+    const others = [...new Set(turns.map((turn) => turn.rota))].filter((id) => id !== rota);
+    const advice = others.length === 0 ? "" : `; the rota for them is ${others.join(", ")}`;
+    return refused("invalid", `${rota} has no hours then${advice}`);
+  }
+}
+
+function over(id: string): Refused {
+  return refused("unknown", `there is no swap ${id}, or it is over`);
+}

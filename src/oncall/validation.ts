@@ -1,0 +1,75 @@
+/** Reads what users write of people and rotas, key by key, or refuses it with the key and the right form. */
+
+import { nearestName } from "#lib/did-you-mean.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+
+/** The text names the key and the right form. */
+export class Refusal extends Error {
+  override name = "Refusal";
+}
+
+export type Read<T> =
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly error: string };
+
+/** The result of `read`, or its refusal. */
+export function reading<T>(read: () => T): Read<T> {
+  try {
+    return { ok: true, value: read() };
+  } catch (error) {
+    if (error instanceof Refusal) return { ok: false, error: error.message };
+    throw error;
+  }
+}
+
+export type Given = Readonly<Record<string, unknown>>;
+
+/** The keys of a map; others than `known` are refused. `place`: what stands before the names of its keys. */
+export function readMap(
+  given: unknown,
+  known: readonly string[],
+  { place, right }: { readonly place: string; readonly right: string },
+): Given {
+  if (typeof given !== "object" || given === null || Array.isArray(given)) {
+    throw new Refusal(`${place === "" ? "" : `${place}: `}${shown(given)} is no map; ${right}`);
+  }
+  const values: Given = { ...given };
+  const wrong = Object.keys(values).find((key) => !known.includes(key));
+  if (wrong === undefined) return values;
+  const meant = nearestName(wrong, known);
+  const advice = meant === undefined ? `there are ${known.join(", ")}` : `write ${meant}`;
+  throw new Refusal(`${place === "" ? "" : `${place}.`}${wrong}: there is no such key; ${advice}`);
+}
+
+/** Letters, digits, `-`, `.` and `_`: it stands in addresses, file names and commands. */
+const ID = /^[-._\p{L}\p{N}]{1,100}$/u;
+
+export function readId(key: string, given: unknown, example: string): string {
+  if (typeof given === "string" && ID.test(given) && !/^\.+$/.test(given)) return given;
+  const why = given == null ? "is missing" : `${shown(given)} is no ID`;
+  const right = `write ${key}: ${example}, of letters, digits, "-", "." and "_", at most 100`;
+  throw new Refusal(`${key}: ${why}; ${right}`);
+}
+
+export function readList(
+  key: string,
+  given: unknown,
+  { max, right }: { readonly max: number; readonly right: string },
+): readonly unknown[] {
+  if (!Array.isArray(given)) {
+    const why = given == null ? "is missing" : `${shown(given)} is no list`;
+    throw new Refusal(`${key}: ${why}; ${right}`);
+  }
+  if (given.length <= max) return given;
+  throw new Refusal(`${key}: ${given.length} are too many; at most ${max}`);
+}
+
+export function shown(value: unknown): string {
+  const text = encodeJson(value);
+  return text.length > 100 ? `${text.slice(0, 100)}…` : text;
+}
+
+/** The text; empty for any other value. */
+export function textOf(given: unknown): string {
+  return typeof given === "string" ? given : "";
+}

@@ -1,0 +1,104 @@
+/**
+ * A quick look at a stretch of the past: InfluxDB gives the lowest and the highest value of each short time, which is all that a
+ * chart shows. What a rule makes of them is about right; `history-stream.ts` asks for every point.
+ */
+
+import { quoteIdent } from "#clients/influx/ident.ts";
+import { compareTime, timeDifference } from "#lib/time.ts";
+import { Point } from "#model/point.ts";
+import { makeSeries } from "#model/series.ts";
+import { type FieldValue, internShape, type Shape } from "#model/shape.ts";
+import type { NodeDefinition, TickValue } from "#tick/environment.ts";
+import { referencesOf } from "#tick/syntax/inspect.ts";
+import { StreamRecordingWriter } from "../recordings/recording-writer.ts";
+import { type PastStream, rangeOf, sourcesOf } from "./history-stream.ts";
+import { EXTREMES_STEPS, STRETCH_POINTS_MAX } from "./limits.ts";
+
+/** Resolves to the number of points. Rejects with the reason of a failure, as for fields that have no order. */
+export async function recordExtremes(
+  nodes: readonly NodeDefinition[],
+  { queries, dbrps, start, stop, path, signal }: PastStream,
+): Promise<number> {
+  const names = fieldsNamed(nodes);
+  if (names.length === 0) throw new Error("the script names no field");
+  const wholeMs = Number(timeDifference(stop.ms, stop.ns, start.ms, start.ns)) / 1e6;
+  const stepMs = Math.max(2, Math.ceil(wholeMs / EXTREMES_STEPS));
+  const columns = names.flatMap((name, i) =>
+    EXTREMES.map((extreme) => `${extreme}(${quoteIdent(name)}) AS "${extreme} ${i}"`),
+  );
+  const points: Point[] = [];
+  for (const { db, rp, source } of sourcesOf(nodes, dbrps)) {
+    const range = rangeOf(start, stop);
+    const text = `SELECT ${columns.join(", ")} FROM ${source} WHERE ${range} GROUP BY *, time(${stepMs}ms) fill(none)`;
+    await queries.run(
+      { text, cluster: "" },
+      async (series) => {
+        if (points.length + 2 * series.size > STRETCH_POINTS_MAX) {
+          throw new Error("there are too many series for a quick look");
+        }
+        const cursor = series.points(makeSeries(db, rp, series.name, series.tags));
+        let last = Number.NEGATIVE_INFINITY;
+        for (let point = cursor.next(); point !== undefined; point = cursor.next()) {
+          const [low, high] = EXTREMES.map((extreme) => fieldsOf(point, extreme, names));
+          if (low === undefined || high === undefined) continue;
+          // A value that stays high over several steps must not seem to fall in each of them.
+          const isHigh = high.first - last < last - low.first;
+          const order = isHigh ? [high, low] : [low, high];
+          for (const [half, { shape, values }] of order.entries()) {
+            const timeMs = point.timeMs + half * Math.floor(stepMs / 2);
+            points.push(new Point(point.series, shape, values, timeMs, point.timeNs));
+          }
+          last = (isHigh ? low : high).first;
+        }
+      },
+      signal,
+    );
+  }
+  points.sort((a, b) => compareTime(a.timeMs, a.timeNs, b.timeMs, b.timeNs));
+  const writer = new StreamRecordingWriter(path);
+  for (const point of points) writer.add(point);
+  await writer.end();
+  return points.length;
+}
+
+const EXTREMES = ["min", "max"] as const;
+
+interface Fields {
+  readonly shape: Shape;
+  readonly values: readonly FieldValue[];
+  /** By which the order is found. */
+  readonly first: number;
+}
+
+/** One of the extremes, under the names that the fields have. */
+function fieldsOf(
+  point: Point,
+  extreme: (typeof EXTREMES)[number],
+  names: readonly string[],
+): Fields {
+  const found = names.flatMap((name, i) => {
+    const column = `${extreme} ${i}`;
+    const [value, type] = [point.field(column), point.fieldType(column)];
+    return value === undefined || type === undefined ? [] : [{ name, value, type }];
+  });
+  const shape = internShape(
+    found.map(({ name }) => name),
+    found.map(({ type }) => type),
+  );
+  const values = found.map(({ value }) => value);
+  return { shape, values, first: Number(values[0] ?? 0) };
+}
+
+/** The names in conditions and nodes; InfluxDB passes over names that are no fields. */
+function fieldsNamed(nodes: readonly NodeDefinition[]): readonly string[] {
+  const names = new Set<string>();
+  const see = (value: TickValue, isOfNode: boolean): void => {
+    if (value.kind === "lambda") for (const name of referencesOf(value.value)) names.add(name);
+    if (value.kind === "string" && isOfNode) names.add(value.value);
+  };
+  for (const { args, calls } of nodes) {
+    for (const value of args) see(value, true);
+    for (const call of calls) for (const value of call.args) see(value, false);
+  }
+  return [...names];
+}

@@ -1,0 +1,102 @@
+/**
+ * Asks InfluxDB for what a stream task would have got in a stretch of the past, and writes it as a recording.
+ *
+ * Points come series by series and are needed in order of time, so the stretch is asked for piece by piece, and no more than a
+ * piece is held.
+ */
+
+import { quoteIdent } from "#clients/influx/ident.ts";
+import { measurementsOf } from "#engine/runtime/task.ts";
+import { addDuration, compareTime, formatTime, type Time, timeDifference } from "#lib/time.ts";
+import type { Dbrp } from "#model/dbrp.ts";
+import type { Point } from "#model/point.ts";
+import { makeSeries } from "#model/series.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
+import type { RawQueries } from "../recordings/record-query.ts";
+import { StreamRecordingWriter } from "../recordings/recording-writer.ts";
+import { BACKTEST_POINTS_MAX, PAST_STRETCHES, STRETCH_POINTS_MAX } from "./limits.ts";
+
+export interface PastStream {
+  readonly queries: RawQueries;
+  readonly dbrps: readonly Dbrp[];
+  /** Inclusive. */
+  readonly start: Time;
+  /** Exclusive. */
+  readonly stop: Time;
+  readonly path: string;
+  readonly signal: AbortSignal;
+  /** Called after each part with the share that is done, from 0 to 1. */
+  readonly progress?: (share: number) => void;
+}
+
+/** Resolves to the number of points. Rejects with the reason of a failure. */
+export async function recordPastStream(
+  nodes: readonly NodeDefinition[],
+  { queries, dbrps, start, stop, path, signal, progress }: PastStream,
+): Promise<number> {
+  const sources = sourcesOf(nodes, dbrps);
+  const writer = new StreamRecordingWriter(path);
+  let total = 0;
+  let pieces = 0;
+  try {
+    for (const [from, to] of piecesOf(start, stop)) {
+      const points: Point[] = [];
+      for (const { db, rp, source } of sources) {
+        const text = `SELECT * FROM ${source} WHERE ${rangeOf(from, to)} GROUP BY *`;
+        const query = { text, cluster: "" };
+        await queries.run(
+          query,
+          async (series) => {
+            total += series.size;
+            if (points.length + series.size > STRETCH_POINTS_MAX || total > BACKTEST_POINTS_MAX) {
+              throw new Error(`more than ${BACKTEST_POINTS_MAX} points: choose a shorter time`);
+            }
+            const cursor = series.points(makeSeries(db, rp, series.name, series.tags));
+            for (let point = cursor.next(); point !== undefined; point = cursor.next()) {
+              points.push(point);
+            }
+          },
+          signal,
+        );
+      }
+      points.sort((a, b) => compareTime(a.timeMs, a.timeNs, b.timeMs, b.timeNs));
+      for (const point of points) writer.add(point);
+      progress?.(++pieces / PAST_STRETCHES);
+    }
+  } finally {
+    await writer.end();
+  }
+  return total;
+}
+
+export function rangeOf(from: Time, to: Time): string {
+  const text = ({ ms, ns }: Time): string => formatTime(ms, ns);
+  return `time >= '${text(from)}' AND time < '${text(to)}'`;
+}
+
+function* piecesOf(start: Time, stop: Time): Generator<readonly [Time, Time]> {
+  const whole = Number(timeDifference(stop.ms, stop.ns, start.ms, start.ns));
+  const at = (i: number): Time =>
+    i === PAST_STRETCHES
+      ? stop
+      : addDuration(start.ms, start.ns, Math.floor((whole / PAST_STRETCHES) * i));
+  for (let i = 0; i < PAST_STRETCHES; i++) yield [at(i), at(i + 1)];
+}
+
+interface Source extends Dbrp {
+  /** Its measurement, as a query names it. */
+  readonly source: string;
+}
+
+/** Everywhere that the task listens, each once. */
+export function sourcesOf(
+  nodes: readonly NodeDefinition[],
+  dbrps: readonly Dbrp[],
+): readonly Source[] {
+  const named = measurementsOf(nodes);
+  const measurements = named.has("") ? ["/.*/"] : [...named].map((name) => quoteIdent(name));
+  return dbrps.flatMap((dbrp) => {
+    const place = `${quoteIdent(dbrp.db)}.${quoteIdent(dbrp.rp)}`;
+    return measurements.map((measurement) => ({ ...dbrp, source: `${place}.${measurement}` }));
+  });
+}

@@ -1,0 +1,201 @@
+/**
+ * A script whose alert nodes can be watched: each raises its events in a topic of its own, whatever it has, and what it judges
+ * is written down by a node beside it. The script does the same as before.
+ */
+
+import { groupText } from "#engine/alert-node/alert-texts.ts";
+import { Calls } from "#engine/calls.ts";
+import { type AnyNodeSpec, defineNode } from "#engine/node.ts";
+import type { Receiver } from "#engine/receiver.ts";
+import { nodeTypeOf } from "#engine/tick-environment.ts";
+import type { Group } from "#model/group.ts";
+import type { Point } from "#model/point.ts";
+import type { NodeDefinition, PropertyCall, ScriptResult } from "#tick/environment.ts";
+import { type ReadRule, readRule } from "../threshold-rules/from-script.ts";
+import type { NumberPlaces } from "../threshold-rules/threshold-positions.ts";
+
+export interface WatchedAlert {
+  readonly node: NodeDefinition;
+  /** A topic that gets the events of this node alone. */
+  readonly topic: string;
+  readonly read: ReadRule;
+}
+
+/** The values by which the alert judged one group. */
+export interface JudgedGroup {
+  readonly name: string;
+  readonly tags: Readonly<Record<string, string>>;
+  readonly times: number[];
+  readonly values: number[];
+  /** Several were judged as one. */
+  isJoined: boolean;
+  /** An answer lacked it, which may have ended its alert. */
+  hasGaps: boolean;
+}
+
+/** By topic of the watched alert, then by group as events name it. */
+export type Judged = ReadonlyMap<string, Map<string, JudgedGroup>>;
+
+/** When answers came that say which series there are, ms; both ends. */
+export interface AnsweredSpan {
+  first: number;
+  last: number;
+}
+
+export interface WatchedScript {
+  readonly script: ScriptResult;
+  readonly alerts: readonly WatchedAlert[];
+  readonly judged: Judged;
+  /** Also where they had no series. */
+  readonly answered: AnsweredSpan;
+  readonly spec: AnyNodeSpec;
+}
+
+export const WATCH = "(watch)";
+/** IDs of watching nodes, behind those of any script. */
+const WATCH_ID = 1_000_000;
+
+/** `seen` is called for each point that an alert judges. */
+export function watchedScript(
+  given: ScriptResult,
+  places: NumberPlaces,
+  seen: () => void,
+): WatchedScript {
+  const alerts: WatchedAlert[] = [];
+  const nodes = new Map<NodeDefinition, NodeDefinition>();
+  for (const node of given.nodes) {
+    const parents = node.parents.map((parent) => nodes.get(parent) ?? parent);
+    const isAlert = node.type.method === "alert";
+    const topic = node.name;
+    const calls = isAlert ? [...node.calls, topicCall(topic)] : node.calls;
+    const copy = { ...node, parents, calls };
+    nodes.set(node, copy);
+    if (isAlert) alerts.push({ node, topic, read: readRule(copy, places) });
+  }
+  const judged = new Map(alerts.map(({ topic }) => [topic, new Map<string, JudgedGroup>()]));
+  const answered = { first: Number.POSITIVE_INFINITY, last: Number.NEGATIVE_INFINITY };
+  const spec = watchSpec(new Map(alerts.map(({ topic, read }) => [topic, read.rule.field])), {
+    judged,
+    answered,
+    seen,
+  });
+  const watchers = alerts.flatMap(({ read, topic }, i): NodeDefinition[] => {
+    if (read.judged === undefined || read.rule.field === "") return [];
+    return [
+      {
+        id: WATCH_ID + i,
+        name: topic,
+        type: nodeTypeOf(spec),
+        args: [],
+        parents: [read.judged],
+        calls: [],
+        position: undefined,
+      },
+    ];
+  });
+  const script = { ...given, nodes: [...nodes.values(), ...watchers] };
+  return { script, alerts, judged, answered, spec };
+}
+
+/** The receivers of the alert: its handlers and its topic. */
+export function receiversOf({ node }: WatchedAlert): {
+  readonly topic: string;
+  readonly handlers: readonly string[];
+} {
+  const opened = new Set(
+    node.type.properties.flatMap(({ name, opens }) => (opens === undefined ? [] : [name])),
+  );
+  const all = withInner(node.calls);
+  return {
+    topic: new Calls(all).string("topic") ?? "",
+    handlers: all.map(({ name }) => name).filter((name) => opened.has(name)),
+  };
+}
+
+/** Calls on a handler may be meant for the alert. */
+const withInner = (calls: readonly PropertyCall[]): readonly PropertyCall[] =>
+  calls.flatMap((call) => [call, ...withInner(call.calls)]);
+
+function topicCall(topic: string): PropertyCall {
+  const args = [{ kind: "string", value: topic } as const];
+  return { name: "topic", args, calls: [], position: { line: 1, char: 1 } };
+}
+
+interface Seeing {
+  readonly judged: Judged;
+  readonly answered: AnsweredSpan;
+  readonly seen: () => void;
+}
+
+function watchSpec(fields: ReadonlyMap<string, string>, seeing: Seeing): AnyNodeSpec {
+  return defineNode({
+    method: WATCH,
+    goType: "*backtest.WatchNode",
+    wants: "either",
+    provides: "same",
+    hidden: true,
+    doc: "Writes down what an alert judges.",
+    options: ({ name }) => name,
+    needs: (topic) => new Set([fields.get(topic) ?? ""]),
+    start: (topic) =>
+      watcher(fields.get(topic) ?? "", seeing.judged.get(topic) ?? new Map(), seeing),
+  });
+}
+
+function watcher(
+  field: string,
+  groups: Map<string, JudgedGroup>,
+  { answered, seen }: Omit<Seeing, "judged">,
+): Receiver {
+  const known = new WeakMap<Group, JudgedGroup>();
+  const groupOf = (group: Group): JudgedGroup => {
+    const text = groupText(group);
+    const found = groups.get(text) ?? {
+      name: group.series.name,
+      tags: group.series.tags(),
+      times: [],
+      values: [],
+      isJoined: false,
+      hasGaps: false,
+    };
+    groups.set(text, found);
+    known.set(group, found);
+    return found;
+  };
+  let inBatch = 0;
+  const inAnswer = new Set<JudgedGroup>();
+  const put = (group: Group, { shape, values, timeMs, timeNs }: Point): void => {
+    seen();
+    const slot = shape.names.indexOf(field);
+    if (slot < 0) return;
+    const value = Number(values[slot]);
+    if (!Number.isFinite(value)) return;
+    const series = known.get(group) ?? groupOf(group);
+    inAnswer.add(series);
+    series.times.push(timeMs + timeNs / 1e6);
+    series.values.push(value);
+  };
+  return {
+    point: put,
+    points(all, points, count) {
+      for (let i = 0; i < count; i++) put(all[i] as Group, points[i] as Point);
+    },
+    beginBatch() {
+      inBatch = 0;
+    },
+    batchPoint(group, point) {
+      put(group, point);
+      if (++inBatch > 1) groupOf(group).isJoined = true;
+    },
+    endBatch() {},
+    answered(ms) {
+      answered.first = Math.min(answered.first, ms);
+      answered.last = Math.max(answered.last, ms);
+      for (const series of groups.values()) if (!inAnswer.has(series)) series.hasGaps = true;
+      inAnswer.clear();
+    },
+    barrier() {},
+    deleteGroup() {},
+    finish() {},
+  };
+}

@@ -1,0 +1,44 @@
+/**
+ * Finds parts of a script that can never work although its task runs: mistakes in its templates and patterns, and in the
+ * row templates that it names.
+ */
+
+import { Calls } from "#engine/calls.ts";
+import type { PostEndpoint } from "#engine/io-ports.ts";
+import { rowTemplateFlaws } from "#engine/nodes/http-post.ts";
+import type { TickEnvironment } from "#tick/environment.ts";
+import { evaluateScript } from "#tick/evaluate.ts";
+import { flawsIn } from "#tick/lint/errors.ts";
+import { parseVars, varValues } from "#tick/vars.ts";
+import type { StoredTask } from "../task-store.ts";
+
+type Script = Pick<StoredTask, "id" | "script" | "type" | "vars">;
+
+/** Matches scripts that may hold a template or a pattern, or may name a row template of the configuration. */
+const MAY_HAVE_ANY = /\{\{|post|[=!]~/i;
+
+export function flawAdvice(
+  environment: TickEnvironment,
+  { id, script, type, vars }: Script,
+  endpoint: (name: string) => PostEndpoint | undefined,
+): readonly string[] {
+  if (!MAY_HAVE_ANY.test(script) && !JSON.stringify(vars).includes("{{")) return [];
+  try {
+    // Only lines are shown, so the tree may be one that other scripts share.
+    const given = { environment, type, vars: varValues(parseVars(vars)), isToRun: true };
+    const { nodes } = evaluateScript(script, given);
+    const rows = nodes.flatMap(({ calls, type: { method } }) => {
+      const name = method === "httpPost" ? (new Calls(calls).string("endpoint") ?? "") : "";
+      const row = name === "" ? "" : (endpoint(name)?.rowTemplate ?? "");
+      return rowTemplateFlaws(`[[httppost]] ${name} row-template`, row);
+    });
+    const own = flawsIn(script, nodes).map(
+      ({ line, message, hint }) =>
+        `task ${id}, line ${line}: ${message}${hint === undefined ? "" : `; ${hint}`}`,
+    );
+    return [...own, ...rows];
+  } catch {
+    // It was stored by force; why it does not run is said elsewhere.
+    return [];
+  }
+}

@@ -1,0 +1,33 @@
+/** Warns people who define a task of parts of its script that probably do not do what they mean. */
+
+import type { TickEnvironment } from "#tick/environment.ts";
+import { scriptDoubts } from "#tick/lint/warnings.ts";
+import { parseVars, varValues } from "#tick/vars.ts";
+import type { StoredTask } from "../task-store.ts";
+
+export function doubtAdvice(
+  environment: TickEnvironment,
+  { id, script, type, vars }: Pick<StoredTask, "id" | "script" | "type" | "vars">,
+): readonly string[] {
+  const values = readVars(vars);
+  if (values === undefined) return [];
+  const names = Object.keys(vars);
+  const declared = names.length === 0 ? new Set() : new Set(script.match(DECLARED));
+  const unknown = names.filter((name) => !declared.has(name));
+  const doubts = scriptDoubts(script, { environment, type, vars: values, isToRun: true });
+  return [
+    ...unknown.map((name) => `task ${id}: its script has no var ${name}`),
+    ...doubts.map(({ line, message }) => `task ${id}, line ${line}: ${message}`),
+  ];
+}
+
+const DECLARED = /(?<=\bvar\s+)[\p{L}\p{N}_]+/gu;
+
+/** A task that was stored by force may have any; why it does not run is said elsewhere. */
+function readVars(vars: StoredTask["vars"]) {
+  try {
+    return varValues(parseVars(vars));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,106 @@
+/** Open alerts in topics that scripts name, by the task that raised them, and their end by somebody else than the task. */
+
+import type { AlertEvent, EventState } from "#alert/event.ts";
+import { INFO } from "#alert/level.ts";
+import type { TopicReads, Topics } from "#alert/ports.ts";
+import { recoveryOf, sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
+import { isOwnTopic } from "#alert/topic-table.ts";
+import type { Clock } from "#lib/clock.ts";
+import { ownTopics } from "./inline-topics.ts";
+
+export interface OpenAlert {
+  readonly topic: string;
+  readonly state: EventState;
+}
+
+export interface OpenAlertsParts {
+  readonly clock: Clock;
+  /** Of the whole cluster … */
+  readonly reads: Pick<TopicReads, "list" | "events">;
+  /** … and what this member knows: owners of an earlier release do not say who raised an event. */
+  readonly local: Pick<Topics, "list" | "events" | "event">;
+  /** The number of a topic's events for which handlers still have to send notifications. */
+  readonly pending: (topic: string) => number;
+  /** See `AlertService`. */
+  readonly settled: () => Promise<void>;
+  readonly publish: (event: AlertEvent, scope: "cluster" | "local") => void;
+}
+
+export class OpenAlerts {
+  readonly #parts: OpenAlertsParts;
+
+  constructor(parts: OpenAlertsParts) {
+    this.#parts = parts;
+  }
+
+  /** Those that one of the tasks raised last. */
+  async of(tasks: ReadonlySet<string>): Promise<readonly OpenAlert[]> {
+    return (await this.all()).filter(({ state }) => tasks.has(state.task ?? ""));
+  }
+
+  async all(): Promise<readonly OpenAlert[]> {
+    const { reads } = this.#parts;
+    const topics = (await reads.list("", INFO)).filter(({ id }) => !isOwnTopic(id));
+    const found = await Promise.all(
+      topics.map(async ({ id }) =>
+        ((await reads.events(id, INFO)) ?? []).map((state) => this.whole({ topic: id, state })),
+      ),
+    );
+    return found.flat();
+  }
+
+  /** With what only this member knows. */
+  whole({ topic, state }: OpenAlert): OpenAlert {
+    if (state.task !== undefined) return { topic, state };
+    const { task, tags, name } = this.#parts.local.event(topic, state.id) ?? {};
+    const known = Object.entries({ task, tags, name }).filter(([, value]) => value !== undefined);
+    return { topic, state: { ...state, ...Object.fromEntries(known) } };
+  }
+
+  /**
+   * Raises their recoveries, at one time: copies of an event in other topics end once. Handlers of scripts get them, too.
+   * Resolves when they are safe.
+   */
+  async end(alerts: readonly OpenAlert[], why: string): Promise<void> {
+    const { clock, publish, settled } = this.#parts;
+    const at = clock.now();
+    for (const alert of alerts) {
+      for (const { topic, state } of [...this.#inNodes(alert), alert]) {
+        const event = { ...recoveryOf(topic, state, { at, why }), ...endedOf(state) };
+        publish(event, isOwnTopic(topic) ? "local" : "cluster");
+      }
+    }
+    await settled();
+  }
+
+  /** The same alert in topics of the task's own handlers. */
+  #inNodes({ topic, state: { id, task = "" } }: OpenAlert): readonly OpenAlert[] {
+    if (task === "" || isOwnTopic(topic)) return [];
+    return this.own(task).filter(({ state }) => state.id === id && state.shownIn === topic);
+  }
+
+  /** Those in the topics of a task's own handlers, as this member knows them. */
+  own(task: string): readonly OpenAlert[] {
+    const { local } = this.#parts;
+    return ownTopics(local, { engine: "main", task }).flatMap((topic) =>
+      (local.events(topic, INFO) ?? []).map((state) => ({ topic, state })),
+    );
+  }
+
+  /** Do the task's own handlers still have events to send? */
+  isTelling(task: string): boolean {
+    const { local, pending } = this.#parts;
+    return ownTopics(local, { engine: "main", task }).some((topic) => pending(topic) > 0);
+  }
+
+  /** The same by every member that runs the task, in the topics of its own handlers. */
+  endOwn(alerts: readonly OpenAlert[], why: string): void {
+    const { clock, publish } = this.#parts;
+    for (const { topic, state } of alerts) {
+      publish(sharedRecoveryOf(topic, state, { at: clock.now(), why }), "local");
+    }
+  }
+}
+
+const endedOf = ({ task }: EventState): Pick<AlertEvent, "endedOf"> =>
+  task === undefined || task === "" ? {} : { endedOf: task };

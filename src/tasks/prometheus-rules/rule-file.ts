@@ -1,0 +1,230 @@
+/**
+ * Reads Prometheus' rule files, as its documentation describes them.
+ *
+ * All mistakes are reported, with their lines. Expressions are not judged: only the database knows its functions.
+ */
+
+import { textMistake } from "#engine/prometheus/label-templates.ts";
+import { nearestName } from "#lib/did-you-mean.ts";
+import { parsePrometheusDuration } from "#lib/duration.ts";
+import { PlaceError, parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
+import type { DurationNs } from "#lib/int64.ts";
+
+/** An alerting rule, with what its group says. */
+export interface AlertingRule {
+  readonly name: string;
+  readonly group: string;
+  readonly line: number;
+  readonly expr: string;
+  readonly interval: DurationNs;
+  readonly offset: DurationNs;
+  readonly limit: number;
+  readonly for: DurationNs;
+  readonly keepFiringFor: DurationNs;
+  readonly labels: ReadonlyMap<string, string>;
+  readonly annotations: ReadonlyMap<string, string>;
+}
+
+export interface RuleFile {
+  readonly rules: readonly AlertingRule[];
+  /** Names of recording rules. */
+  readonly recorded: readonly string[];
+  /** The parts that were left out, with their places. */
+  readonly notes: readonly string[];
+}
+
+/** Throws `Error` that names every mistake, each with the file and its line. */
+export function readRuleFile(path: string, text: string): RuleFile {
+  const reading = new Reading(path);
+  const file = reading.run(text);
+  const { errors } = reading;
+  if (errors.length === 0) return file;
+  const lines = errors
+    .toSorted((a, b) => a.line - b.line)
+    .map(({ line, message }) => `${path}:${line}: ${message}`);
+  throw new Error(lines.join("\n"));
+}
+
+type Members = ReadonlyMap<string, YamlTree>;
+
+const GROUP_KEYS = ["name", "interval", "limit", "query_offset", "labels", "rules"];
+const ALERT_KEYS = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
+const RECORD_KEYS = ["record", "expr", "labels"];
+
+/** `evaluation_interval` of a Prometheus that says none. */
+const INTERVAL_NS = 60_000_000_000;
+
+const NO_MEMBERS: Members = new Map();
+
+class Reading {
+  readonly errors: PlaceError[] = [];
+  readonly #path: string;
+  readonly #rules: AlertingRule[] = [];
+  readonly #recorded: string[] = [];
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  run(text: string): RuleFile {
+    const notes: string[] = [];
+    this.#try(() => {
+      const { tree, more } = parseYamlTree(text);
+      if (more !== undefined) {
+        const why = "Prometheus reads the first document of a file alone; what follows is left out";
+        notes.push(`${this.#path}:${more}: ${why}`);
+      }
+      if (tree !== undefined) this.#groups(this.#top(tree));
+    });
+    return { rules: this.#rules, recorded: this.#recorded, notes };
+  }
+
+  /** Kubernetes wraps them. */
+  #top(tree: YamlTree): Members {
+    const members = membersOf(tree, "the file");
+    const isWrapped = textIn(members, "kind") === "PrometheusRule";
+    const spec = isWrapped ? members.get("spec") : undefined;
+    const top = spec === undefined ? members : membersOf(spec, "spec");
+    this.#checkKeys(top, ["groups"], "a rule file");
+    return top;
+  }
+
+  #groups(top: Members): void {
+    const names = new Set<string>();
+    for (const tree of itemsOf(top.get("groups"), "groups")) {
+      this.#try(() => {
+        const group = membersOf(tree, "a group");
+        this.#checkKeys(group, GROUP_KEYS, "a group");
+        const name = textIn(group, "name");
+        if (name === "") throw new PlaceError(tree.line, "a group needs a name");
+        if (names.has(name)) throw new PlaceError(tree.line, `group ${name} is there twice`);
+        names.add(name);
+        this.#group(name, group);
+      });
+    }
+  }
+
+  #group(name: string, group: Members): void {
+    const around = {
+      group: name,
+      interval: this.#duration(group, "interval") || INTERVAL_NS,
+      offset: this.#duration(group, "query_offset"),
+      limit: this.#limit(group),
+    };
+    const labels = this.#texts(group, "labels");
+    for (const tree of itemsOf(group.get("rules"), "rules")) {
+      this.#try(() => this.#rule(tree, around, labels));
+    }
+  }
+
+  #rule(
+    tree: YamlTree,
+    around: Pick<AlertingRule, "group" | "interval" | "offset" | "limit">,
+    shared: ReadonlyMap<string, string>,
+  ): void {
+    const { line } = tree;
+    const rule = membersOf(tree, "a rule");
+    const [alert, record] = [textIn(rule, "alert"), textIn(rule, "record")];
+    if (alert !== "" && record !== "")
+      throw new PlaceError(line, "a rule has alert or record, not both");
+    const name = alert || record;
+    if (name === "") throw new PlaceError(line, "a rule needs alert or record");
+    if (record === "") this.#checkKeys(rule, [...ALERT_KEYS, "record"], `alert ${name}`);
+    else this.#checkKeys(rule, [...RECORD_KEYS, "alert"], `recording rule ${name}`);
+    const expr = textIn(rule, "expr");
+    if (expr.trim() === "") throw new PlaceError(line, `${name} needs an expr`);
+    const labels = this.#texts(rule, "labels");
+    if (record !== "") {
+      this.#recorded.push(name);
+      return;
+    }
+    this.#rules.push({
+      ...around,
+      name,
+      line,
+      expr,
+      for: this.#duration(rule, "for"),
+      keepFiringFor: this.#duration(rule, "keep_firing_for"),
+      labels: new Map([...shared, ...labels]),
+      annotations: this.#texts(rule, "annotations"),
+    });
+  }
+
+  /** Labels or annotations: names with templates. */
+  #texts(members: Members, key: string): ReadonlyMap<string, string> {
+    const tree = members.get(key);
+    const texts = new Map<string, string>();
+    if (tree === undefined || isNothing(tree)) return texts;
+    for (const [name, value] of membersOf(tree, key)) {
+      this.#try(() => {
+        if (value.kind !== "text") throw new PlaceError(value.line, `${name} must be a text`);
+        // Any other text is a name for Prometheus 3: service.name.
+        if (name === "" || name === "__name__")
+          throw new PlaceError(
+            value.line,
+            `${JSON.stringify(name)} is no name that ${key} may have`,
+          );
+        const mistake = textMistake(value.text);
+        if (mistake !== undefined) throw new PlaceError(value.line, `${name}: ${mistake}`);
+        texts.set(name, value.text);
+      });
+    }
+    return texts;
+  }
+
+  #duration(members: Members, key: string): DurationNs {
+    const text = textIn(members, key);
+    if (text === "") return 0;
+    const duration = parsePrometheusDuration(text);
+    if (duration !== undefined) return duration;
+    const line = members.get(key)?.line ?? 1;
+    throw new PlaceError(line, `${key} must be a duration such as 5m or 1h30m, not ${text}`);
+  }
+
+  #limit(members: Members): number {
+    const text = textIn(members, "limit");
+    const limit = Number(text.replaceAll("_", ""));
+    if (Number.isSafeInteger(limit)) return Math.max(0, limit);
+    throw new PlaceError(members.get("limit")?.line ?? 1, `limit must be a number, not ${text}`);
+  }
+
+  #checkKeys(members: Members, known: readonly string[], what: string): void {
+    for (const [key, { line }] of members) {
+      if (known.includes(key)) continue;
+      const near = nearestName(key, known);
+      const advice = near === undefined ? `expected one of ${known.join(", ")}` : `write ${near}`;
+      this.errors.push(new PlaceError(line, `${what} has no key ${key}; ${advice}`));
+    }
+  }
+
+  /** Keeps a mistake, so that those after it are reported, too. */
+  #try(read: () => void): void {
+    try {
+      read();
+    } catch (error) {
+      if (!(error instanceof PlaceError)) throw error;
+      this.errors.push(error);
+    }
+  }
+}
+
+const isNothing = (tree: YamlTree): boolean => tree.kind === "text" && tree.text === "";
+
+function membersOf(tree: YamlTree, what: string): Members {
+  if (tree.kind === "map") return tree.members;
+  if (isNothing(tree)) return NO_MEMBERS;
+  throw new PlaceError(tree.line, `${what} must have keys and values`);
+}
+
+function itemsOf(tree: YamlTree | undefined, what: string): readonly YamlTree[] {
+  if (tree === undefined || isNothing(tree)) return [];
+  if (tree.kind === "list") return tree.items;
+  throw new PlaceError(tree.line, `${what} must be a list`);
+}
+
+function textIn(members: Members, key: string): string {
+  const tree = members.get(key);
+  if (tree === undefined) return "";
+  if (tree.kind === "text") return tree.text;
+  throw new PlaceError(tree.line, `${key} must be a text`);
+}

@@ -1,0 +1,185 @@
+/**
+ * A whole engine that touches nothing outside: for test cases and for running recordings.
+ *
+ * The engine, its nodes, the topics and the handlers' options are the daemon's own. Time stands still unless the clock is moved.
+ * Handlers are opened with a body that does nothing: each event is kept with the handlers that would have sent it. Points for
+ * InfluxDB, posts and queries end here too.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { HandlerKind } from "#alert/handler.ts";
+import { type Level, OK } from "#alert/level.ts";
+import { SENT } from "#alert/outcome.ts";
+import type { Ownership } from "#alert/ports.ts";
+import { AlertService } from "#delivery/alert-service.ts";
+import { InProcessEngine } from "#engine/engine-host.ts";
+import type { SideloadSource } from "#engine/io-ports.ts";
+import type { AnyNodeSpec } from "#engine/node.ts";
+import type { EngineServices } from "#engine/ports.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { type LogEntry, logTo } from "#lib/log.ts";
+import { SeededRandom } from "#lib/random.ts";
+import type { Time } from "#lib/time.ts";
+import { SeriesTable } from "#model/series-table.ts";
+import { FORGETTING_TOPICS } from "#storage/topic-states.ts";
+import type { TickEnvironment } from "#tick/environment.ts";
+import { OfflineOutside } from "./offline-outside.ts";
+
+/** The registries and functions that the program gives to offline runs; made once for many runs. */
+export interface OfflineSurroundings {
+  /** `handlers/kinds/registry.ts`. */
+  readonly kinds: readonly HandlerKind[];
+  /** The nodes and functions that scripts may use. */
+  readonly environment: TickEnvironment;
+  readonly specs: ReadonlyMap<string, AnyNodeSpec>;
+  zoneOffsetMs?(ms: number): number;
+  /** Where `sideload` reads files when a recording is run; cases bring their own. */
+  readonly sideloads?: SideloadSource;
+}
+
+export interface OfflineOptions {
+  /** Where the clock starts; 1970 when not given. */
+  readonly start?: Time;
+  /** Batches are handed in; queries are not run. */
+  readonly takesBatches?: boolean;
+  /** Refuses names that only a configuration can give. */
+  readonly isStrict?: boolean;
+  /** Absent: the files that were set in `outside`. */
+  readonly sideloads?: SideloadSource | undefined;
+  /** Called with every event, which is then not kept in `events`. */
+  readonly raised?: (event: RaisedEvent) => void;
+}
+
+/** An event, and the handlers that would have sent it. */
+export interface RaisedEvent {
+  readonly event: AlertEvent;
+  readonly previousLevel: Level;
+  /** Kinds of the handlers, in script order. */
+  readonly handlers: readonly string[];
+  readonly handlerIds: readonly string[];
+}
+
+/** Something that went wrong while a task ran. */
+export interface RunError {
+  readonly node: string;
+  readonly message: string;
+  readonly error: string;
+}
+
+/** The task's ID in offline runs when nobody names it. */
+export const OFFLINE_TASK = "t";
+
+/** Links in the longest chain of promises between an answer and the task. */
+const PROMISES_PER_TURN = 20;
+
+export class OfflineEngine {
+  readonly clock: VirtualClock;
+  readonly table = new SeriesTable();
+  readonly engine: InProcessEngine;
+  readonly alerts: AlertService;
+  readonly outside: OfflineOutside;
+  readonly events: RaisedEvent[] = [];
+  readonly errors: RunError[] = [];
+  /** The error that stopped the task; `undefined` while it runs. */
+  died: string | undefined;
+  readonly #raised: (event: RaisedEvent) => void;
+
+  constructor(surroundings: OfflineSurroundings, options: OfflineOptions = {}) {
+    const { kinds, environment, specs } = surroundings;
+    this.clock = new VirtualClock(options.start);
+    const { clock } = this;
+    this.#raised = options.raised ?? ((event) => void this.events.push(event));
+    const random = new SeededRandom(1);
+    const log = logTo((entry) => this.#note(entry));
+    const server = { hostname: "localhost", clusterId: "cluster", serverId: "server" };
+    this.outside = new OfflineOutside(options.isStrict === true);
+    this.alerts = new AlertService({
+      kinds: kinds.map(muted),
+      services: { clock, log, server, section: () => undefined },
+      store: FORGETTING_TOPICS,
+      clock,
+      random,
+      log,
+    });
+    this.alerts.setOwnership(this.#ownership());
+    const services: EngineServices = {
+      ...this.outside,
+      sideloads: options.sideloads ?? this.outside.sideloads,
+      clock,
+      random,
+      log,
+      alerts: this.alerts,
+      server,
+      zoneOffsetMs: (ms) => surroundings.zoneOffsetMs?.(ms) ?? 0,
+      taskFailed: (_task, error) => {
+        this.died = error;
+      },
+    };
+    const takesBatches = options.takesBatches === true;
+    this.engine = new InProcessEngine(services, this.table, {
+      environment,
+      specs,
+      name: "main",
+      takesBatches,
+    });
+  }
+
+  /** Waits for the engine while the clock lets its turns end; data time does not move. */
+  async settle<T>(work: Promise<T>): Promise<T> {
+    let isDone = false;
+    const done = (): void => {
+      isDone = true;
+    };
+    work.then(done, done);
+    while (!isDone) {
+      this.clock.advance(0);
+      await Promise.resolve();
+    }
+    return work;
+  }
+
+  /** Lets what was promised happen: answers to posts and queries come back into the task. */
+  async turn(): Promise<void> {
+    for (let i = 0; i < PROMISES_PER_TURN; i++) await Promise.resolve();
+  }
+
+  #ownership(): Ownership {
+    return {
+      publish: (event) => {
+        const previousLevel = this.alerts.event(event.topic, event.id)?.level ?? OK;
+        const wanted = new Set(this.alerts.accept(event, "raised"));
+        const notified = this.alerts.reports
+          .handlerReports(event.topic)
+          .filter(({ id }) => wanted.has(id));
+        const handlers = notified.map(({ kind }) => kind);
+        this.#raised({ event, previousLevel, handlers, handlerIds: notified.map(({ id }) => id) });
+      },
+      repeated: (event) => event,
+      settled: () => Promise.resolve(),
+      pending: () => 0,
+      isOwner: () => true,
+      isHomeOwner: () => true,
+      isShared: () => false,
+      openInline() {},
+      closeInline() {},
+      forgetTopic() {},
+      sendFinished() {},
+      tellLate() {},
+      tellAgain() {},
+      lastTold: () => undefined,
+      isTelling: () => false,
+    };
+  }
+
+  #note({ level, message, context, fields }: LogEntry): void {
+    if (level !== "error") return;
+    const node = String(context["node"] ?? fields["node"] ?? "");
+    this.errors.push({ node, message, error: errorMessage(fields["err"] ?? "") });
+  }
+}
+
+/** The kind with its options and checks, and a handler that sends nothing. */
+function muted(kind: HandlerKind): HandlerKind {
+  return { ...kind, open: () => ({ send: () => Promise.resolve(SENT) }) };
+}

@@ -1,0 +1,156 @@
+/**
+ * Reads the rule of an alert node, as far as it can be said in a few words: a field compared with numbers, perhaps for some time.
+ *
+ * A chart shows that field with these thresholds, and whoever changes a number there finds its place in the script.
+ */
+
+import { LEVEL_NAMES } from "#alert/level.ts";
+import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
+import { argument, Calls } from "#engine/calls.ts";
+import { queryAbove } from "#engine/prometheus/script-rules.ts";
+import { MILLISECOND, SECOND } from "#lib/duration.ts";
+import { toFloat } from "#lib/int64.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
+import type { Binary, Expression } from "#tick/syntax/ast.ts";
+import { children, referencesOf } from "#tick/syntax/inspect.ts";
+import type { Held, Operator, Rule, Threshold } from "./rule.ts";
+import type { NumberPlaces } from "./threshold-positions.ts";
+
+export interface ReadRule {
+  readonly rule: Rule;
+  /** The rule alone decides on notifications; otherwise only the engine knows which ones the node causes. */
+  readonly isWhole: boolean;
+  /** The node whose output is judged. */
+  readonly judged: NodeDefinition | undefined;
+}
+
+interface Comparison {
+  readonly field: string;
+  readonly threshold: Threshold;
+}
+
+const MIRRORED = { ">": "<", ">=": "<=", "<": ">", "<=": ">=" } as const;
+
+const isOperator = (word: string): word is Operator => Object.hasOwn(MIRRORED, word);
+
+export function readRule(alert: NodeDefinition, places: NumberPlaces): ReadRule {
+  const options = readAlertOptions(alert);
+  const compared = options.levels.flatMap((expression, level) =>
+    expression === undefined
+      ? []
+      : comparisonsIn(expression, places).map((one) => ({
+          ...one,
+          level: LEVEL_NAMES[level as 1 | 2 | 3],
+        })),
+  );
+  const isPlain = options.levels.every((one) => one === undefined || isComparison(one, places));
+  const [parent] = alert.parents;
+  const state = parent === undefined ? undefined : stateBefore(parent, compared, places);
+  const [only] = compared;
+  const waiting =
+    only === undefined || compared.length > 1 || state !== undefined ? undefined : waitOf(options);
+  const held = waiting && only && { ...only.threshold, ...waiting.how };
+  const names = options.levels.flatMap((one) => (one === undefined ? [] : referencesOf(one)));
+  const { stateChangesOnly: repeats } = options;
+  return {
+    rule: {
+      field: state?.field ?? compared.at(-1)?.field ?? names[0] ?? givenBy(alert),
+      levels: compared.map(({ level, threshold }) => ({
+        level,
+        ...(waiting?.threshold ?? threshold),
+      })),
+      held: state?.held ?? held ?? null,
+      "repeats-ms": repeats === undefined || repeats === 0 ? null : Number(repeats) / 1e6,
+      "changes-only": repeats !== undefined,
+    },
+    isWhole:
+      isPlain &&
+      new Set(compared.map((one) => one.field)).size === 1 &&
+      isUnconditional(options) &&
+      (options.hold === undefined || waiting !== undefined),
+    judged: state === undefined ? parent : parent?.parents[0],
+  };
+}
+
+/** Rules of Prometheus have their condition in the question: what it gives is shown. */
+const givenBy = (alert: NodeDefinition): string => (queryAbove(alert) === undefined ? "" : "value");
+
+/** Nothing but the levels decides on notifications. */
+function isUnconditional({ resets, startWhen, flapping, category, limit }: AlertOptions): boolean {
+  const others = [...resets, startWhen, flapping];
+  return others.every((one) => one === undefined) && category === "" && limit === 0;
+}
+
+const UNITS_MS = [60_000, 1000];
+
+/** `.for(5m)` on one level says the same as a `stateDuration` before it. */
+function waitOf({ hold }: AlertOptions) {
+  if (hold === undefined || toFloat(hold.after) > 0) return undefined;
+  const ms = toFloat(hold.before) / MILLISECOND;
+  const unit = UNITS_MS.find((one) => ms % one === 0) ?? 1;
+  return {
+    threshold: { operator: ">=", value: ms / unit, place: null },
+    how: { counts: "time", "unit-ms": unit },
+  } as const;
+}
+
+/** Reads the condition of the state node before an alert, if the alert's levels compare only the result of that node. */
+function stateBefore(
+  node: NodeDefinition,
+  levels: readonly Comparison[],
+  places: NumberPlaces,
+): { readonly field: string; readonly held: Held } | undefined {
+  const { method } = node.type;
+  if (method !== "stateDuration" && method !== "stateCount") return undefined;
+  const calls = new Calls(node.calls);
+  const isTime = method === "stateDuration";
+  const as = calls.string("as") ?? (isTime ? "state_duration" : "state_count");
+  if (levels.length === 0 || levels.some(({ field }) => field !== as)) return undefined;
+  const found = comparisonOf(argument(node.args, 0, "lambda").value, places);
+  if (found === undefined) return undefined;
+  const { field, threshold } = found;
+  const unitMs = toFloat(calls.duration("unit") ?? SECOND) / MILLISECOND;
+  const counted = isTime
+    ? ({ counts: "time", "unit-ms": unitMs } as const)
+    : ({ counts: "points", "unit-ms": 0 } as const);
+  return { field, held: { ...threshold, ...counted } };
+}
+
+const isComparison = (expression: Expression, places: NumberPlaces): boolean =>
+  comparisonOf(expression, places) !== undefined;
+
+/** Every comparison of a field with a number, however deep. */
+function comparisonsIn(expression: Expression, places: NumberPlaces): readonly Comparison[] {
+  const found = comparisonOf(expression, places);
+  if (found !== undefined) return [found];
+  return children(expression).flatMap((child) => comparisonsIn(child, places));
+}
+
+function comparisonOf(expression: Expression, places: NumberPlaces): Comparison | undefined {
+  if (expression.kind === "lambda") return comparisonOf(expression.body, places);
+  if (expression.kind !== "binary" || !isOperator(expression.operator)) return undefined;
+  const { left, right } = expression as Binary;
+  const { operator } = expression;
+  if (left.kind === "reference") return compared(left.name, operator, right, places);
+  if (right.kind === "reference") return compared(right.name, MIRRORED[operator], left, places);
+  return undefined;
+}
+
+function compared(
+  field: string,
+  operator: Operator,
+  number: Expression,
+  places: NumberPlaces,
+): Comparison | undefined {
+  const value = numberOf(number);
+  if (value === undefined) return undefined;
+  return { field, threshold: { operator, value, place: places.of(number.position) ?? null } };
+}
+
+function numberOf(expression: Expression): number | undefined {
+  if (expression.kind === "float") return expression.value;
+  if (expression.kind === "int") return toFloat(expression.value);
+  if (expression.kind !== "unary" || expression.operator !== "-") return undefined;
+  const value = numberOf(expression.operand);
+  return value === undefined ? undefined : -value;
+}

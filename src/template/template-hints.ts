@@ -1,0 +1,34 @@
+/** Adds advice to errors of templates where Go's words do not explain the mistake. */
+
+import { nearestName } from "#lib/did-you-mean.ts";
+
+/** The names that templates of alerts see. */
+const SEEN = ["ID", "Name", "Group", "Level", "Message", "Tags", "Fields", "Time", "Duration"];
+
+/** The message, with what to write behind it. */
+export function withTemplateAdvice(message: string, source: string): string {
+  const advice = templateAdvice(message, source);
+  return advice === undefined ? message : `${message}; ${advice}`;
+}
+
+function templateAdvice(message: string, source: string): string | undefined {
+  const member =
+    /\.(Tags|Fields)(?:\.([\w.]*-[\w.-]*)|\[\s*\\?["']?([^"'\]\\]+)\\?["']?\s*\])/.exec(source);
+  if (member !== null && /bad character/.test(message)) {
+    return `write {{ index .${member[1]} "${member[2] ?? member[3]}" }}`;
+  }
+  if (/unexpected "\\\\"/.test(message)) return 'write " without a backslash';
+  if (/unexpected "}"/.test(message)) return "write }} at its end";
+  const bare = /function "(\w+)" not defined/.exec(message)?.[1];
+  if (bare !== undefined) {
+    if (SEEN.includes(bare)) return `write .${bare}`;
+    return new RegExp(`index\\s+\\.\\w+\\s+${bare}\\b`).test(source)
+      ? `write "${bare}"`
+      : undefined;
+  }
+  const strange = /can't evaluate field (\w+) in type kapacitor\./.exec(message)?.[1];
+  if (strange === undefined) return undefined;
+  const meant = nearestName(strange, SEEN);
+  if (meant !== undefined) return `write .${meant}`;
+  return `write {{ index .Tags "${strange}" }} for a tag, {{ index .Fields "${strange}" }} for a field`;
+}

@@ -1,0 +1,114 @@
+/**
+ * Combinations of types, and names of time zones, that are certainly wrong before any point is seen, because constants and
+ * operators alone decide it.
+ * Nodes refuse such an expression when their task is enabled; `vet` and the editor show where it is.
+ */
+
+import type { NodeDefinition, Position, PropertyCall, TickValue } from "../environment.ts";
+import { ZONED, zoneProblem } from "../functions/time.ts";
+import { binaryProblem, binaryType, familyOf } from "../lambda/operators.ts";
+import type { LambdaType } from "../lambda/value.ts";
+import type { Binary, Call, Expression } from "../syntax/ast.ts";
+
+export interface CertainProblem {
+  readonly message: string;
+  readonly position: Position;
+  readonly hint: string | undefined;
+}
+
+/** The first one in an expression. */
+export function certainProblem(root: Expression): CertainProblem | undefined {
+  switch (root.kind) {
+    case "unary":
+      return certainProblem(root.operand);
+    case "lambda":
+      return certainProblem(root.body);
+    case "call":
+      return firstOf(root.args, certainProblem) ?? unknownZone(root);
+    case "binary":
+      return certainProblem(root.left) ?? certainProblem(root.right) ?? pairProblem(root);
+    default:
+      return undefined;
+  }
+}
+
+/** The first one in what a node was given. */
+export function certainProblemOf(node: NodeDefinition): CertainProblem | undefined {
+  return firstOf(node.args, problemOfValue) ?? firstOf(node.calls, problemOfCall);
+}
+
+function problemOfCall({ args, calls }: PropertyCall): CertainProblem | undefined {
+  return firstOf(args, problemOfValue) ?? firstOf(calls, problemOfCall);
+}
+
+function problemOfValue(value: TickValue): CertainProblem | undefined {
+  return value.kind === "lambda" ? certainProblem(value.value) : undefined;
+}
+
+function firstOf<T>(
+  items: readonly T[],
+  find: (item: T) => CertainProblem | undefined,
+): CertainProblem | undefined {
+  for (const item of items) {
+    const found = find(item);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+function unknownZone({ name, args: [, zone] }: Call): CertainProblem | undefined {
+  if (!ZONED.has(name) || zone?.kind !== "string") return undefined;
+  const message = zoneProblem(zone.value);
+  if (message === undefined) return undefined;
+  return { message, position: zone.position, hint: "write a name such as 'Europe/Berlin'" };
+}
+
+function pairProblem(node: Binary): CertainProblem | undefined {
+  const left = constantType(node.left);
+  const right = constantType(node.right);
+  if (left === undefined || right === undefined) return undefined;
+  if (binaryType(node.operator, left, right) !== undefined) return undefined;
+  const { position } = node;
+  return { message: binaryProblem(node.operator, left, right), position, hint: quotesHint(node) };
+}
+
+/** A name between the wrong quotes is what people mistake most. */
+function quotesHint({ left, right }: Binary): string | undefined {
+  const text = left.kind === "string" ? left : right;
+  if (text.kind !== "string" || left.kind === right.kind) return numberHint([left, right]);
+  return `'${text.value}' is text; a field or tag of that name is written "${text.value}"`;
+}
+
+function numberHint(operands: readonly Expression[]): string | undefined {
+  const types = operands.map(constantType);
+  const whole = operands.find(({ kind }) => kind === "int");
+  const isMixed = types.includes("int") && types.includes("float");
+  return isMixed && whole?.kind === "int" ? `write ${whole.value}.0` : undefined;
+}
+
+/** The type of an expression when it does not depend on any reference or function. */
+function constantType(node: Expression): LambdaType | undefined {
+  switch (node.kind) {
+    case "bool":
+      return "boolean";
+    case "int":
+    case "float":
+    case "duration":
+    case "string":
+    case "regex":
+      return node.kind;
+    case "lambda":
+      return constantType(node.body);
+    case "unary":
+      return node.operator === "!" ? "boolean" : constantType(node.operand);
+    case "binary": {
+      if (familyOf(node.operator) !== "math") return "boolean";
+      const left = constantType(node.left);
+      const right = constantType(node.right);
+      if (left === undefined || right === undefined) return undefined;
+      return binaryType(node.operator, left, right);
+    }
+    default:
+      return undefined;
+  }
+}

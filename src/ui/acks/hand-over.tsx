@@ -1,0 +1,74 @@
+/** "Hand to …": lists who can be notified. A person who hands an alert over has it until somebody takes it. */
+
+import { useEffect, useId, useRef, useState } from "preact/hooks";
+import { receiverName } from "#alert/receiver-name.ts";
+import type { Alert } from "../alerts/alert.ts";
+import type { Health } from "../api/answers.ts";
+import { Name } from "../components/name.tsx";
+import { type Receiver, receiversFor } from "./receivers-for.ts";
+
+interface Props {
+  readonly alerts: readonly Alert[];
+  readonly health: readonly Health[];
+  readonly now: number;
+  readonly hand: (handler: string) => void;
+}
+
+/** A button, and behind it the list; both stand in a line of buttons. */
+export function HandOver({ alerts, health, now, hand }: Props) {
+  const [isOpen, setOpen] = useState(false);
+  const id = useId();
+  const button = useRef<HTMLButtonElement>(null);
+  const list = useRef<HTMLFieldSetElement>(null);
+  useEffect(() => {
+    if (isOpen) list.current?.querySelector("button")?.focus();
+  }, [isOpen]);
+  const close = (): void => {
+    setOpen(false);
+    button.current?.focus();
+  };
+  const receivers = isOpen ? receiversFor(alerts, health, now) : [];
+  return (
+    <>
+      <button
+        type="button"
+        class="act"
+        ref={button}
+        aria-expanded={isOpen}
+        aria-controls={id}
+        onClick={() => setOpen(!isOpen)}
+      >
+        Hand to …
+      </button>
+      <fieldset
+        class="go people"
+        id={id}
+        ref={list}
+        hidden={!isOpen}
+        aria-label="Hand to"
+        onKeyDown={({ key }) => key === "Escape" && close()}
+      >
+        {receivers.map(({ handler, hint }: Receiver) => (
+          <button
+            key={handler}
+            type="button"
+            class="act"
+            onClick={() => {
+              close();
+              hand(handler);
+            }}
+          >
+            <Name>{receiverName(handler)}</Name> {hint !== "" && <small>{hint}</small>}
+          </button>
+        ))}
+        {isOpen && receivers.length === 0 && (
+          <p class="aside">
+            {alerts.length === 1
+              ? "The topic has no handler that could notify somebody."
+              : "No handler belongs to the topics of all these alerts."}
+          </p>
+        )}
+      </fieldset>
+    </>
+  );
+}

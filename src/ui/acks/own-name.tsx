@@ -1,0 +1,83 @@
+/** Asks for a name, once, when the server needs no login: others want to know who has an alert. */
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { useOwnName } from "../api/user.ts";
+
+type Work = (name: string) => void;
+
+export interface Named {
+  /** Empty as long as nobody has said it. */
+  readonly name: string;
+  /** Does it in the name of whoever uses this browser. */
+  readonly run: (work: Work) => void;
+  /** To be shown by the page. */
+  readonly question: ComponentChildren;
+}
+
+export function useNamed(): Named {
+  const { name, remember } = useOwnName();
+  const [work, setWork] = useState<{ readonly run: Work }>();
+  const answer = (typed: string): void => {
+    remember(typed);
+    setWork(undefined);
+    work?.run(typed.trim());
+  };
+  return {
+    name,
+    run: (next) => (name === "" ? setWork({ run: next }) : next(name)),
+    question: work !== undefined && (
+      <NameQuestion onAnswer={answer} onCancel={() => setWork(undefined)} />
+    ),
+  };
+}
+
+interface Props {
+  readonly onAnswer: (name: string) => void;
+  readonly onCancel: () => void;
+}
+
+function NameQuestion({ onAnswer, onCancel }: Props) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [typed, setTyped] = useState("");
+  useEffect(() => {
+    // The focus returns to the button that was pressed.
+    const before = document.activeElement;
+    dialog.current?.showModal();
+    return () => {
+      if (before instanceof HTMLElement) before.focus();
+    };
+  }, []);
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    onAnswer(typed);
+  };
+  return (
+    <dialog ref={dialog} aria-labelledby="name-title" onClose={onCancel}>
+      <h2 id="name-title">Who are you?</h2>
+      <p class="aside">The others see who has an alert. This browser remembers your name.</p>
+      <form onSubmit={submit}>
+        <label>
+          Your name
+          <input
+            class="field"
+            value={typed}
+            autoComplete="name"
+            required
+            pattern=".*\S.*"
+            maxLength={100}
+            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+          />
+        </label>
+        <p class="go">
+          <button type="submit" class="primary">
+            Go on
+          </button>
+          <button type="button" class="link" onClick={onCancel}>
+            Cancel
+          </button>
+        </p>
+      </form>
+    </dialog>
+  );
+}

@@ -1,0 +1,18 @@
+/** "3 critical, 4 warnings", each with its mark. */
+
+import { Mark } from "../components/level-icon.tsx";
+import type { Alert } from "./alert.ts";
+import { tallyOf } from "./listing.ts";
+
+export function Tally({ alerts }: { alerts: readonly Alert[] }) {
+  return (
+    <>
+      {tallyOf(alerts).map(({ level, count, name }) => (
+        <span key={level}>
+          <Mark level={level} isNamed />
+          {count.toLocaleString("en")} {name}
+        </span>
+      ))}
+    </>
+  );
+}

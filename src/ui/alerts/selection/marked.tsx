@@ -1,0 +1,95 @@
+/** In the place of the filter while alerts are marked: what can be done with all of them. */
+
+import { useState } from "preact/hooks";
+import { HandOver } from "../../acks/hand-over.tsx";
+import { isUntaken } from "../../acks/holder.ts";
+import type { Holding } from "../../acks/use-holding.tsx";
+import type { Health } from "../../api/answers.ts";
+import { many } from "../../components/format.ts";
+import { silencesOf } from "../../silences/draft.ts";
+import { SilenceForm } from "../../silences/silence-form.tsx";
+import type { Marks } from "./use-marks.ts";
+
+interface Props {
+  readonly marks: Marks;
+  readonly holding: Holding;
+  readonly health: readonly Health[];
+  readonly now: number;
+  /** Rows may go where they belong. */
+  readonly onDone: () => void;
+}
+
+export function Marked({ marks, holding, health, now, onDone }: Props) {
+  const { alerts, clear } = marks;
+  const [isSilencing, setSilencing] = useState(false);
+  const isMine = alerts.every(({ acknowledged }) => acknowledged?.user === holding.name);
+  const done = (): void => {
+    clear();
+    onDone();
+  };
+  const isOne = alerts.length === 1;
+  return (
+    <section
+      class="with-marked go"
+      aria-label="Marked alerts"
+      onKeyDown={({ key }) => key === "Escape" && !isSilencing && clear()}
+    >
+      <b role="status">
+        {alerts.length.toLocaleString("en")} <span>marked</span>
+      </b>
+      {isMine ? (
+        <button
+          type="button"
+          class="act"
+          onClick={() => {
+            holding.giveBack(alerts);
+            done();
+          }}
+        >
+          Give back
+        </button>
+      ) : (
+        <button
+          type="button"
+          class="primary"
+          onClick={() => {
+            holding.take(alerts.some(isUntaken) ? alerts.filter(isUntaken) : alerts);
+            done();
+          }}
+        >
+          {isOne ? "I have it" : "I have them"}
+        </button>
+      )}
+      <HandOver
+        {...{ alerts, health, now }}
+        hand={(handler) => {
+          holding.hand(alerts, handler);
+          done();
+        }}
+      />
+      <button
+        type="button"
+        class="act"
+        aria-expanded={isSilencing}
+        onClick={() => setSilencing(!isSilencing)}
+      >
+        Silence
+      </button>
+      <button type="button" class="link" onClick={clear}>
+        Unmark
+      </button>
+      {isSilencing && (
+        <SilenceForm
+          silences={silencesOf(alerts)}
+          covered={alerts.length}
+          covers={`Covers ${isOne ? "the marked alert" : `the ${many(alerts.length, "marked alert")}`}.`}
+          isOfAlert
+          onCancel={() => setSilencing(false)}
+          onDone={done}
+        >
+          {null}
+        </SilenceForm>
+      )}
+    </section>
+  );
+}

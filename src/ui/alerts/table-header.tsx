@@ -1,0 +1,89 @@
+/** Above the rows: names of the columns, the hours that all strips share, and a line through them at the pointer. */
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import { clock } from "../components/format.ts";
+import type { Hours } from "./alert-row.tsx";
+
+const HOUR = 3_600_000;
+/** Hours of the day that are named. */
+const NAMED = 6;
+
+export function Heads({
+  name,
+  hours,
+  children,
+}: {
+  name: ComponentChildren;
+  hours: Hours;
+  children: ComponentChildren;
+}) {
+  const { from, to } = hours;
+  const named: Date[] = [];
+  const at = new Date(to);
+  at.setMinutes(0, 0, 0);
+  for (; at.getTime() > from; at.setTime(at.getTime() - HOUR)) {
+    if (at.getHours() % NAMED === 0) named.push(new Date(at));
+  }
+  const time = (date: Date): string => `${String(date.getHours()).padStart(2, "0")}:00`;
+  return (
+    <div class="row heads">
+      <span />
+      <span class="open-name">{name}</span>
+      <span class="hours">
+        {children}
+        {named.map((date) => {
+          const left = (100 * (date.getTime() - from)) / (to - from);
+          return (
+            // The last one would run out of the strip.
+            <span key={date.getTime()} style={{ left: `${left}%` }}>
+              {left < 92 && time(date)}
+            </span>
+          );
+        })}
+      </span>
+      <span>For</span>
+      <span>Who</span>
+      <span />
+    </div>
+  );
+}
+
+/** Alerts that began together are seen at once. Moves by itself: rows are not drawn anew for it. */
+export function Crosshair({ hours }: { hours: Hours }) {
+  const line = useRef<HTMLDivElement>(null);
+  const latest = useRef(hours);
+  latest.current = hours;
+  useEffect(() => {
+    const cross = line.current;
+    const list = cross?.parentElement;
+    if (cross === null || list === null || list === undefined) return undefined;
+    const move = ({ clientX, pointerType }: PointerEvent): void => {
+      const box = list.querySelector(".hours")?.getBoundingClientRect();
+      if (box === undefined) return;
+      const share = (clientX - box.left) / box.width;
+      cross.hidden = share < 0 || share > 1 || pointerType === "touch";
+      const bottom = Math.min(innerHeight, list.getBoundingClientRect().bottom);
+      cross.style.left = `${clientX}px`;
+      cross.style.top = `${box.bottom}px`;
+      cross.style.height = `${Math.max(0, bottom - box.bottom)}px`;
+      const { from, to } = latest.current;
+      if (cross.firstElementChild !== null)
+        cross.firstElementChild.textContent = clock(from + share * (to - from));
+    };
+    const leave = (): void => {
+      cross.hidden = true;
+    };
+    list.addEventListener("pointermove", move);
+    list.addEventListener("pointerleave", leave);
+    return () => {
+      list.removeEventListener("pointermove", move);
+      list.removeEventListener("pointerleave", leave);
+    };
+  }, []);
+  return (
+    <div class="cross" hidden ref={line} aria-hidden="true">
+      <span />
+    </div>
+  );
+}

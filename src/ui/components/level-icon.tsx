@@ -1,0 +1,80 @@
+/** Small things that say something before its words: a level, what became of a message, a time, a command. */
+
+import { useState } from "preact/hooks";
+import type { LevelName } from "../api/answers.ts";
+import { clock, zoneShort } from "./format.ts";
+
+/** `isNamed`: a word beside it says the level already. */
+export function Mark({ level, isNamed = false }: { level: LevelName; isNamed?: boolean }) {
+  const name = level.toLowerCase();
+  return isNamed ? (
+    <span class={`mark ${name}`} aria-hidden="true" />
+  ) : (
+    <span class={`mark ${name}`} role="img" aria-label={name} />
+  );
+}
+
+const SIGNS = {
+  told: "M1.5 6.5 4.5 9.5 10.5 2.5",
+  refused: "M2 2 10 10M10 2 2 10",
+  held: "M2 6H10",
+  moved: "M1 6H10M7 2.5 10.5 6 7 9.5",
+  waiting: "M2.5 6H2.6M6 6H6.1M9.4 6H9.5",
+  // Somebody has it.
+  has: "M6 5.7a2.2 2.2 0 1 0 0-4.4 2.2 2.2 0 0 0 0 4.4M1.8 11c.3-2 1.9-3 4.2-3s3.9 1 4.2 3",
+  note: "M2 3H10M2 6H10M2 9H6.5",
+} as const;
+
+export type SignName = keyof typeof SIGNS;
+
+export function Sign({ name }: { name: SignName }) {
+  return (
+    <svg class={`sign ${name}`} viewBox="0 0 12 12" aria-hidden="true">
+      <path d={SIGNS[name]} />
+    </svg>
+  );
+}
+
+/** The viewer's time, with its zone and UTC at hand. */
+export function Time({ at, text, seconds }: { at: number; text?: string; seconds?: boolean }) {
+  if (!Number.isFinite(at)) return <span>{text ?? "–"}</span>;
+  const utc = new Date(at).toISOString();
+  return (
+    <time dateTime={utc} title={titleOf(at, utc)}>
+      {text ?? clock(at, seconds)}
+    </time>
+  );
+}
+
+function titleOf(at: number, utc: string): string {
+  const [zone, universal] = [zoneShort(at), `${utc.slice(0, 19).replace("T", " ")} UTC`];
+  return zone === "UTC" ? universal : `${clock(at, true)} ${zone}, ${universal}`;
+}
+
+const SAID_MS = 1500;
+
+/** A command to copy. */
+export function Command({ text }: { text: string }) {
+  const [word, setWord] = useState("Copy");
+  const copy = async (): Promise<void> => {
+    // Browsers offer the clipboard only to pages that came over TLS or from this machine.
+    const isDone = await navigator.clipboard?.writeText(text).then(
+      () => true,
+      () => false,
+    );
+    setWord(isDone === true ? "Copied" : "Select it and copy");
+    setTimeout(() => setWord("Copy"), SAID_MS);
+  };
+  return (
+    <div class="command">
+      <code>
+        {text
+          .split(/(?<= )(-[\w-]+)/)
+          .map((part) => (part.startsWith("-") ? <span key={part}>{part}</span> : part))}
+      </code>
+      <button type="button" class="act" onClick={copy}>
+        {word}
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,115 @@
+/** Levels over time as one picture: height says the level, and ink how much it matters. */
+
+import type { LevelName } from "../api/answers.ts";
+
+export const LEVELS: readonly LevelName[] = ["OK", "INFO", "WARNING", "CRITICAL"];
+
+/** A level from one time to another, ms. */
+export interface Run {
+  readonly level: LevelName;
+  readonly from: number;
+  readonly to: number;
+}
+
+const HEIGHT = 20;
+const TALL: Readonly<Record<LevelName, number>> = { OK: 1.5, INFO: 7, WARNING: 13, CRITICAL: 20 };
+/** The width of the edge above a wash, px. */
+const EDGE = 3;
+/** Parts of the width that even a short run takes. */
+const LEAST = 180;
+const WIDTH = 1000;
+
+/** The place of a time in the window, in parts of `WIDTH`. */
+function place(at: number, from: number, to: number): number {
+  const share = (at - from) / (to - from);
+  return Math.round(Math.min(1, Math.max(0, share)) * WIDTH * 10) / 10;
+}
+
+/** More runs than this are shown by the worst level at each time. */
+const RUNS_MAX = 50;
+
+function worstOf(runs: readonly Run[], from: number, to: number): readonly Run[] {
+  const ranks = new Uint8Array(LEAST);
+  for (const run of runs) {
+    if (run.to < from) continue;
+    const first = Math.min(LEAST - 1, Math.floor((place(run.from, from, to) / WIDTH) * LEAST));
+    const last = Math.max(first + 1, Math.round((place(run.to, from, to) / WIDTH) * LEAST));
+    const rank = LEVELS.indexOf(run.level);
+    for (let i = first; i < last; i++) ranks[i] = Math.max(ranks[i] ?? 0, rank);
+  }
+  const step = (to - from) / LEAST;
+  const found: Run[] = [];
+  ranks.forEach((rank, i) => {
+    const level = LEVELS[rank] ?? "OK";
+    const start = ranks[i - 1] === rank ? found.pop()?.from : undefined;
+    found.push({ level, from: start ?? from + i * step, to: from + (i + 1) * step });
+  });
+  return found;
+}
+
+interface StripProps {
+  readonly runs: readonly Run[];
+  readonly from: number;
+  readonly to: number;
+}
+
+export function Strip({ runs: all, from, to }: StripProps) {
+  const runs = all.length > RUNS_MAX ? worstOf(all, from, to) : all;
+  const blocks = (level: LevelName, height: number): string =>
+    runs
+      .filter((run) => run.level === level && run.to >= from)
+      .map((run) => {
+        const start = Math.min(place(run.from, from, to), WIDTH - WIDTH / LEAST);
+        const end = Math.max(place(run.to, from, to), start + WIDTH / LEAST);
+        return `M${start} ${HEIGHT - TALL[level]}H${end}v${height}H${start}Z`;
+      })
+      .join("");
+  return (
+    <svg
+      class="strip"
+      viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+      preserveAspectRatio="none"
+      aria-hidden="true"
+    >
+      <path class="ok" d={`M0 ${HEIGHT - TALL.OK}H${WIDTH}V${HEIGHT}H0Z`} />
+      {(["INFO", "WARNING"] as const).map((level) => (
+        <>
+          <path class={`${level.toLowerCase()} wash`} d={blocks(level, TALL[level])} />
+          <path class={level.toLowerCase()} d={blocks(level, EDGE)} />
+        </>
+      ))}
+      <path class="critical" d={blocks("CRITICAL", TALL.CRITICAL)} />
+    </svg>
+  );
+}
+
+/** Steps in which open alerts are counted. */
+const STEPS = 144;
+
+/** A chart with the number of open alerts at each time, the worst level at the bottom. */
+export function OpenCount({ runs, from, to }: { runs: readonly Run[]; from: number; to: number }) {
+  const counts = Array.from({ length: STEPS }, () => LEVELS.map(() => 0));
+  for (const run of runs) {
+    if (run.to < from) continue;
+    const first = Math.min(STEPS - 1, Math.floor((place(run.from, from, to) / WIDTH) * STEPS));
+    const last = Math.max(first + 1, Math.ceil((place(run.to, from, to) / WIDTH) * STEPS));
+    const rank = LEVELS.indexOf(run.level);
+    for (const at of counts.slice(first, last)) at[rank] = (at[rank] ?? 0) + 1;
+  }
+  const sum = (at: readonly number[], rank: number) => at.slice(rank).reduce((a, b) => a + b, 0);
+  const top = Math.max(4, ...counts.map((at) => sum(at, 1)));
+  const area = (rank: number): string =>
+    `M0 ${top}${counts.map((at, i) => `V${top - sum(at, rank)}H${i + 1}`).join("")}V${top}Z`;
+  return (
+    <svg
+      class="strip"
+      viewBox={`0 0 ${STEPS} ${top}`}
+      preserveAspectRatio="none"
+      aria-hidden="true"
+    >
+      {[1, 2, 3].map((rank) => (
+        <path key={rank} class={LEVELS[rank]?.toLowerCase()} d={area(rank)} />
+      ))}
+    </svg>
+  );
+}

@@ -1,0 +1,35 @@
+/** A page whose script is asked for when somebody opens it. */
+
+import type { ComponentType } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { Place } from "./route.ts";
+
+type Page = ComponentType<{ place: Place }>;
+
+interface Props {
+  /** The same function each time. */
+  readonly load: () => Promise<Page>;
+  readonly place: Place;
+}
+
+export function Loaded({ load, place }: Props) {
+  const [page, setPage] = useState<{ readonly Page: Page }>();
+  const [isMissing, setMissing] = useState(false);
+  useEffect(() => {
+    setMissing(false);
+    load().then(
+      (Page) => setPage({ Page }),
+      () => setMissing(true),
+    );
+  }, [load]);
+  if (page !== undefined) return <page.Page place={place} />;
+  if (!isMissing) return null;
+  return (
+    <p class="none page" role="alert">
+      The page could not be loaded: kapacitor does not answer, or is another version now.{" "}
+      <button type="button" class="link" onClick={() => location.reload()}>
+        Load it again
+      </button>
+    </p>
+  );
+}

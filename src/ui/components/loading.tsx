@@ -1,0 +1,52 @@
+/** In place of what has not come yet, and beside what may be old: why. */
+
+import type { Refusal } from "../api/api.ts";
+import type { Polled } from "../api/polled.ts";
+import { Sign, Time } from "./level-icon.tsx";
+import { visible } from "./name.tsx";
+
+interface AskingProps {
+  readonly what: string;
+  readonly refusal: Refusal | undefined;
+  /** Lets see it. */
+  readonly right?: string;
+}
+
+export function Asking({ what, refusal, right = "read" }: AskingProps) {
+  if (refusal === undefined || refusal.status === 0)
+    return <p class="none page">Asking for {what}…</p>;
+  return (
+    <div class="page none" role="alert">
+      <h1 class="unseen">{what}</h1>
+      <p class="fault">
+        <Sign name="refused" />
+        <strong>
+          {refusal.status === 403 ? `You may not see ${what}.` : `kapacitor cannot show ${what}.`}
+        </strong>
+      </p>
+      <p>{visible(refusal.message)}</p>
+      {refusal.status === 403 && (
+        <p>
+          An administrator can change that: <code>kapacitor user grant NAME {right}</code>
+        </p>
+      )}
+    </div>
+  );
+}
+
+/** The server answers, but not with news. The frame says above the page when it does not answer at all. */
+export function Stale({ polled }: { polled: Pick<Polled<unknown>, "refusal" | "at"> }) {
+  const { refusal, at } = polled;
+  if (refusal === undefined || refusal.status === 0) return null;
+  return (
+    <p class="fault page" role="alert">
+      <Sign name="refused" />
+      <span>
+        <strong>
+          This is from <Time at={at} />.
+        </strong>{" "}
+        Since then kapacitor answers: {visible(refusal.message)}
+      </span>
+    </p>
+  );
+}

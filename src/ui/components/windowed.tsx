@@ -1,0 +1,92 @@
+/**
+ * A long list of which only what is near the screen exists: blocks of rows come and go, and leave their height.
+ * Each block is a list of its own, so rows may be of any height.
+ */
+
+import type { ComponentChildren } from "preact";
+import { useNear } from "./lazy-render.ts";
+
+const BLOCK = 40;
+/** The height of a row that was never shown, px. */
+const ROW_PX = 56;
+
+interface Props<T> {
+  readonly items: readonly T[];
+  readonly children: (item: T) => ComponentChildren;
+  readonly class?: string | undefined;
+}
+
+export function Windowed<T>({ items, children, class: name }: Props<T>) {
+  const blocks = Array.from({ length: Math.ceil(items.length / BLOCK) }, (_, i) => i);
+  return (
+    <>
+      {blocks.map((i) => (
+        <Block
+          key={i}
+          items={items.slice(i * BLOCK, (i + 1) * BLOCK)}
+          isFirst={i === 0}
+          class={name}
+        >
+          {children}
+        </Block>
+      ))}
+    </>
+  );
+}
+
+function Block<T>(
+  props: Props<T> & { readonly isFirst: boolean; readonly class: string | undefined },
+) {
+  const { items, children, isFirst } = props;
+  const { box, isNear, height } = useNear<HTMLOListElement>(isFirst);
+  if (isNear) {
+    return (
+      <ol ref={box} class={props.class}>
+        {items.map(children)}
+      </ol>
+    );
+  }
+  const space = height > 0 ? height : items.length * ROW_PX;
+  return <ol ref={box} class={props.class} aria-hidden="true" style={{ height: `${space}px` }} />;
+}
+
+/** Groups with lists of their own, in one block. */
+const GROUPS = 10;
+
+interface GroupsProps<T> {
+  readonly groups: readonly T[];
+  /** The number of rows of a group, with its head. */
+  readonly rowsIn: (group: T) => number;
+  readonly children: (group: T) => ComponentChildren;
+}
+
+/** The same for many groups: each may be short, and they are too many nevertheless. */
+export function WindowedGroups<T>({ groups, rowsIn, children }: GroupsProps<T>) {
+  const blocks = Array.from({ length: Math.ceil(groups.length / GROUPS) }, (_, i) => i);
+  return (
+    <>
+      {blocks.map((i) => {
+        const some = groups.slice(i * GROUPS, (i + 1) * GROUPS);
+        const rows = some.reduce((sum, group) => sum + rowsIn(group), 0);
+        return (
+          <GroupBlock key={i} isFirst={i === 0} rows={rows}>
+            {() => some.map(children)}
+          </GroupBlock>
+        );
+      })}
+    </>
+  );
+}
+
+interface GroupBlockProps {
+  readonly isFirst: boolean;
+  readonly rows: number;
+  readonly children: () => ComponentChildren;
+}
+
+function GroupBlock({ isFirst, rows, children }: GroupBlockProps) {
+  const { box, isNear, height } = useNear<HTMLDivElement>(isFirst);
+  if (isNear) return <div ref={box}>{children()}</div>;
+  const space = height > 0 ? height : rows * ROW_PX;
+  return <div ref={box} aria-hidden="true" style={{ height: `${space}px` }} />;
+}

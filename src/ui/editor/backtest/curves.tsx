@@ -1,0 +1,198 @@
+/** The values that the rule judges, thin and grey, and in red while it would have alerted. */
+
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import UPlot from "uplot";
+import type { LevelName } from "../../api/answers.ts";
+import { visible } from "../../components/name.tsx";
+import type { Series } from "../answers.ts";
+import type { Span } from "./count.ts";
+import { type Geometry, HOURS, inColumns, TOP } from "./geometry.ts";
+
+/** Distance at which a curve is the one that is pointed at, px. */
+const NEAR = 24;
+/** As many curves are drawn at full strength. */
+const CURVES_FULL = 12;
+
+interface Props {
+  readonly series: readonly Series[];
+  readonly spans: readonly Span[];
+  readonly geometry: Geometry;
+}
+
+export function Curves({ series, spans, geometry }: Props) {
+  const box = useRef<HTMLDivElement>(null);
+  const told = useRef<HTMLCanvasElement>(null);
+  const [pointed, setPointed] = useState("");
+  const isDark = useDarkness();
+  const data = useMemo(() => inColumns(series, geometry), [series, geometry]);
+
+  useEffect(() => {
+    if (box.current === null) return undefined;
+    const ink = inksOf(box.current);
+    // Many curves over one another would be a wall.
+    const alpha = Math.min(1, Math.sqrt(CURVES_FULL / series.length));
+    const { width, height, left, right, from, to, low, high } = geometry;
+    const made = new UPlot(
+      {
+        width,
+        height,
+        ms: 1,
+        padding: [TOP, width - right, 0, 0],
+        legend: { show: false },
+        scales: { x: { range: () => [from, to] }, y: { range: () => [low, high] } },
+        axes: [
+          { ...axis(ink), size: HOURS, space: 90, values: (_, at) => at.map(hourOf(from, to)) },
+          { ...axis(ink), size: left, space: 40 },
+        ],
+        series: [
+          {},
+          ...series.map(() => ({
+            stroke: ink.curve,
+            width: 1,
+            spanGaps: true,
+            points: { show: false },
+            alpha,
+          })),
+        ],
+        cursor: {
+          y: false,
+          points: { show: false },
+          drag: { x: false, y: false },
+          focus: { prox: NEAR },
+        },
+        focus: { alpha: 0.35 },
+        hooks: {
+          setSeries: [
+            (_, index) => {
+              const one = index === null ? undefined : series[index - 1];
+              setPointed(one === undefined ? "" : nameOf(one));
+            },
+          ],
+        },
+      },
+      data as UPlot.AlignedData,
+      box.current,
+    );
+    return () => made.destroy();
+  }, [data, isDark]);
+
+  // Dragging changes this alone: the curves below stay as they are.
+  useEffect(() => {
+    if (told.current === null) return;
+    const places = new Map(series.map(({ group }, i) => [group, i + 1]));
+    drawSpans(told.current, { spans, places, data, geometry });
+  }, [spans, data, isDark]);
+
+  return (
+    <>
+      <div ref={box} class="curves" style={{ height: `${geometry.height}px` }} />
+      <canvas ref={told} class="told-curves" />
+      {pointed !== "" && <p class="pointed">{visible(pointed)}</p>}
+    </>
+  );
+}
+
+/** The words that distinguish a series from the others. */
+export function nameOf({ name, tags }: Series): string {
+  const values = Object.values(tags);
+  return values.length === 0 ? name : values.join(" ");
+}
+
+const axis = ({ text, line }: Inks): UPlot.Axis => ({
+  stroke: text,
+  font: "12px system-ui, sans-serif",
+  grid: { stroke: line, width: 1 },
+  ticks: { show: false },
+});
+
+function hourOf(from: number, to: number): (at: number) => string {
+  const isLong = to - from > 36 * 3_600_000;
+  return (at) => {
+    const date = new Date(at);
+    const time = date.toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" });
+    const day = date.toLocaleDateString("en-GB", { day: "numeric", month: "short" });
+    return isLong ? `${day}${time === "00:00" ? "" : `, ${time}`}` : time;
+  };
+}
+
+interface Drawn {
+  readonly spans: readonly Span[];
+  /** The index of each group in the data. */
+  readonly places: ReadonlyMap<string, number>;
+  readonly data: ReturnType<typeof inColumns>;
+  readonly geometry: Geometry;
+}
+
+function drawSpans(canvas: HTMLCanvasElement, { spans, places, data, geometry }: Drawn): void {
+  const { width, height, x, y, from: start, to: end } = geometry;
+  const inks = inksOf(canvas.parentElement ?? canvas);
+  canvas.width = width * devicePixelRatio;
+  canvas.height = height * devicePixelRatio;
+  canvas.style.width = `${width}px`;
+  const pen = canvas.getContext("2d");
+  if (pen === null) return;
+  pen.scale(devicePixelRatio, devicePixelRatio);
+  pen.lineWidth = 2;
+  pen.lineJoin = "round";
+  const [times] = data;
+  /** The next point within a column may be its recovery already. */
+  const column = (end - start) / (times.length / 2);
+  for (const { group, from, to, level } of spans) {
+    const values = data[places.get(group) ?? -1];
+    if (values === undefined) continue;
+    let isBegun = false;
+    pen.beginPath();
+    const first = Math.max(0, Math.floor((from - start) / column) * 2);
+    for (let i = first; i < times.length; i++) {
+      const at = times[i] as number;
+      const value = values[i];
+      if (at >= to - column && isBegun) break;
+      if (value === null || value === undefined) continue;
+      if (isBegun) pen.lineTo(x(at), y(value));
+      else pen.moveTo(x(at), y(value));
+      isBegun = true;
+    }
+    pen.strokeStyle = inks[level];
+    pen.stroke();
+  }
+}
+
+interface Inks extends Readonly<Record<LevelName, string>> {
+  readonly text: string;
+  readonly line: string;
+  readonly curve: string;
+}
+
+/** A canvas knows no variables: the colours as they are now. */
+function inksOf(near: HTMLElement): Inks {
+  const probe = document.createElement("i");
+  near.append(probe);
+  const read = (name: string): string => {
+    probe.style.color = `var(--${name})`;
+    return getComputedStyle(probe).color;
+  };
+  const inks = {
+    text: read("ink-3"),
+    line: read("line"),
+    curve: read("curve"),
+    OK: read("ok"),
+    INFO: read("info"),
+    WARNING: read("warning"),
+    CRITICAL: read("critical"),
+  };
+  probe.remove();
+  return inks;
+}
+
+const DARK = "(prefers-color-scheme: dark)";
+
+function useDarkness(): boolean {
+  const [isDark, setDark] = useState(() => matchMedia(DARK).matches);
+  useEffect(() => {
+    const media = matchMedia(DARK);
+    const look = (): void => setDark(media.matches);
+    media.addEventListener("change", look);
+    return () => media.removeEventListener("change", look);
+  }, []);
+  return isDark;
+}

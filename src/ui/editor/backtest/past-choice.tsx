@@ -1,0 +1,127 @@
+/** Chooses the data on which the script is tried: a recording, or the last hours from InfluxDB. */
+
+import { useEffect, useState } from "preact/hooks";
+import { shellWord } from "#lib/formats/shell-word.ts";
+import { get } from "../../api/api.ts";
+import { clock } from "../../components/format.ts";
+import { Command } from "../../components/level-icon.tsx";
+import { visible } from "../../components/name.tsx";
+import { changePlace, usePlace } from "../../components/use-route.ts";
+import type { PastChoice } from "./use-backtest.ts";
+
+interface Recording {
+  readonly id: string;
+  readonly type: string;
+  readonly status: string;
+  readonly date: string;
+}
+
+const HOUR_MS = 3_600_000;
+const HOURS = [
+  [6, "The last 6 hours"],
+  [24, "The last 24 hours"],
+  [168, "The last 7 days"],
+] as const;
+const RECORDINGS_MAX = 100;
+
+const isHours = (value: string): boolean => HOURS.some(([hours]) => String(hours) === value);
+
+function lastHours(hours: number): PastChoice {
+  const stop = Date.now();
+  const start = new Date(stop - hours * HOUR_MS).toISOString();
+  const words = HOURS.find(([one]) => one === hours)?.[1] ?? "";
+  return {
+    data: { start, stop: new Date(stop).toISOString() },
+    words: `In ${words.charAt(0).toLowerCase()}${words.slice(1)}`,
+  };
+}
+
+const recorded = ({ id }: Recording): PastChoice => ({
+  data: { recording: id },
+  words: `In the recording ${visible(id)}`,
+});
+
+interface Props {
+  readonly type: "stream" | "batch";
+  readonly onChoose: (choice: PastChoice) => void;
+}
+
+export function PastSelect({ type, onChoose }: Props) {
+  const [recordings, setRecordings] = useState<readonly Recording[]>([]);
+  const place = usePlace();
+  const asked = place.query.get("past") ?? "";
+  const [chosen, setChosen] = useState("24");
+  const choose = (value: string, all = recordings): void => {
+    setChosen(value);
+    const recording = all.find(({ id }) => `r ${id}` === value);
+    onChoose(recording === undefined ? lastHours(Number(value)) : recorded(recording));
+  };
+  useEffect(() => {
+    const path = `/recordings?limit=${RECORDINGS_MAX}`;
+    get<{ readonly recordings: readonly Recording[] }>(path).then(
+      (answer) => {
+        const all = answer.recordings.filter(
+          (one) => one.type === type && one.status === "finished",
+        );
+        setRecordings(all);
+        const isThere = all.some(({ id }) => `r ${id}` === asked) || isHours(asked);
+        choose(isThere ? asked : all[0] === undefined ? "24" : `r ${all[0].id}`, all);
+      },
+      () => choose(isHours(asked) ? asked : "24", []),
+    );
+  }, [type]);
+  return (
+    <label class="past">
+      <span>Try it on</span>
+      <select
+        class="field"
+        value={chosen}
+        onChange={({ currentTarget }) => {
+          choose(currentTarget.value);
+          changePlace(place, { past: currentTarget.value });
+        }}
+      >
+        {recordings.length > 0 && (
+          <optgroup label="Recordings">
+            {recordings.map(({ id, date }) => (
+              <option key={id} value={`r ${id}`}>
+                {visible(id)}, {clock(Date.parse(date))}
+              </option>
+            ))}
+          </optgroup>
+        )}
+        <optgroup label="From the database">
+          {HOURS.map(([hours, words]) => (
+            <option key={hours} value={String(hours)}>
+              {words}
+            </option>
+          ))}
+        </optgroup>
+      </select>
+    </label>
+  );
+}
+
+/** Explains how to get data when there is none on which the rule can be tried. */
+export function NoData({ problem, id }: { problem: string; id: string }) {
+  return (
+    <div class="no-data">
+      <p class="fault" role="status">
+        <span>
+          <strong>It could not be tried:</strong> {visible(problem)}
+        </span>
+      </p>
+      {/InfluxDB|there is no recording/.test(problem) && (
+        <>
+          <p class="aside">
+            Save the task, <a href="#recordings">record</a> what it gets for a while, and try it on
+            that:
+          </p>
+          <Command
+            text={`kapacitor record stream -task ${shellWord(id === "" ? "ID" : id)} -duration 1h`}
+          />
+        </>
+      )}
+    </div>
+  );
+}

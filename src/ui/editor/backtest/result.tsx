@@ -1,0 +1,124 @@
+/** Says in words what the rule would have done: how often, at night, and whether it would have notified of what mattered. */
+
+import { many, span } from "../../components/format.ts";
+import { Sign, Time } from "../../components/level-icon.tsx";
+import { Name, visible } from "../../components/name.tsx";
+import type { TriedAlert } from "../answers.ts";
+import type { Outcome } from "./count.ts";
+import { isAtNight } from "./geometry.ts";
+import { type Mark, toldAfter } from "./mark-coverage.ts";
+import { patienceOf } from "./tried-rule.ts";
+
+interface Props {
+  /** "In the last 24 hours". */
+  readonly when: string;
+  readonly alert: TriedAlert;
+  readonly outcome: Outcome;
+  /** The engine's own count, while nothing has changed since. */
+  readonly exact: number | undefined;
+  /** The count of the script as it is saved. */
+  readonly before: number | undefined;
+  readonly marks: readonly Mark[];
+  /** A word on how new this is. */
+  readonly status: string;
+  readonly hearers: readonly string[];
+  readonly onWrite: (name: string, value: number) => void;
+}
+
+export function Result(props: Props) {
+  const { when, alert, outcome, exact, before, marks, status, hearers } = props;
+  const count = exact ?? outcome.pages.length;
+  const night = outcome.pages.filter(({ at }) => isAtNight(at)).length;
+  const patience = patienceOf(alert);
+  return (
+    <div class="result">
+      <h2 id="try-title">{when} it would have alerted</h2>
+      <p class="pages-count" aria-live="polite">
+        <strong>{count.toLocaleString("en")}</strong> {count === 1 ? "time" : "times"}
+        {count > 0 && `, ${nightWords(night, outcome.pages.length)} at night`}
+      </p>
+      {marks.map((mark) => (
+        <MarkTold key={mark.id} mark={mark} after={toldAfter(mark, outcome)} />
+      ))}
+      {before !== undefined && before !== count && (
+        <p class="faint">As it is saved: {many(before, "alert")}</p>
+      )}
+      <Hearers alert={alert} hearers={hearers} />
+      {!alert["changes-only"] && count > outcome.spans.length && (
+        <p class="faint">
+          Each point sends a notification. `.stateChangesOnly()` sends one for each change.
+        </p>
+      )}
+      <p class="faint" role="status">
+        {status}
+      </p>
+      {patience !== undefined && !patience.isFixed && (
+        <fieldset class="choice">
+          <legend>For</legend>
+          {patience.offers.map((value) => (
+            <label key={value}>
+              <input
+                type="radio"
+                name="patience"
+                checked={value === patience.value}
+                onChange={() => props.onWrite(patience.name, value)}
+              />
+              <span>
+                {value}
+                {value === patience.offers.at(-1) ? ` ${patience.unit}` : ""}
+              </span>
+            </label>
+          ))}
+        </fieldset>
+      )}
+    </div>
+  );
+}
+
+function nightWords(night: number, all: number): string {
+  if (night === 0) return "never";
+  return night === all ? "always" : `${night.toLocaleString("en")} of them`;
+}
+
+function MarkTold({ mark, after }: { mark: Mark; after: number | undefined }) {
+  const name = (
+    <>
+      “<Name>{mark.text}</Name>” of <Time at={mark.at} />
+    </>
+  );
+  if (after === undefined) {
+    return (
+      <p class="told-of refused">
+        <Sign name="refused" />
+        <span>Misses {name}</span>
+      </p>
+    );
+  }
+  return (
+    <p class="told-of">
+      <Sign name="told" />
+      <span>
+        Finds {name}, {after < 0 ? `${span(-after)} before` : `after ${span(after)}`}
+      </span>
+    </p>
+  );
+}
+
+function Hearers({ alert, hearers }: { alert: TriedAlert; hearers: readonly string[] }) {
+  const all = [...alert.handlers, ...hearers];
+  if (all.length > 0) return <p class="faint">Would notify {visible(all.join(", "))}</p>;
+  return (
+    <p class="faint">
+      {alert.topic === "" ? (
+        "The alert notifies nobody yet: it needs a .topic('…')"
+      ) : (
+        <>
+          The topic <Name>{alert.topic}</Name> has no handler yet:{" "}
+          <a class="link" href="#handlers">
+            Handlers
+          </a>
+        </>
+      )}
+    </p>
+  );
+}

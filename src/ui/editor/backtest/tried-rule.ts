@@ -1,0 +1,103 @@
+/** The numbers of a rule by name, so that the text, the chart and the choices beside it speak of the same ones. */
+
+import {
+  type LevelThreshold,
+  type NumberPlace,
+  OPERATOR_WORDS,
+  type Threshold,
+} from "#tasks/threshold-rules/rule.ts";
+import type { TriedAlert } from "../answers.ts";
+import type { LiveNumbers } from "../script/live-numbers.ts";
+import { durationWord } from "./duration-words.ts";
+
+/** A threshold that the chart shows. */
+export interface Handle {
+  readonly name: string;
+  readonly label: string;
+  readonly value: number;
+  /** Nobody knows where it stands: it can only be looked at. */
+  readonly isFixed: boolean;
+}
+
+const VAR = "var ";
+
+function nameOf(place: NumberPlace | null): string {
+  if (place === null) return "";
+  return "var" in place ? VAR + place.var : String(place.from);
+}
+
+/** The var that holds a number, if one does that has its value from outside. */
+export function varOf(name: string): string | undefined {
+  return name.startsWith(VAR) ? name.slice(VAR.length) : undefined;
+}
+
+const thresholdsOf = ({ held, levels }: TriedAlert): readonly Threshold[] =>
+  held === null ? levels : [held, ...levels];
+
+/** Numbers that stand in the text. */
+export function numbersOf(alert: TriedAlert): LiveNumbers {
+  return new Map(
+    thresholdsOf(alert).flatMap(({ place }) =>
+      place === null || "var" in place ? [] : [[nameOf(place), place] as const],
+    ),
+  );
+}
+
+/** The rule with other numbers. */
+export function withNumbers(alert: TriedAlert, numbers: ReadonlyMap<string, number>): TriedAlert {
+  const changed = <T extends Threshold>(one: T): T => {
+    const value = numbers.get(nameOf(one.place));
+    return value === undefined || value === one.value ? one : { ...one, value };
+  };
+  const { held, levels } = alert;
+  return {
+    ...alert,
+    held: held === null ? null : changed(held),
+    levels: levels.map((one) => changed(one)),
+  };
+}
+
+export const withNumber = (alert: TriedAlert, { name }: Handle, value: number): TriedAlert =>
+  withNumbers(alert, new Map([[name, value]]));
+
+/** The chart's lines, the worst level last. */
+export function handlesOf({ held, levels, field }: TriedAlert): readonly Handle[] {
+  const shown =
+    held === null ? levels.filter((one) => one.place !== null || levels.length > 0) : [];
+  const handles = shown.map((one) =>
+    handleOf(one, `${one.level.toLowerCase()} ${OPERATOR_WORDS[one.operator]}`),
+  );
+  const all =
+    held === null ? handles : [handleOf(held, `${field} ${OPERATOR_WORDS[held.operator]}`)];
+  return all.filter(
+    ({ name }, i) => name === "" || all.findLastIndex((o) => o.name === name) === i,
+  );
+}
+
+function handleOf({ place, value }: Threshold, label: string): Handle {
+  return { name: nameOf(place), label, value, isFixed: place === null };
+}
+
+/** For how long it must be so, before the worst level is reached. */
+export interface Patience {
+  readonly name: string;
+  readonly value: number;
+  readonly unit: string;
+  readonly offers: readonly number[];
+  readonly isFixed: boolean;
+}
+
+const OFFERS = [0, 2, 5, 10];
+
+export function patienceOf({ held, levels }: TriedAlert): Patience | undefined {
+  const worst: LevelThreshold | undefined = levels.at(-1);
+  if (held === null || worst === undefined) return undefined;
+  const { value, place } = worst;
+  return {
+    name: nameOf(place),
+    value,
+    unit: held.counts === "points" ? "points" : durationWord(held["unit-ms"]),
+    offers: [...new Set([...OFFERS, value])].sort((a, b) => a - b),
+    isFixed: place === null,
+  };
+}

@@ -1,0 +1,146 @@
+/** The pipeline beside its script: each node on the line that makes it; the more points pass, the thicker the rail. */
+
+import { useRef } from "preact/hooks";
+import { many } from "../components/format.ts";
+import type { NodeStats } from "../tasks/task.ts";
+import type { ScriptNode } from "./answers.ts";
+
+interface Props {
+  readonly nodes: readonly ScriptNode[];
+  readonly lines: number;
+  /** Counters of the task as it runs; absent while it does not. */
+  readonly stats: Readonly<Record<string, NodeStats>> | undefined;
+  readonly faulty: ReadonlySet<string>;
+}
+
+/** The height of a line of the script, px. */
+const ROW = 20;
+const LANE = 22;
+const LEFT = 8;
+/** Further branches share the last lane. */
+const LANES_MAX = 5;
+
+interface Placed extends ScriptNode {
+  readonly lane: number;
+  readonly y: number;
+}
+
+export function Rail({ nodes, lines, stats, faulty }: Props) {
+  const rates = useRates(stats);
+  const placed = placeNodes(nodes);
+  if (placed.length === 0) return null;
+  const byName = new Map(placed.map((node) => [node.name, node]));
+  const x = ({ lane }: Placed): number => LEFT + lane * LANE;
+  const names = LEFT + (Math.max(...placed.map(({ lane }) => lane)) + 1) * LANE;
+  const came = (name: string): number => countOf(stats?.[name]);
+  return (
+    <figure
+      class="flow rail-of"
+      aria-label={`The way of the points: ${placed.map(({ name }) => name).join(", ")}`}
+    >
+      <svg width="100%" height={lines * ROW} aria-hidden="true">
+        {placed.flatMap((node) =>
+          node.parents.flatMap((name) => {
+            const parent = byName.get(name);
+            if (parent === undefined) return [];
+            const [x0, y0, x1] = [x(parent), parent.y, x(node)];
+            const bend =
+              x0 === x1 ? "" : `V${y0 + 4}C${x0} ${y0 + 16} ${x1} ${y0 + 8} ${x1} ${y0 + 20}`;
+            const thick = 1.5 + Math.min(7, Math.log10(came(node.name) + 1));
+            return (
+              <path
+                key={`${name} ${node.name}`}
+                class="rail"
+                stroke-width={thick}
+                d={`M${x0} ${y0}${bend}V${node.y}`}
+              />
+            );
+          }),
+        )}
+        {placed.map((node) => (
+          <g key={node.name} class={faulty.has(node.name) ? "faulty" : ""}>
+            <circle cx={x(node)} cy={node.y} r={4.5} />
+            <text class="name" x={names} y={node.y + 4}>
+              {node.name.replace(/\d+$/, "")}
+            </text>
+            {cellsOf(stats?.[node.name], rates.get(node.name)).map((cell, i) => (
+              <text key={String(i)} x={CELLS[i]} y={node.y + 4} text-anchor="end">
+                {cell}
+              </text>
+            ))}
+          </g>
+        ))}
+      </svg>
+    </figure>
+  );
+}
+
+const CELLS = ["58%", "80%", "100%"];
+
+/** Points that came in; of a source, points that went out. */
+const countOf = (stats: NodeStats | undefined): number =>
+  (stats?.["collected"] ?? 0) || (stats?.["emitted"] ?? 0);
+
+/** `2K groups`: there is little room. */
+const groupsText = (groups: number): string =>
+  groups < 1000
+    ? many(groups, "group")
+    : `${groups.toLocaleString("en", { notation: "compact" })} groups`;
+
+/** Points a second, groups, time a point. */
+function cellsOf(stats: NodeStats | undefined, rate: number | undefined): readonly string[] {
+  if (stats === undefined) return [];
+  const groups = stats["working_cardinality"] ?? 0;
+  const time = (stats["avg_exec_time_ns"] ?? 0) / 1000;
+  const digits = { maximumFractionDigits: rate !== undefined && rate < 10 ? 1 : 0 };
+  return [
+    rate === undefined ? "" : `${rate.toLocaleString("en", digits)}/s`,
+    groups === 0 ? "" : groupsText(groups),
+    time === 0 ? "" : timeText(time),
+  ];
+}
+
+/** By node, from what two answers differ in. */
+function useRates(stats: Props["stats"]): ReadonlyMap<string, number> {
+  const last = useRef<{ readonly stats: Props["stats"]; readonly at: number }>(undefined);
+  const rates = useRef<ReadonlyMap<string, number>>(new Map());
+  if (last.current?.stats !== stats) {
+    const before = last.current;
+    const at = performance.now();
+    last.current = { stats, at };
+    const seconds = (at - (before?.at ?? at)) / 1000;
+    const known = before?.stats === undefined || seconds === 0 ? {} : (stats ?? {});
+    rates.current = new Map(
+      Object.entries(known).map(([name, one]) => [
+        name,
+        Math.max(0, countOf(one) - countOf(before?.stats?.[name])) / seconds,
+      ]),
+    );
+  }
+  return rates.current;
+}
+
+/** A branch goes on straight in the lane of its parent if it is the last one, others step aside. */
+function placeNodes(nodes: readonly ScriptNode[]): readonly Placed[] {
+  const first = nodes.find(({ line }) => line > 0);
+  if (first === undefined) return [];
+  const lanes = new Map<string, number>();
+  return nodes.flatMap((node) => {
+    // The source stands where the chain begins, above the first node.
+    const isSource = node.parents.length === 0;
+    const line = isSource ? first.line - 1 : node.line;
+    if (line === 0) return [];
+    const [parent = ""] = node.parents;
+    const siblings = nodes.filter(({ parents, line: at }) => parents.includes(parent) && at > 0);
+    const aside = isSource ? 0 : siblings.length - 1 - siblings.indexOf(node);
+    const lane = Math.min(LANES_MAX, (lanes.get(parent) ?? 0) + Math.max(0, aside));
+    lanes.set(node.name, lane);
+    return [{ ...node, lane, y: (line - 0.5) * ROW }];
+  });
+}
+
+/** Microseconds, or milliseconds where there are many. */
+function timeText(micros: number): string {
+  const [value, unit] = micros < 1000 ? [micros, "µs"] : [micros / 1000, "ms"];
+  return `${value.toLocaleString("en", { maximumFractionDigits: 1 })} ${unit}`;
+}

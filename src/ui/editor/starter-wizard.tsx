@@ -1,0 +1,275 @@
+/** Makes a first script for people who have none: they choose the alerts that they want. */
+
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Rule } from "#tasks/threshold-rules/rule.ts";
+import { writePromRule } from "#tasks/threshold-rules/to-prom-script.ts";
+import { writeRule } from "#tasks/threshold-rules/to-script.ts";
+import { get } from "../api/api.ts";
+import { visible } from "../components/name.tsx";
+import { labelsOf, type Metrics, metricsKnown } from "./prom-names.ts";
+
+/** A measurement that points come in for at the moment. */
+interface Source {
+  readonly db: string;
+  readonly rp: string;
+  readonly measurement: string;
+  readonly fields: Readonly<Record<string, string>>;
+  readonly tags: readonly string[];
+  readonly "tag-values": Readonly<Record<string, number>>;
+}
+
+async function sources(): Promise<readonly Source[]> {
+  const path = "/measurements";
+  const { measurements } = await get<{ readonly measurements: readonly Source[] }>(path);
+  return measurements.filter(({ db }) => db !== "_internal" && db !== "_kapacitor");
+}
+
+/** Fields that can be more or less than something. */
+const numbersOf = ({ fields }: Source): readonly string[] =>
+  Object.keys(fields).filter((name) => fields[name] !== "string" && fields[name] !== "bool");
+
+/** The tag that distinguishes hosts: `host`, else the one with the most values. */
+export function hostTagOf({ tags, "tag-values": counts }: Pick<Source, "tags" | "tag-values">) {
+  if (tags.includes("host")) return "host";
+  return tags.toSorted((a, b) => (counts[b] ?? 0) - (counts[a] ?? 0))[0] ?? "";
+}
+
+async function topicNames(): Promise<readonly string[]> {
+  const { topics } = await get<{ readonly topics: readonly { readonly id: string }[] }>(
+    "/alerts/topics",
+  );
+  // Topics of single tasks belong to their scripts.
+  return topics.map(({ id }) => id).filter((id) => !/^\w+:.*:alert\d+$/.test(id));
+}
+
+const FIRST = {
+  db: "telegraf",
+  rp: "autogen",
+  measurement: "cpu",
+  field: "usage_user",
+  tag: "host",
+};
+
+/** Names that a condition can have. */
+const NAMED = String.raw`.*[^\\]`;
+
+interface RuleWords {
+  readonly field: string;
+  readonly way: string;
+  readonly limit: string;
+  readonly minutes: string;
+}
+
+function ruleOf({ field, way, limit, minutes }: RuleWords): Rule {
+  const bad = { operator: way === "below" ? "<" : ">", value: Number(limit), place: null } as const;
+  const lasting = { operator: ">=", value: Number(minutes), place: null } as const;
+  const isHeld = lasting.value > 0;
+  return {
+    field,
+    levels: [{ level: "CRITICAL", ...(isHeld ? lasting : bad) }],
+    held: isHeld ? { ...bad, counts: "time", "unit-ms": 60_000 } : null,
+    "changes-only": true,
+    "repeats-ms": null,
+  };
+}
+
+interface Props {
+  readonly onWrite: (script: string, id: string) => void;
+}
+
+export function FirstWords({ onWrite }: Props) {
+  const [words, setWords] = useState({
+    ...FIRST,
+    limit: "90",
+    minutes: "0",
+    tell: "",
+    way: "above",
+  });
+  const isTouched = useRef(false);
+  const [isProm, setProm] = useState(false);
+  const { metrics, problem, labels } = useMetrics(isProm, words.measurement);
+  /** Its fields and tags are proposed with it. */
+  const choose = (measurement: string, all: readonly Source[]): void => {
+    const from = all.find((one) => one.measurement === measurement);
+    const proposed =
+      from === undefined
+        ? {}
+        : { db: from.db, rp: from.rp, field: numbersOf(from)[0] ?? "", tag: hostTagOf(from) };
+    setWords((before) => ({ ...before, ...proposed, measurement }));
+  };
+  const { known, topics } = useKnown((found) => {
+    const first = found.find((one) => numbersOf(one).length > 0);
+    if (first !== undefined && !isTouched.current) choose(first.measurement, found);
+  });
+  const field = (name: keyof typeof words, label: string, more: object = {}) => (
+    <label>
+      <span>{label}</span>
+      <input
+        class="field"
+        value={words[name]}
+        spellcheck={false}
+        onInput={({ currentTarget: { value } }) => {
+          isTouched.current = true;
+          if (name === "measurement" && !isProm) choose(value, known);
+          else setWords((before) => ({ ...before, [name]: value }));
+        }}
+        {...more}
+      />
+    </label>
+  );
+  const from = known.find((one) => one.measurement === words.measurement);
+  const write = (event: Event): void => {
+    event.preventDefault();
+    const { db, rp, measurement, tag, tell } = words;
+    const id = `${measurement}${isProm ? "" : `_${words.field}`}`.replace(
+      /[^-._\p{L}\p{N}]/gu,
+      "_",
+    );
+    if (isProm) {
+      const { database = "" } = metrics.find(({ name }) => name === measurement) ?? {};
+      const around = { database, metric: measurement, label: tag, tell: tell || measurement };
+      onWrite(writePromRule(ruleOf(words), around), id);
+      return;
+    }
+    const surroundings = {
+      db: from?.db ?? db,
+      rp: from?.rp ?? rp,
+      measurement,
+      tag,
+      tell: tell === "" ? measurement : tell,
+    };
+    onWrite(writeRule(ruleOf(words), surroundings), id);
+  };
+  const number = { type: "number", step: "any", required: true };
+  return (
+    <form class="first-words" onSubmit={write}>
+      <h2>What do you want to be notified of?</h2>
+      <p class="aside">Say it here and get a script to go on with, or write one below.</p>
+      <fieldset class="choice">
+        <legend>Look at</legend>
+        {[false, true].map((one) => (
+          <label key={String(one)}>
+            <input
+              type="radio"
+              name="source"
+              checked={isProm === one}
+              onChange={() => {
+                isTouched.current = true;
+                setProm(one);
+                setWords((before) => ({ ...before, measurement: "", tag: "" }));
+                const [first] = known;
+                if (!one && first !== undefined) choose(first.measurement, known);
+              }}
+            />
+            <span>{one ? "metrics in Prometheus" : "points that come in"}</span>
+          </label>
+        ))}
+      </fieldset>
+      {problem !== "" && (
+        <p class="fault" role="status">
+          <span>{visible(problem)}</span>
+        </p>
+      )}
+      <div class="sentence">
+        {field("measurement", isProm ? "When the metric" : "When in", {
+          required: true,
+          list: "measurements",
+          ...(isProm ? { pattern: "[a-zA-Z_:][a-zA-Z0-9_:]*", title: "node_load1" } : {}),
+        })}
+        {!isProm &&
+          field("field", "the field", {
+            required: true,
+            list: "fields",
+            pattern: NAMED,
+            title: "TICKscript cannot name a field that ends with a backslash.",
+          })}
+        <fieldset class="choice">
+          <legend>is</legend>
+          {["above", "below"].map((way) => (
+            <label key={way}>
+              <input
+                type="radio"
+                name="way"
+                checked={words.way === way}
+                onChange={() => setWords((before) => ({ ...before, way }))}
+              />
+              <span>{way}</span>
+            </label>
+          ))}
+        </fieldset>
+        {field("limit", "the value", number)}
+        {field("minutes", "for minutes", { ...number, min: 0 })}
+        {field("tag", "for each", { placeholder: "all together", list: "tags" })}
+        {field("tell", "send alerts to", {
+          placeholder: words.measurement,
+          title:
+            "A topic, a web or a mail address: cpu, https://example.com/alerts, me@example.com",
+          list: "topics",
+        })}
+        <button type="submit" class="primary">
+          Write the script
+        </button>
+      </div>
+      <Offers
+        id="measurements"
+        names={
+          isProm ? metrics.map(({ name }) => name) : known.map(({ measurement }) => measurement)
+        }
+      />
+      <Offers id="fields" names={from === undefined ? [] : numbersOf(from)} />
+      <Offers id="tags" names={isProm ? labels : (from?.tags ?? [])} />
+      <Offers id="topics" names={topics} />
+    </form>
+  );
+}
+
+/** Asks once for the sources and topics that there are. */
+function useKnown(onFound: (found: readonly Source[]) => void) {
+  const [known, setKnown] = useState<readonly Source[]>([]);
+  const [topics, setTopics] = useState<readonly string[]>([]);
+  useEffect(() => {
+    sources().then(
+      (found) => {
+        setKnown(found);
+        onFound(found);
+      },
+      () => {},
+    );
+    topicNames().then(setTopics, () => {});
+  }, []);
+  return { known, topics };
+}
+
+const NO_METRICS: Metrics = { metrics: [], problem: "" };
+
+/** The metrics of Prometheus, and the labels of one; asked for when somebody wants them. */
+function useMetrics(isWanted: boolean, name: string) {
+  const [found, setFound] = useState(NO_METRICS);
+  const [labels, setLabels] = useState<readonly string[]>([]);
+  useEffect(() => {
+    if (!isWanted) return setFound(NO_METRICS);
+    const failed = ({ message }: Error): Metrics => ({ metrics: [], problem: message });
+    void metricsKnown().catch(failed).then(setFound);
+  }, [isWanted]);
+  const metric = found.metrics.find((one) => one.name === name);
+  useEffect(() => {
+    setLabels([]);
+    if (metric === undefined) return undefined;
+    let isGone = false;
+    void labelsOf(metric).then((names) => isGone || setLabels(names));
+    return () => {
+      isGone = true;
+    };
+  }, [metric]);
+  return { ...found, labels };
+}
+
+function Offers({ id, names }: { id: string; names: readonly string[] }) {
+  return (
+    <datalist id={id}>
+      {[...new Set(names)].map((name) => (
+        <option key={name} value={name} />
+      ))}
+    </datalist>
+  );
+}

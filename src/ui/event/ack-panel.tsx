@@ -1,0 +1,64 @@
+/** "Who has it?", and what one can do about it. */
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import { HandOver } from "../acks/hand-over.tsx";
+import type { Holding } from "../acks/use-holding.tsx";
+import { visible } from "../components/name.tsx";
+import type { Held } from "./ack-state.ts";
+import type { Loaded } from "./load-event.ts";
+
+interface Props {
+  readonly held: Held;
+  readonly data: Loaded;
+  readonly now: number;
+  readonly holding: Holding;
+  /** Other things to do, in the same line. */
+  readonly children: ComponentChildren;
+}
+
+export function Who({ held, data, now, holding, children }: Props) {
+  const { state, question, answer, more } = held;
+  const { alert, health } = data;
+  const said = useRef<HTMLParagraphElement>(null);
+  // The button that was pressed is gone: who listens or types goes on at the answer.
+  useEffect(() => {
+    if (document.activeElement === document.body) said.current?.focus({ preventScroll: true });
+  }, [state]);
+  const take = (): void => holding.take([alert]);
+  const isMine = alert.acknowledged?.user === holding.name;
+  return (
+    <section class="answer" aria-labelledby="who-title">
+      <h2 id="who-title">{question}</h2>
+      <p ref={said} tabIndex={-1}>
+        <strong>{visible(answer)}</strong>
+        {visible(more)}
+      </p>
+      {state !== "over" && (
+        <div class="go">
+          {state === "waiting" && (
+            <button type="button" class="primary" onClick={take}>
+              I have it
+            </button>
+          )}
+          {(state === "others" || state === "asked") && (
+            <button type="button" class="act" onClick={take}>
+              {isMine ? "Keep it" : "Take over"}
+            </button>
+          )}
+          <HandOver
+            {...{ alerts: [alert], health, now }}
+            hand={(handler) => holding.hand([alert], handler)}
+          />
+          {children}
+          {isMine && (
+            <button type="button" class="link" onClick={() => holding.giveBack([alert])}>
+              Give it back
+            </button>
+          )}
+        </div>
+      )}
+      {holding.said}
+    </section>
+  );
+}

@@ -1,0 +1,94 @@
+/** Says who has this alert, and what that means for the others. A sentence, and one that says what it means for the others. */
+
+import { receiverName, receiverNames } from "#alert/receiver-name.ts";
+import { dueIn, heldWhen, listed } from "../acks/holder.ts";
+import type { Alert } from "../alerts/alert.ts";
+import type { Acknowledgement } from "../api/answers.ts";
+import { clock, span } from "../components/format.ts";
+import { type Receiver, receiversOf } from "./delivery-explanation.ts";
+import type { Known } from "./timeline.ts";
+
+export interface Held {
+  /** `others`: somebody else has it; `asked`: a handler was asked to find somebody else. */
+  readonly state: "waiting" | "mine" | "others" | "asked" | "over";
+  readonly question: string;
+  readonly answer: string;
+  readonly more: string;
+}
+
+/** `undefined`: the alert is over, and nobody had taken it. `name`: whoever looks. */
+export function whoHasIt(
+  alert: Alert,
+  known: Known,
+  { name, now }: { readonly name: string; readonly now: number },
+): Held | undefined {
+  const question = "Who has it?";
+  const { acknowledged: ack } = alert;
+  const quiet = quietHandlers(known);
+  if (alert.level === "OK") return over(alert, known.ack, quiet);
+  if (ack === null) {
+    const [next] = known.next;
+    const coming =
+      next === undefined ? "" : ` ${receiverName(next.handler)} is notified ${dueIn(next, now)}.`;
+    return {
+      state: "waiting",
+      question,
+      answer: `Nobody.${coming}`,
+      more: notified(receiversOf(known)),
+    };
+  }
+  const isMine = name !== "" && ack.user === name;
+  const who = isMine ? "You have" : `${ack.user} has`;
+  if (ack.asked !== null) {
+    const { handler, since } = ack.asked;
+    return {
+      state: "asked",
+      question,
+      answer: `${receiverName(handler)} was asked at ${clock(Date.parse(since))}.`,
+      more: `${who} it until somebody takes it.`,
+    };
+  }
+  return {
+    state: isMine ? "mine" : "others",
+    question,
+    answer: `${who} it ${heldWhen(ack)}.`,
+    more:
+      quiet.length === 0
+        ? ""
+        : `${listed(receiverNames(quiet))} will not be notified, unless it gets worse.`,
+  };
+}
+
+function over(
+  { beganMs }: Alert,
+  ack: Acknowledgement | undefined,
+  quiet: readonly string[],
+): Held | undefined {
+  if (ack === undefined || ack.ended === "given back") return undefined;
+  const after = span(Math.max(0, Date.parse(ack.since) - beganMs));
+  return {
+    state: "over",
+    question: "Who had it?",
+    answer: `${ack.user} took it after ${after}.`,
+    more: quiet.length === 0 ? "" : `${listed(receiverNames(quiet))} did not have to be notified.`,
+  };
+}
+
+/** Handlers that wait whether somebody takes an alert, and have not notified of this one. */
+function quietHandlers(known: Known): readonly string[] {
+  const told = new Set(
+    receiversOf(known)
+      .filter(({ sign }) => sign === "told")
+      .map(({ handler }) => handler),
+  );
+  return known.defined
+    .filter(({ id, after }) => after !== undefined && !told.has(id))
+    .map(({ id }) => id);
+}
+
+function notified(receivers: readonly Receiver[]): string {
+  const told = receivers.filter(({ sign }) => sign === "told").map(({ handler }) => handler);
+  if (told.length === 0) return "";
+  const names = receiverNames(told);
+  return `${listed(names)} ${names.length === 1 ? "was" : "were"} notified.`;
+}

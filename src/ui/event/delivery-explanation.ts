@@ -1,0 +1,154 @@
+/** Explains why somebody was or was not notified: one sentence with the next step, and the outcome at each handler. */
+
+import { receiverName, receiverNames } from "#alert/receiver-name.ts";
+import { listed } from "../acks/holder.ts";
+import { clock } from "../components/format.ts";
+import type { SignName } from "../components/level-icon.tsx";
+import { short } from "../components/name.tsx";
+import { mendLink } from "../handlers/edit-link.ts";
+import {
+  capital,
+  episode,
+  type Known,
+  laterHandlers,
+  lineOf,
+  refusal,
+  silenceWords,
+} from "./timeline.ts";
+
+/** One handler's part in the event since it was raised. */
+export interface Receiver {
+  readonly handler: string;
+  readonly sign: SignName;
+  /** "notified at 02:30", "not notified". */
+  readonly word: string;
+  readonly more: string;
+}
+
+export function receiversOf(known: Known): readonly Receiver[] {
+  const all = episode(known.evaluations);
+  // A handler that sent the end of the alert, but not its beginning, has not notified anybody of it.
+  const raised = all.filter(({ level }) => level !== "OK");
+  const steps = (raised.length === 0 ? all : raised).flatMap((one) => one.steps);
+  // Planned notifications stand behind those that were sent.
+  const later = laterHandlers(steps);
+  const names = [...new Set(steps.map(({ handler }) => handler))];
+  const heard = names.filter((name) => name !== "" && !later.has(name));
+  return heard.map((handler) => {
+    const own = steps.filter((step) => step.handler === handler);
+    const told = own.find(({ verdict }) => verdict === "sent");
+    const last = own.at(-1);
+    if (told !== undefined || last === undefined) {
+      const word = told === undefined ? "" : `notified at ${clock(Date.parse(told.at))}`;
+      const isWorse = last !== undefined && last.verdict === "failed";
+      const more = isWorse ? `Later it ${refusal(last.reason).join(" ")}` : "";
+      return { handler, sign: "told", word, more };
+    }
+    const { sign, what, more } = lineOf(last, known);
+    const isRefused = sign === "refused";
+    return { handler, sign, word: isRefused ? "not notified" : what.replace(/\.$/, ""), more };
+  });
+}
+
+export interface Answer {
+  readonly question: string;
+  /** Somebody was not notified who could have been. */
+  readonly isTrouble: boolean;
+  readonly answer: string;
+  /** The receiver's own words. */
+  readonly quote: string;
+  readonly more: string;
+  /** The next step: a command to copy, or where to go. */
+  readonly command: string;
+  readonly mend?: { readonly does: string; readonly link: string };
+}
+
+const ORDER: readonly SignName[] = ["refused", "held", "waiting", "moved", "told"];
+
+/** The one thing to know, for somebody who has just been woken, or has not. */
+export function answerOf(topic: string, known: Known, quote: (word: string) => string): Answer {
+  const why = "Why was I not paged?";
+  const receivers = receiversOf(known);
+  const of = (sign: SignName): readonly Receiver[] => receivers.filter((one) => one.sign === sign);
+  const [refused] = of("refused");
+  const told = of("told");
+  const names = receiverNames(told.map(({ handler }) => handler));
+  const toldWords =
+    names.length === 0
+      ? "Nobody else was notified."
+      : `${listed(names)} ${names.length === 1 ? "was" : "were"} notified.`;
+  const answer = (given: Partial<Answer> & { readonly answer: string }): Answer => {
+    const { question = why } = given;
+    return { quote: "", more: "", command: "", ...given, question, isTrouble: question === why };
+  };
+  if (known.evaluations.length === 0) {
+    return answer({
+      question: "Who was notified?",
+      answer: "This member does not remember",
+      more: "Its history is over, or another member sends the alerts of this topic. The log knows more.",
+      command: `kapacitorctl topic owners ${quote(topic)}`,
+    });
+  }
+  if (refused !== undefined) {
+    const refusing = receiverName(refused.handler);
+    const words = /“(.*)”/s.exec(refused.more)?.[1] ?? "";
+    return answer({
+      answer: words === "" ? `${refusing} was not notified` : `${refusing} refused it:`,
+      quote: words,
+      more: words === "" ? `${refused.more} ${toldWords}` : toldWords,
+      mend: { does: `Mend ${short(refusing)}`, link: mendLink(topic, refused.handler) },
+    });
+  }
+  const steps = known.evaluations.at(-1)?.steps ?? [];
+  const inhibited = steps.find(({ stage }) => stage === "inhibit");
+  if (inhibited !== undefined)
+    return answer({ answer: "Another alert inhibits it", more: `${capital(inhibited.reason)}.` });
+  if (receivers.length === 0 && laterHandlers(steps).size > 0)
+    return answer({ question: "Who was notified?", answer: "Nobody yet" });
+  if (receivers.length === 0 && known.defined.length + known.health.length > 0) {
+    const names = [
+      ...new Set(
+        [...known.defined, ...known.health.map(({ handler: id }) => ({ id }))].map(({ id }) => id),
+      ),
+    ];
+    return answer({
+      answer: "Nobody was notified",
+      more: `${listed(names)} came later, and ${names.length === 1 ? "gets" : "get"} the next change.`,
+    });
+  }
+  if (receivers.length === 0) {
+    return answer({
+      answer: "This topic has no handler",
+      more: "Its alerts are only shown here. A handler sends them to people.",
+      mend: { does: "Add a handler", link: mendLink(topic) },
+    });
+  }
+  const next = [...receivers].sort((a, b) => ORDER.indexOf(a.sign) - ORDER.indexOf(b.sign))[0];
+  if (told.length > 0 || next === undefined) {
+    return answer({
+      question: "Who was notified?",
+      answer: listed(names),
+      more: told
+        .map(({ word }) => capital(word))
+        .join(", ")
+        .concat("."),
+    });
+  }
+  const silenced = steps.find(({ stage }) => stage === "silence");
+  if (silenced !== undefined) {
+    return answer({
+      answer: silenced.reason.startsWith("silence ")
+        ? "A silence held it back"
+        : "This member sends no alerts",
+      more: silenceWords(silenced.reason, known),
+    });
+  }
+  if (next.sign === "held") return answer({ answer: "No handler wanted it", more: next.more });
+  if (next.sign === "waiting")
+    return answer({ answer: `It waits for ${receiverName(next.handler)}`, more: next.more });
+  return answer({
+    answer: "Another member of the cluster sends it",
+    more: "Its own pages know what the receiver said.",
+    command: `kapacitorctl topic owners ${quote(topic)}`,
+  });
+}

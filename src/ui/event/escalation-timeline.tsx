@@ -1,0 +1,147 @@
+/** The events, line by line, with the values of their time where somebody asks for them. */
+
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { receiverName } from "#alert/receiver-name.ts";
+import type { Alert } from "../alerts/alert.ts";
+import type { LevelName } from "../api/answers.ts";
+import type { Refusal } from "../api/api.ts";
+import { clock } from "../components/format.ts";
+import { Mark, Sign, type SignName, Time } from "../components/level-icon.tsx";
+import { Name, visible } from "../components/name.tsx";
+import { Lanes } from "./lanes.tsx";
+import { hoursWith, type Step as ToCome } from "./planned.ts";
+import type { Line, Told } from "./timeline.ts";
+import { loadValues, type Values } from "./values.tsx";
+
+interface Props {
+  readonly alert: Alert;
+  readonly told: Told;
+  readonly now: number;
+  /** Planned steps, the next first. */
+  readonly next: readonly ToCome[];
+  /** Empty until it is known. */
+  readonly task: string;
+  readonly showAll: () => void;
+  /** Below the last line. */
+  readonly children: ComponentChildren;
+}
+
+export function Happened({ alert, told, now, next, task, showAll, children }: Props) {
+  const { lines, hours, hasMore, isForgotten } = told;
+  const [values, setValues] = useState<Values>();
+  return (
+    <div>
+      <h2 class="caption">What happened{next.length > 0 && ", and what comes"}</h2>
+      {lines.length > 0 && (
+        <Lanes
+          {...{ runs: alert.runs, lines, values, now, next, ...hoursWith(next, hours, now) }}
+        />
+      )}
+      {values === undefined && task !== "" && lines.length > 0 && (
+        <AskValues ask={() => loadValues(task, alert, hours)} onFound={setValues} />
+      )}
+      <ol class="steps" aria-label="What happened">
+        {hasMore && (
+          <li>
+            <span />
+            <span />
+            <p>
+              <button type="button" class="link" onClick={showAll}>
+                Show what was before
+              </button>
+            </p>
+          </li>
+        )}
+        {isForgotten && (
+          <li>
+            <span />
+            <Sign name="held" />
+            <p class="faint">What was before is no longer remembered.</p>
+          </li>
+        )}
+        {lines.map((line, index) => (
+          <Step
+            key={`${line.at} ${line.handler} ${line.what}`}
+            {...{ line, before: lines[index - 1] }}
+          />
+        ))}
+        {next.map(({ handler, when, more }) => (
+          <li key={`next ${handler}`} class="next">
+            <span>{when}</span>
+            <Sign name="waiting" />
+            <p>
+              <Name>{receiverName(handler)}</Name>
+              {more !== "" && `, ${more}`}
+            </p>
+          </li>
+        ))}
+        {lines.length === 0 && (
+          <li class="none">
+            Nothing is remembered of it: it is older than the history, which{" "}
+            <code>history-retention</code> bounds.
+          </li>
+        )}
+      </ol>
+      {children}
+    </div>
+  );
+}
+
+interface AskProps {
+  readonly ask: () => Promise<Values | undefined>;
+  readonly onFound: (values: Values) => void;
+}
+
+function AskValues({ ask, onFound }: AskProps) {
+  const [isAsking, setAsking] = useState(false);
+  const [problem, setProblem] = useState("");
+  const run = async (): Promise<void> => {
+    setAsking(true);
+    try {
+      const found = await ask();
+      if (found === undefined) setProblem("InfluxDB has none of this time.");
+      else onFound(found);
+    } catch (error) {
+      setProblem(`There are none: ${(error as Refusal).message}.`);
+    }
+    setAsking(false);
+  };
+  return (
+    <p class="ask-values">
+      {isAsking ? (
+        "Asking InfluxDB for its values…"
+      ) : (
+        <button type="button" class="link" onClick={run}>
+          Show its values
+        </button>
+      )}{" "}
+      <span role="status">{visible(problem)}</span>
+    </p>
+  );
+}
+
+/** The time stands where it is another than that of the line before. */
+function Step({ line, before }: { line: Line; before: Line | undefined }) {
+  const isNew = before === undefined || clock(before.at, true) !== clock(line.at, true);
+  return (
+    <li class={isNew ? "new" : ""}>
+      <span>{isNew && <Time at={line.at} seconds />}</span>
+      {isLevel(line.sign) ? <Mark level={line.sign} isNamed /> : <Sign name={line.sign} />}
+      <p class={line.sign === "refused" ? "refused" : ""}>
+        {line.what !== "" && (
+          <b>
+            {line.handler !== "" && <Name>{receiverName(line.handler)}</Name>} {visible(
+              line.what,
+            )}{" "}
+          </b>
+        )}
+        <span>{visible(line.more)}</span>
+      </p>
+    </li>
+  );
+}
+
+function isLevel(sign: SignName | LevelName): sign is LevelName {
+  return sign === sign.toUpperCase();
+}

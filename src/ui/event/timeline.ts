@@ -1,0 +1,333 @@
+/** Describes what happened to an event, in order. */
+
+import type { Acknowledgement, Health, LevelName, Planned, Silence } from "../api/answers.ts";
+import { clock } from "../components/format.ts";
+import type { SignName } from "../components/level-icon.tsx";
+import { withoutRepeats } from "./repeats.ts";
+
+export interface TraceStep {
+  readonly stage: string;
+  /** Empty when it concerns the event as a whole. */
+  readonly handler: string;
+  readonly verdict: "passed" | "stopped" | "sent" | "failed";
+  readonly reason: string;
+  readonly at: string;
+  /** Another member whose doing it was. */
+  readonly member?: string;
+}
+
+export interface Evaluation {
+  readonly time: string;
+  readonly level: LevelName;
+  readonly previousLevel: LevelName;
+  readonly steps: readonly TraceStep[];
+}
+
+export interface Defined {
+  readonly id: string;
+  readonly kind: string;
+  readonly match: string;
+  /** The handler waits so long whether somebody takes the alert. */
+  readonly after?: string;
+  /** The handler notifies again after each such time. */
+  readonly repeat?: string;
+}
+
+export interface Known {
+  /** Oldest first. */
+  readonly evaluations: readonly Evaluation[];
+  readonly silences: readonly Silence[];
+  /** The health of the handlers of the event's topic. */
+  readonly health: readonly Health[];
+  readonly defined: readonly Defined[];
+  /** The person who has the alert, or had it last in this incident. */
+  readonly ack: Acknowledgement | undefined;
+  /** Notifications that are sent unless somebody takes it. */
+  readonly next: readonly Planned[];
+  /** Names of members, by their IDs. */
+  readonly members: ReadonlyMap<string, string>;
+  /** Values of the points that made the event, by `momentOf`. */
+  readonly values: ReadonlyMap<string, string>;
+}
+
+/** The moment of an evaluation, in trace and history alike. */
+export function momentOf({ time, level }: Pick<Evaluation, "time" | "level">): string {
+  return `${level} ${time}`;
+}
+
+/** A line of the story. */
+export interface Line {
+  readonly at: number;
+  readonly sign: SignName | LevelName;
+  readonly handler: string;
+  readonly what: string;
+  readonly more: string;
+}
+
+/** A line of what became of it at a handler. */
+interface StepLine extends Line {
+  readonly sign: SignName;
+}
+
+const RANK: readonly LevelName[] = ["OK", "INFO", "WARNING", "CRITICAL"];
+
+/**
+ * An event that was sent late, as after a silence, is evaluated again a moment of data time later; it is one event all the
+ * same.
+ */
+export function joined(evaluations: readonly Evaluation[]): readonly Evaluation[] {
+  const found: Evaluation[] = [];
+  for (const one of evaluations) {
+    const at = found.findIndex(
+      ({ time, level }) =>
+        level === one.level && Math.abs(Date.parse(time) - Date.parse(one.time)) <= 1,
+    );
+    const same = found[at];
+    if (same === undefined) found.push(one);
+    else found[at] = { ...same, steps: [...same.steps, ...one.steps] };
+  }
+  return found;
+}
+
+export function linesOf(known: Known): readonly Line[] {
+  const lines = known.evaluations.flatMap((evaluation) => {
+    const { steps, time } = evaluation;
+    const dataAt = Date.parse(time);
+    const first = steps[0];
+    // Steps know when it was seen; the data may be older.
+    const at = first === undefined ? dataAt : Math.min(...steps.map((step) => Date.parse(step.at)));
+    const told = steps.filter((step) => !isSettled(step, steps)).map((step) => lineOf(step, known));
+    const values = known.values.get(momentOf(evaluation)) ?? "";
+    return [raisedLine(evaluation, { at, dataAt, values }), ...withoutRepeats(told)];
+  });
+  return [...lines, ...ackLines(known.ack)].sort((a, b) => a.at - b.at);
+}
+
+/** The person who took the alert, with all notes, and the handler that was asked to go on. */
+function ackLines(ack: Acknowledgement | undefined): readonly Line[] {
+  if (ack === undefined) return [];
+  const { user, since, until, comment, asked, ended } = ack;
+  const at = Date.parse(since);
+  const more =
+    ended === "given back"
+      ? "It was given back."
+      : ended === "worse"
+        ? "That ended when it got worse."
+        : until === null
+          ? ""
+          : `Until ${clock(Date.parse(until))}.`;
+  const notes = comment.split("\n").filter((one) => one !== "");
+  return [
+    { at, sign: "has", handler: "", what: `${user} took it.`, more },
+    ...notes.map((note): Line => ({ at, sign: "note", handler: "", what: "", more: note })),
+    ...(asked === null
+      ? []
+      : [
+          {
+            at: Date.parse(asked.since),
+            sign: "moved" as const,
+            handler: asked.handler,
+            what: "was asked to take over.",
+            more: `By ${user}.`,
+          },
+        ]),
+  ];
+}
+
+/**
+ * "Wanted" says nothing once it is known what became of it, nor does "another member sends it"; what is only planned stands behind
+ * what happened.
+ */
+function isSettled(step: TraceStep, steps: readonly TraceStep[]): boolean {
+  const { verdict, handler } = step;
+  if (isElsewhere(step)) return steps.some((one) => one.handler === handler && isSent(one));
+  const isNews = (step: TraceStep): boolean =>
+    step.handler === handler && (step.verdict !== "passed" || step.stage === LATER);
+  return verdict === "passed" && handler !== "" && steps.some(isNews);
+}
+
+const isSent = ({ verdict }: TraceStep): boolean => verdict === "sent" || verdict === "failed";
+
+const isElsewhere = ({ stage, reason }: TraceStep): boolean =>
+  stage === "own" && reason.startsWith("another owner");
+
+/** The stage at which handlers wait whether somebody takes the alert. */
+const LATER = "answer";
+
+/** Handlers that only wait whether somebody takes the alert. */
+export function laterHandlers(steps: readonly TraceStep[]): ReadonlySet<string> {
+  const waiting = steps.filter(({ stage }) => stage === LATER).map(({ handler }) => handler);
+  return new Set(
+    waiting.filter((name) => !steps.some((one) => one.handler === name && isSent(one))),
+  );
+}
+
+/** Data that came so much later than its time is worth a word, ms. */
+const LATE_MS = 60_000;
+
+function raisedLine(
+  { level, previousLevel }: Evaluation,
+  { at, dataAt, values }: { readonly at: number; readonly dataAt: number; readonly values: string },
+): Line {
+  const [now, before] = [RANK.indexOf(level), RANK.indexOf(previousLevel)];
+  const word = level.toLowerCase();
+  const late = at - dataAt > LATE_MS ? `Its data is of ${clock(dataAt)}.` : "";
+  const line = (what: string, more: string): Line => ({
+    at,
+    sign: level,
+    handler: "",
+    what,
+    more: [more, values, late].filter((one) => one !== "").join(" "),
+  });
+  if (now === 0) return line("Recovered.", "");
+  if (before === 0) return line("Raised.", `It is ${level === "WARNING" ? "a warning" : word}.`);
+  if (now === before) return line(`Still ${word}.`, "");
+  return line(now > before ? "Worse." : "Better.", `Now ${word}.`);
+}
+
+export function lineOf(step: TraceStep, known: Known): StepLine {
+  const { handler, reason, verdict, stage } = step;
+  const at = Date.parse(step.at);
+  const line = (sign: SignName, what: string, more = ""): StepLine => ({
+    at,
+    sign,
+    handler,
+    what,
+    more,
+  });
+  const by = step.member === undefined ? "" : (known.members.get(step.member) ?? "another member");
+  if (verdict === "sent") return line("told", "notified.", by === "" ? "" : `By ${by}.`);
+  if (verdict === "failed") {
+    const [what, more] = refusal(reason);
+    // A notification that a newer event made needless was no refusal.
+    const sign = reason.startsWith("superseded") ? "held" : "refused";
+    return line(sign, what, by === "" ? more : `${more} By ${by}.`);
+  }
+  if (verdict === "passed" && handler === "") return line("moved", "Note.", reason);
+  if (verdict === "passed") return line("waiting", "waits.", waitingFor(handler, known));
+  if (stage === "silence") return line("held", "not notified.", silenceWords(reason, known));
+  if (stage === "match")
+    return line("held", "did not want it.", matchWords(handler, reason, known));
+  if (stage === "inhibit") return line("held", "Inhibited.", `${capital(reason)}.`);
+  if (isElsewhere(step) && reason.endsWith("has sent it"))
+    return line("told", "notified.", "By another member.");
+  return isElsewhere(step)
+    ? line("moved", "left to another member.", `${capital(reason)}.`)
+    : line("held", handler === "" ? "Not notified." : "not notified.", `${capital(reason)}.`);
+}
+
+/** The server's words for a handler whose section of the configuration is not enabled. */
+export const SWITCHED_OFF = "service is not enabled";
+
+/** `failed: …` is what the receiver said; others end a wait. */
+export function refusal(reason: string): readonly [what: string, more: string] {
+  const [, why = "", words = ""] = /^(\w+)(?:: (.*))?$/s.exec(reason) ?? [];
+  const said = words === "" ? "" : `The last answer was “${words}”.`;
+  switch (why) {
+    case "failed":
+      if (words === SWITCHED_OFF)
+        return ["not notified.", "Its service is switched off. It is notified once that is on."];
+      return [
+        "refused it.",
+        words === "" ? "" : `“${words}”. It is sent again until the receiver takes it.`,
+      ];
+    case "expired":
+      return ["given up.", `It could not be sent for too long. ${said}`.trim()];
+    case "superseded":
+      return ["not notified.", "A newer event of this alert went out instead."];
+    case "dropped":
+      return ["given up.", `Too many events wait for this handler. ${said}`.trim()];
+    case "passedOn":
+      return ["left to another member.", ""];
+    default:
+      return ["not notified.", `${capital(reason)}.`];
+  }
+}
+
+function waitingFor(handler: string, { health }: Known): string {
+  const one = health.find((each) => each.handler === handler);
+  if (one?.health === "failing") return `It is tried again; the last answer was “${one.reason}”.`;
+  if (one?.health === "slow") return "The receiver takes fewer messages than there are.";
+  if (one?.health === "broken") return `The handler is broken: ${one.reason}.`;
+  return "";
+}
+
+export function silenceWords(reason: string, { silences }: Known): string {
+  if (!reason.startsWith("silence ")) return `${capital(reason)}.`;
+  const id = reason.replace(/^silence /, "");
+  const silence = silences.find((one) => one.id === id);
+  if (silence === undefined) return "A silence covered it.";
+  const { author, comment, ends, status } = silence;
+  const isOver = status === "expired";
+  const why = comment === "" ? "" : `, “${comment}”,`;
+  return `A silence of ${author}${why} ${isOver ? "covered" : "covers"} it until ${clock(Date.parse(ends))}.`;
+}
+
+function matchWords(handler: string, reason: string, { defined }: Known): string {
+  const match = defined.find(({ id }) => id === handler)?.match ?? "";
+  if (reason !== "the match expression is false") return `Its match fails: ${reason}.`;
+  return match === "" ? "Its match is false." : `Its match is false: ${match}`;
+}
+
+export function capital(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** The time that a picture shows, ms. */
+export interface Hours {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The part of the story that is shown. */
+export interface Told {
+  readonly lines: readonly Line[];
+  readonly hours: Hours;
+  /** There is more that nobody has asked for. */
+  readonly hasMore: boolean;
+  /** There was more, which nobody remembers. */
+  readonly isForgotten: boolean;
+}
+
+interface Look {
+  readonly now: number;
+  /** All that is remembered, not only the last day. */
+  readonly isWhole: boolean;
+}
+
+export function toldOf(
+  { beganMs, endedMs }: { readonly beganMs: number; readonly endedMs: number },
+  known: Known,
+  { now, isWhole }: Look,
+): Told {
+  const evaluations = isWhole ? known.evaluations : latest(known.evaluations, now);
+  const hasMore = evaluations.length < known.evaluations.length;
+  const lines = linesOf({ ...known, evaluations });
+  const times = [beganMs, Math.min(endedMs, now), ...lines.map(({ at }) => at)];
+  const [first, last] = [Math.min(...times), Math.max(...times)];
+  const room = Math.max(1000, (last - first) * 0.04);
+  const earliest = evaluations[0];
+  return {
+    lines,
+    hours: { from: first - room, to: last + room },
+    hasMore,
+    isForgotten: !hasMore && earliest !== undefined && earliest.previousLevel !== "OK",
+  };
+}
+
+/** The last alert and all of its last day: what somebody who was woken wants to know first. */
+export function latest(evaluations: readonly Evaluation[], now: number): readonly Evaluation[] {
+  const begun = evaluations.length - episode(evaluations).length;
+  const today = evaluations.findIndex(({ time }) => Date.parse(time) > now - DAY);
+  return evaluations.slice(today < 0 ? begun : Math.min(begun, today));
+}
+
+const DAY = 86_400_000;
+
+/** Evaluations since the alert began, the last time that it did. */
+export function episode(evaluations: readonly Evaluation[]): readonly Evaluation[] {
+  const start = evaluations.findLastIndex(
+    ({ level, previousLevel }) => previousLevel === "OK" && level !== "OK",
+  );
+  return start < 0 ? evaluations : evaluations.slice(start);
+}

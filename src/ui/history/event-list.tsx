@@ -1,0 +1,122 @@
+/** Lists what happened, the latest first: changes of level and marks, a page at a time. */
+
+import { useEffect, useState } from "preact/hooks";
+import { receiverNames } from "#alert/receiver-name.ts";
+import { shortTopic } from "../alerts/alert.ts";
+import type { HistoryEvent, HistoryPage, NamedMoment } from "../api/answers.ts";
+import { get, type Refusal } from "../api/api.ts";
+import { Mark, Sign, Time } from "../components/level-icon.tsx";
+import { Name, short, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+
+const PAGE = 50;
+
+interface Props {
+  /** Query parameters that say which changes. */
+  readonly asked: string;
+  readonly marks: readonly NamedMoment[];
+  /** Changes when there may be something new. */
+  readonly round: number;
+}
+
+interface Found {
+  readonly events: readonly HistoryEvent[];
+  readonly next: string;
+}
+
+export function Happened({ asked, marks, round }: Props) {
+  const [found, setFound] = useState<Found>({ events: [], next: "" });
+  const [more, setMore] = useState(0);
+  const [problem, setProblem] = useState("");
+  useEffect(() => {
+    let isOver = false;
+    const ask = async (): Promise<void> => {
+      const events: HistoryEvent[] = [];
+      let next = "";
+      // Pages that were shown are asked for again: they may have changed, too.
+      for (let page = 0; page <= more; page++) {
+        const answer = await get<HistoryPage>(
+          `/alerts/history?${asked}&limit=${PAGE}&after=${next}`,
+        );
+        events.push(...answer.events);
+        next = answer.next;
+        if (next === "") break;
+      }
+      if (!isOver) setFound({ events, next });
+    };
+    ask().then(
+      () => setProblem(""),
+      (error: Refusal) => setProblem(error.message),
+    );
+    return () => {
+      isOver = true;
+    };
+  }, [asked, more, round]);
+  const first = found.next === "" ? 0 : Date.parse(found.events.at(-1)?.time ?? "");
+  const rows = [
+    ...found.events.map((event) => ({ at: Date.parse(event.time), event, mark: undefined })),
+    ...marks
+      .map((mark) => ({ at: Date.parse(mark.time), event: undefined, mark }))
+      .filter(({ at }) => at >= first),
+  ].sort((a, b) => b.at - a.at);
+  return (
+    <section>
+      <h2 class="part">What happened</h2>
+      {problem !== "" && (
+        <p class="fault" role="alert">
+          <Sign name="refused" />
+          {visible(problem)}
+        </p>
+      )}
+      <ol class="lines happened">
+        {rows.map(({ at, event, mark }) => (
+          <li key={event === undefined ? mark?.id : JSON.stringify([event.topic, event.id, at])}>
+            <Time at={at} seconds />
+            {event === undefined ? (
+              <b class="marked">
+                <Name>{mark?.text ?? ""}</Name>
+              </b>
+            ) : (
+              <Line event={event} />
+            )}
+          </li>
+        ))}
+      </ol>
+      {found.next !== "" && (
+        <p class="none">
+          <button type="button" class="act" onClick={() => setMore(more + 1)}>
+            Show more
+          </button>
+        </p>
+      )}
+    </section>
+  );
+}
+
+function Line({ event }: { event: HistoryEvent }) {
+  const { topic, id, level, message, handlers } = event;
+  // Only the last outcome of a handler counts: its notification may have been sent after a silence.
+  const last = [...new Map(handlers.map((one) => [one.handler, one])).values()];
+  const names = (outcome: string): string =>
+    receiverNames(last.filter((one) => one.outcome === outcome).map((one) => one.handler))
+      .map(short)
+      .join(", ");
+  const [told, failed] = [names("told"), names("failed")];
+  return (
+    <>
+      <div class="what-changed">
+        <Mark level={level} />
+        <a class="plain" href={linkTo("event", { topic, id })} dir="auto">
+          {visible(message.trim() === "" ? id : message)}
+        </a>
+        <small>
+          <Name>{shortTopic(topic)}</Name>
+        </small>
+      </div>
+      <span class="counts">
+        {told !== "" && <Name>{told}</Name>}
+        {failed !== "" && <small class="refused">{visible(failed)} refused</small>}
+      </span>
+    </>
+  );
+}

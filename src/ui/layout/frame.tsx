@@ -1,0 +1,278 @@
+/** The frame of all pages: where one can go, how the cluster is, whether the server answers, and the keys. */
+
+import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
+import type { Cluster, Session } from "../api/answers.ts";
+import { get, remove } from "../api/api.ts";
+import { forgetAnswers, usePolled, useReach } from "../api/polled.ts";
+import { many, zoneWords } from "../components/format.ts";
+import { useKeys } from "../components/keys.ts";
+import { linkTo } from "../components/route.ts";
+import { ABOVE, Navigation } from "./navigation.tsx";
+import { Late, NotifySwitch, useCriticalNews, Warned } from "./watch.tsx";
+
+const EVERY_MS = 10_000;
+
+/** Pages that share the last entry, in their order. */
+const OF_SERVER = [
+  ["log", "Log"],
+  ["recordings", "Recordings"],
+  ["config", "Configuration"],
+  ["users", "Users"],
+] as const;
+
+/** Commands that show the same, of pages that do not name one beside what they offer. */
+const IN_SHELL: Readonly<Record<string, string>> = {
+  alerts: "kapacitor alert list",
+  oncall: "kapacitor oncall",
+  morning: "kapacitor oncall report -past 1d",
+  silences: "kapacitor silence list",
+  tasks: "kapacitor list tasks",
+  handlers: "kapacitor list topic-handlers",
+  cluster: "kapacitorctl doctor",
+};
+
+/** The manual's place for each page; for the others the whole manual. */
+const IN_MANUAL: Readonly<Record<string, readonly [page: string, title: string]>> = {
+  alerts: ["answering.md", "Somebody answers"],
+  event: ["answering.md", "Somebody answers"],
+  oncall: ["on-call.md", "On call"],
+  rota: ["on-call.md", "On call"],
+  person: ["on-call.md", "On call"],
+  morning: ["on-call.md#the-morning-after", "The morning after"],
+  silences: ["browser.md", "In the browser"],
+  tasks: ["start.md", "Start"],
+  task: ["tickscript.md", "TICKscript"],
+  editor: ["recipes.md", "Recipes"],
+  handlers: ["handlers.md", "Handlers"],
+  cluster: ["cluster.md", "Cluster"],
+  log: ["operate.md#messages-and-what-to-do", "Messages and what to do"],
+  recordings: ["testing.md", "Testing"],
+  config: ["configuration.md", "Configuration"],
+  users: ["operate.md", "Operate"],
+};
+
+const KEYS: Readonly<Record<string, readonly (readonly [keys: string, does: string])[]>> = {
+  alerts: [
+    ["/", "Filter"],
+    ["j k", "Next, previous alert"],
+    ["Enter", "Open its story"],
+    ["x", "Mark it, to do something with several"],
+    ["s", "Silence it"],
+  ],
+  log: [
+    ["/", "Filter"],
+    ["p", "Pause, go on"],
+  ],
+  editor: [
+    ["↑ ↓", "Move the threshold, with Shift by ten"],
+    ["Ctrl Space", "Complete"],
+    ["Ctrl .", "Mend the fault"],
+    ["Ctrl S", "Save"],
+  ],
+};
+
+/** Rotas have zones of their own, which these pages name. */
+const HAS_ZONES: ReadonlySet<string> = new Set(["oncall", "rota", "person"]);
+
+interface Props {
+  readonly page: string;
+  readonly user: Session | undefined;
+  /** The user has signed out. */
+  readonly onLeave: () => void;
+  readonly children: ComponentChildren;
+}
+
+function Brand() {
+  return (
+    <a class="brand" href="#alerts">
+      <svg width="20" height="14" viewBox="0 0 20 14" aria-hidden="true">
+        <path d="M0 6h7V0h2v14H7V8H0zM20 6h-7V0h-2v14h2V8h7z" fill="currentColor" />
+      </svg>
+      kapacitor
+    </a>
+  );
+}
+
+/** The frame while it is not known who is asking: it asks for nothing, as that may be refused. */
+export function Opening({ page }: { page: string }) {
+  return (
+    <>
+      <header class="frame">
+        <Brand />
+        <Navigation page={page} />
+      </header>
+      <main id="main">
+        <p class="none page">Waiting for kapacitor…</p>
+      </main>
+    </>
+  );
+}
+
+export function Frame({ page, user, onLeave, children }: Props) {
+  const main = useRef<HTMLElement>(null);
+  const help = useRef<HTMLDialogElement>(null);
+  const reach = useReach();
+  const news = useCriticalNews();
+  const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), EVERY_MS);
+  useKeys({ "?": () => help.current?.showModal() });
+  const [manual, title] = IN_MANUAL[page] ?? ["browser.md", "In the browser"];
+  const keys = [...(KEYS[page] ?? []), ["?", "This list"] as const];
+  return (
+    <>
+      <button type="button" class="skip act" onClick={() => main.current?.focus()}>
+        To the content
+      </button>
+      <header class="frame">
+        <Brand />
+        <Navigation page={page} />
+        {cluster.data !== undefined && <Members cluster={cluster.data} />}
+        {user?.authentication === true && <Who user={user} onLeave={onLeave} />}
+        <button
+          type="button"
+          class="act key-help"
+          aria-label="Help"
+          onClick={() => help.current?.showModal()}
+        >
+          ?
+        </button>
+      </header>
+      {reach === "away" ? (
+        <p class="away" role="alert">
+          <strong>kapacitor does not answer.</strong> What you see may be old. It is asked again by
+          itself.
+        </p>
+      ) : (
+        <Late />
+      )}
+      <Warned />
+      {(page === "log" || ABOVE[page] === "log") && (
+        <nav class="inner" aria-label="Server">
+          {OF_SERVER.filter(([name]) => name !== "users" || isAdmin(user)).map(([name, title]) => (
+            <a key={name} href={`#${name}`} {...(name === page ? { "aria-current": "page" } : {})}>
+              {title}
+            </a>
+          ))}
+        </nav>
+      )}
+      {/* The list of alerts reads out its own. */}
+      <p class="unseen" role="status">
+        {page === "alerts" ? "" : news}
+      </p>
+      <main id="main" ref={main} tabIndex={-1}>
+        {children}
+        <p class="aside in-shell page">
+          {IN_SHELL[page] !== undefined && (
+            <>
+              In a shell: <code>{IN_SHELL[page]}</code>.{" "}
+            </>
+          )}
+          In the manual:{" "}
+          <a class="link" href={`docs/${manual}`}>
+            {title}
+          </a>
+          .{!HAS_ZONES.has(page) && ` Times are those of ${zoneWords(Date.now())}.`}
+        </p>
+      </main>
+      <dialog ref={help} aria-labelledby="help-title">
+        <h2 id="help-title">Help</h2>
+        <form action="docs/search">
+          <label>
+            Ask the manual
+            <input
+              class="field"
+              type="search"
+              name="q"
+              required
+              placeholder="why was I not notified"
+            />
+          </label>
+          <p class="go">
+            <button type="submit" class="act">
+              Search
+            </button>
+            <a class="link" href={`docs/${manual}`}>
+              {title}
+            </a>
+            <a class="link" href="docs/README.md">
+              All pages
+            </a>
+          </p>
+        </form>
+        <dl>
+          {keys.map(([pressed, does]) => (
+            <>
+              <dt>
+                {pressed.split(" ").map((key) => (
+                  <kbd key={key}>{key}</kbd>
+                ))}
+              </dt>
+              <dd>{does}</dd>
+            </>
+          ))}
+        </dl>
+        <NotifySwitch />
+        <form method="dialog">
+          <button type="submit" class="act">
+            Close
+          </button>
+        </form>
+      </dialog>
+    </>
+  );
+}
+
+/** There are users, and this one may change them. */
+function isAdmin(user: Session | undefined): boolean {
+  return user?.authentication === true && user.type === "admin";
+}
+
+/** A plate a member: upright while it is there, lying when it is gone. */
+function Members({ cluster }: { cluster: Cluster }) {
+  const { members } = cluster;
+  const gone = members.filter(({ status }) => status !== "alive");
+  const [first] = gone;
+  return (
+    <a class="members" href="#cluster">
+      {members.map(({ id, status }) => (
+        <i key={id} class={status === "alive" ? "" : "gone"} />
+      ))}
+      {first === undefined ? (
+        <span>{many(members.length, "member")}</span>
+      ) : (
+        <b>
+          {gone.length === 1
+            ? `${first["api-address"]} ${first.status}`
+            : `${gone.length} of ${members.length} gone`}
+        </b>
+      )}
+    </a>
+  );
+}
+
+function Who({ user, onLeave }: { user: Session; onLeave: () => void }) {
+  const leave = async (): Promise<void> => {
+    await remove("/sessions");
+    forgetAnswers();
+    onLeave();
+  };
+  const rights =
+    user.type === "admin"
+      ? "may do everything"
+      : `may use: ${user.permissions.join(", ") || "nothing"}`;
+  return (
+    <details class="who">
+      <summary>{user.name}</summary>
+      <div>
+        Signed in as {user.name}, {rights}.<br />
+        <a class="link" href={linkTo("person", { id: user.name })}>
+          How you are reached
+        </a>
+        <br />
+        <button type="button" class="link" onClick={leave}>
+          Sign out
+        </button>
+      </div>
+    </details>
+  );
+}

@@ -1,0 +1,86 @@
+/** The door: the API's users sign in here. The password is sent once; a cookie that no script can read takes its place. */
+
+import { useEffect, useRef, useState } from "preact/hooks";
+import { heard, post, type Refusal } from "../api/api.ts";
+import { setTitle } from "../components/title.ts";
+
+interface Props {
+  /** Somebody was signed in, and is no more. */
+  readonly isAgain: boolean;
+  readonly onDone: () => void;
+}
+
+export function SignIn({ isAgain, onDone }: Props) {
+  const [name, setName] = useState("");
+  const [password, setPassword] = useState("");
+  const [problem, setProblem] = useState("");
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => {
+    setTitle("Sign in");
+    field.current?.focus();
+  }, []);
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    try {
+      await post("/sessions", { name, password });
+      heard("there");
+      onDone();
+    } catch (error) {
+      setPassword("");
+      setProblem(wordsFor(error as Refusal));
+    }
+  };
+  return (
+    <main class="door">
+      <h1>Sign in to kapacitor</h1>
+      {isAgain && (
+        <p role="status">
+          Your session has ended, as it does when kapacitor starts anew. You come back to where you
+          were.
+        </p>
+      )}
+      <form onSubmit={submit}>
+        <label>
+          Name
+          <input
+            class="field"
+            ref={field}
+            value={name}
+            autoComplete="username"
+            required
+            onInput={({ currentTarget }) => setName(currentTarget.value)}
+          />
+        </label>
+        <label>
+          Password
+          <input
+            class="field"
+            type="password"
+            value={password}
+            autoComplete="current-password"
+            required
+            onInput={({ currentTarget }) => setPassword(currentTarget.value)}
+          />
+        </label>
+        {problem !== "" && (
+          <p class="refused" role="alert">
+            {problem}
+          </p>
+        )}
+        <button type="submit" class="primary">
+          Sign in
+        </button>
+      </form>
+      <p class="aside">
+        Users are those of the API. An administrator makes one on the command line:{" "}
+        <code>kapacitor user add NAME</code>
+      </p>
+    </main>
+  );
+}
+
+function wordsFor({ status, message }: Refusal): string {
+  if (status === 401) return "Name and password do not belong together.";
+  if (status === 501) return "This server has no users. Set [auth] enabled = true and add one.";
+  return `Nobody was signed in: ${message}.`;
+}

@@ -1,0 +1,179 @@
+/** The morning after: what woke whom, when somebody had it, and what would have let people sleep. */
+
+import { useEffect, useState } from "preact/hooks";
+import { get } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { clock } from "../components/format.ts";
+import { Mark } from "../components/level-icon.tsx";
+import { Asking, Stale } from "../components/loading.tsx";
+import { visible } from "../components/name.tsx";
+import { linkTo, type Place } from "../components/route.ts";
+import { WayBack } from "../components/scroll-restore.tsx";
+import { setTitle } from "../components/title.ts";
+import { changePlace } from "../components/use-route.ts";
+import type { NightAlert, NightReport, NoisyRule } from "./answers.ts";
+import { NightLanes } from "./night-lanes.tsx";
+import { NoisyRules } from "./noisy-rules.tsx";
+import { PASTS, pastOf, type Span, spanOf } from "./past.ts";
+
+const EVERY_MS = 60_000;
+
+export function MorningPage({ place }: { place: Place }) {
+  const past = pastOf(place.query.get("past"));
+  const rota = place.query.get("rota") ?? "";
+  const load = (signal: AbortSignal) =>
+    get<NightReport>(pathOf(spanOf(past, Date.now()), rota), signal);
+  const polled = usePolled(`morning ${past} ${rota}`, load, EVERY_MS);
+  const { data, at } = polled;
+  useEffect(() => {
+    setTitle("The morning after");
+  }, []);
+  const rules = useTried(data?.rules, rota);
+  if (data === undefined) return <Asking what="what woke people" refusal={polled.refusal} />;
+  const { alerts, lead, text, title } = data;
+  const isQuiet = alerts.every(({ woke }) => woke.length === 0);
+  return (
+    <>
+      <Stale polled={polled} />
+      <section class="now">
+        <WayBack page="oncall">On call</WayBack>
+        <div class="heading">
+          <h1 class={isQuiet ? "tally" : ""}>
+            {isQuiet ? (
+              <span>
+                <Mark level="OK" isNamed />
+                {title}
+              </span>
+            ) : (
+              title
+            )}
+          </h1>
+          <fieldset class="choice">
+            <legend>Look at</legend>
+            {PASTS.map(([name, words]) => (
+              <label key={name}>
+                <input
+                  type="radio"
+                  name="past"
+                  checked={name === past}
+                  onChange={() => changePlace(place, { past: name === "night" ? "" : name })}
+                />
+                <span>{words}</span>
+              </label>
+            ))}
+          </fieldset>
+          <div class="go">
+            <CopyText text={text} />
+          </div>
+        </div>
+        {lead !== "" && <p class="lead">{visible(lead)}</p>}
+        {past === "night" && !isQuiet && (
+          <NightLanes alerts={alerts} night={spanOf(past, at)} now={at} />
+        )}
+        <NoisyRules rules={rules} again={polled.again} />
+        {alerts.length > 0 && <Happened alerts={alerts} />}
+      </section>
+    </>
+  );
+}
+
+function pathOf(
+  { from, until }: Span,
+  rota: string,
+  more: Readonly<Record<string, string>> = {},
+): string {
+  const [first, last] = [from, until].map((at) => new Date(at).toISOString());
+  const query = new URLSearchParams({ from: first ?? "", until: last ?? "", ...more });
+  if (rota !== "") query.set("rota", rota);
+  return `/oncall/report?${query}`;
+}
+
+/** Asks the engine, once, to try thresholds on past data for rules that waiting would not help. This takes some seconds. */
+function useTried(rules: readonly NoisyRule[] = [], rota = ""): readonly NoisyRule[] {
+  const [tried, setTried] = useState<readonly NoisyRule[]>([]);
+  const key = rules
+    .filter(({ change }) => change === null)
+    .map(({ task }) => task)
+    .join("\n");
+  useEffect(() => {
+    if (key === "") return undefined;
+    const gone = new AbortController();
+    const now = Date.now();
+    get<NightReport>(
+      pathOf({ from: now - 1000, until: now }, rota, { tried: "true" }),
+      gone.signal,
+    ).then(
+      (report) => setTried(report.rules),
+      // The rules stay as the report had them.
+      () => {},
+    );
+    return () => gone.abort();
+  }, [key, rota]);
+  return rules.map((rule) => {
+    if (rule.change !== null) return rule;
+    return tried.find(({ task }) => task === rule.task) ?? rule;
+  });
+}
+
+const SAID_MS = 1500;
+
+function CopyText({ text }: { text: string }) {
+  const [word, setWord] = useState("Copy as text");
+  const copy = async (): Promise<void> => {
+    // Browsers offer the clipboard only to pages that came over TLS or from this machine.
+    const isDone = await navigator.clipboard?.writeText(text).then(
+      () => true,
+      () => false,
+    );
+    setWord(isDone === true ? "Copied" : "This browser copies nothing");
+    setTimeout(() => setWord("Copy as text"), SAID_MS);
+  };
+  return (
+    <button type="button" class="act" onClick={copy}>
+      {word}
+    </button>
+  );
+}
+
+/** The first one first, as in a story. */
+function Happened({ alerts }: { alerts: readonly NightAlert[] }) {
+  return (
+    <>
+      <h2 class="part">What happened</h2>
+      <ul class="lines night">
+        {alerts.toReversed().map((alert) => (
+          <li key={`${alert.topic}\n${alert.id}\n${alert.time}`}>
+            <time dateTime={alert.time}>{clock(Date.parse(alert.time))}</time>
+            <Mark level={alert.level} />
+            <span>
+              <a class="plain" href={linkTo("event", { topic: alert.topic, id: alert.id })}>
+                {visible(alert.message || alert.id)}
+              </a>
+              <small>{visible(alert.topic)}</small>
+            </span>
+            <span>
+              {visible(sentence(alert.had))}
+              <small>{visible(waysOf(alert))}</small>
+            </span>
+            <span class="pale">
+              {visible(alert.over)}
+              {alert.comment !== "" && <small>“{visible(alert.comment)}”</small>}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** `Anna by ntfy, twilio`. */
+function waysOf({ notified }: NightAlert): string {
+  const people = Map.groupBy(notified, ({ name }) => name);
+  return [...people]
+    .map(
+      ([name, ways]) => `${name} by ${[...new Set(ways.map(({ kind }) => kind))].join(", then ")}`,
+    )
+    .join("; ");
+}

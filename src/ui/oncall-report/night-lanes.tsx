@@ -1,0 +1,101 @@
+/** A night as lines: a block is the time in which somebody's phone rang and nobody had the alert. */
+
+import { clock, span } from "../components/format.ts";
+import { visible } from "../components/name.tsx";
+import type { NightAlert } from "./answers.ts";
+import type { Span } from "./past.ts";
+
+const MARK_MS = 2 * 3_600_000;
+
+interface Awake {
+  readonly from: number;
+  readonly to: number;
+}
+
+interface Lane {
+  readonly name: string;
+  readonly awake: readonly Awake[];
+}
+
+/** As wide as the length behind a block. */
+const WORDS_MS = 25 * 60_000;
+
+const hasRoom = (one: Awake, next: Awake | undefined): boolean =>
+  next === undefined || next.from - one.to > WORDS_MS;
+
+/** `now`: what nobody has yet goes on until then. */
+export function NightLanes({
+  alerts,
+  night,
+  now,
+}: {
+  alerts: readonly NightAlert[];
+  night: Span;
+  now: number;
+}) {
+  const { from, until } = night;
+  const part = (ms: number): string =>
+    `${Math.min(100, Math.max(0, (ms / (until - from)) * 100))}%`;
+  const hours = Array.from(
+    { length: Math.ceil((until - from) / MARK_MS) },
+    (_, i) => from + i * MARK_MS,
+  );
+  return (
+    // The text below says the same.
+    <figure class="lanes night-lanes" aria-hidden="true">
+      <span />
+      <div class="lane hours">
+        {hours.map((at) => (
+          <span key={at} style={{ left: part(at - from) }}>
+            {clock(at).slice(-5)}
+          </span>
+        ))}
+      </div>
+      {lanesOf(alerts, now).map(({ name, awake }) => (
+        <>
+          <span>{visible(name)}</span>
+          <div class="lane line">
+            {awake.map((one, i) => (
+              <>
+                <i
+                  class="awake"
+                  style={{ left: part(one.from - from), width: part(one.to - one.from) }}
+                />
+                {hasRoom(one, awake[i + 1]) && (
+                  <span class="took" style={{ left: part(one.to - from) }}>
+                    {span(one.to - one.from)}
+                  </span>
+                )}
+              </>
+            ))}
+          </div>
+        </>
+      ))}
+    </figure>
+  );
+}
+
+/** The lanes of people. Somebody who is awake already is not woken anew: overlapping alerts are one block. */
+export function lanesOf(alerts: readonly NightAlert[], now: number): readonly Lane[] {
+  const lanes = new Map<string, Lane & { readonly awake: Awake[] }>();
+  const woken = alerts.flatMap(({ ended, holder, notified, woke }) => {
+    const end = Date.parse(holder?.time ?? ended ?? "") || now;
+    return woke.flatMap((who) => {
+      const first = notified.find((one) => one.who === who);
+      if (first === undefined) return [];
+      const from = Date.parse(first.time);
+      return [{ who, name: first.name, from, to: Math.max(from, end) }];
+    });
+  });
+  for (const { who, name, from, to } of woken.sort((a, b) => a.from - b.from)) {
+    const lane = lanes.get(who) ?? { name, awake: [] };
+    lanes.set(who, lane);
+    const last = lane.awake.at(-1);
+    if (last === undefined || from > last.to + NEAR_MS) lane.awake.push({ from, to });
+    else lane.awake.splice(-1, 1, { from: last.from, to: Math.max(last.to, to) });
+  }
+  return [...lanes.values()];
+}
+
+/** Nobody falls asleep so soon. */
+const NEAR_MS = 60_000;

@@ -1,0 +1,84 @@
+/** Rules that wake people, each with the change that would let them sleep, and a way into the editor with it. */
+
+import { get, part } from "../api/api.ts";
+import { Problem, useAttempts } from "../components/attempt.tsx";
+import { clock, many } from "../components/format.ts";
+import { visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import { keepDraft } from "../editor/drafts.ts";
+import type { SavedTask } from "../editor/editing.ts";
+import type { NoisyRule, RuleChange } from "./answers.ts";
+
+/** More ticks say no more. */
+const TICKS_MAX = 100;
+
+export function NoisyRules({ rules, again }: { rules: readonly NoisyRule[]; again: () => void }) {
+  const { problem, attempt } = useAttempts(again);
+  if (rules.length === 0) return null;
+  return (
+    <>
+      <h2 class="part">What would let people sleep</h2>
+      <Problem text={problem} />
+      <ul class="lines cause">
+        {rules.map(({ task, woke, last, change, why }) => (
+          <li key={task}>
+            <span>
+              <a class="plain" href={linkTo("task", { id: task })}>
+                {visible(task)}
+              </a>
+              <small>
+                woke people {many(woke, "time")} in 30 days, last at {clock(Date.parse(last))}
+              </small>
+            </span>
+            {change === null ? (
+              <span class="pale">{visible(why)}</span>
+            ) : (
+              <Spared {...{ change, why }} />
+            )}
+            {change?.edit == null ? (
+              <span />
+            ) : (
+              <button
+                type="button"
+                class="act"
+                onClick={() =>
+                  attempt(`${task} cannot be changed here`, () => openWith(task, change.edit))
+                }
+              >
+                Try it
+              </button>
+            )}
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+/** A tick for each alert that woke somebody; red ones would have done so all the same. */
+function Spared({ change: { leaves, of, words }, why }: { change: RuleChange; why: string }) {
+  const shown = Math.min(of, TICKS_MAX);
+  const stays = Math.round((leaves / of) * shown);
+  return (
+    <span>
+      <span class="ticks" aria-hidden="true">
+        {Array.from({ length: shown }, (_, i) => (
+          <i key={String(i)} class={i < stays ? "stays" : ""} />
+        ))}
+      </span>
+      <b>{words}</b> leaves {leaves === 0 ? "none" : leaves} of {of}
+      {why !== "" && <small>{visible(why)}</small>}
+    </span>
+  );
+}
+
+/** The change is a draft in the editor, where the engine tries it before anybody saves it. */
+async function openWith(id: string, edit: RuleChange["edit"]): Promise<void> {
+  const opened = await get<SavedTask>(`/tasks/${part(id)}?script-format=raw`);
+  const { script, vars } = opened;
+  if (edit !== null) {
+    const text = script.slice(0, edit.from) + edit.text + script.slice(edit.to);
+    keepDraft(id, { text, vars, opened });
+  }
+  location.hash = linkTo("editor", { id });
+}

@@ -1,0 +1,60 @@
+/** The first minutes of an alert at night: the ways by which it notifies a person, in their order. */
+
+import { span } from "../components/format.ts";
+import { Sign, type SignName } from "../components/level-icon.tsx";
+import { visible } from "../components/name.tsx";
+import type { Way } from "../oncall/answers.ts";
+import { wayTitle } from "../oncall/way-words.ts";
+import { afterMs } from "./draft.ts";
+import type { Tested } from "./use-tests.ts";
+
+interface Props {
+  readonly ways: readonly Way[];
+  /** Results of tests. */
+  readonly tests: ReadonlyMap<Way, Tested>;
+  /** The time after which the next person is notified, ms; `undefined` when nobody is. */
+  readonly nextMs: number | undefined;
+}
+
+interface Step {
+  /** ms after the alert. */
+  readonly at: number;
+  readonly word: string;
+  readonly sign: SignName;
+}
+
+/** A step that follows at once still has room for its word. */
+const LEAST = 1;
+
+export function Ladder({ ways, tests, nextMs }: Props) {
+  const seen = Map.groupBy(ways, afterMs);
+  const steps: readonly Step[] = [...seen]
+    .map(([at, all]): Step => {
+      const signs = all.map((way) => tests.get(way)?.sign ?? "waiting");
+      const sign = signs.find((one) => one !== "told") ?? "told";
+      return {
+        at,
+        word: all.map(wayTitle).join(", "),
+        sign: signs.includes("refused") ? "refused" : sign,
+      };
+    })
+    .concat(nextMs === undefined ? [] : [{ at: nextMs, word: "The next person", sign: "moved" }])
+    .toSorted((a, b) => a.at - b.at);
+  if (steps.length === 0) return null;
+  return (
+    <ol class="ladder" aria-label="The first minutes of an alert">
+      {steps.map(({ at, word, sign }, i) => {
+        const minutes = ((steps[i + 1]?.at ?? at) - at) / 60_000;
+        return (
+          <li key={`${at} ${word}`} style={{ flexGrow: Math.max(LEAST, minutes) }}>
+            <time>{at === 0 ? "at once" : span(at)}</time>
+            <Sign name={sign} />
+            <span class={sign === "refused" ? "refused" : sign === "moved" ? "faint" : ""}>
+              {visible(word)}
+            </span>
+          </li>
+        );
+      })}
+    </ol>
+  );
+}

@@ -1,0 +1,138 @@
+/** The meaning of a rota for the next four weeks: drawn, and in words where it matters. */
+
+import { listed } from "../acks/holder.ts";
+import { many } from "../components/format.ts";
+import { Sign } from "../components/level-icon.tsx";
+import { visible } from "../components/name.tsx";
+import {
+  nameOf,
+  type Person,
+  type Rota,
+  type RotaDefinition,
+  type Turn,
+} from "../oncall/answers.ts";
+import { type Calendar, isLeftOut, lanesOf } from "../oncall/calendar.ts";
+import { DayHeads, Weeks } from "../oncall/weeks.tsx";
+import { longTime, shortTime } from "../oncall/zone.ts";
+import { differenceOf } from "./draft.ts";
+import { UNNAMED } from "./use-preview.ts";
+
+/** People who are named; more are counted. */
+const NAMES_MAX = 5;
+
+interface Props {
+  readonly definition: RotaDefinition;
+  readonly turns: readonly Turn[];
+  /** As it is saved; absent: it is new. */
+  readonly saved: Rota | undefined;
+  readonly people: readonly Person[];
+  readonly calendar: Calendar;
+  readonly mayChange: boolean;
+  /** The present text has other turns, or none. */
+  readonly isOld: boolean;
+}
+
+export function Meaning({ definition, turns, saved, people, calendar, mayChange, isOld }: Props) {
+  const { zone, now } = calendar;
+  const id = definition.id || UNNAMED;
+  // A new rota begins when the server answers.
+  const current = turns.find((one) => one.until > now && (saved !== undefined || one.who !== ""));
+  const next = turns.find(({ from, who }) => from > now && who !== current?.who);
+  const name = (who: string): string => (who === "" ? "nobody" : nameOf(people, who));
+  return (
+    <section class={isOld ? "meaning stale" : "meaning"} aria-label="The next four weeks">
+      <div class="rotas">
+        <div class="day-heads" aria-hidden="true">
+          <span />
+          <DayHeads calendar={calendar} />
+          <span hidden />
+        </div>
+        <div class="rota">
+          {current !== undefined && (
+            <p class="first">
+              <b class={current.who === "" ? "closed" : ""}>{visible(name(current.who))}</b>
+              <small>
+                now
+                {next !== undefined &&
+                  `, until ${shortTime(zone, next.from)}, then ${visible(name(next.who))}`}
+              </small>
+            </p>
+          )}
+          <Weeks
+            lanes={lanesOf({ ...definition, id, turns })}
+            {...{ calendar, people }}
+            name={definition.id}
+          />
+        </div>
+      </div>
+      {!isOld && (
+        <>
+          <Gaps {...{ id, turns, definition, calendar }} />
+          {mayChange && <Difference {...{ turns, saved, people, calendar }} />}
+        </>
+      )}
+    </section>
+  );
+}
+
+interface GapsProps {
+  readonly id: string;
+  readonly turns: readonly Turn[];
+  readonly definition: RotaDefinition;
+  readonly calendar: Calendar;
+}
+
+function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
+  const coming = turns.filter(({ who, until }) => who === "" && until > now);
+  const gaps = coming.filter((turn) => !isLeftOut(id, turn));
+  const [first] = gaps;
+  return (
+    <>
+      {definition.hours !== undefined && definition.rest === undefined && (
+        <p class="fault" role="status">
+          <Sign name="held" />
+          <span>
+            <strong>Outside these hours nobody is on call.</strong> A handler can name another one
+            for them, as in <code>otherwise: ops</code>.
+          </span>
+        </p>
+      )}
+      {first !== undefined && (
+        <p class="fault" role="status">
+          <Sign name="refused" />
+          <span>
+            <strong class="refused">
+              Nobody is on call from {longTime(zone, Math.max(first.from, now))}, to{" "}
+              {longTime(zone, first.until)}
+              {gaps.length > 1 && `, and ${many(gaps.length - 1, "more time")}`}:
+            </strong>{" "}
+            {visible(first.gap)}.
+          </span>
+        </p>
+      )}
+    </>
+  );
+}
+
+function Difference(props: Pick<Props, "turns" | "saved" | "people" | "calendar">) {
+  const { turns, saved, people, calendar } = props;
+  if (saved === undefined) return null;
+  const difference = differenceOf(saved.turns, turns, calendar.now);
+  if (difference === undefined) {
+    return (
+      <p class="rota-changes" role="status">
+        Every turn stays as it is.
+      </p>
+    );
+  }
+  const { from, who } = difference;
+  const names = who.slice(0, NAMES_MAX).map((id) => nameOf(people, id));
+  const more = who.length - names.length;
+  const all = more === 0 ? names : [...names, many(more, "other person", "other people")];
+  const since = from <= calendar.now ? "at once" : `from ${longTime(calendar.zone, from)} on`;
+  return (
+    <p class="rota-changes" role="status">
+      <b>Turns change {since}</b>, for {visible(listed(all))}.
+    </p>
+  );
+}

@@ -1,0 +1,70 @@
+/** Lists the handlers that notify the people of a rota, with their times. */
+
+import { get } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import type { Definition } from "../components/commands.ts";
+import { Name, visible } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import { stepWords } from "../handlers/draft.ts";
+
+const EVERY_MS = 10_000;
+
+const load = async (signal: AbortSignal): Promise<readonly Definition[]> =>
+  (await get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers", signal)).handlers;
+
+/** Handlers that notify whoever is on call. */
+export function useCallers(): readonly Definition[] | undefined {
+  const { data } = usePolled("callers", load, EVERY_MS);
+  return data?.filter(({ kind }) => kind === "oncall");
+}
+
+export const optionOf = ({ options }: Definition, name: string): string => {
+  const value = options?.[name];
+  return typeof value === "string" ? value : "";
+};
+
+export function Callers({ rota, mayChange }: { rota: string; mayChange: boolean }) {
+  const all = useCallers();
+  if (all === undefined) return null;
+  const own = all.filter((one) => optionOf(one, "rota") === rota);
+  return (
+    <>
+      <h2 class="part">Who is notified when</h2>
+      {own.length === 0 && (
+        <p class="aside lonely">
+          No handler notifies this rota yet. A handler of kind <code>oncall</code> does.{" "}
+          {mayChange && (
+            <a class="link" href={`#handlers?topic=&rota=${encodeURIComponent(rota)}`}>
+              New handler
+            </a>
+          )}
+        </p>
+      )}
+      <ul class="lines callers">
+        {own.map((one) => (
+          <li key={`${one.topic} ${one.id}`}>
+            <b>
+              <Name>{one.topic}</Name>
+            </b>
+            <span>{visible(wordsOf(one))}</span>
+            {mayChange && (
+              <a class="link" href={linkTo("handlers", { topic: one.topic, id: one.id })}>
+                Edit<span class="unseen"> {visible(one.id)}</span>
+              </a>
+            )}
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function wordsOf(one: Definition): string {
+  const [next, otherwise] = [optionOf(one, "next"), optionOf(one, "otherwise")];
+  const steps = stepWords(one);
+  return [
+    `Whoever is on call ${steps === "" ? "at once" : steps}`,
+    next === "" ? "nobody else" : `the next person ${next} later, and so on`,
+    ...(otherwise === "" ? [] : [`${otherwise} when nobody is left`]),
+  ].join("; ");
+}

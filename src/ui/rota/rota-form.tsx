@@ -1,0 +1,264 @@
+/** The form of a rota is the sentence that it means. */
+
+import type { ComponentChildren } from "preact";
+import { WEEKDAYS } from "#oncall/handoff-rule.ts";
+import { visible } from "../components/name.tsx";
+import { nameOf, type Person, type RotaDefinition } from "../oncall/answers.ts";
+import { FieldFault, type Refused } from "../oncall/forms/field-fault.tsx";
+import { ownZone } from "../oncall/zone.ts";
+import { type Draft, WORK_HOURS } from "./draft.ts";
+
+interface Props {
+  readonly draft: Draft;
+  readonly change: (more: Partial<Draft>) => void;
+  readonly people: readonly Person[];
+  readonly rotas: readonly RotaDefinition[];
+  readonly refused: Refused | undefined;
+}
+
+export function Sentence(props: Props) {
+  const { draft, change, rotas, refused } = props;
+  const others = rotas.filter(({ id }) => id !== draft.id);
+  return (
+    <div class="rota-sentence">
+      <Order {...props} />
+      <Turns {...props} />
+      <div>
+        <Choice name="hours" legend="Hours">
+          {[
+            ["", "day and night"],
+            [WORK_HOURS, "Monday to Friday, 08:00 to 18:00"],
+          ].map(([hours = "", words]) => (
+            <Option
+              key={hours}
+              name="hours"
+              isChosen={draft.hours === hours}
+              choose={() => change({ hours })}
+            >
+              {words}
+            </Option>
+          ))}
+          <Option
+            name="hours"
+            isChosen={draft.hours !== "" && draft.hours !== WORK_HOURS}
+            choose={() => change({ hours: "mon-fri 09:00-17:00, sat 10:00-14:00" })}
+          >
+            other hours
+          </Option>
+        </Choice>
+        {draft.hours !== "" && draft.hours !== WORK_HOURS && (
+          <label>
+            <span class="unseen">Hours</span>
+            <input
+              class="field other-hours"
+              value={draft.hours}
+              spellcheck={false}
+              onInput={({ currentTarget }) => change({ hours: currentTarget.value || " " })}
+            />
+          </label>
+        )}
+        {draft.hours !== "" && (
+          <label>
+            and at other times it is{" "}
+            <select
+              class="field"
+              value={draft.rest}
+              onChange={({ currentTarget }) => change({ rest: currentTarget.value })}
+            >
+              <option value="">nobody</option>
+              {others.map(({ id }) => (
+                <option key={id} value={id}>
+                  the rota {visible(id)}
+                </option>
+              ))}
+            </select>
+          </label>
+        )}
+        <FieldFault refused={refused} of={["hours", "rest"]} />
+      </div>
+    </div>
+  );
+}
+
+/** The people who take turns, in their order. */
+function Order({ draft, change, people, refused }: Props) {
+  const chosen = draft.people;
+  const others = people.filter(({ id }) => !chosen.includes(id));
+  const swapped = (at: number): readonly string[] =>
+    chosen.toSpliced(at - 1, 2, chosen[at] ?? "", chosen[at - 1] ?? "");
+  return (
+    <div>
+      <ol class="order" aria-label="People in their order">
+        {chosen.map((id, at) => {
+          const name = visible(nameOf(people, id));
+          return (
+            <li key={id}>
+              <span class="cut">{name}</span>
+              {at > 0 && (
+                <button
+                  type="button"
+                  aria-label={`${name} earlier`}
+                  onClick={() => change({ people: swapped(at) })}
+                >
+                  ←
+                </button>
+              )}
+              <button
+                type="button"
+                aria-label={`Without ${name}`}
+                onClick={() => change({ people: chosen.toSpliced(at, 1) })}
+              >
+                ×
+              </button>
+            </li>
+          );
+        })}
+      </ol>
+      {others.length > 0 && (
+        <label>
+          <span class="unseen">Add somebody</span>
+          <select
+            class="field"
+            value=""
+            onChange={({ currentTarget: { value } }) =>
+              value !== "" && change({ people: [...chosen, value] })
+            }
+          >
+            <option value="">{chosen.length === 0 ? "Who takes turns?" : "Add …"}</option>
+            {others.map(({ id, name }) => (
+              <option key={id} value={id}>
+                {visible(name)}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+      {people.length === 0 && (
+        <a class="act" href="#person">
+          New person
+        </a>
+      )}
+      <FieldFault refused={refused && { ...refused, at: undefined }} of={["people"]} />
+    </div>
+  );
+}
+
+const LENGTHS = [
+  [0, "a day"],
+  [1, "a week"],
+  [2, "two weeks"],
+] as const;
+
+function Turns({ draft, change, rotas, refused }: Props) {
+  const known = LENGTHS.some(([weeks]) => weeks === draft.weeks);
+  const lengths = known ? LENGTHS : [...LENGTHS, [draft.weeks, `${draft.weeks} weeks`] as const];
+  return (
+    <div>
+      {draft.people.length === 1 ? "takes" : "take"} turns of
+      <Choice name="length" legend="Length">
+        {lengths.map(([weeks, words]) => (
+          <Option
+            key={weeks}
+            name="length"
+            isChosen={draft.weeks === weeks}
+            choose={() => change({ weeks })}
+          >
+            {words}
+          </Option>
+        ))}
+      </Choice>
+      {draft.weeks > 0 && (
+        <label>
+          from{" "}
+          <select
+            class="field"
+            value={draft.weekday}
+            onChange={({ currentTarget }) => change({ weekday: Number(currentTarget.value) })}
+          >
+            {WEEKDAYS.map((day, at) => (
+              <option key={day} value={at}>
+                {day[0]?.toUpperCase()}
+                {day.slice(1)}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+      <label>
+        at{" "}
+        <input
+          class="field"
+          type="time"
+          value={draft.time}
+          required
+          onInput={({ currentTarget: { value } }) => value !== "" && change({ time: value })}
+        />
+      </label>
+      <ZoneField
+        zone={draft.zone}
+        near={rotas.map(({ zone }) => zone)}
+        choose={(zone) => change({ zone })}
+      >
+        in{" "}
+      </ZoneField>
+      <FieldFault refused={refused} of={["turn", "zone"]} />
+    </div>
+  );
+}
+
+interface ZoneProps {
+  readonly zone: string;
+  /** Zones that are used already stand first. */
+  readonly near: readonly string[];
+  readonly choose: (zone: string) => void;
+  readonly children: ComponentChildren;
+}
+
+export function ZoneField({ zone, near, choose, children }: ZoneProps) {
+  const first = [...new Set([zone, ownZone(), ...near, "UTC"])];
+  const others = Intl.supportedValuesOf("timeZone").filter((one) => !first.includes(one));
+  const options = (zones: readonly string[]) =>
+    zones.map((one) => (
+      <option key={one} value={one}>
+        {one.replaceAll("_", " ")}
+      </option>
+    ));
+  return (
+    <label>
+      {children}
+      <select
+        class="field"
+        value={zone}
+        onChange={({ currentTarget }) => choose(currentTarget.value)}
+      >
+        <optgroup label="In use">{options(first)}</optgroup>
+        <optgroup label="All">{options(others)}</optgroup>
+      </select>
+    </label>
+  );
+}
+
+function Choice(props: { name: string; legend: string; children: ComponentChildren }) {
+  return (
+    <fieldset class="choice">
+      <legend class="unseen">{props.legend}</legend>
+      {props.children}
+    </fieldset>
+  );
+}
+
+interface OptionProps {
+  readonly name: string;
+  readonly isChosen: boolean;
+  readonly choose: () => void;
+  readonly children: ComponentChildren;
+}
+
+function Option({ name, isChosen, choose, children }: OptionProps) {
+  return (
+    <label>
+      <input type="radio" name={name} checked={isChosen} onChange={choose} />
+      <span>{children}</span>
+    </label>
+  );
+}

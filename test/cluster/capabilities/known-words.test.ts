@@ -1,0 +1,102 @@
+import { expect, test } from "bun:test";
+import type { HandlerSpec } from "#alert/handler.ts";
+import { handlerWords } from "#alert/required-capabilities.ts";
+import { KNOWN_WITH_ZONES, NEW_WORDS } from "#cluster/capabilities/capabilities.ts";
+import {
+  rolesWithWords,
+  splitWords,
+  wordsProblem,
+} from "#cluster/capabilities/peer-capabilities.ts";
+import type { MemberView } from "#cluster/ports.ts";
+import { unknownWords } from "#health/doctor/missing-capabilities.ts";
+import { memberId } from "#test/cluster/rpc/fake-network.ts";
+
+const member = (n: number, words: number): MemberView => ({
+  id: memberId(n),
+  gossipAddress: "",
+  rpcAddress: "",
+  apiAddress: `host${n}:9092`,
+  roles: [],
+  words,
+  status: "alive",
+  joined: n,
+  redundancy: 0,
+  crashEvidence: false,
+});
+
+const handler = (more: Partial<HandlerSpec>): HandlerSpec => ({
+  id: "h",
+  topic: "t",
+  kind: "post",
+  match: "",
+  options: null,
+  ...more,
+});
+
+test("a member tells how many new words it knows as a role", () => {
+  const roles = rolesWithWords(["worker"]);
+  expect(splitWords(roles, true)).toEqual({ roles: ["worker"], words: NEW_WORDS.length });
+  // As long as members of all releases take it.
+  expect(Math.max(...roles.map(({ length }) => length))).toBeLessThan(32);
+});
+
+test("members of releases that tell nothing know what these releases knew", () => {
+  expect(splitWords(["worker"], false)).toEqual({ roles: ["worker"], words: 0 });
+  expect(splitWords(["worker"], true)).toEqual({ roles: ["worker"], words: KNOWN_WITH_ZONES });
+  // Lines never move: members compare their number.
+  expect(NEW_WORDS[KNOWN_WITH_ZONES - 1]).toBe("node swarmAutoscale");
+  expect(NEW_WORDS[0]).toBe("handler alertmanager");
+});
+
+test("a member that says nonsense is taken to know nothing", () => {
+  expect(splitWords(["worker", "knows=x"], true).words).toBe(0);
+});
+
+test("the member that does not know a word is named, with the word", () => {
+  const members = [member(1, NEW_WORDS.length), member(2, 3), member(3, 0)];
+  const problem = (spec: HandlerSpec): string | undefined =>
+    wordsProblem(members, () => handlerWords(spec));
+  expect(problem(handler({}))).toBeUndefined();
+  expect(problem(handler({ kind: "mattermost" }))).toBe(
+    `member ${memberId(2)} (host2:9092) does not know handler mattermost; upgrade all members first`,
+  );
+  expect(problem(handler({ kind: "jsm" }))).toContain(memberId(3));
+  expect(problem(handler({ group: {} }))).toContain("handler-key group");
+  expect(problem(handler({ kind: "telegram", options: { "Message-Thread-ID": 1 } }))).toContain(
+    "handler telegram Message-Thread-ID",
+  );
+});
+
+test.each([
+  [`"used" > 80`, true],
+  [`changed() AND ("host" == 'a' OR "ok")`, true],
+  [`"host" == 'a' AND level() >= WARNING AND hour(now()) < 6`, false],
+  // Holds for no event, whoever looks.
+  ["level() == 'CRITICAL'", false],
+])("only members that see fields send for %s where it needs them: %p", (match, isNew) => {
+  const problem = wordsProblem([member(2, KNOWN_WITH_ZONES)], () =>
+    handlerWords(handler({ match })),
+  );
+  expect(problem?.includes("does not know match on fields") ?? false).toBe(isNew);
+});
+
+test("nobody is asked what a definition says while all members know everything", () => {
+  const unasked = (): readonly string[] => {
+    throw new Error("asked");
+  };
+  expect(wordsProblem([member(1, NEW_WORDS.length)], unasked)).toBeUndefined();
+});
+
+test("a check-up names what a member does not understand", () => {
+  const defined = () =>
+    ["a", "b"].map((id) => ({
+      name: `handler t/${id}`,
+      words: handlerWords(handler({ id, kind: "ntfy" })),
+    }));
+  const [found, ...others] = unknownWords([member(1, NEW_WORDS.length), member(2, 0)], defined);
+  expect(others).toEqual([]);
+  expect(found).toMatchObject({
+    to: "host2:9092",
+    problem: "it does not know handler ntfy (handler t/a, handler t/b)",
+  });
+});

@@ -1,0 +1,356 @@
+/** Records of a made-up kind on all members: the kind is one declaration, as any other would be. */
+
+import { describe, expect, test } from "bun:test";
+import { pushShared } from "#cluster/calls/push-shared.ts";
+import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { type LogEntry, logTo } from "#lib/log.ts";
+import { SeededRandom } from "#lib/random.ts";
+import { type SharedChange, sharedRecord } from "#lib/shared-records.ts";
+import { MemoryStore } from "#storage/memory.ts";
+import {
+  type FakeMember,
+  FakeNetwork,
+  memberId,
+  promises,
+} from "#test/cluster/rpc/fake-network.ts";
+
+interface Boat {
+  readonly id: string;
+  readonly crew: number;
+}
+
+function textOf(input: unknown): string {
+  if (typeof input !== "string") throw new Error("a text is missing");
+  return input;
+}
+
+const boats = sharedRecord<Boat>({
+  name: "boat",
+  idOf: ({ id }) => id,
+  decode: ({ id, crew = 0 }) => ({ id: textOf(id), crew: Number(crew) }),
+  countMax: 3,
+  lengthMax: 100,
+});
+
+/** The same kind of record in a later release, which has one more field. */
+const paintedBoats = sharedRecord<Boat & { readonly colour: string }>({
+  ...boats,
+  encode: (boat) => boat,
+  decode: (fields) => ({ ...boats.decode(fields), colour: String(fields["colour"] ?? "") }),
+});
+
+const DAY = 24 * 60 * 60 * 1000;
+
+class Site {
+  readonly member: FakeMember;
+  readonly store: MemoryStore;
+  readonly shared: SharedRecords;
+  readonly log: LogEntry[] = [];
+  readonly changes: SharedChange<Boat>[] = [];
+
+  constructor(
+    member: FakeMember,
+    clock: VirtualClock,
+    store = new MemoryStore(),
+    fullSyncMs = 60_000,
+  ) {
+    this.member = member;
+    this.store = store;
+    const log = logTo((entry) => this.log.push(entry));
+    const base = { clock, random: new SeededRandom(1), log, store, rpc: member };
+    this.shared = new SharedRecords({ ...base, membership: member }, { fullSyncMs });
+    this.shared.open();
+  }
+
+  boats() {
+    const table = this.shared.of(boats);
+    table.onChange((changes) => void this.changes.push(...changes));
+    return table;
+  }
+}
+
+/** `aheadMs`: how far the clock of each member is ahead. */
+function membersWith(...aheadMs: readonly number[]) {
+  const network = new FakeNetwork();
+  const clocks = aheadMs.map((ms) => new VirtualClock({ ms: 100 * DAY + ms, ns: 0 }));
+  const sites = clocks.map((clock, i) => new Site(network.add(i + 1), clock));
+  const all = sites.map((_, i) => i + 1);
+  for (const { member } of sites) member.join("cluster", all);
+  const advance = async (ms: number): Promise<void> => {
+    for (const clock of clocks) clock.advance(ms);
+    await promises();
+  };
+  const link = async (): Promise<void> => {
+    for (const [i, a] of sites.entries())
+      for (const b of sites.slice(i + 1)) network.link(a.member, b.member);
+    for (let i = 0; i < 5; i++) await advance(1);
+  };
+  const site = (n: number): Site => {
+    const found = sites[n - 1];
+    if (found === undefined) throw new Error(`no site ${n}`);
+    return found;
+  };
+  /** The member as it starts again with its disk. */
+  const restart = (n: number): Site => {
+    const { store, shared } = site(n);
+    void shared.close();
+    const member = network.add(n);
+    member.join("cluster", all);
+    const clock = clocks[n - 1] ?? new VirtualClock();
+    sites[n - 1] = new Site(member, clock, store);
+    return site(n);
+  };
+  return { site, advance, link, restart };
+}
+
+const ark: Boat = { id: "ark", crew: 8 };
+
+describe("an edit", () => {
+  test("is on all members, which are told of it, and on disk", async () => {
+    const { site, restart } = membersWith(0, 0, 0);
+    const [a, b] = [site(1).boats(), site(2).boats()];
+    const saved = await a.put(ark);
+    expect(await saved.everywhere()).toEqual([]);
+    expect([a.get("ark"), b.get("ark"), b.list(), b.size]).toEqual([ark, ark, [ark], 1]);
+    expect(site(2).changes).toEqual([{ id: "ark", now: ark, before: undefined }]);
+    expect(site(1).changes).toEqual(site(2).changes);
+    // Opened after it came.
+    expect(site(3).boats().list()).toEqual([ark]);
+    expect(restart(2).boats().list()).toEqual([ark]);
+  });
+
+  test("names the members that are there and have not got it", async () => {
+    const { site, link, advance } = membersWith(0, 0, 0);
+    const [a, c] = [site(1).boats(), site(3).boats()];
+    site(3).member.reachable = false;
+    expect(await (await a.put(ark)).everywhere()).toEqual(["host3:9092"]);
+    site(3).member.reachable = true;
+    await link();
+    expect(c.list()).toEqual([ark]);
+    // One that does not answer is waited for two seconds.
+    site(2)
+      .shared.of(sharedRecord({ ...boats, name: "other" }))
+      .onChange(() => new Promise(() => {}));
+    const others = site(1).shared.of(sharedRecord({ ...boats, name: "other" }));
+    const late = await others.put(ark);
+    await promises();
+    await advance(2000);
+    expect(await late.everywhere()).toEqual(["host2:9092"]);
+  });
+
+  test("that is made later wins, whichever member made more of them", async () => {
+    const { site, advance, link } = membersWith(0, 0);
+    const [a, b] = [site(1).boats(), site(2).boats()];
+    site(1).member.reachable = false;
+    for (const crew of [1, 2, 3]) await a.put({ id: "ark", crew });
+    await advance(5);
+    await b.put({ id: "ark", crew: 9 });
+    site(1).member.reachable = true;
+    await link();
+    expect([a.get("ark"), b.get("ark")]).toEqual([
+      { id: "ark", crew: 9 },
+      { id: "ark", crew: 9 },
+    ]);
+  });
+
+  test("wins over what it replaces, though that was made by a clock that is a year ahead", async () => {
+    const { site } = membersWith(0, 365 * DAY);
+    const [a, b] = [site(1).boats(), site(2).boats()];
+    await (await b.put(ark)).everywhere();
+    await (await a.put({ ...ark, crew: 2 })).everywhere();
+    await Promise.all([a.put({ ...ark, crew: 3 }), a.put({ ...ark, crew: 4 })]);
+    await promises();
+    expect([a.get("ark")?.crew, b.get("ark")?.crew]).toEqual([4, 4]);
+    expect(site(1).shared.digest).toBe(site(2).shared.digest);
+  });
+
+  test("is refused in one line when it is too much", async () => {
+    const { site } = membersWith(0);
+    const a = site(1).boats();
+    for (const id of ["a", "b", "c"]) await a.put({ id, crew: 1 });
+    expect(a.put({ id: "d", crew: 1 })).rejects.toThrow("there are already 3 records");
+    await a.put({ id: "a", crew: 2 });
+    await a.delete("b");
+    await a.put({ id: "d", crew: 1 });
+    const long = a.put({ id: "d".repeat(101), crew: 1 });
+    expect(long).rejects.toThrow("there are already 3");
+    await a.delete("d");
+    expect(a.put({ id: "d".repeat(101), crew: 1 })).rejects.toThrow("at most 100 are kept");
+    expect(a.put({ id: "", crew: 1 })).rejects.toThrow("1 to 1000 characters");
+    expect(a.list().map(({ id }) => id)).toEqual(["a", "c"]);
+  });
+});
+
+describe("a deletion", () => {
+  test("holds against a member that was away", async () => {
+    const { site, link } = membersWith(0, 0);
+    const [a, b] = [site(1).boats(), site(2).boats()];
+    await (await a.put(ark)).everywhere();
+    site(2).member.reachable = false;
+    await a.delete("ark");
+    await a.delete("ark");
+    site(2).member.reachable = true;
+    await link();
+    expect([a.list(), b.list()]).toEqual([[], []]);
+    expect(site(2).changes.at(-1)).toEqual({ id: "ark", now: undefined, before: ark });
+  });
+
+  test("holds against a member that was away for longer than it is remembered", async () => {
+    const { site, link, advance, restart } = membersWith(0, 0);
+    const a = site(1).boats();
+    await link();
+    await (await a.put(ark)).everywhere();
+    site(2).member.reachable = false;
+    await a.delete("ark");
+    await a.put({ id: "new", crew: 1 });
+    await advance(8 * DAY);
+    const back = restart(2).boats();
+    expect(back.list()).toEqual([ark]);
+    await link();
+    expect([a.list(), back.list()]).toEqual(Array(2).fill([{ id: "new", crew: 1 }]));
+  });
+
+  test("does not take what one member made while all others were away for that long", async () => {
+    const { site, link, advance, restart } = membersWith(0, 0);
+    const a = site(1).boats();
+    await link();
+    site(2).member.reachable = false;
+    await a.put(ark);
+    await advance(8 * DAY);
+    const [again, back] = [restart(1).boats(), restart(2).boats()];
+    await link();
+    expect([again.list(), back.list()]).toEqual([[ark], [ark]]);
+  });
+});
+
+describe("a member that joins", () => {
+  test("takes the cluster's, gives what only it has, and keeps all when it is removed", async () => {
+    const [clock, network] = [new VirtualClock({ ms: 100 * DAY, ns: 0 }), new FakeNetwork()];
+    const [a, b] = [1, 2].map((n) => new Site(network.add(n), clock));
+    if (a === undefined || b === undefined) throw new Error("no members");
+    a.member.join("cluster", [1]);
+    const [ours, theirs] = [a.boats(), b.boats()];
+    await ours.put(ark);
+    clock.advance(5);
+    await theirs.put({ ...ark, crew: 1 });
+    await theirs.put({ id: "own", crew: 2 });
+    for (const { member } of [a, b]) member.join("cluster", [1, 2]);
+    const isEqual = a.shared.untilEqual(b.member.id, 1000);
+    for (let i = 0; i < 5; i++) {
+      await promises();
+      clock.advance(50);
+    }
+    expect(await isEqual).toBe(true);
+    expect([ours.list(), theirs.list()]).toEqual(Array(2).fill([ark, { id: "own", crew: 2 }]));
+    b.member.join("other", [2]);
+    await promises();
+    expect(theirs.size).toBe(2);
+  });
+
+  test("is equal at once although the other has not yet forgotten an old deletion", async () => {
+    const [clock, network] = [new VirtualClock({ ms: 100 * DAY, ns: 0 }), new FakeNetwork()];
+    const sites = [1, 2].map((n) => new Site(network.add(n), clock, undefined, 30 * DAY));
+    const [a, b] = sites;
+    if (a === undefined || b === undefined) throw new Error("no members");
+    const boats = a.boats();
+    await boats.put(ark);
+    await boats.delete("ark");
+    expect(a.shared.digest).not.toBe("0");
+    clock.advance(8 * DAY);
+    for (const { member } of sites) member.join("cluster", [1, 2]);
+    expect(await a.shared.untilEqual(b.member.id, 1)).toBe(true);
+    expect(a.shared.digest).toBe("0");
+  });
+});
+
+describe("a member of another release", () => {
+  test("that does not know the kind keeps its records for others", async () => {
+    const { site, link, restart } = membersWith(0, 0, 0);
+    const a = site(1).boats();
+    site(3).member.reachable = false;
+    await (await a.put(ark)).everywhere();
+    site(1).member.reachable = false;
+    restart(2);
+    site(3).member.reachable = true;
+    const c = site(3).boats();
+    await link();
+    expect(c.list()).toEqual([ark]);
+  });
+
+  test("that knows no shared records at all disturbs nobody, and has them after its upgrade", async () => {
+    const { site, link, advance, restart } = membersWith(0, 0);
+    for (const call of ["push-shared", "sync-shared"]) site(2).member.lacks.add(call);
+    await link();
+    const a = site(1).boats();
+    expect(await (await a.put(ark)).everywhere()).toEqual(["host2:9092"]);
+    expect(await site(1).shared.untilEqual(memberId(2), 1000)).toBe(true);
+    const counters = site(1).shared.counters();
+    expect(Object.keys(counters).filter((name) => name.endsWith("_failed"))).toEqual([]);
+    // The upgraded member has no deletions to report, however long it was without the records.
+    for (let day = 0; day < 10; day++) await advance(DAY);
+    const [again, upgraded] = [restart(1).boats(), restart(2).boats()];
+    await link();
+    expect([again.list(), upgraded.list()]).toEqual([[ark], [ark]]);
+  });
+
+  test("that knows fewer fields keeps the others when it changes a record", async () => {
+    const { site } = membersWith(0, 0);
+    const [old, later] = [site(1).boats(), site(2).shared.of(paintedBoats)];
+    await (await later.put({ ...ark, colour: "red" })).everywhere();
+    await (await old.put({ ...ark, crew: 2 })).everywhere();
+    expect(later.get("ark")).toEqual({ id: "ark", crew: 2, colour: "red" });
+  });
+
+  test("whose records cannot be read here harms no other record", async () => {
+    const { site } = membersWith(0, 0);
+    const strange = site(1).shared.of(
+      sharedRecord({
+        name: "boat",
+        idOf: ({ n }: { n: unknown }) => String(n),
+        decode: ({ n }) => ({ n }),
+      }),
+    );
+    const b = site(2).boats();
+    await (await strange.put({ n: 5 })).everywhere();
+    expect(b.list()).toEqual([]);
+    const { fields } = site(2).log.find(({ level }) => level === "warn") ?? {};
+    expect(fields).toMatchObject({ kind: "boat", id: "5", err: "a text is missing" });
+    await (await b.put(ark)).everywhere();
+    expect([b.list(), strange.size]).toEqual([[ark], 1]);
+  });
+});
+
+test("a listener that fails is logged, and what it was told of holds", async () => {
+  const { site } = membersWith(0, 0);
+  const [a, b] = [site(1).boats(), site(2).boats()];
+  b.onChange(() => {
+    throw new Error("cannot follow");
+  });
+  expect(await (await a.put(ark)).everywhere()).toEqual([]);
+  expect(b.list()).toEqual([ark]);
+  const { fields } = site(2).log.find(({ level }) => level === "error") ?? {};
+  expect(fields).toMatchObject({ kind: "boat", err: "cannot follow" });
+});
+
+test("a kind is opened once, under a name that can be a key", () => {
+  const { site } = membersWith(0);
+  site(1).boats();
+  expect(() => site(1).boats()).toThrow("open already");
+  for (const name of ["", "Boat", "a/b", "1"]) {
+    expect(() => sharedRecord({ ...boats, name })).toThrow("no name of a kind");
+  }
+});
+
+describe("what is no shared record is refused", () => {
+  const edit = [1, memberId(1), 5];
+  test.each([
+    ["a key without a kind", [["ark", {}, ...edit]]],
+    ["a key without an ID", [["boat/", {}, ...edit]]],
+    ["a key that is too long", [[`boat/${"x".repeat(1100)}`, {}, ...edit]]],
+    ["fields that are none", [["boat/ark", [], ...edit]]],
+    ["a version that is none", [["boat/ark", {}, 0.5, memberId(1), 5]]],
+  ])("%s", (_title, definitions) => {
+    expect(() => pushShared.parseRequest({ definitions })).toThrow();
+  });
+});

@@ -1,0 +1,110 @@
+/** Each query goes to its database with the credentials of that database, and a database that hangs delays no other. */
+
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { loadConfig } from "#config/load.ts";
+import { checkSource } from "#daemon/adapters/check-source.ts";
+import { PrometheusQueries } from "#daemon/adapters/prometheus-queries.ts";
+import { systemClock } from "#daemon/process/system.ts";
+import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
+import { until } from "#test/support/until.ts";
+
+const mock = new PrometheusMock();
+const hanging = new PrometheusMock();
+beforeAll(() => {
+  hanging.answer = () => new Promise(() => {});
+});
+afterAll(() => Promise.all([mock.close(), hanging.close()]));
+
+const never = new AbortController().signal;
+const take = (): Promise<void> => Promise.resolve();
+const now = { time: { ms: 1_500, ns: 0 } };
+
+function configOf(text: string) {
+  return loadConfig({ file: { path: "test.toml", text: `data_dir = "/nowhere"\n${text}` } }).config;
+}
+
+function queriesOf(text: string): PrometheusQueries {
+  const config = configOf(text);
+  return new PrometheusQueries({ config: () => config, clock: systemClock });
+}
+
+const both = (): string => `
+[task]
+  batch-query-concurrency = 1
+[[prometheus]]
+  name = "here"
+  default = true
+  url = "${mock.url}/"
+  username = "me"
+  password = "secret"
+  [prometheus.headers]
+    X-Scope-OrgID = "team-a"
+[[prometheus]]
+  name = "there"
+  url = "${hanging.url}/select/0/prometheus"
+  token = "t0ken"
+`;
+
+test("a question goes to the default database, one that names another goes there", async () => {
+  const queries = queriesOf(both());
+  await queries.open({ text: "up", cluster: "" }).run(now, take, never);
+  const steps = { count: 10, distance: 60_000_000_000 };
+  await queries.open({ text: "up", cluster: "here" }).run({ ...now, steps }, take, never);
+  const asked = mock.questions.map(({ path, params, headers }) => [
+    path,
+    Object.fromEntries(params),
+    headers.get("Authorization"),
+    headers.get("X-Scope-OrgID"),
+  ]);
+  const login = `Basic ${btoa("me:secret")}`;
+  const timeout = "30000ms";
+  const range = { query: "up", start: "-538.500", end: "1.500", step: "60", nocache: "1", timeout };
+  expect(asked).toEqual([
+    ["/api/v1/query", { query: "up", time: "1.500", timeout }, login, "team-a"],
+    ["/api/v1/query_range", range, login, "team-a"],
+  ]);
+});
+
+test("a database that hangs holds up no question to another", async () => {
+  const queries = queriesOf(both());
+  const stop = new AbortController();
+  const stuck = queries.open({ text: "up", cluster: "there" }).run(now, take, stop.signal);
+  const answered = await queries.open({ text: "up", cluster: "" }).run(now, take, never);
+  expect(answered).toEqual({ isWhole: true, remarks: [] });
+  await until("it was asked", () => hanging.questions.length > 0);
+  const [question] = hanging.questions;
+  expect(question?.path).toBe("/select/0/prometheus/api/v1/query");
+  expect(question?.headers.get("Authorization")).toBe("Bearer t0ken");
+  stop.abort(new Error("the task was stopped"));
+  await expect(stuck).rejects.toThrow("the task was stopped");
+});
+
+test("without a section there is one on this machine, and none when that is off", () => {
+  expect(configOf("").prometheus.map(({ url }) => url)).toEqual(["http://localhost:9090"]);
+  expect(() => queriesOf("").open({ text: "up", cluster: "" })).not.toThrow();
+  const off = queriesOf("[[prometheus]]\n  enabled = false");
+  expect(() => off.open({ text: "up", cluster: "" })).toThrow("no [[prometheus]] is configured");
+  expect(() => off.open({ text: "up", cluster: "x" })).toThrow('no [[prometheus]] "x" is');
+});
+
+test("the service test asks for a number", async () => {
+  const config = configOf(`[[prometheus]]\n  url = "${mock.url}"`);
+  const asking = { clock: systemClock, signal: never };
+  await checkSource({ name: "prometheus", id: "" }, config, asking);
+  mock.answer = () => Response.json({ status: "error", error: "no org id" }, { status: 401 });
+  const refused = checkSource({ name: "prometheus", id: "default" }, config, asking);
+  await expect(refused).rejects.toThrow("401: no org id");
+});
+
+test.each([
+  ['url = "localhost:9090"', "invalid URL"],
+  ['ssl-cert = "x"', "must set both ssl-cert and ssl-key"],
+  ['headers = { "a b" = "c" }', '"a b" is no header'],
+  [
+    `name = "a"\nurl = "http://a"\n[[prometheus]]\nname = "b"\nurl = "http://b"`,
+    "one of several [[prometheus]] must be the default",
+  ],
+  ['name = "a"\n[[prometheus]]\nname = "a"', 'two [[prometheus]] have the name "a"'],
+])("a section with %s is refused", (lines, text) => {
+  expect(() => configOf(`[[prometheus]]\n${lines}`)).toThrow(text);
+});

@@ -1,0 +1,54 @@
+/** Late notifications and repeated ones differ by their times, however often they were tried. */
+
+import { expect, test } from "bun:test";
+import type { AlertEvent } from "#alert/event.ts";
+import { CRITICAL, WARNING } from "#alert/level.ts";
+import {
+  beforeLate,
+  lateEvent,
+  repeatedEvent,
+  wasToldBefore,
+} from "#delivery/ownership/dedup/resend-event.ts";
+import { stampOf } from "#delivery/ownership/stamp.ts";
+import { SeededRandom } from "#lib/random.ts";
+import { sampleAlert } from "./sample-alert.ts";
+
+const random = new SeededRandom(11);
+const tries = (event: AlertEvent, handler: string, times: number): AlertEvent =>
+  Array.from({ length: times }).reduce<AlertEvent>((late) => lateEvent(late, handler), event);
+const isNewsAfter = (told: AlertEvent, late: AlertEvent): boolean =>
+  !wasToldBefore({ event: late, stamp: stampOf(late) }, stampOf(told));
+
+test("an owed event is no news for who was told it, after any number of attempts", () => {
+  for (let i = 0; i < 500; i++) {
+    const handler = `handler ${i}`;
+    const time = { ms: sampleAlert.time.ms, ns: random.below(1_000_000) };
+    const event = { ...sampleAlert, time };
+    const late = tries(event, handler, 1 + random.below(6));
+    expect(isNewsAfter(event, late)).toBe(false);
+    expect(beforeLate(late, handler).time).toEqual(time);
+    expect(late.toldTime).toEqual(time);
+    expect(isNewsAfter({ ...event, time: { ms: time.ms - 1, ns: 0 } }, late)).toBe(true);
+  }
+});
+
+test("a worse level is news after a step that was placed at the same time", () => {
+  const [warning, critical] = [
+    lateEvent({ ...sampleAlert, level: WARNING }, "h"),
+    lateEvent({ ...sampleAlert, level: CRITICAL }, "h"),
+  ];
+  expect(isNewsAfter(warning, critical)).toBe(true);
+  expect(isNewsAfter(critical, critical)).toBe(false);
+});
+
+test("what repeats an alert is news for who was told it, also when the first attempts fail", () => {
+  for (let i = 0; i < 500; i++) {
+    const handler = `handler ${i}`;
+    const told = tries(sampleAlert, handler, random.below(4));
+    const again = repeatedEvent(told, handler);
+    for (const event of [again, tries(again, handler, 1 + random.below(4))]) {
+      expect(isNewsAfter(told, event)).toBe(true);
+      expect(beforeLate(event, handler)).toBe(event);
+    }
+  }
+});

@@ -1,0 +1,71 @@
+/** A producer that owns no topic: its events are the owners' affair, for as long as these may take. */
+
+import { expect, test } from "bun:test";
+import { OwnershipCore } from "#delivery/ownership/core.ts";
+import { SeededRandom } from "#lib/random.ts";
+import { memberId } from "#test/cluster/rpc/fake-network.ts";
+import { sampleAlert } from "./sample-alert.ts";
+
+const DELAY_MS = 10_000;
+const OWNERS = 3;
+const IDS = Array.from({ length: OWNERS + 2 }, (_, i) => memberId(i + 1));
+
+/** When each member takes in as an owner what it raised, if nobody ever acknowledges it; core time. */
+function takenInAt(localId = memberId(1)): number | undefined {
+  let now = 0;
+  let taken: number | undefined;
+  const core = new OwnershipCore(
+    {
+      accept: () => {
+        taken ??= now;
+        return [];
+      },
+      cancel() {},
+      ended() {},
+      heardPace() {},
+      record() {},
+      overruled() {},
+      settledByOwners() {},
+      levelBefore: () => 0,
+      takenOver() {},
+      waitOf: () => undefined,
+    },
+    new SeededRandom(1),
+    { boot: "1", delayMs: DELAY_MS, fullSyncMs: 300_000 },
+    {
+      now,
+      completions: [],
+      view: {
+        clusterId: "c",
+        localId,
+        initialized: true,
+        members: IDS.map((id, joined) => ({
+          id,
+          joined,
+          gossipAddress: "",
+          rpcAddress: "",
+          apiAddress: "",
+          roles: [],
+          status: "alive",
+          redundancy: OWNERS,
+          crashEvidence: false,
+        })),
+      },
+    },
+  );
+  for (const id of IDS) if (id !== localId) core.parts.topology.link(id, "up");
+  core.parts.acceptance.handlersKnown();
+  core.parts.intake.publish(sampleAlert, "cluster");
+  while (taken === undefined && now < 10 * OWNERS * DELAY_MS) {
+    now = core.parts.timers.nextAt() ?? Number.POSITIVE_INFINITY;
+    core.at(now).timers.runDue(now);
+    core.flush();
+  }
+  return taken;
+}
+
+test("a producer leaves its event to the owners until each of them has had its delay", () => {
+  const times = IDS.map((id) => takenInAt(id));
+  expect(times.filter((at) => at === 0).length).toBe(OWNERS);
+  expect(times.filter((at) => at === OWNERS * DELAY_MS).length).toBe(IDS.length - OWNERS);
+});

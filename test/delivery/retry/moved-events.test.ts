@@ -1,0 +1,27 @@
+/** A handler that keeps all events is owed each of them once. */
+
+import { expect, test } from "bun:test";
+import { OK } from "#alert/level.ts";
+import { lateEvent } from "#delivery/ownership/dedup/resend-event.ts";
+import { OwedInOrder } from "#delivery/retry/ordered-retry-queue.ts";
+import { silentLog } from "#lib/log.ts";
+import { bench, event, MemoryOwed } from "../../alert/support.ts";
+
+test("an event that another owner brings as it was raised is the one that failed here", () => {
+  const owed = new OwedInOrder({
+    clock: bench([]).clock,
+    log: silentLog,
+    store: new MemoryOwed(),
+    silencesChangedAt: () => 0,
+    isFree: () => "yes",
+    tell() {},
+    isElsewhere: () => true,
+    freePlaces: () => 100,
+    dropped() {},
+  });
+  const raised = event({});
+  owed.ended(raised, "h", "failed", OK);
+  owed.ended(lateEvent(raised, "h"), "h", "failed", OK);
+  owed.keep(raised, "h", OK, "refused");
+  expect([...owed.waits(raised.topic, "h")].map(({ reason }) => reason)).toEqual(["failed"]);
+});

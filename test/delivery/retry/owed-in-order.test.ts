@@ -1,0 +1,173 @@
+/** `keep: all`: every event that cannot be sent is kept, and all are sent in order as soon as that is possible. */
+
+import { describe, expect, test } from "bun:test";
+import type { AlertEvent } from "#alert/event.ts";
+import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
+import { OWED_EVENTS_MAX } from "#alert/limits.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
+import { OwedInOrder } from "#delivery/retry/ordered-retry-queue.ts";
+import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { silentLog } from "#lib/log.ts";
+import { bench, event, FakeKind, MemoryOwed, quiet, spec } from "../../alert/support.ts";
+
+const REFUSED: Outcome = { kind: "rejected", error: "401" };
+
+function begin(owed = new MemoryOwed(), pending?: AlertEvent) {
+  const fake = new FakeKind();
+  const made = bench([fake.kind()], { owed });
+  const { clock, service } = made;
+  service.handlers.set(spec({ keep: "all" }));
+  if (pending !== undefined) made.ownership.takeUp(pending, spec().id);
+  service.recovered();
+  let second = 0;
+  const raise = async (...levels: readonly Level[]): Promise<void> => {
+    for (const level of levels) {
+      const time = { ms: 1_000_000 + ++second * 1000, ns: 0 };
+      service.publish(event({ level, time, message: `${second}` }), "cluster");
+      await quiet();
+    }
+  };
+  const pass = async (seconds: number): Promise<void> => {
+    for (let i = 0; i < seconds * 2; i++) {
+      clock.advance(500);
+      await quiet();
+    }
+  };
+  const silence = (seconds: number): void => {
+    const starts = clock.now();
+    const ends = { ms: starts.ms + seconds * 1000, ns: 0 };
+    const matchers = [{ name: "topic", value: "t", isRegex: false, isEqual: true }];
+    service.silences.put({
+      silence: { id: "s1", matchers, starts, ends, plannedEnds: ends, author: "", comment: "" },
+      version: { counter: 1, member: "m" },
+    });
+  };
+  /** The messages that the receiver has accepted. */
+  const told = (): readonly string[] => fake.taken.map(({ event: { message } }) => message);
+  return { ...made, fake, raise, pass, silence, told, owed };
+}
+
+test("it is the default of those whose readers want every event", () => {
+  const kinds = HANDLER_KINDS.filter(({ keepsAll }) => keepsAll === true).map(({ kind }) => kind);
+  expect(kinds.sort()).toEqual(["kafka", "log", "mqtt", "tcp"]);
+});
+
+describe("every event is told in order", () => {
+  test("after a silence, with those that come before its end is noticed", async () => {
+    const { raise, pass, silence, told } = begin();
+    silence(60);
+    await raise(CRITICAL, OK, CRITICAL);
+    expect(told()).toEqual([]);
+    await pass(59.5);
+    expect(told()).toEqual([]);
+    await pass(1);
+    await raise(WARNING);
+    await pass(1);
+    expect(told()).toEqual(["1", "2", "3", "4"]);
+  });
+
+  test("after a receiver refused the credentials", async () => {
+    const { fake, raise, pass, service, told } = begin();
+    fake.answer = async () => REFUSED;
+    await raise(CRITICAL, OK, CRITICAL);
+    await pass(60);
+    await raise(OK);
+    fake.answer = async () => SENT;
+    await pass(300);
+    expect(told()).toEqual(["1", "2", "3", "4"]);
+    await raise(CRITICAL);
+    expect(told().length).toBe(5);
+    expect(service.reports.statistics()[0]?.values).toMatchObject({ owed: 0, owed_given_up: 0 });
+  });
+
+  test("after a receiver that was off for hours", async () => {
+    const { fake, raise, pass, told } = begin();
+    fake.answer = async () => ({ kind: "retry", error: "refused" });
+    await raise(CRITICAL, OK);
+    await pass(3 * 3600);
+    await raise(CRITICAL);
+    fake.answer = async () => SENT;
+    await pass(120);
+    expect(told()).toEqual(["1", "2", "3"]);
+  });
+
+  test("after a restart", async () => {
+    const first = begin();
+    first.silence(3600);
+    await first.raise(CRITICAL, OK, CRITICAL);
+    await first.service.settled();
+    const second = begin(first.owed);
+    await second.pass(1);
+    expect(second.told()).toEqual(["1", "2", "3"]);
+    await second.service.settled();
+    expect(first.owed.rows.size).toBe(0);
+  });
+
+  test("after a restart, when the receiver takes events again between two of them", async () => {
+    const first = begin();
+    first.silence(3600);
+    await first.raise(WARNING, CRITICAL, OK);
+    await first.service.settled();
+    const { fake, pass, told } = begin(first.owed);
+    let asked = 0;
+    fake.answer = async () => (asked++ === 0 ? REFUSED : SENT);
+    await pass(60);
+    expect(told()).toEqual(["1", "2", "3"]);
+  });
+
+  test("after a crash that left a later one untried", async () => {
+    const first = begin();
+    first.silence(3600);
+    await first.raise(WARNING);
+    await first.service.settled();
+    const time = { ms: 1_002_000, ns: 0 };
+    const { pass, told } = begin(first.owed, event({ level: CRITICAL, time, message: "2" }));
+    await pass(120);
+    expect(told()).toEqual(["1", "2"]);
+  });
+});
+
+test("a handler that wants the newest alone from now on is told how things are, and nothing older", async () => {
+  const { fake, raise, pass, service } = begin();
+  fake.answer = async () => ({ kind: "retry", error: "503" });
+  for (const level of [WARNING, CRITICAL, OK, CRITICAL]) await raise(level);
+  fake.answer = async () => SENT;
+  fake.sent.length = 0;
+  service.handlers.set(spec({ keep: "newest" }));
+  await pass(120);
+  await raise(OK);
+  await pass(120);
+  expect(fake.sent.map((one) => one.event.level)).toEqual([CRITICAL, OK]);
+});
+
+test("an event that is refused while the next is taken is given up and counted", async () => {
+  const { fake, raise, pass, service, told } = begin();
+  fake.answer = async ({ event: { message } }) => (message === "1" ? REFUSED : SENT);
+  await raise(CRITICAL);
+  await raise(OK);
+  await pass(120);
+  expect(told()).toEqual(["2"]);
+  expect(service.reports.statistics()[0]?.values).toMatchObject({ owed: 0, owed_given_up: 1 });
+});
+
+test("beyond the bound the oldest is given up and counted", () => {
+  const dropped: string[] = [];
+  const owed = new OwedInOrder({
+    isElsewhere: () => false,
+    clock: new VirtualClock(),
+    log: silentLog,
+    store: new MemoryOwed(),
+    silencesChangedAt: () => 0,
+    isFree: () => "not yet",
+    freePlaces: () => 100,
+    tell: () => {},
+    dropped: (_event, _handler, why) => void dropped.push(why),
+  });
+  for (let i = 0; i < OWED_EVENTS_MAX + 5; i++) {
+    owed.keep(event({ time: { ms: i * 1000, ns: 0 } }), "h1", OK, "silenced");
+  }
+  expect([owed.size, owed.givenUp]).toEqual([OWED_EVENTS_MAX, 5]);
+  expect(dropped).toEqual(Array(5).fill("given up"));
+  expect(owed.events()[0]?.time.ms).toBe(5_000);
+});

@@ -1,0 +1,78 @@
+/** Members report problems with alerting to one of them, and that one raises the alerts. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK } from "#alert/level.ts";
+import type { MemberId } from "#cluster/ports.ts";
+import type { BoardChange, RaisedTrouble } from "#health/health-aggregator.ts";
+import type { Trouble } from "#health/health-issue.ts";
+import { ClusterTroubles, LOOK_MS } from "#health/health-reporter.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
+
+const broken: Trouble = { kind: "handler", name: "t:h", level: CRITICAL, message: "refused" };
+
+/** `old`: the first one is of an earlier release until `upgrade` is called. */
+function members(old = false) {
+  const network = new FakeNetwork();
+  const clock = new VirtualClock();
+  const raised = new Map<string, RaisedTrouble>();
+  const said: string[] = [];
+  const sites = [1, 2, 3].map((n) => {
+    const member = network.add(n);
+    const site = { member, troubles: [] as readonly Trouble[], upgrade: () => {} };
+    const all = new ClusterTroubles({
+      clock,
+      rpc: member,
+      membership: member,
+      ranking: () => member.view().members.map(({ id }) => id as MemberId),
+    });
+    all.open();
+    const watch = {
+      look: () => site.troubles,
+      raised: () => [...raised.values()],
+      raise({ id, level }: BoardChange) {
+        said.push(`${n}: ${id} ${level}`);
+        if (level === OK) raised.delete(id);
+        else raised.set(id, { id, level });
+      },
+    };
+    if (old && n === 1) member.lacks.add("report-troubles");
+    else all.start(watch);
+    site.upgrade = () => {
+      member.lacks.clear();
+      all.start(watch);
+    };
+    return site;
+  });
+  for (const { member } of sites) member.join("cluster", [1, 2, 3]);
+  const pass = async (steps: number) => {
+    for (let i = 0; i < steps; i++) {
+      clock.advance(LOOK_MS);
+      for (let turn = 0; turn < 20; turn++) await Promise.resolve();
+    }
+  };
+  return { sites: sites as [(typeof sites)[0], (typeof sites)[0], (typeof sites)[0]], said, pass };
+}
+
+test("the first owner raises what any member finds, once, and says when it is over", async () => {
+  const { sites, said, pass } = members();
+  for (const site of sites.slice(1)) site.troubles = [broken];
+  await pass(6);
+  expect(said).toEqual(["1: handler:t:h 3"]);
+  for (const site of sites) site.troubles = [];
+  await pass(6);
+  expect(said).toEqual(["1: handler:t:h 3", "1: handler:t:h 0"]);
+});
+
+test("a first owner of an earlier release is passed over until it is upgraded", async () => {
+  const { sites, said, pass } = members(true);
+  sites[2].troubles = [broken];
+  await pass(4);
+  expect(said).toEqual(["2: handler:t:h 3"]);
+  sites[0].upgrade();
+  await pass(12);
+  expect(said).toEqual(["2: handler:t:h 3"]);
+  sites[2].troubles = [];
+  await pass(12);
+  expect(said).toEqual(["2: handler:t:h 3", "1: handler:t:h 0"]);
+});

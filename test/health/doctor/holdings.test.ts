@@ -1,0 +1,90 @@
+/** The check-up's findings about tasks, handlers, services and settings that not all members have. */
+
+import { expect, test } from "bun:test";
+import { type Holdings, holdingProblems } from "#health/doctor/inventory.ts";
+
+const same: Holdings = {
+  tasks: ["cpu", "mem"],
+  handlers: ["cpu/slack"],
+  sections: { slack: "1", influxdb: "2" },
+  waiting: [],
+};
+
+const told = (...members: readonly Partial<Holdings>[]): readonly string[] =>
+  holdingProblems(
+    members.map((one, i) => ({ name: "abc".charAt(i), holdings: { ...same, ...one } })),
+  ).map(({ from, to, check, problem }) => `${from}→${to} ${check}: ${problem}`);
+
+test("nothing where all have the same, or one is alone", () => {
+  expect(told({}, {}, {})).toEqual([]);
+  expect(told({ tasks: ["only"] })).toEqual([]);
+});
+
+test("what some lack is one line for those that have the same", () => {
+  expect(told({ tasks: ["cpu", "mem", "x", "y"] }, {}, { tasks: ["cpu"] })).toEqual([
+    "all→a, b task: only a, b have the task mem",
+    "all→a task: only a has the tasks x, y",
+  ]);
+  expect(told({ handlers: [] }, {})).toEqual(["all→b handler: only b has the handler cpu/slack"]);
+  const many = Array.from({ length: 9 }, (_, i) => `t${i}`);
+  expect(told({ tasks: many }, { tasks: [] })).toEqual([
+    "all→a task: only a has the tasks t0, t1, t2, t3, t4 and 4 more",
+  ]);
+});
+
+test("too many tasks to compare are not compared", () => {
+  const { tasks: _, ...others } = same;
+  const members = [others, { ...same, tasks: ["x"] }].map((holdings, i) => ({
+    name: `${i}`,
+    holdings,
+  }));
+  expect(holdingProblems(members)).toEqual([]);
+});
+
+test("services that only some may use, or that say something else", () => {
+  expect(
+    told(
+      { sections: { slack: "1", influxdb: "2", smtp: "3" } },
+      { sections: { slack: "9", influxdb: "2" } },
+    ),
+  ).toEqual([
+    "all→a section: only a has the section smtp",
+    "all→all section: section [slack] differs between a and b",
+  ]);
+});
+
+test("a file that a SIGHUP has refused", () => {
+  expect(told({ mistakes: ["k.conf:32:1: invalid TOML"] }, {})).toEqual([
+    "a→a configuration: its file was refused, and a restart may fail: k.conf:32:1: invalid TOML",
+  ]);
+});
+
+test("settings that a SIGHUP could not bring into force", () => {
+  expect(told({ waiting: ["http.bind-address (k.conf:5:3)"] }, {})).toEqual([
+    "a→a restart: settings of its file do not hold yet: http.bind-address (k.conf:5:3)",
+  ]);
+});
+
+test("who is far behind with what it reads", () => {
+  expect(told({ behind: ["partition 3 of telegraf (9 records, 70 s)"] }, {})).toEqual([
+    "a→a source: it is behind with partition 3 of telegraf (9 records, 70 s)",
+  ]);
+});
+
+test("one receiver for all that is wrong with alerting, once", () => {
+  expect(told({ oneReceiver: true }, { oneReceiver: true })).toEqual([
+    "all→all receiver: all handlers of the topic kapacitor lead to one receiver: when it breaks, nobody is notified of that",
+  ]);
+});
+
+test("a public address of a member that asks nobody for a password", () => {
+  expect(told({ isOpen: true }, {})).toEqual([
+    "a→a login: [http] public-url is set, and everybody who reaches that address can change everything",
+  ]);
+});
+
+test("calls in which nobody can press a key", () => {
+  expect(told({ keyless: "[http] public-url" }, {})).toEqual([
+    "a→a calls: nobody can take an alert by a key in a call: [http] public-url is not set",
+  ]);
+});

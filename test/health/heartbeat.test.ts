@@ -1,0 +1,81 @@
+/** Calls to an outside service: what they say, and when there are none. */
+
+import { afterAll, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Heartbeat, type HeartbeatParts } from "#health/heartbeat.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { type LogEntry, logTo } from "#lib/log.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "heartbeat-"));
+const calls: string[] = [];
+const log: LogEntry[] = [];
+let redirect = "";
+
+const service = Bun.serve({
+  port: 0,
+  hostname: "127.0.0.1",
+  async fetch(request) {
+    const { pathname } = new URL(request.url);
+    calls.push(`${pathname} ${await request.text()}`);
+    if (pathname === "/moved")
+      return new Response(null, { status: 307, headers: { Location: redirect } });
+    return new Response();
+  },
+});
+const at = (path: string): string => `http://127.0.0.1:${service.port}${path}`;
+
+afterAll(async () => {
+  await service.stop(true);
+  rmSync(directory, { recursive: true });
+});
+beforeEach(() => {
+  calls.length = 0;
+  log.length = 0;
+});
+
+function heartbeat(more: Partial<HeartbeatParts> = {}, urls = { url: at("/ok"), failUrl: "" }) {
+  return new Heartbeat({
+    clock: new VirtualClock(),
+    log: logTo((entry) => log.push(entry)),
+    directory,
+    settings: { ...urls, intervalMs: 60_000, pointsWithinMs: 600_000 },
+    pointsAgeMs: () => 2_000,
+    lateAlerts: () => 0,
+    ...more,
+  });
+}
+
+test("while all is well the service is called with numbers, and nothing stays on the disk", async () => {
+  await heartbeat().beat();
+  expect(calls).toEqual([
+    '/ok {"status":"ok","points-age-s":2,"late-alerts":0,"disk-writable":true}',
+  ]);
+  expect(readdirSync(directory)).toEqual([]);
+});
+
+test.each([
+  ["no points come", { pointsAgeMs: () => 600_001 }],
+  ["an alert waits for too long", { lateAlerts: () => 1 }],
+  ["the disk takes no writes", { directory: join(directory, "gone") }],
+])("while %s the other address is called, or none", async (_, trouble) => {
+  await heartbeat(trouble).beat();
+  expect(calls).toEqual([]);
+  await heartbeat(trouble, { url: at("/ok"), failUrl: at("/fail") }).beat();
+  expect(calls).toEqual([expect.stringContaining('/fail {"status":"failing"')]);
+});
+
+test("a redirect is followed to the same host only, and the log names the host alone", async () => {
+  const beat = heartbeat({}, { url: at("/moved"), failUrl: "" });
+  redirect = at("/ok");
+  await beat.beat();
+  expect(calls.map((call) => call.split(" ")[0])).toEqual(["/moved", "/ok"]);
+  redirect = `http://localhost:${service.port}/ok`;
+  await beat.beat();
+  await beat.beat();
+  expect(calls.map((call) => call.split(" ")[0])).toEqual(["/moved", "/ok", "/moved", "/moved"]);
+  expect(log.map(({ fields }) => fields)).toEqual([
+    { host: `127.0.0.1:${service.port}`, err: "redirected to another host" },
+  ]);
+});

@@ -1,0 +1,53 @@
+/** Alerts about rotas: one for each gap, absence and person, before it happens. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, WARNING } from "#alert/level.ts";
+import { RotaTroubles } from "#health/checks/rotas.ts";
+import type { DutyProblem } from "#oncall/coverage-gaps.ts";
+
+const NOON = Date.parse("2027-03-16T11:00Z");
+const HOUR = 3_600_000;
+
+test("the next gap of a rota is a trouble, and critical a day before", async () => {
+  const gap = (from: number): DutyProblem => ({
+    rota: "storage",
+    kind: "gap",
+    from,
+    until: from + HOUR,
+    says: "Nobody is there",
+  });
+  const problems = [gap(NOON + 30 * HOUR), gap(NOON + 40 * HOUR)];
+  let change = (): void => {};
+  let now = NOON;
+  const sources = {
+    rotas: () => [{ id: "storage", zone: "Europe/Berlin" }],
+    comingProblems: async () => [...problems],
+    roster: {
+      onChange(listener: () => void) {
+        change = listener;
+      },
+    },
+  };
+  const troubles = new RotaTroubles(sources, () => now);
+  const look = async (monoMs: number) => {
+    troubles.look(monoMs);
+    await Promise.resolve();
+    return troubles.look(monoMs).map(({ kind, name, level }) => [`${kind}:${name}`, level]);
+  };
+  expect(await look(0)).toEqual([["rota:storage", WARNING]]);
+  expect(troubles.look(0)[0]?.message).toBe(
+    "Nobody is there (from Wed 17 March, 18:00, until Wed 17 March, 19:00; Europe/Berlin)",
+  );
+  now += 7 * HOUR;
+  expect(await look(0)).toEqual([["rota:storage", CRITICAL]]);
+
+  const about = { rota: "storage", from: NOON, until: NOON + HOUR, says: "" };
+  problems.splice(0, 2, { ...about, kind: "absence", who: "anna" });
+  problems.push({ ...about, kind: "no-way", who: "ben" });
+  expect(await look(1)).toEqual([["rota:storage", CRITICAL]]);
+  change();
+  expect(await look(1)).toEqual([
+    ["rota:storage:anna", WARNING],
+    ["person:ben", WARNING],
+  ]);
+});

@@ -1,0 +1,82 @@
+/** The alerts that follow from the troubles with alerting that members report. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
+import type { MemberId } from "#cluster/ports.ts";
+import { QUIET_MS, type RaisedTrouble, TroubleBoard } from "#health/health-aggregator.ts";
+import type { Trouble } from "#health/health-issue.ts";
+
+const [A, B] = ["a", "b"] as MemberId[] as [MemberId, MemberId];
+const STEP_MS = 5_000;
+
+const trouble = (name: string, more: Partial<Trouble> = {}): Trouble => ({
+  kind: "handler",
+  name,
+  level: CRITICAL,
+  message: `${name} is broken`,
+  ...more,
+});
+
+/** A topic that takes what the board says, as the real one does. */
+class World {
+  board = new TroubleBoard();
+  readonly there = new Map([A, B].map((id) => [id, true]));
+  readonly topic = new Map<string, RaisedTrouble>();
+  readonly said: string[] = [];
+  #nowMs = 100_000;
+
+  /** Time passes while members go on reporting. */
+  step(reports: Partial<Record<"a" | "b", readonly Trouble[]>>, times = 1): readonly string[] {
+    const before = this.said.length;
+    for (let i = 0; i < times; i++) {
+      this.#nowMs += STEP_MS;
+      for (const [member, troubles] of Object.entries(reports))
+        this.board.report(member as MemberId, troubles, this.#nowMs);
+      const members = [...this.there].map(([id, isThere]) => ({ id, isThere }));
+      const raised = [...this.topic.values()].filter(({ level }) => level !== OK);
+      for (const { id, level, trouble: of } of this.board.changes(raised, members, this.#nowMs)) {
+        this.topic.set(id, { id, level, member: of?.member ?? this.topic.get(id)?.member });
+        this.said.push(`${id} ${level}`);
+      }
+    }
+    return this.said.slice(before);
+  }
+}
+
+const LEVELS: readonly [Level, Level] = [WARNING, CRITICAL];
+
+test("an alert is raised once, whoever reports it, with the worst level, and is over when nobody does", () => {
+  const world = new World();
+  const [low, high] = LEVELS.map((level) => trouble("t:h", { level })) as [Trouble, Trouble];
+  expect(world.step({ a: [low] }, 3)).toEqual(["handler:t:h 2"]);
+  expect(world.step({ a: [low], b: [high] }, 3)).toEqual(["handler:t:h 3"]);
+  expect(world.step({ a: [], b: [high] }, 5)).toEqual([]);
+  expect(world.step({ a: [], b: [] }, QUIET_MS / STEP_MS - 1)).toEqual([]);
+  expect(world.step({ a: [], b: [] }, 5)).toEqual(["handler:t:h 0"]);
+});
+
+test("the next keeper of the board repeats nothing, and hears all before an alert is over", () => {
+  const world = new World();
+  world.step({ a: [trouble("x")], b: [trouble("y")] });
+  world.board = new TroubleBoard();
+  expect(world.step({ a: [trouble("x")] }, 2)).toEqual([]);
+  expect(world.step({ a: [trouble("x")], b: [trouble("y")] }, 9)).toEqual([]);
+  expect(world.step({ a: [trouble("x")], b: [] }, 9)).toEqual(["handler:y 0"]);
+});
+
+test("what a member says of its own machine holds while the member is away, and ends with its removal", () => {
+  const world = new World();
+  const disk = trouble("b", { kind: "disk", member: "b" });
+  world.step({ b: [disk, trouble("h")] });
+  world.there.set(B, false);
+  expect(world.step({ a: [] }, 9)).toEqual(["handler:h 0"]);
+  world.there.delete(B);
+  expect(world.step({ a: [] }, 9)).toEqual(["disk:b 0"]);
+});
+
+test("a report that fails to come now and then ends nothing", () => {
+  const world = new World();
+  world.step({ b: [trouble("h")] });
+  expect(world.step({ a: [] }, 9)).toEqual([]);
+  expect(world.step({ a: [] }, 9)).toEqual(["handler:h 0"]);
+});

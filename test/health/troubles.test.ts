@@ -1,0 +1,124 @@
+/** The conditions that count as a trouble of alerting itself. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK } from "#alert/level.ts";
+import type { IngressCount, TaskWork } from "#engine/ports.ts";
+import { AlertRates } from "#health/alert-rates.ts";
+import { InputTroubles } from "#health/checks/inputs.ts";
+import { TaskTroubles } from "#health/checks/tasks.ts";
+import { Lasting } from "#health/debounce.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { event } from "../alert/support.ts";
+
+const MINUTE = 60_000;
+
+test("what ends meanwhile has not lasted", () => {
+  const lasting = new Lasting();
+  const at = (minute: number, ...keys: string[]) => [...lasting.of(keys, MINUTE, minute * MINUTE)];
+  expect(at(0, "a", "b")).toEqual([]);
+  expect(at(0.5, "a")).toEqual([]);
+  expect(at(1, "a", "b")).toEqual(["a"]);
+  expect(at(2, "a", "b")).toEqual(["a", "b"]);
+});
+
+test("alerts of a task are counted for an hour, a level that stays and recoveries are not", () => {
+  const clock = new VirtualClock();
+  const rates = new AlertRates(clock);
+  const raise = (level = CRITICAL, before = OK): void =>
+    rates.took(event({ taskName: "disk", level }), before);
+  for (let i = 0; i < 3; i++) raise();
+  raise(CRITICAL, CRITICAL);
+  raise(OK, CRITICAL);
+  clock.advance(30 * MINUTE);
+  raise();
+  expect(rates.above(3)).toEqual([["disk", 4]]);
+  expect(rates.above(4)).toEqual([]);
+  clock.advance(31 * MINUTE);
+  expect(rates.above(0)).toEqual([["disk", 1]]);
+  clock.advance(24 * 60 * MINUTE);
+  expect(rates.above(0)).toEqual([]);
+});
+
+test("a database that had points and gets none is silent, the daemon's own is not looked at", () => {
+  const counts: IngressCount[] = [];
+  const points = (db: string, n: number) => ({ db, rp: "r", measurement: "m", points: n });
+  const inputs = new InputTroubles(
+    { broken: () => [], ingress: () => counts, ownDatabase: "_kapacitor" },
+    10 * MINUTE,
+  );
+  const at = (minute: number) => [...inputs.look(minute * MINUTE)].map(({ message }) => message);
+  expect([at(0), inputs.lastPointMs]).toEqual([[], undefined]);
+  counts.push(points("telegraf", 1), points("_kapacitor", 1));
+  expect([at(1), inputs.lastPointMs]).toEqual([[], MINUTE]);
+  counts[1] = points("_kapacitor", 9);
+  expect(at(11)).toEqual(['No points have come for "telegraf"."r" in the last 10 min']);
+  counts[0] = points("telegraf", 2);
+  expect([at(12), inputs.lastPointMs]).toEqual([[], 12 * MINUTE]);
+});
+
+class Tasks {
+  readonly works = new Map<string, TaskWork>();
+  readonly current = new Map<string, string>();
+  readonly troubles = new TaskTroubles(
+    {
+      works: () => this.works.values(),
+      trouble: (task) => this.current.get(task) ?? "",
+      ingress: () => [{ db: "d", rp: "two_weeks", measurement: "cpu", points: 5 }],
+      failing: () => [{ id: "dead", error: "no such field" }],
+    },
+    10 * MINUTE,
+  );
+
+  set(id: string, received: number, errors: number, runsMs = MINUTE): void {
+    const dbrps = [{ db: "d", rp: "autogen" }];
+    this.works.set(id, {
+      id,
+      dbrps,
+      received,
+      errors,
+      runsMs,
+      measurements: new Set(["cpu"]),
+    });
+  }
+
+  /** A look at each minute, and one to end the round. */
+  at(minute: number): readonly string[] {
+    this.troubles.look(minute * MINUTE);
+    return this.troubles
+      .look(minute * MINUTE)
+      .map(({ message }) => message)
+      .filter((message) => !message.includes("dead"));
+  }
+}
+
+test("a task that fails on every point, and one whose points come elsewhere, are in trouble", () => {
+  const tasks = new Tasks();
+  tasks.set("some", 10, 0);
+  tasks.set("all", 10, 0);
+  tasks.set("empty", 0, 0, MINUTE);
+  expect(tasks.at(1)).toEqual([]);
+  tasks.set("some", 20, 9);
+  tasks.set("all", 20, 10);
+  tasks.set("empty", 0, 0, 20 * MINUTE);
+  expect(tasks.at(2)).toEqual([
+    "The task all fails on every point: the last 10 gave 10 errors",
+    'The task empty gets nothing: points of "cpu" come to "d"."two_weeks", and the task reads "d"."autogen"',
+  ]);
+});
+
+test("a task whose database does not answer is in trouble until it does", () => {
+  const tasks = new Tasks();
+  tasks.set("job", 10, 0);
+  tasks.current.set("job", "query1: error executing query: connection refused");
+  expect(tasks.at(1)).toEqual([
+    "The task job cannot do its work: query1: error executing query: connection refused",
+  ]);
+  tasks.current.clear();
+  expect(tasks.at(2)).toEqual([]);
+});
+
+test("an enabled task that does not run is named with the reason, a disabled one is not", () => {
+  const [trouble, ...others] = new Tasks().troubles.look(0);
+  expect(trouble?.message).toBe("The task dead does not run: no such field");
+  expect(others).toEqual([]);
+});

@@ -1,0 +1,23 @@
+/** Lines of writes that are no UTF-8: taken, counted, and their sender is named once. */
+
+import { expect, test } from "bun:test";
+import { createApp } from "#http/app.ts";
+import { httpStatistic } from "#http/metrics/http-counters.ts";
+import { fakeServices } from "../support/fake-services.ts";
+
+test("lines that were read as Windows-1252 are counted, and each sender is named once", async () => {
+  const services = fakeServices();
+  services.engine.write = async () => ({ kind: "written", points: 3, recoded: 2 });
+  const app = createApp(services);
+  const write = async (address: string): Promise<number> => {
+    const request = new Request("http://h/write?db=d", { method: "POST", body: "m v=1" });
+    return (await app.handle(request, { address, isLocal: false, keepOpen: () => {} })).status;
+  };
+  expect(httpStatistic(services).values).not.toHaveProperty("lines_recoded");
+  expect([await write("10.0.0.1"), await write("10.0.0.1"), await write("10.0.0.2")]).toEqual([
+    204, 204, 204,
+  ]);
+  expect(httpStatistic(services).values["lines_recoded"]).toBe(6);
+  const told = services.logged.filter(({ message }) => message.includes("Windows-1252"));
+  expect(told.map(({ fields }) => fields["host"])).toEqual(["10.0.0.1", "10.0.0.2"]);
+});

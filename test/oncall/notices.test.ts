@@ -1,0 +1,250 @@
+/** People are notified of their turns and of swaps, in time and once. */
+
+import { describe, expect, test } from "bun:test";
+import type { AlertEvent } from "#alert/event.ts";
+import { INFO, OK } from "#alert/level.ts";
+import { silentLog } from "#lib/log.ts";
+import {
+  noticeEvent,
+  ONCALL_PAGE,
+  PEOPLE_TOPIC,
+} from "#oncall/notifications/shift-notification-event.ts";
+import { NoticeService } from "#oncall/notifications/shift-notification-service.ts";
+import { bench, FakeKind, MemoryOwed, MemoryTopicStore, quiet } from "../alert/support.ts";
+import { oncallSite } from "./oncall-site.ts";
+
+const zone = "Europe/Berlin";
+/** Monday, 15 March 2027, 10:00 in Berlin. */
+const MONDAY = "2027-03-15T09:00";
+
+async function begin(rotas: readonly object[] = [], at = MONDAY) {
+  const site = oncallSite(at);
+  const sent: string[] = [];
+  const sender = {
+    isOwner: true,
+    isFree: true,
+    send(person: string, { id, message, tags }: AlertEvent): boolean {
+      if (!sender.isFree) return false;
+      const when = new Date(site.clock.now().ms).toISOString().slice(5, 16);
+      sent.push(`${when} ${person}: ${message}`);
+      expect(tags["person"]).toBe(person);
+      expect(id).toContain(person);
+      return true;
+    },
+  };
+  const { service, clock } = site;
+  const notices = new NoticeService({ clock, log: silentLog, oncall: service, sender });
+  notices.open();
+  const people = [{ id: "anna", name: "Anna" }, { id: "ben" }, { id: "chris" }];
+  for (const person of people) await service.savePerson({ zone, ...person });
+  for (const rota of rotas) expect((await service.saveRota(rota)).kind).toBe("done");
+  const pass = async (hours: number): Promise<readonly string[]> => {
+    for (let i = 0; i < hours * 12; i++) {
+      clock.advance(5 * 60_000);
+      await quiet();
+    }
+    return sent.splice(0);
+  };
+  return { ...site, notices, pass, sender };
+}
+
+const WEEKLY = { id: "a", zone, people: ["anna", "ben"], turn: "weekly, monday 09:00" };
+const DAY = 24;
+
+describe("a turn", () => {
+  test("is announced a day and an hour before it begins", async () => {
+    const { pass } = await begin([WEEKLY]);
+    const says = "ben: You are on call for a from Mon 22 March, 09:00, until Mon 29 March, 09:00";
+    expect(await pass(14 * DAY)).toEqual([
+      `03-21T08:00 ${says} (Europe/Berlin).`,
+      `03-22T07:00 ${says} (Europe/Berlin).`,
+      expect.stringContaining("03-28T07:00 anna: You are on call for a from Mon 29 March, 09:00"),
+      expect.stringContaining("03-29T06:00 anna: You are on call for a from Mon 29 March, 09:00"),
+    ]);
+  });
+
+  test("of a day is announced an hour before it alone", async () => {
+    const { pass } = await begin([{ ...WEEKLY, turn: "daily 09:00" }]);
+    expect((await pass(2 * DAY)).map((one) => one.slice(0, 16))).toEqual([
+      "03-16T07:00 ben:",
+      "03-17T07:00 anna",
+    ]);
+  });
+
+  test("begins once, not each morning of a rota with hours", async () => {
+    const hours = { ...WEEKLY, hours: "mon-fri 08:00-18:00" };
+    const { pass } = await begin([hours]);
+    const [first, ...more] = await pass(8 * DAY);
+    expect(first).toBe(
+      "03-21T08:00 ben: You are on call for a from Mon 22 March, 09:00, until Mon 29 March, 09:00 (Europe/Berlin).",
+    );
+    expect(more.map((one) => one.slice(0, 16))).toEqual(["03-22T07:00 ben:"]);
+  });
+
+  test("that somebody has because another is away is announced a day ahead, with the reason", async () => {
+    const { pass, service } = await begin([WEEKLY]);
+    await service.savePerson({ id: "anna", name: "Anna", zone, away: ["2027-03-17"] });
+    const why = "because Anna is not there and nobody has taken over.";
+    const times = "from Wed 17 March, 00:00, until Thu 18 March, 00:00 (Europe/Berlin)";
+    expect(await pass(2 * DAY)).toEqual([
+      `03-15T23:00 ben: You are on call for a ${times}, ${why}`,
+      `03-16T22:00 ben: You are on call for a ${times}, ${why}`,
+      expect.stringContaining("03-16T23:00 anna: You are on call for a from Thu 18 March, 00:00"),
+    ]);
+  });
+
+  test("is not announced once it has begun, and late where nothing could be sent in time", async () => {
+    const { pass, sender, notices } = await begin([WEEKLY]);
+    sender.isFree = false;
+    expect(await pass(6 * DAY + 12)).toEqual([]);
+    sender.isFree = true;
+    expect((await pass(1)).map((one) => one.slice(0, 16))).toEqual(["03-21T21:05 ben:"]);
+    sender.isOwner = false;
+    expect(await pass(DAY)).toEqual([]);
+    sender.isOwner = true;
+    await notices.look();
+    expect(await pass(DAY)).toEqual([]);
+  });
+});
+
+describe("a swap", () => {
+  const from = Date.parse("2027-03-17T08:00Z");
+  const until = Date.parse("2027-03-17T12:00Z");
+  const times = "from Wed 17 March, 09:00, until Wed 17 March, 13:00 (Europe/Berlin)";
+
+  test("is told to who gets the turn and to whose it was, but not to who made it", async () => {
+    const { pass, service } = await begin([WEEKLY]);
+    const given = { rota: "a", who: "ben", from, until };
+    await service.swaps.make({ ...given, by: "anna" });
+    expect(await pass(0.5)).toEqual([`03-15T09:05 ben: Anna gives you a ${times}.`]);
+    await service.swaps.make({ ...given, who: "chris", by: "chris" });
+    expect(await pass(0.5)).toEqual([`03-15T09:35 ben: chris has a ${times}, in your place.`]);
+  });
+
+  test("of a part of a turn gives it back, which is announced when it was away for some time", async () => {
+    const { pass, service } = await begin([WEEKLY]);
+    expect(await pass(1)).toEqual([]);
+    const swap = { rota: "a", who: "ben", by: "ben" };
+    const now = Date.parse("2027-03-15T10:00Z");
+    await service.swaps.make({ ...swap, until: now + 600_000 });
+    expect(await pass(1)).toEqual([expect.stringContaining("anna: ben has a ")]);
+    await service.swaps.make({ ...swap, from: now + 5 * 3_600_000, until: now + 9 * 3_600_000 });
+    expect((await pass(12)).map((one) => one.slice(0, 45))).toEqual([
+      "03-15T11:05 anna: ben has a from Mon 15 March",
+      "03-15T14:00 ben: You are on call for a from M",
+      "03-15T18:00 anna: You are on call for a from ",
+    ]);
+  });
+
+  test("that begins within the hour is no news to who made it, also where the clock is behind theirs", async () => {
+    const { pass, service, clock } = await begin([WEEKLY]);
+    const soon = clock.now().ms + 600_000;
+    await service.swaps.make({ rota: "a", who: "ben", by: "ben", from: soon, until });
+    expect((await pass(1)).map((one) => one.slice(0, 30))).toEqual([
+      "03-15T09:05 anna: ben has a fr",
+    ]);
+  });
+
+  test("that is undone is told to all whom it concerned", async () => {
+    const { pass, service } = await begin([WEEKLY]);
+    const made = await service.swaps.make({ rota: "a", who: "ben", by: "admin", from, until });
+    if (made.kind !== "done") throw new Error(made.error);
+    expect((await pass(0.5)).toSorted()).toEqual([
+      `03-15T09:05 anna: ben has a ${times}, in your place.`,
+      `03-15T09:05 ben: admin gives you a ${times}.`,
+    ]);
+    await service.swaps.end(made.value.id, "ben");
+    const undone = `ben does not take over a ${times}: that was undone. Turns are by the order again.`;
+    expect((await pass(0.5)).toSorted()).toEqual([`03-15T09:35 anna: ${undone}`]);
+    expect(await pass(3 * DAY)).toEqual([]);
+  });
+
+  test("at once is asked for, and who gave the turn hears when it is accepted", async () => {
+    const { pass, service } = await begin([WEEKLY]);
+    const made = await service.swaps.make({ rota: "a", who: "ben", by: "anna", until });
+    if (made.kind !== "done") throw new Error(made.error);
+    const now = "from Mon 15 March, 10:00, until Wed 17 March, 13:00 (Europe/Berlin)";
+    const how = "accept it on the page On call, or with: kapacitor oncall take a";
+    expect(await pass(1)).toEqual([`03-15T09:05 ben: Anna asks you to take over a ${now}; ${how}`]);
+    await service.swaps.accept(made.value.id);
+    const later = "from Mon 15 March, 11:00, until Wed 17 March, 13:00 (Europe/Berlin)";
+    expect(await pass(1)).toEqual([`03-15T10:05 anna: ben has a ${later}, in your place.`]);
+  });
+});
+
+describe("on its way", () => {
+  const notice = (until = "2099-01-01T00:00:00Z") =>
+    noticeEvent({
+      id: "hour:a:anna:1",
+      time: { ms: 1_600_000_000_000, ns: 0 },
+      level: INFO,
+      message: "You are on call.",
+      tags: { person: "anna", until },
+    });
+  const made = (fake: FakeKind, options: Parameters<typeof bench>[1] = {}) => {
+    const one = bench([fake.kind()], options);
+    const ways = [{ kind: "fake", options: null, afterMs: 0 }];
+    one.service.setRoster({
+      people: () => [{ id: "anna", name: "Anna", ways }],
+      has: () => true,
+      line: () => [],
+      takenOverAt: () => 0,
+      onChange() {},
+    });
+    one.service.recovered();
+    return one;
+  };
+
+  test("a notice is sent once, and is no alert of any list", async () => {
+    const fake = new FakeKind();
+    const { service } = made(fake);
+    expect(service.people.isOwner).toBe(true);
+    expect([service.people.send("anna", notice()), service.people.send("ben", notice())]).toEqual([
+      true,
+      false,
+    ]);
+    await quiet();
+    service.people.send("anna", notice());
+    await quiet();
+    expect(fake.sent.map(({ event }) => event.message)).toEqual(["You are on call."]);
+    expect(service.events(PEOPLE_TOPIC, OK) ?? []).toEqual([]);
+    expect(service.list("*", OK)).toEqual([]);
+  });
+
+  test("what a receiver did not accept is sent when it does, also by the next start, and no alert opens", async () => {
+    const fake = new FakeKind();
+    const owed = new MemoryOwed();
+    const store = new MemoryTopicStore();
+    fake.answer = async () => ({ kind: "retry", error: "no answer" });
+    const first = made(fake, { owed, store });
+    first.service.people.send("anna", notice());
+    await quiet();
+    expect(fake.taken).toEqual([]);
+    const next = made(fake, { owed, store });
+    fake.answer = async () => ({ kind: "sent" });
+    for (let i = 0; i < 120 && fake.taken.length === 0; i++) {
+      next.clock.advance(10_000);
+      await quiet();
+    }
+    expect(fake.taken.map(({ event }) => event.message)).toEqual(["You are on call."]);
+    expect(next.service.list("*", OK)).toEqual([]);
+  });
+
+  test("the page that it names is an address where people reach it by one", async () => {
+    const fake = new FakeKind();
+    const { service } = made(fake, { publicUrl: "https://kapacitor.example/" });
+    service.people.send("anna", { ...notice(), message: `Accept it on ${ONCALL_PAGE}.` });
+    await quiet();
+    expect(fake.sent.map(({ event }) => event.message)).toEqual([
+      "Accept it on https://kapacitor.example/#oncall.",
+    ]);
+  });
+
+  test("what would come too late is left out", async () => {
+    const fake = new FakeKind();
+    const { service } = made(fake);
+    service.people.send("anna", notice("2020-01-01T00:00:00Z"));
+    await quiet();
+    expect(fake.sent).toEqual([]);
+  });
+});

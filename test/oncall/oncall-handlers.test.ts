@@ -1,0 +1,108 @@
+/** A handler of the kind `oncall` notifies whoever is on call, then the next, until somebody has the alert. */
+
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { oncall } from "#handlers/kinds/oncall.ts";
+import { bench, event, FakeKind, quiet, spec } from "../alert/support.ts";
+import { begin, person } from "./people-on-call.ts";
+
+test("the address in a notification says whom it reached", async () => {
+  const asked: (readonly [handler: string, person: string | undefined])[] = [];
+  const made = bench([new FakeKind().kind(), oncall], {
+    publicUrl: "https://kapacitor.example",
+    ackUrl: (_event, handler, to) => {
+      asked.push([handler, to]);
+      return "";
+    },
+  });
+  made.service.setRoster({
+    people: () => [person("anna", 0)],
+    has: () => true,
+    line: () => ["anna"],
+    takenOverAt: () => 0,
+    onChange() {},
+  });
+  made.service.handlers.set(spec({ id: "night", kind: "oncall", options: { rota: "storage" } }));
+  made.service.handlers.set(spec({ id: "channel" }));
+  made.service.recovered();
+  made.service.publish(event({ level: CRITICAL, time: made.clock.now() }), "cluster");
+  await quiet();
+  expect(asked.sort()).toEqual([
+    ["channel", undefined],
+    ["night:anna", "anna"],
+  ]);
+});
+
+describe("on call", () => {
+  test("the first is notified in each way, then the next, then the handler for when nobody is left", async () => {
+    const { raise, pass, heard } = begin({ rota: "storage", next: "15m", otherwise: "ops" });
+    await raise(CRITICAL);
+    expect(heard()).toEqual(["anna-0 3"]);
+    await pass(4);
+    expect(heard()).toEqual(["anna-1 3"]);
+    await pass(12);
+    expect(heard()).toEqual(["ben-0 3"]);
+    await pass(15);
+    expect(heard()).toEqual(["ops 3"]);
+    await pass(60);
+    expect(heard()).toEqual([]);
+    await raise(OK);
+    expect(heard().sort()).toEqual(["anna-0 0", "anna-1 0", "ben-0 0", "ops 0"]);
+  });
+
+  test("nobody else is notified once somebody has the alert", async () => {
+    const { raise, pass, heard, service, clock } = begin({ rota: "storage", next: "15m" });
+    await raise(CRITICAL);
+    const now = clock.now();
+    service.acks.put({
+      topic: "t",
+      id: "i",
+      seen: now,
+      level: CRITICAL,
+      who: "anna",
+      isVerified: true,
+      at: now,
+      comment: "",
+      via: "night:anna",
+    });
+    await pass(60);
+    await raise(OK);
+    expect(heard()).toEqual(["anna-0 3", "anna-0 0"]);
+  });
+
+  test("where nobody is on call, the other handler notifies at once", async () => {
+    const { raise, pass, heard } = begin({ rota: "storage", otherwise: "ops" }, []);
+    await raise(WARNING);
+    expect(heard()).toEqual([]);
+    await raise(CRITICAL);
+    await pass(0.1);
+    expect(heard()).toEqual(["ops 3"]);
+  });
+
+  test("a turn that changes hands takes the open alerts along", async () => {
+    const { raise, pass, heard, roster, change } = begin({ rota: "storage" });
+    await raise(CRITICAL);
+    expect(heard()).toEqual(["anna-0 3"]);
+    roster.line = ["chris"];
+    change();
+    await pass(0.1);
+    expect(heard()).toEqual(["chris-0 3"]);
+  });
+
+  test("a test goes to whoever is first, and planned notifications name people", async () => {
+    const { raise, heard, service } = begin({ rota: "storage", next: "15m" });
+    expect(await service.reports.test("t", "night")).toBe("");
+    expect(heard()).toEqual(["anna-0 3", "anna-0 0"]);
+    await raise(CRITICAL);
+    const planned = service.reports.story("t", "i")?.next?.map(({ handler }) => handler);
+    expect(planned).toEqual(["night:anna:2", "night:ben"]);
+  });
+
+  test.each([
+    [{}, "oncall: name the rota, as in rota: storage"],
+    [{ rota: "x", next: -1 }, "oncall: next must not be negative, write next: 15m"],
+  ])("%j is refused", (options, error) => {
+    const { service } = begin({ rota: "storage" });
+    expect(service.handlers.check(spec({ kind: "oncall", options }))).toContain(error);
+  });
+});

@@ -1,0 +1,52 @@
+/** People and rotas of one member whose clock the test sets. */
+
+import type { HandlerSpec } from "#alert/handler.ts";
+import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { silentLog } from "#lib/log.ts";
+import { SeededRandom } from "#lib/random.ts";
+import type { SharedRecord, SharedTable } from "#lib/shared-records.ts";
+import { calendarLinks } from "#oncall/ical/calendar-links.ts";
+import { type OncallParts, OncallService } from "#oncall/oncall-service.ts";
+import { people, rotas, swaps } from "#oncall/records.ts";
+import { MemoryStore } from "#storage/memory.ts";
+import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
+
+/** The tables with people, rotas, swaps and calendar links, which all members share. */
+export function tablesOf(shared: {
+  of<T extends object>(kind: SharedRecord<T>): SharedTable<T>;
+}): Pick<OncallParts, "people" | "rotas" | "swaps" | "calendarLinks"> {
+  return {
+    people: shared.of(people),
+    rotas: shared.of(rotas),
+    swaps: shared.of(swaps),
+    calendarLinks: shared.of(calendarLinks),
+  };
+}
+
+/** All handlers could be defined and send, but for those of services that are off. */
+export const WELL = {
+  check: () => undefined,
+  send: async () => "",
+  whyMute: ({ kind }: HandlerSpec) => (kind === "smtp" ? "[smtp] is not enabled" : undefined),
+};
+
+/** `at`: as clocks in UTC show it, `2027-03-16T02:12`. */
+export function oncallSite(at: string, store = new MemoryStore()) {
+  const clock = new VirtualClock({ ms: Date.parse(`${at}Z`), ns: 0 });
+  const member = new FakeNetwork().add(1);
+  const base = { clock, random: new SeededRandom(1), log: silentLog, store, rpc: member };
+  const shared = new SharedRecords({ ...base, membership: member }, { fullSyncMs: 60_000 });
+  const tables = tablesOf(shared);
+  const parts = { ...base, ...tables, ...WELL };
+  const service = new OncallService(parts);
+  return {
+    clock,
+    service,
+    store,
+    roster: service.roster,
+    goTo: (later: string) => clock.advance(Date.parse(`${later}Z`) - clock.now().ms),
+    line: (rota: string, when: string) =>
+      service.roster.line(rota, Date.parse(`${when}Z`)).join(" "),
+  };
+}

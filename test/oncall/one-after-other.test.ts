@@ -1,0 +1,148 @@
+/** People of a rota are notified one after the other, also when the time of several of them has passed. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import type { AlertService } from "#delivery/alert-service.ts";
+import type { Clock } from "#lib/clock.ts";
+import { begin, newDisk } from "./people-on-call.ts";
+
+const NIGHT = { rota: "storage", next: "15m" };
+const LINE = ["anna", "ben", "chris"];
+const HOUR_MS = 3_600_000;
+
+interface Given {
+  readonly service: AlertService;
+  readonly clock: Clock;
+}
+
+const inAnHour = (clock: Clock) => ({ ms: clock.now().ms + HOUR_MS, ns: 0 });
+
+function silence({ service, clock }: Given): void {
+  const ends = inAnHour(clock);
+  const matchers = [{ name: "id", value: "i", isRegex: false, isEqual: true }];
+  const what = { id: "s", matchers, author: "anna", comment: "" };
+  service.silences.put({
+    silence: { ...what, starts: clock.now(), ends, plannedEnds: ends },
+    version: { counter: 1, member: "m" },
+  });
+}
+
+test("an alert that was a warning for an hour wakes the first person alone when it is critical", async () => {
+  const { raise, pass, heard } = begin(NIGHT, LINE);
+  await raise(WARNING);
+  await pass(60);
+  await raise(CRITICAL);
+  await pass(2);
+  expect(heard()).toEqual(["anna-0 3"]);
+  await pass(2);
+  expect(heard()).toEqual(["anna-1 3"]);
+  await pass(12);
+  expect(heard()).toEqual(["ben-0 3"]);
+  await pass(15);
+  expect(heard()).toEqual(["chris-0 3"]);
+});
+
+test("the end of a silence wakes the first person alone, whoever that is by then", async () => {
+  const made = begin(NIGHT, LINE);
+  const { raise, pass, heard, roster, change } = made;
+  silence(made);
+  await raise(CRITICAL);
+  await pass(30);
+  const { line } = roster;
+  const turnAt = made.clock.now().ms;
+  roster.lineAt = (atMs) => (atMs < turnAt ? line : ["ben", "chris", "anna"]);
+  change();
+  await pass(32);
+  expect(heard()).toEqual(["ben-0 3"]);
+  await pass(15);
+  expect(heard()).toEqual(["chris-0 3"]);
+});
+
+test("after a restart, too, the next person's time counts from the end of the silence", async () => {
+  const disk = newDisk();
+  const first = begin(NIGHT, LINE, disk);
+  silence(first);
+  await first.raise(CRITICAL);
+  await first.pass(62);
+  expect(first.heard()).toEqual(["anna-0 3"]);
+  await first.service.close();
+  disk.ms = first.clock.monoMs();
+  const { pass, heard } = begin(NIGHT, LINE, disk);
+  await pass(3);
+  expect(heard()).toEqual(["anna-1 3"]);
+  await pass(9);
+  expect(heard()).toEqual([]);
+  await pass(3);
+  expect(heard()).toEqual(["ben-0 3"]);
+});
+
+test.each([
+  ["a silence", silence],
+  [
+    "an acknowledgement",
+    ({ service, clock }: Given) => {
+      const now = clock.now();
+      const ack = { topic: "t", id: "i", seen: now, level: CRITICAL, who: "anna", at: now };
+      service.acks.put({ ...ack, isVerified: true, comment: "", until: inAnHour(clock) });
+    },
+  ],
+])("the end of %s wakes the next person, and not all who are left", async (_, hold) => {
+  const made = begin(NIGHT, LINE);
+  const { raise, pass, heard } = made;
+  await raise(CRITICAL);
+  await pass(5);
+  expect(heard()).toEqual(["anna-0 3", "anna-1 3"]);
+  hold(made);
+  await pass(61);
+  expect(heard()).toEqual(["ben-0 3"]);
+  await pass(13);
+  expect(heard()).toEqual([]);
+  await pass(3);
+  expect(heard()).toEqual(["chris-0 3"]);
+});
+
+test("whoever has an alert hears that it is back after its end, and nobody else does", async () => {
+  const { raise, pass, heard, service, clock } = begin(NIGHT, LINE);
+  await raise(CRITICAL);
+  await pass(16);
+  expect(heard()).toEqual(["anna-0 3", "anna-1 3", "ben-0 3"]);
+  const now = clock.now();
+  const ack = { topic: "t", id: "i", seen: now, level: CRITICAL, at: now, comment: "" };
+  service.acks.put({ ...ack, who: "ben", isVerified: true });
+  for (let i = 0; i < 2; i++) {
+    await raise(OK);
+    expect(heard()).toContain("ben-0 0");
+    await pass(2);
+    await raise(CRITICAL);
+    expect(heard()).toEqual(["ben-0 3"]);
+    await pass(60);
+    expect(heard()).toEqual([]);
+  }
+});
+
+test("people whose receivers do not answer put off nobody", async () => {
+  const { raise, pass, heard, failing } = begin(NIGHT, LINE);
+  failing.add("anna-0").add("ben-0");
+  await raise(CRITICAL);
+  await pass(4);
+  expect(heard()).toEqual(["anna-1 3"]);
+  await pass(25);
+  expect(heard()).toEqual([]);
+  await pass(2);
+  expect(heard()).toEqual(["chris-0 3"]);
+  failing.clear();
+  await pass(2);
+  expect(heard().sort()).toEqual(["anna-0 3", "ben-0 3"]);
+});
+
+test("the next person hears in time of an alert that ends and comes back again and again", async () => {
+  const { raise, pass, heard } = begin(NIGHT, LINE);
+  await raise(CRITICAL);
+  await pass(10);
+  await raise(OK);
+  await pass(2);
+  heard();
+  await raise(CRITICAL);
+  await pass(4);
+  expect(heard()).toEqual(["anna-0 3", "anna-1 3", "ben-0 3"]);
+});

@@ -1,0 +1,115 @@
+/** A rehearsal tries all ways of all people of a rota. */
+
+import { expect, test } from "bun:test";
+import type { AlertEvent } from "#alert/event.ts";
+import type { HandlerKind } from "#alert/handler.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { Rehearsals } from "#oncall/notifications/test-notifications.ts";
+import { bench, event, FakeKind, quiet } from "../alert/support.ts";
+import { oncallSite } from "./oncall-site.ts";
+
+const zone = "Europe/Berlin";
+
+test("each way of each person of the rota is tried once, and says why it fails", async () => {
+  const sent: string[] = [];
+  const refusing = (to: string): boolean => to === "ben-phone";
+  const fake = new FakeKind().kind();
+  const kindOf = (kind: string, more: Partial<HandlerKind>): HandlerKind => ({
+    ...fake,
+    kind,
+    ...more,
+    open: (options) => ({
+      async send({ event: { level, message, ackUrl, url } }) {
+        const { to = "" } = options as { readonly to?: string };
+        sent.push(`${to} ${level} ${message} ${ackUrl ?? "-"} ${url}`);
+        return refusing(to) ? { kind: "rejected", error: "no such phone" } : { kind: "sent" };
+      },
+    }),
+  });
+  const { service, clock } = bench([kindOf("chat", {}), kindOf("pager", { hearsOfAcks: true })], {
+    publicUrl: "https://kapacitor.example",
+    ackUrl: () => "https://kapacitor.example/ack/token",
+  });
+  const site = oncallSite("2027-03-15T09:00");
+  const chat = (to: string) => ({ kind: "chat", options: { to } });
+  const people = [
+    { id: "anna", name: "Anna", zone, ways: [chat("anna"), { kind: "pager", after: "3m" }] },
+    { id: "ben", zone, ways: [chat("ben-phone")] },
+    { id: "chris", zone },
+    { id: "dana", zone, ways: [chat("dana")] },
+  ];
+  for (const one of people) await site.service.savePerson(one);
+  service.setRoster(site.roster);
+  const rota = { id: "storage", zone, people: ["anna", "ben", "chris"], turn: "daily" };
+  await site.service.saveRota(rota);
+  const rehearsals = new Rehearsals({
+    clock,
+    send: (...notice) => service.people.try(...notice),
+  });
+  const [first, second] = [0, 1].map(() => rehearsals.rehearse(rota, site.service.people()));
+  expect(await first).toEqual([
+    { who: "anna", way: 1, kind: "chat" },
+    { who: "anna", way: 2, kind: "pager" },
+    { who: "ben", way: 1, kind: "chat", error: "no such phone" },
+    {
+      who: "chris",
+      way: 0,
+      kind: "",
+      error: "there is no way to notify this person; add ways",
+    },
+  ]);
+  expect(await second).toBe(await first);
+  const says = "the rota storage is rehearsed, and nothing is wrong.";
+  const link = "- https://kapacitor.example/#oncall";
+  expect(sent.sort()).toEqual([
+    // Its service keeps incidents, and this one is over.
+    ` ${OK} TEST for Anna: ${says} This is way 2 of 2. ${link}`,
+    ` ${CRITICAL} TEST for Anna: ${says} This is way 2 of 2. ${link}`,
+    `anna ${CRITICAL} TEST for Anna: ${says} This is way 1 of 2. ${link}`,
+    `ben-phone ${CRITICAL} TEST for ben: ${says} ${link}`,
+  ]);
+});
+
+test("the handlers of people follow what is known of them, and send nothing that comes to their topic otherwise", async () => {
+  const fake = new FakeKind();
+  const { service, clock } = bench([fake.kind()]);
+  const site = oncallSite("2027-03-15T09:00");
+  const ways = [{ kind: "fake", options: { to: "a" } }];
+  await site.service.savePerson({ id: "anna", zone, ways });
+  service.setRoster(site.roster);
+  clock.advance(1);
+  const listed = () => service.reports.handlerReports("kapacitor:oncall").map(({ id }) => id);
+  expect(listed()).toEqual(["anna"]);
+  expect(service.reports.handlerHealth()).toEqual([]);
+  const strange: Partial<AlertEvent> = { topic: "kapacitor:oncall", level: CRITICAL };
+  service.publish(event(strange), "cluster");
+  await quiet();
+  expect(fake.sent).toEqual([]);
+  await site.service.savePerson({ id: "anna", zone, ways: [...ways, ...ways] });
+  await site.service.savePerson({ id: "ben", zone, ways });
+  clock.advance(1);
+  expect(listed()).toEqual(["anna", "anna:2", "ben"]);
+  await site.service.deletePerson("anna");
+  clock.advance(1);
+  expect(listed()).toEqual(["ben"]);
+});
+
+test("handlers of thousands are attached in slices, and one that is asked for at once", async () => {
+  const fake = new FakeKind();
+  const { service, clock } = bench([fake.kind()]);
+  const ways = [{ kind: "fake", options: null, afterMs: 0 }];
+  const people = Array.from({ length: 1_000 }, (_, i) => ({ id: `p${i}`, name: "", ways }));
+  service.setRoster({
+    people: () => people,
+    has: () => true,
+    line: () => [],
+    takenOverAt: () => 0,
+    onChange() {},
+  });
+  const count = () => service.reports.handlerReports("kapacitor:oncall").length;
+  const said = service.people.try("p999", 0, event());
+  await quiet();
+  expect([await said, fake.sent.length, count()]).toEqual(["", 1, 51]);
+  clock.advance(1);
+  expect(count()).toBe(1_000);
+});

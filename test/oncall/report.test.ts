@@ -1,0 +1,166 @@
+/** The report on the history: who was woken, when somebody had it, and how long a rule should have waited. */
+
+import { expect, test } from "bun:test";
+import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";
+import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
+import { type Report, reportText, wordsOf } from "#oncall/report/format.ts";
+import { type Wake, WakeReader } from "#oncall/report/interruptions.ts";
+import { patienceFor } from "#oncall/report/suggested-delay.ts";
+import fc from "#test/support/fc.ts";
+
+const MINUTE = 60_000;
+/** 01:00 in Berlin. */
+const NIGHT = Date.parse("2027-03-16T00:00:00Z");
+
+function at(
+  minute: number,
+  [previousLevel, level]: readonly [Level, Level],
+  more: Partial<HistoryEvent> = {},
+): HistoryEvent {
+  const time = { ms: NIGHT + minute * MINUTE, ns: 0 };
+  return {
+    topic: "disk",
+    id: "db1",
+    level,
+    previousLevel,
+    time,
+    toldTime: time,
+    atMs: time.ms,
+    message: "db1 is full",
+    tags: {},
+    name: "disk",
+    taskName: "disk_full",
+    fields: {},
+    duration: 0,
+    ends: [],
+    ...more,
+  };
+}
+
+const told = (handler: string, minute: number): HistoryEnd => ({
+  stage: "send",
+  handler,
+  verdict: "sent",
+  reason: "sent",
+  by: "m1",
+  atMs: NIGHT + minute * MINUTE,
+});
+
+/** Events in the order in which they came. */
+function wakesOf(...events: readonly HistoryEvent[]) {
+  const reader = new WakeReader((_, handler) => {
+    const [, who, way = "1"] = handler.split(":");
+    return who === undefined ? undefined : { who, way: Number(way) - 1 };
+  });
+  for (const event of events.toReversed()) reader.add(event);
+  return reader.read();
+}
+
+const people = new Map([
+  ["anna", { name: "Anna", zone: "Europe/Berlin" }],
+  ["ben", { name: "Ben", zone: "Europe/Berlin" }],
+  ["sue", { name: "Sue", zone: "Australia/Sydney" }],
+]);
+
+const report = (wakes: readonly Wake[], more: Partial<Report> = {}): Report => ({
+  fromMs: NIGHT,
+  untilMs: NIGHT + 8 * 60 * MINUTE,
+  zone: "Europe/Berlin",
+  people,
+  wakes,
+  members: ["anna", "ben"],
+  others: 0,
+  ...more,
+});
+
+test("an alert is told with who was notified in which way, who had it, and its end", () => {
+  const { wakes, others } = wakesOf(
+    at(0, [OK, WARNING], { message: "getting full", ends: [told("slack", 0)] }),
+    at(2, [WARNING, CRITICAL], {
+      ends: [told("night:anna", 2), told("night:anna:2", 5), told("slack", 2)],
+      holders: [
+        { who: "chat", comment: "", atMs: NIGHT + MINUTE },
+        { who: "anna", comment: "old backups", atMs: NIGHT + 11 * MINUTE },
+      ],
+    }),
+    at(30, [CRITICAL, OK], { ends: [told("night:anna", 30)] }),
+    at(40, [OK, WARNING], { ends: [told("slack", 40)] }),
+  );
+  expect(wakes).toEqual([
+    {
+      topic: "disk",
+      id: "db1",
+      taskName: "disk_full",
+      level: CRITICAL,
+      message: "db1 is full",
+      beganMs: NIGHT,
+      overMs: NIGHT + 30 * MINUTE,
+      notices: [
+        { who: "anna", way: 0, atMs: NIGHT + 2 * MINUTE },
+        { who: "anna", way: 1, atMs: NIGHT + 5 * MINUTE },
+      ],
+      holder: { who: "anna", comment: "old backups", atMs: NIGHT + 11 * MINUTE },
+    },
+  ]);
+  expect(others).toEqual([NIGHT + 40 * MINUTE]);
+  expect(reportText(report(wakes), [])).toBe(`1 alert woke 1 person
+Somebody had it within 9 min. Ben slept.
+
+Tue 16 March, 01:02  CRITICAL  db1 is full
+  notified Anna; Anna had it after 9 min; over after 30 min
+  “old backups”`);
+});
+
+test("it is night where the person lives who was notified", () => {
+  const { wakes } = wakesOf(at(0, [OK, CRITICAL], { ends: [told("night:sue", 0)] }));
+  const members = ["sue"];
+  expect(wordsOf(report(wakes, { members }))).toEqual({
+    title: "Everybody slept",
+    lead: "1 alert notified people by day.",
+  });
+  const lastMs = NIGHT - 26 * 60 * MINUTE;
+  expect(wordsOf(report([], { others: 5, lastMs })).lead).toBe(
+    "5 alerts went to channels only. Somebody was woken last on Sun 14 March, 23:00.",
+  );
+});
+
+test("what is not over yet, and what nobody took, is said", () => {
+  const { wakes } = wakesOf(
+    at(0, [OK, CRITICAL], { id: "a", ends: [told("night:anna", 0)] }),
+    at(1, [OK, CRITICAL], { id: "b", ends: [told("night:ben", 1)] }),
+    at(3, [CRITICAL, OK], { id: "b" }),
+  );
+  const text = reportText(report(wakes), [{ task: "disk_full", woke: 4, says: "for 5 min …" }]);
+  expect(text).toContain("2 alerts woke 2 people\nNobody took any of them.\n");
+  expect(text).toContain("notified Anna; nobody took it; not over yet");
+  expect(text).toContain("notified Ben; nobody took it; over after 2 min, by itself");
+  expect(text).toEndWith("disk_full woke people 4 times in 30 days: for 5 min …");
+});
+
+const lasting = (...minutes: readonly number[]) =>
+  minutes.map((length) => ({ beganMs: 0, overMs: length * MINUTE }));
+
+test("a rule waits as long as it takes to spare most of its short alerts, and no longer", () => {
+  const short = Array.from({ length: 30 }, () => 3);
+  expect(patienceFor(lasting(...short, 20, 30, 40, 50, 60, 70, 80))).toEqual({
+    minutes: 5,
+    leaves: 7,
+  });
+  expect(patienceFor(lasting(60, 90, 120))).toBeUndefined();
+  expect(patienceFor(lasting(1))).toBeUndefined();
+  // The rule waits for 5 minutes already.
+  expect(patienceFor(lasting(3, 3, 4, 50), 5 * MINUTE)).toEqual({ minutes: 10, leaves: 1 });
+  expect(patienceFor([{ beganMs: 0 }, { beganMs: 0 }])).toBeUndefined();
+});
+
+test("what would be left is what lasts as long as the rule would wait", () => {
+  const lengths = fc.array(fc.integer({ min: 0, max: 100 }), { minLength: 2, maxLength: 50 });
+  fc.assert(
+    fc.property(lengths, (minutes) => {
+      const found = patienceFor(lasting(...minutes));
+      if (found === undefined) return;
+      expect(found.leaves).toBe(minutes.filter((length) => length >= found.minutes).length);
+      expect(found.leaves).toBeLessThanOrEqual(minutes.length / 2);
+    }),
+  );
+});

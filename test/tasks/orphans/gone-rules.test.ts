@@ -1,0 +1,226 @@
+/** The end of alerts whose rule was deleted: when it comes, and by which member. The end itself is tested with the program. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL } from "#alert/level.ts";
+import { offlineEnvironment } from "#daemon/offline/offline.ts";
+import { type ActiveAlert, alertRow, evaluationRow } from "#engine/prometheus/rule-report.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { logTo } from "#lib/log.ts";
+import { MemoryStore } from "#storage/memory.ts";
+import { GONE_LOOK_MS, GONE_TELL_MAX_MS, GONE_TURN_MS, GONE_WAIT_MAX_MS } from "#tasks/limits.ts";
+import { GoneRules, type GoneRulesParts } from "#tasks/orphans/deleted-rules.ts";
+import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
+import { ruleTasksOf } from "#tasks/prometheus-rules/rule-tasks.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
+import { tickLanguage } from "#tasks/tick-language.ts";
+import { promises } from "#test/cluster/rpc/fake-network.ts";
+
+const language = tickLanguage(offlineEnvironment());
+const TIME = { ms: 1_700_000_000_000, ns: 0 };
+const TAGS = { alertname: "Down", job: "node", team: "infra" };
+
+function taskOf(file: string, labels = "{team: infra}"): StoredTask {
+  const content = `groups: [{name: g, rules: [{alert: Down, expr: up == 0, labels: ${labels}}]}]`;
+  const [task] = ruleTasksOf({ path: file, stem: file, content }).tasks;
+  if (task === undefined) throw new Error("no task");
+  const times = { created: "", modified: "", lastEnabled: "" };
+  const plain = { type: "batch", status: "enabled", templateId: "" } as const;
+  return { ...task, ...plain, ...times, dbrps: [], vars: {}, error: "" };
+}
+
+/** A member; `others`: the IDs of those beside it. */
+class Site {
+  readonly clock = new VirtualClock(TIME);
+  readonly store = new MemoryStore();
+  readonly tasks = new Map<string, StoredTask>();
+  readonly reports = new Map<string, ReturnType<typeof alertRow>[]>();
+  readonly owners: { readonly id: string; readonly address: string }[] = [];
+  open: OpenAlert[] = [];
+  ended: string[] = [];
+  /** Open alerts in a topic of the task's own. */
+  own: OpenAlert[] = [];
+  /** IDs of those alerts that were ended. */
+  told: string[] = [];
+  /** True while a receiver has not accepted the end of an alert. */
+  isTelling = false;
+  readonly logged: unknown[] = [];
+  rules: GoneRules;
+
+  constructor(others: readonly string[] = []) {
+    this.rules = this.start(others);
+  }
+
+  start(others: readonly string[] = []): GoneRules {
+    const members = others.map((id) => ({ id, address: "" }));
+    const runners = {
+      present: () => ({ self: { id: "m", address: "" }, others: members }),
+      owners: async () => this.owners,
+    };
+    const parts = {
+      store: this.store,
+      clock: this.clock,
+      log: logTo(({ fields }) => this.logged.push(fields)),
+      language,
+      tasks: { get: (id: string) => this.tasks.get(id), slices: () => [[...this.tasks.values()]] },
+      shared: { task: () => undefined, runners },
+      topics: { list: () => [] },
+      openHandlers: () => () => {},
+      engine: { endpoint: (id: string) => ({ series: this.reports.get(id) ?? null }) },
+      clusterTasks: { endpointOf: async () => undefined },
+      alerts: {
+        of: async (ids: ReadonlySet<string>) =>
+          this.open.filter(({ state }) => ids.has(state.task ?? "")),
+        own: () => this.own,
+        endOwn: (alerts: readonly OpenAlert[]) => {
+          this.told.push(...alerts.map(({ state }) => state.id));
+          this.own = this.own.filter((alert) => !alerts.includes(alert));
+        },
+        isTelling: () => this.isTelling,
+        end: (alerts: readonly OpenAlert[]) => {
+          this.ended.push(...alerts.map(({ state }) => state.id));
+          this.open = this.open.filter((alert) => !alerts.includes(alert));
+        },
+      },
+    };
+    this.rules = new GoneRules(parts as unknown as GoneRulesParts);
+    this.rules.open();
+    return this.rules;
+  }
+
+  /** Deletes a rule with an open alert. */
+  async drop(task: StoredTask): Promise<void> {
+    const event = { id: "Down node", message: "", details: "", duration: 0, level: CRITICAL };
+    const state = { ...event, time: TIME, tags: TAGS, task: task.id };
+    this.open.push({ topic: "prometheus", state });
+    await this.rules.expect(task);
+    await this.rules.left(task.id);
+  }
+
+  async pass(ms: number): Promise<void> {
+    this.clock.advance(ms);
+    await promises();
+  }
+
+  /** Sets the report of a rule: the outcome of its query, and its active alerts. */
+  says(task: StoredTask, alerts: readonly Partial<ActiveAlert>[], error = ""): void {
+    const active = { tags: TAGS, fields: {}, level: CRITICAL, since: TIME };
+    this.reports.set(task.id, [
+      evaluationRow("queryProm1", { time: TIME, seconds: 0, error }),
+      ...alerts.map((alert) => alertRow("alert2", { ...active, ...alert })),
+    ]);
+  }
+}
+
+test("an alert ends at once, and what was on its way a little later", async () => {
+  const site = new Site();
+  const task = taskOf("a");
+  await site.drop(task);
+  expect(site.ended).toEqual(["Down node"]);
+  await site.drop(task);
+  expect(site.ended).toHaveLength(2);
+  await site.pass(GONE_LOOK_MS);
+  expect(site.rules.isExpected(task.id)).toBe(false);
+});
+
+test("an alert goes on while the rule has it that took its place", async () => {
+  const site = new Site();
+  const moved = taskOf("b");
+  site.tasks.set(moved.id, moved);
+  await site.drop(taskOf("a"));
+  await site.pass(GONE_LOOK_MS);
+  site.says(moved, [{}]);
+  await site.pass(GONE_WAIT_MAX_MS);
+  expect(site.ended).toEqual([]);
+  site.says(moved, [{ tags: { ...TAGS, job: "other" } }]);
+  await site.pass(GONE_LOOK_MS);
+  expect(site.ended).toEqual(["Down node"]);
+});
+
+test("it does not wait for ever for a rule that gets no answer, nor for one with another label", async () => {
+  const site = new Site();
+  const failing = taskOf("b");
+  site.tasks.set(failing.id, failing);
+  site.says(failing, [], "no answer");
+  await site.drop(taskOf("a"));
+  await site.pass(GONE_WAIT_MAX_MS - GONE_LOOK_MS);
+  expect(site.ended).toEqual([]);
+  await site.pass(2 * GONE_LOOK_MS);
+  expect(site.ended).toEqual(["Down node"]);
+
+  const second = new Site();
+  const unlike = taskOf("b", "{team: data}");
+  second.tasks.set(unlike.id, unlike);
+  await second.drop(taskOf("a"));
+  expect(second.ended).toEqual(["Down node"]);
+});
+
+test("a restart forgets no rule", async () => {
+  const site = new Site();
+  const moved = taskOf("b");
+  site.tasks.set(moved.id, moved);
+  await site.drop(taskOf("a"));
+  await site.rules.close();
+  site.tasks.clear();
+  site.start();
+  await site.pass(GONE_LOOK_MS);
+  expect(site.ended).toEqual(["Down node"]);
+});
+
+test("a rule that is back, or that another member has, keeps its alerts", async () => {
+  const back = new Site();
+  back.tasks.set("a.g.Down", taskOf("a"));
+  await back.drop(taskOf("a"));
+  const elsewhere = new Site(["z"]);
+  elsewhere.owners.push({ id: "z", address: "" });
+  await elsewhere.drop(taskOf("a"));
+  for (const site of [back, elsewhere]) {
+    await site.pass(10 * GONE_LOOK_MS);
+    expect(site.ended).toEqual([]);
+    expect(site.rules.isExpected("a.g.Down")).toBe(false);
+  }
+});
+
+test("handlers of the script are told, unless another rule or member goes on", async () => {
+  const told = async (prepare: (site: Site) => void, task = taskOf("a"), isRule = true) => {
+    const site = new Site(["z"]);
+    prepare(site);
+    const event = { id: "Down node", message: "", details: "", duration: 0, level: CRITICAL };
+    const topic = `main:${task.id}:alert2`;
+    site.own = [{ topic, state: { ...event, time: TIME, tags: TAGS, task: task.id } }];
+    expect(await site.rules.stops(task)).toBe(isRule);
+    return site.told;
+  };
+  expect(await told(() => {})).toEqual(["Down node"]);
+  expect(await told(({ tasks }) => tasks.set("b", taskOf("b")))).toEqual([]);
+  expect(await told(({ owners }) => owners.push({ id: "z", address: "" }))).toEqual([]);
+  const stream: StoredTask = { ...taskOf("a"), type: "stream", script: "stream|from()" };
+  expect(await told(() => {}, stream, false)).toEqual(["Down node"]);
+  expect(await new Site().rules.stops(stream)).toBe(false);
+});
+
+test("members that delete the same rule at one time take turns", async () => {
+  const site = new Site(["a", "z"]);
+  await site.drop(taskOf("a"));
+  expect(site.ended).toEqual([]);
+  await site.pass(GONE_TURN_MS);
+  expect(site.ended).toEqual(["Down node"]);
+});
+
+test("what is no rule keeps its alerts", async () => {
+  const site = new Site();
+  await site.drop({ ...taskOf("a"), type: "stream", script: "stream|from()" });
+  await site.pass(GONE_LOOK_MS);
+  expect(site.ended).toEqual([]);
+});
+
+test("the log names the alerts whose end a receiver did not accept", async () => {
+  const site = new Site();
+  const task = { ...taskOf("a"), script: "stream|from()|alert().post('http://x')" };
+  const event = { id: "web1", message: "", details: "", duration: 0, level: CRITICAL };
+  site.own = [{ topic: "main:a:alert2", state: { ...event, time: TIME, task: "a" } }];
+  site.isTelling = true;
+  const stopped = site.rules.stops(task);
+  for (let i = 0; i < 100; i++) await site.pass(GONE_TELL_MAX_MS / 20);
+  await stopped;
+  expect(site.logged).toEqual([{ task: task.id, events: ["web1"], count: 1 }]);
+});

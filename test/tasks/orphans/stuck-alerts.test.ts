@@ -1,0 +1,159 @@
+/** Finds open alerts that no task will end, with the reason. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL } from "#alert/level.ts";
+import { offlineEnvironment } from "#daemon/offline/offline.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { STUCK_FRESH_MS } from "#tasks/limits.ts";
+import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
+import { StuckAlerts, type StuckAlertsParts } from "#tasks/orphans/orphaned-alerts.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
+import { tickLanguage } from "#tasks/tick-language.ts";
+
+const language = tickLanguage(offlineEnvironment());
+const TIME = { ms: 1_700_000_000_000, ns: 0 };
+const CPU = `dbrp "d"."r" var t = 'sys' + 'tem' stream|from()|alert().crit(lambda: TRUE).topic(t)`;
+
+interface Site {
+  readonly task?: Partial<StoredTask>;
+  /** Members that have the task as one of their own. */
+  readonly owners?: readonly string[];
+  /** A handler sends events of another topic to this one. */
+  readonly copiesTo?: string;
+  readonly isExpected?: boolean;
+  readonly silentSender?: string;
+  /** Tasks with other IDs. */
+  readonly others?: readonly Partial<StoredTask>[];
+}
+
+function siteOf(site: Site) {
+  const { task, owners = [], copiesTo, isExpected = false, silentSender, others = [] } = site;
+  const clock = new VirtualClock(TIME);
+  const stored = { id: "cpu", status: "enabled", script: CPU, vars: {}, error: "", ...task };
+  const copies = { kind: "publish", options: { topics: [copiesTo] } };
+  const had = { owners };
+  const parts = {
+    tasks: {
+      get: () => task && stored,
+      isExecuting: () => stored.error === "",
+      slices: () => [others.map((other) => ({ ...stored, ...other }))],
+    },
+    gone: { isExpected: () => isExpected },
+    received: { silentSender: () => silentSender },
+    runners: { owners: async () => had.owners },
+    handlers: { topics: () => ["a"], list: () => (copiesTo === undefined ? [] : [copies]) },
+    language,
+    clock,
+  };
+  return { had, clock, stuck: new StuckAlerts(parts as unknown as StuckAlertsParts) };
+}
+
+function alertIn(topic: string, task?: string) {
+  const event = { id: "a", message: "", details: "", duration: 0, level: CRITICAL, time: TIME };
+  return { topic, state: task === undefined ? event : { ...event, task } };
+}
+
+async function reasonOf(site: Site, alert: OpenAlert = alertIn("system", "cpu")): Promise<string> {
+  const { stuck } = siteOf(site);
+  await stuck.learn([alert]);
+  return stuck.why(alert);
+}
+
+test.each<[string, string, Site]>([
+  ["a deleted task", "task cpu is gone", {}],
+  ["a disabled task", "task cpu is disabled", { task: { status: "disabled" } }],
+  ["a task that does not start", "task cpu has failed", { task: { error: "no" } }],
+  ["a running task", "", { task: {} }],
+  ["a task of another member", "", { owners: ["b"] }],
+  ["a deleted rule, whose alerts are about to end", "", { isExpected: true }],
+  [
+    "an alert of Prometheus, which is away",
+    "prom sends no alerts any more",
+    { silentSender: "prom" },
+  ],
+])("%s: %p", async (_, why, site) => {
+  expect(await reasonOf(site)).toBe(why);
+});
+
+test("alerts about alerting itself are of no task", async () => {
+  expect(await reasonOf({}, alertIn("kapacitor", "kapacitor"))).toBe("");
+  expect(await reasonOf({}, alertIn("kapacitor", "cpu"))).toBe("task cpu is gone");
+});
+
+test("a task that sends to another topic now does not end what it sent to this one", async () => {
+  const alert = alertIn("other", "cpu");
+  const why = "task cpu sends its alerts to other topics now";
+  expect(await reasonOf({ task: {} }, alert)).toBe(why);
+  expect(await reasonOf({ task: {}, copiesTo: "other" }, alert)).toBe("");
+});
+
+test("a script that has the topic's name elsewhere does not send there", async () => {
+  const alert = alertIn("system", "cpu");
+  const script = `dbrp "d"."r" stream|from().measurement('system')|alert().topic('system-new')`;
+  const why = "task cpu sends its alerts to other topics now";
+  expect(await reasonOf({ task: { script } }, alert)).toBe(why);
+  expect(await reasonOf({ task: { script: script.replace("-new", "") } }, alert)).toBe("");
+});
+
+test.each([
+  ["its default ID", "", "cpu:host=a", true],
+  ["the ID of another group", "", "cpu:host=b,dc=x", true],
+  ["another measurement", "", "mem:host=a", false],
+  ["the tag's value", ".id('{{ index .Tags \"host\" }}')", "a", true],
+  ["what the script said before", ".id('{{ index .Tags \"host\" }}')", "cpu:host=a", false],
+  ["the group with a word before it", ".id('host {{ .Group }}')", "host host=a", true],
+  ["the group with another word", ".id('host {{ .Group }}')", "cpu:host=a", false],
+])("a task that was changed ends an alert that is called %s", async (_, more, id, isSo) => {
+  const script = `dbrp "d"."r" stream|from()|alert().topic('system')${more}`;
+  const modified = new Date(TIME.ms + 1000).toISOString();
+  const { topic, state } = alertIn("system", "cpu");
+  const alert = { topic, state: { ...state, id, name: "cpu", tags: { host: "a" } } };
+  const why = isSo ? "" : "task cpu calls its alerts otherwise now";
+  expect(await reasonOf({ task: { script, modified } }, alert)).toBe(why);
+  const before = new Date(TIME.ms - 1000).toISOString();
+  expect(await reasonOf({ task: { script, modified: before } }, alert)).toBe("");
+});
+
+test("an alert is left by a task that was deleted or sends elsewhere, and not by one that may go on", async () => {
+  const left = async (site: Site, topic: string): Promise<string> => {
+    const { stuck } = siteOf(site);
+    const alert = alertIn(topic, "cpu");
+    await stuck.learn([alert]);
+    return stuck.whyLeft(alert);
+  };
+  expect(await left({}, "system")).toBe("task cpu is gone");
+  expect(await left({ owners: ["b"] }, "system")).toBe("");
+  expect(await left({ task: {}, owners: ["b"] }, "other")).toContain("other topics");
+  expect(await left({ task: { status: "disabled" } }, "system")).toBe("");
+  expect(await left({ task: {} }, "system")).toBe("");
+});
+
+test("nothing is said of alerts whose task is not known, nor of a script's own topic", async () => {
+  expect(await reasonOf({}, alertIn("system"))).toBe("");
+  expect(await reasonOf({}, alertIn("main:cpu:alert2", "cpu"))).toBe("");
+});
+
+test("other members are asked before anything is said, and now and then again", async () => {
+  const { clock, had, stuck } = siteOf({});
+  const alert = alertIn("system", "cpu");
+  expect(stuck.why(alert)).toBe("");
+  await Promise.resolve();
+  expect(stuck.why(alert)).toBe("task cpu is gone");
+  had.owners = ["b"];
+  clock.advance(STUCK_FRESH_MS);
+  await stuck.learn([alert]);
+  expect(stuck.why(alert)).toBe("");
+});
+
+test.each<[string, string, Partial<StoredTask>]>([
+  ["the same script", "", {}],
+  ["another script", "task cpu is gone", { script: CPU.replace("d", "e") }],
+  ["other vars", "task cpu is gone", { vars: { a: { type: "int", value: 1 } } }],
+  ["the same script that does not run", "task cpu is gone", { status: "disabled" }],
+])("a deleted task beside one with %s: %p", async (_, why, other) => {
+  const { stuck } = siteOf({ others: [{ id: "new", ...other }] });
+  const alert = alertIn("system", "cpu");
+  stuck.deleted({ id: "cpu", script: CPU, vars: {} });
+  await stuck.learn([alert]);
+  expect(stuck.why(alert)).toBe(why);
+});

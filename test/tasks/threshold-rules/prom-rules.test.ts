@@ -1,0 +1,57 @@
+/** Rules on metrics of Prometheus: their scripts run, and say what was asked for. */
+
+import { expect, test } from "bun:test";
+import { offlineEnvironment } from "#daemon/offline/offline.ts";
+import { readRule } from "#tasks/threshold-rules/from-script.ts";
+import { NumberPlaces } from "#tasks/threshold-rules/threshold-positions.ts";
+import { type PromSurroundings, writePromRule } from "#tasks/threshold-rules/to-prom-script.ts";
+import { evaluateScript } from "#tick/evaluate.ts";
+import { formatScript } from "#tick/syntax/format.ts";
+
+const environment = offlineEnvironment();
+const bad = { operator: ">", value: 90, place: null } as const;
+const AROUND: PromSurroundings = { database: "", metric: "m", label: "host", tell: "ops" };
+
+test("a value that must last becomes for, and its threshold a var", () => {
+  const script = writePromRule(
+    {
+      held: { ...bad, counts: "time", "unit-ms": 60_000 },
+      levels: [{ level: "CRITICAL", operator: ">=", value: 5, place: null }],
+    },
+    { ...AROUND, database: "long-term" },
+  );
+  expect(script).toBe(`dbrp "prometheus"."main"
+
+// Bad above this
+var limit = 90.0
+
+batch
+    |queryProm('max by (host) (m)')
+        .cluster('long-term')
+        .every(1m)
+    |alert()
+        .crit(lambda: "value" > limit)
+        .for(5m)
+        .message('{{ index .Tags "host" }}: m is {{ index .Fields "value" }}')
+        .stateChangesOnly()
+        .topic('ops')
+`);
+  expect(formatScript(script)).toBe(script);
+  const alert = evaluateScript(script, { environment }).nodes.at(-1);
+  if (alert === undefined) throw new Error("there is no alert");
+  const { isWhole, rule } = readRule(alert, new NumberPlaces(script, []));
+  expect(isWhole).toBe(true);
+  expect(rule.held).toMatchObject({ ...bad, place: { from: script.indexOf("90.0") } });
+});
+
+test.each([
+  ["requests_total", ">", "host", "sum by (host) (rate(requests_total[5m]))"],
+  ["free_bytes", "<", "host", "min by (host) (free_bytes)"],
+  ["load", ">", "", "max (load)"],
+] as const)("%s %s for each %j asks for %s", (metric, operator, label, question) => {
+  const levels = [{ level: "WARNING", operator, value: 1, place: null }] as const;
+  const script = writePromRule({ held: null, levels }, { ...AROUND, metric, label });
+  expect(script).toContain(`|queryProm('${question}')`);
+  expect(script).toContain(`.warn(lambda: "value" ${operator} limit)`);
+  expect(evaluateScript(script, { environment }).nodes).toHaveLength(3);
+});
