@@ -17,7 +17,7 @@ const MODULE = /^kapacitor:pages$/;
 const HASH_LENGTH = 12;
 
 /** Styles that pages share, in the order in which they count; those of single pages come behind them. */
-const SHARED_STYLES = ["theme.css", "base.css", "parts.css", "ui/components/pages.css"];
+const SHARED_STYLES = ["theme.css", "base.css", "parts.css", "components/pages.css"];
 /** They come with their page's script. */
 const STYLES_APART = ["editor/editor.css", "ack/ack.css"];
 
