@@ -42,11 +42,11 @@ export const RUN_ARGUMENTS = {
   "--rounds": "how often each bench is run; the table gives medians (3)",
   "--only": "names of benches, with commas; `list` prints all",
   "--scale": "share of the usual points, tasks, series and seconds (1); trial runs are not kept",
-  "--docs": "also rewrites the table in docs/figures.md from bench/latest.json",
+  "--docs": "also rewrites the table in docs/performance.md from bench/latest.json",
 } as const;
 
 const LATEST = "bench/latest.json";
-const PAGE = "docs/figures.md";
+const PAGE = "docs/performance.md";
 const ROUNDS = 3;
 const TABLE = /(<!-- speed -->\n)[\s\S]*(<!-- \/speed -->)/;
 

@@ -1,5 +1,6 @@
 /** From a word that somebody asks about to what the manual says of it. */
 
+import { MOVED_PAGES } from "./moved.ts";
 import { PAGES } from "./pages.ts";
 import { anchorOf, headingsOf, readable } from "./parts.ts";
 
@@ -15,7 +16,9 @@ const nameOf = (text: string): string => text.toLowerCase().replace(/[^\p{L}\p{N
 
 /** The page of that name (`window`, `nodes/window`), else every part that has it as heading. */
 export function findTopics(word: string): readonly Topic[] {
-  const wanted = nameOf(word.replace(/\.md$/, ""));
+  const asked = nameOf(word.replace(/\.md$/, ""));
+  const moved = [...MOVED_PAGES].find(([path]) => nameOf(path) === `${asked}md`)?.[1];
+  const wanted = moved === undefined ? asked : nameOf(moved.replace(/\.md$/, ""));
   const pages = [...PAGES].filter(([path]) => {
     const name = nameOf(path.replace(/\.md$/, ""));
     return name === wanted || name.endsWith(`/${wanted}`);

@@ -1,21 +1,21 @@
 /** The pages of the manual by their path below `docs/`. Written by `./scripts/tidy`. */
 
-import alertsWayOutPage from "../../docs/alerts-way-out.md" with { type: "text" };
-import answeringPage from "../../docs/answering.md" with { type: "text" };
 import apiPage from "../../docs/api.md" with { type: "text" };
-import browserPage from "../../docs/browser.md" with { type: "text" };
 import clusterPage from "../../docs/cluster.md" with { type: "text" };
-import comingFromKapacitorPage from "../../docs/coming-from-kapacitor.md" with { type: "text" };
-import comingFromPrometheusPage from "../../docs/coming-from-prometheus.md" with { type: "text" };
 import commandsPage from "../../docs/commands.md" with { type: "text" };
 import conceptsPage from "../../docs/concepts.md" with { type: "text" };
 import configurationPage from "../../docs/configuration.md" with { type: "text" };
+import dataSourcesPage from "../../docs/data-sources.md" with { type: "text" };
 import decisionsPage from "../../docs/decisions.md" with { type: "text" };
-import figuresPage from "../../docs/figures.md" with { type: "text" };
+import deliveryPage from "../../docs/delivery.md" with { type: "text" };
+import escalationPage from "../../docs/escalation.md" with { type: "text" };
 import functionsPage from "../../docs/functions.md" with { type: "text" };
+import gettingStartedPage from "../../docs/getting-started.md" with { type: "text" };
 import handlersPage from "../../docs/handlers.md" with { type: "text" };
 import limitsPage from "../../docs/limits.md" with { type: "text" };
-import messagesPage from "../../docs/messages.md" with { type: "text" };
+import messageTemplatesPage from "../../docs/message-templates.md" with { type: "text" };
+import migrateFromKapacitorPage from "../../docs/migrate-from-kapacitor.md" with { type: "text" };
+import migrateFromPrometheusPage from "../../docs/migrate-from-prometheus.md" with { type: "text" };
 import alertPage from "../../docs/nodes/alert.md" with { type: "text" };
 import barrierPage from "../../docs/nodes/barrier.md" with { type: "text" };
 import changeDetectPage from "../../docs/nodes/change-detect.md" with { type: "text" };
@@ -51,34 +51,34 @@ import unionPage from "../../docs/nodes/union.md" with { type: "text" };
 import wherePage from "../../docs/nodes/where.md" with { type: "text" };
 import windowPage from "../../docs/nodes/window.md" with { type: "text" };
 import onCallPage from "../../docs/on-call.md" with { type: "text" };
-import operatePage from "../../docs/operate.md" with { type: "text" };
+import operationsPage from "../../docs/operations.md" with { type: "text" };
+import performancePage from "../../docs/performance.md" with { type: "text" };
 import protocolPage from "../../docs/protocol.md" with { type: "text" };
 import readmePage from "../../docs/README.md" with { type: "text" };
 import recipesPage from "../../docs/recipes.md" with { type: "text" };
-import sourcesPage from "../../docs/sources.md" with { type: "text" };
-import startPage from "../../docs/start.md" with { type: "text" };
+import selfMonitoringPage from "../../docs/self-monitoring.md" with { type: "text" };
 import storagePage from "../../docs/storage.md" with { type: "text" };
 import testingPage from "../../docs/testing.md" with { type: "text" };
 import tickscriptPage from "../../docs/tickscript.md" with { type: "text" };
-import whenAlertingBreaksPage from "../../docs/when-alerting-breaks.md" with { type: "text" };
+import webUiPage from "../../docs/web-ui.md" with { type: "text" };
 
 export const PAGES: ReadonlyMap<string, string> = new Map([
-  ["alerts-way-out.md", alertsWayOutPage],
-  ["answering.md", answeringPage],
   ["api.md", apiPage],
-  ["browser.md", browserPage],
   ["cluster.md", clusterPage],
-  ["coming-from-kapacitor.md", comingFromKapacitorPage],
-  ["coming-from-prometheus.md", comingFromPrometheusPage],
   ["commands.md", commandsPage],
   ["concepts.md", conceptsPage],
   ["configuration.md", configurationPage],
+  ["data-sources.md", dataSourcesPage],
   ["decisions.md", decisionsPage],
-  ["figures.md", figuresPage],
+  ["delivery.md", deliveryPage],
+  ["escalation.md", escalationPage],
   ["functions.md", functionsPage],
+  ["getting-started.md", gettingStartedPage],
   ["handlers.md", handlersPage],
   ["limits.md", limitsPage],
-  ["messages.md", messagesPage],
+  ["message-templates.md", messageTemplatesPage],
+  ["migrate-from-kapacitor.md", migrateFromKapacitorPage],
+  ["migrate-from-prometheus.md", migrateFromPrometheusPage],
   ["nodes/alert.md", alertPage],
   ["nodes/barrier.md", barrierPage],
   ["nodes/change-detect.md", changeDetectPage],
@@ -114,14 +114,14 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["nodes/where.md", wherePage],
   ["nodes/window.md", windowPage],
   ["on-call.md", onCallPage],
-  ["operate.md", operatePage],
+  ["operations.md", operationsPage],
+  ["performance.md", performancePage],
   ["protocol.md", protocolPage],
   ["README.md", readmePage],
   ["recipes.md", recipesPage],
-  ["sources.md", sourcesPage],
-  ["start.md", startPage],
+  ["self-monitoring.md", selfMonitoringPage],
   ["storage.md", storagePage],
   ["testing.md", testingPage],
   ["tickscript.md", tickscriptPage],
-  ["when-alerting-breaks.md", whenAlertingBreaksPage],
+  ["web-ui.md", webUiPage],
 ]);

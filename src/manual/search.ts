@@ -5,7 +5,7 @@ import { anchorOf, headingsOf, readable } from "./parts.ts";
 import { KNOWN_AS } from "./synonyms.ts";
 
 export interface Found {
-  /** `operate.md#install`. */
+  /** `operations.md#install`. */
   readonly place: string;
   readonly page: string;
   /** The same as `page` for what stands above the first heading. */
@@ -21,13 +21,13 @@ const ASKED_WEIGHT = 100;
 const LINE_LENGTH = 160;
 
 /** Reference pages: every option, key and command. They come late, because most people search for how to do something. */
-const REFERENCE = /^(handlers|configuration|commands|figures|limits)\.md/;
+const REFERENCE = /^(handlers|configuration|commands|performance|limits)\.md/;
 
 /** Nodes have names such as log, window and stats, which mean something else in a whole question. */
 const NODE = /^nodes\//;
 
 /** Pages for people who change the code come after all others. */
-const INSIDE = /^(decisions|alerts-way-out|protocol|storage)\.md/;
+const INSIDE = /^(decisions|delivery|protocol|storage)\.md/;
 
 /** `migrate` finds `migration`, `ports` finds `port`. */
 const ENDING = /(?<=\p{L}{3})(ing|ion|es|ed|e|s)$/u;

@@ -125,9 +125,9 @@ function typed(command: string): string {
 
 test("each command in the text does something", async () => {
   const here = [...NAMED].filter((one) => !(one in ON_HOSTS) && !(one in NOT_HERE));
-  const start = readFileSync("docs/start.md", "utf8");
+  const start = readFileSync("docs/getting-started.md", "utf8");
   const block = ["```console", ...here.map((one) => `$ ${typed(one)}`), "```"].join("\n");
-  const { commands } = await runs("docs/start.md", `${start}${FILES}${block}\n`, {
+  const { commands } = await runs("docs/getting-started.md", `${start}${FILES}${block}\n`, {
     KAPACITOR_AUTH_ENABLED: "true",
     KAPACITOR_USER_PASSWORD: "secret",
   });

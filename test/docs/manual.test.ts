@@ -74,22 +74,22 @@ describe("/docs", () => {
   });
 
   test.each([
-    ["escalation", "answering.md"],
+    ["escalation", "escalation.md"],
     ["mute", "handlers.md#maintenance"],
     ["failover", "cluster.md"],
     ["email", "handlers.md#smtp"],
     ["no data", "nodes/deadman.md"],
-    ["why no message came", "start.md#no-message-comes"],
+    ["why no message came", "getting-started.md#no-message-comes"],
     ["how do I remove a member", "cluster.md#removing-a-member"],
     ["vacation", "on-call.md#people"],
-    ["Who has this alert?", "answering.md"],
+    ["Who has this alert?", "escalation.md"],
     ["how do I mail one person for disk alerts at night only", "handlers.md#match"],
     ["what happens to alerts while the receiver is down", "handlers.md#delivery"],
     ["how do I upgrade a cluster without losing alerts", "cluster.md#upgrading"],
-    ["my task does not see data", "start.md#no-message-comes"],
-    ["where is the log", "operate.md#install"],
-    ["I forgot the password", "operate.md#passwords-and-tls"],
-    ["restore a deleted task", "operate.md#back-up-and-restore"],
+    ["my task does not see data", "getting-started.md#no-message-comes"],
+    ["where is the log", "operations.md#install"],
+    ["I forgot the password", "operations.md#passwords-and-tls"],
+    ["restore a deleted task", "operations.md#back-up-and-restore"],
   ])("the search knows what people call things: %s", async (asked, place) => {
     const html = await textOf("/docs/search", `q=${encodeURIComponent(asked)}`);
     expect(html.slice(html.indexOf("<ol")).match(/<a href="([^"]*)"/)?.[1]).toBe(place);
@@ -109,7 +109,7 @@ describe("/docs", () => {
 
   test("pictures of the web pages are served beside the pages", async () => {
     for (const name of ["alerts", "editor"]) {
-      expect(await textOf("/docs/browser.md")).toContain(`src="pictures/${name}.webp"`);
+      expect(await textOf("/docs/web-ui.md")).toContain(`src="pictures/${name}.webp"`);
       const answer = await get(`/docs/pictures/${name}.webp`);
       expect(answer?.headers.get("content-type")).toBe("image/webp");
       expect(await answer?.text()).toStartWith("RIFF");
@@ -124,7 +124,7 @@ describe("/docs", () => {
   test("the search leads to the part that says it, whatever is asked", async () => {
     const html = await textOf("/docs/search", "q=backups");
     expect(html).toContain(
-      '<a href="operate.md#back-up-and-restore">Operate: Back up and restore</a>',
+      '<a href="operations.md#back-up-and-restore">Operate: Back up and restore</a>',
     );
     const strange = await textOf("/docs/search", "q=%3Cscript%3Ealert(1)");
     expect(strange).toContain("&lt;script&gt;");

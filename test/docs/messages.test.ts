@@ -7,7 +7,9 @@ const SOURCES = [...new Bun.Glob("src/**/*.ts").scanSync()]
   .map((path) => readFileSync(path, "utf8"))
   .join("\n");
 
-const [, table = ""] = readFileSync("docs/operate.md", "utf8").split("## Messages and what to do");
+const [, table = ""] = readFileSync("docs/operations.md", "utf8").split(
+  "## Messages and what to do",
+);
 const MESSAGES = [...table.matchAll(/^\| `(.*?)` \|/gm)].map(([, message = ""]) => message);
 
 describe("messages and what to do", () => {

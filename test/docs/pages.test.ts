@@ -17,9 +17,9 @@ describe("commands print what the page says", () => {
     for (const command of commands) {
       if (!agrees(command)) expect(`$ ${command.text}\n${command.printed}`).toBe(command.expected);
     }
-    if (path === "docs/coming-from-prometheus.md")
+    if (path === "docs/migrate-from-prometheus.md")
       expect(told.join("\n")).toContain("CRITICAL: web1:9100 of node is down");
-    if (path !== "docs/start.md") return;
+    if (path !== "docs/getting-started.md") return;
     expect(told.join("\n")).toContain("web1 is 4 % idle");
     expect(mails.map((one) => one.text).join("\n")).toContain("web1 is 4 % idle");
   });

@@ -24,11 +24,11 @@ const HEADLINES: readonly (readonly [bench: string, figure: string, shown: strin
 ];
 
 export function headlineFigures(): string {
-  const figures = readFileSync("docs/figures.md", "utf8");
+  const figures = readFileSync("docs/performance.md", "utf8");
   const rows = HEADLINES.map(([bench, figure, shown]) => {
     const row = figures.split("\n").find((line) => line.startsWith(`| ${bench} | `)) ?? "";
     const [, median] = row.split(`${figure}: `).flatMap((part) => part.split(/, | \|/, 1));
-    if (median === undefined) throw new Error(`docs/figures.md has no ${bench}, ${figure}`);
+    if (median === undefined) throw new Error(`docs/performance.md has no ${bench}, ${figure}`);
     return `| ${median} | ${shown} |`;
   });
   return [
@@ -36,6 +36,6 @@ export function headlineFigures(): string {
     "|---|---|",
     ...rows,
     "",
-    "All [figures](docs/figures.md), and how they were measured.",
+    "All [figures](docs/performance.md), and how they were measured.",
   ].join("\n");
 }

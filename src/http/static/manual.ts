@@ -31,6 +31,9 @@ export async function answerManual(
   if (picture !== undefined) return answer(picture.content, picture.type);
   const file = FILES.get(place);
   if (file !== undefined) return new Response(file, { headers: GUARDS });
+  const { MOVED_PAGES } = await import("#manual/moved.ts");
+  const moved = MOVED_PAGES.get(place);
+  if (moved !== undefined) return new Response(null, { status: 301, headers: { Location: moved } });
   const text = PAGES.get(place);
   if (text === undefined) throw notFound();
   return html(htmlPage(text, place));

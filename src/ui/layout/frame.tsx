@@ -34,22 +34,22 @@ const IN_SHELL: Readonly<Record<string, string>> = {
 
 /** The manual's place for each page; for the others the whole manual. */
 const IN_MANUAL: Readonly<Record<string, readonly [page: string, title: string]>> = {
-  alerts: ["answering.md", "Somebody answers"],
-  event: ["answering.md", "Somebody answers"],
+  alerts: ["escalation.md", "Somebody answers"],
+  event: ["escalation.md", "Somebody answers"],
   oncall: ["on-call.md", "On call"],
   rota: ["on-call.md", "On call"],
   person: ["on-call.md", "On call"],
   morning: ["on-call.md#the-morning-after", "The morning after"],
-  silences: ["browser.md", "In the browser"],
-  tasks: ["start.md", "Start"],
+  silences: ["web-ui.md", "In the browser"],
+  tasks: ["getting-started.md", "Start"],
   task: ["tickscript.md", "TICKscript"],
   editor: ["recipes.md", "Recipes"],
   handlers: ["handlers.md", "Handlers"],
   cluster: ["cluster.md", "Cluster"],
-  log: ["operate.md#messages-and-what-to-do", "Messages and what to do"],
+  log: ["operations.md#messages-and-what-to-do", "Messages and what to do"],
   recordings: ["testing.md", "Testing"],
   config: ["configuration.md", "Configuration"],
-  users: ["operate.md", "Operate"],
+  users: ["operations.md", "Operate"],
 };
 
 const KEYS: Readonly<Record<string, readonly (readonly [keys: string, does: string])[]>> = {
@@ -116,7 +116,7 @@ export function Frame({ page, user, onLeave, children }: Props) {
   const news = useCriticalNews();
   const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), EVERY_MS);
   useKeys({ "?": () => help.current?.showModal() });
-  const [manual, title] = IN_MANUAL[page] ?? ["browser.md", "In the browser"];
+  const [manual, title] = IN_MANUAL[page] ?? ["web-ui.md", "In the browser"];
   const keys = [...(KEYS[page] ?? []), ["?", "This list"] as const];
   return (
     <>
