@@ -224,7 +224,7 @@ export function defineNode<Options>(spec: NodeSpec<Options>): AnyNodeSpec {
 export const QUIET: PropertySpec = {
   name: "quiet",
   params: [],
-  doc: "Suppresses the error log lines of this node.",
+  doc: "Stops this node from logging errors.",
 };
 
 /** The output types of nodes that provide what they receive: a chain of them is walked once, not from each of its nodes. */

@@ -68,7 +68,7 @@ export function textKind(what: TextKind): HandlerKind {
       Object.fromEntries(
         options.map(([name, text]) => [
           name,
-          textOption(`${text} A template; default the section's.`),
+          textOption(`${text} Supports templates. Default: from the configuration.`),
         ]),
       ),
     ),

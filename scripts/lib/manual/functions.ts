@@ -39,7 +39,7 @@ export function functionTable(family: string): string | undefined {
     specs.flatMap(({ signatures }) => signatures.map(({ result }) => result)),
   );
   return table(
-    ["function", "gives", "what", "example"],
+    ["Function", "Returns", "Description", "Example"],
     specs.map(({ name, signatures, doc, examples }) => [
       code(`${name}(${signaturesText(signatures)})`),
       results.size === 1 ? "" : typesText(new Set(signatures.map(({ result }) => result))),
@@ -81,7 +81,7 @@ const GIVES = {
 
 export function influxqlTable(): string {
   return table(
-    ["node", "gives", "field types", "what"],
+    ["Node", "Output", "Field types", "Description"],
     INFLUXQL_FUNCTIONS.map((spec) => {
       const { rest, params } = spec;
       return [

@@ -3,7 +3,7 @@
 import { SECTIONS } from "#config/sections/registry.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { optionWords } from "#handlers/options/option-words.ts";
-import { code, prose, table } from "./markdown.ts";
+import { code, prose, splitDefault, table } from "./markdown.ts";
 import { parameters } from "./nodes.ts";
 
 export function handlerTable(name: string): string | undefined {
@@ -11,19 +11,31 @@ export function handlerTable(name: string): string | undefined {
   if (handler === undefined) return undefined;
   const { doc, tick } = handler;
   const section = SECTIONS.find((one) => one.name === name);
-  const configured = section === undefined ? "" : ` [Configuration](configuration.md#${name}).`;
+  const link = `[${code(section?.list === undefined ? `[${name}]` : `[[${name}]]`)}](configuration.md#${name})`;
+  const configured = section === undefined ? "" : ` Configure the connection in ${link}.`;
   const options = optionWords(handler);
-  const rows = options.map((option) => [
-    `${code(option.name)}${TEMPLATE.test(option.doc) ? "\\*" : ""}${option.takes === "text" ? "" : ` (${option.takes})`}`,
-    prose(option.doc.replace(SECTIONS_DEFAULT, ".").replace(TEMPLATE, "")),
-  ]);
+  const rows = options.map((option) => {
+    const { text, initial } = splitDefault(option.doc);
+    const shown = initial === "" ? "–" : prose(initial);
+    return [code(option.name), TYPES[option.takes] ?? option.takes, shown, prose(text)];
+  });
   const names = options.map((option) => option.name);
   return [
     `${prose(doc)}${configured}`,
-    ...(rows.length === 0 ? [] : [table(["option", "what"], rows)]),
-    ...(tick === undefined ? [] : [`In scripts: ${inScripts(tick.property, names)}.`]),
+    ...(rows.length === 0 ? [] : [table(["Option", "Type", "Default", "Description"], rows)]),
+    ...(tick === undefined ? [] : [`TICKscript: ${inScripts(tick.property, names)}`]),
   ].join("\n\n");
 }
+
+/** The API's names for option types are released, so the manual translates them. */
+const TYPES: Readonly<Record<string, string>> = {
+  text: "string",
+  "true or false": "boolean",
+  "whole number": "integer",
+  "list of texts": "list of strings",
+  "map of texts": "map of strings",
+  value: "string or number",
+};
 
 /** The kinds, as links to their parts of the page. */
 export function handlerIndex(): string {
@@ -31,19 +43,13 @@ export function handlerIndex(): string {
   return kinds.map((kind) => `[${kind}](#${kind})`).join(", ");
 }
 
-/** The page says it once for all. */
-const SECTIONS_DEFAULT = /[;.,] default the section's\.$/;
-
-/** Such options have a mark, which the page explains. */
-const TEMPLATE = /[;.] (?:a template|templates)(?=[;.])/i;
-
 type Property = NonNullable<(typeof HANDLER_KINDS)[number]["tick"]>["property"];
 
 /** The property that adds the handler, and those of its options whose names do not follow from the options'. */
 function inScripts(property: Property, options: readonly string[]): string {
   const known = new Set(options.map(propertyOf));
   const others = (property.opens?.properties ?? []).filter(({ name }) => !known.has(name));
-  return [property, ...others].map((one) => code(`.${one.name}${parameters(one)}`)).join(" ");
+  return [property, ...others].map((one) => code(`.${one.name}${parameters(one)}`)).join(", ");
 }
 
 /** `icon-emoji` → `iconEmoji`. */

@@ -12,6 +12,12 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
 
 const cell = (text: string): string => text.replaceAll("|", "\\|").replaceAll("\n", " ");
 
+/** Splits a description that ends with `Default: X.` into the text and X, for separate columns. */
+export function splitDefault(doc: string): { readonly text: string; readonly initial: string } {
+  const [, text = doc, initial = ""] = /^(.*) Default: (.*)\.$/s.exec(doc) ?? [];
+  return { text, initial };
+}
+
 /** Text as code, whatever it holds. */
 export function code(text: string): string {
   return text.includes("`") ? `\`\` ${text} \`\`` : `\`${text}\``;

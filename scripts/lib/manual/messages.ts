@@ -38,7 +38,7 @@ const TEMPLATES: readonly string[] = [
   "{{ .ID }} is {{ .Level }}",
   '{{ index .Tags "host" }}',
   '{{ index .Fields "busy" | printf "%.1f" }} %',
-  '{{ if eq .Level "OK" }}fine again{{ else }}look at {{ .ID }}{{ end }}',
+  '{{ if eq .Level "OK" }}Resolved{{ else }}Check {{ .ID }}{{ end }}',
   "{{ if gt .Duration.Minutes 1.0 }}for {{ .Duration }}{{ end }}",
   '{{ .Time.Format "15:04:05" }}',
   "{{ range $tag, $value := .Tags }}{{ $tag }}={{ $value }} {{ end }}",
@@ -49,7 +49,7 @@ const TEMPLATES: readonly string[] = [
 export function templateExamples(): string {
   const data = handlerTemplateData(DELIVERY);
   return table(
-    ["template", "gives"],
+    ["Template", "Result"],
     TEMPLATES.map((source) => [code(source), code(parseTextTemplate(source).render(data).trim())]),
   );
 }

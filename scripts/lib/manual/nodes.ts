@@ -5,15 +5,10 @@ import type { AnyNodeSpec } from "#engine/node.ts";
 import { influxqlNodes } from "#engine/nodes/influxql.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import type { ParamType, PropertySpec } from "#tick/environment.ts";
-import { code, prose, table } from "./markdown.ts";
+import { code, prose, splitDefault, table } from "./markdown.ts";
 
-const INPUT = { stream: "a stream", batch: "batches", either: "a stream or batches" } as const;
-const OUTPUT = {
-  stream: "gives a stream",
-  batch: "gives batches",
-  same: "gives the same",
-  none: "ends the chain",
-} as const;
+const INPUT = { stream: "stream", batch: "batch", either: "stream or batch" } as const;
+const OUTPUT = { stream: "stream", batch: "batch", same: "same as input", none: "none" } as const;
 
 /** The input of nodes that refuse the other kind by a message of their own. */
 const ONLY: Readonly<Record<string, "stream" | "batch">> = { trickle: "batch", window: "stream" };
@@ -46,8 +41,8 @@ export function nodeTable(method: string): string | undefined {
   const isSource = method === "stream" || method === "batch";
   const call = isSource ? method : `|${method}${parameters(spec)}`;
   const head = isSource
-    ? `${code(call)}: ${prose(spec.doc)}`
-    : `${code(call)} takes ${INPUT[ONLY[method] ?? spec.wants]}, ${OUTPUT[spec.provides]}. ${prose(spec.doc)}`;
+    ? prose(spec.doc)
+    : `${prose(spec.doc)}\n\nSyntax: ${code(call)}. Input: ${INPUT[ONLY[method] ?? spec.wants]}. Output: ${OUTPUT[spec.provides]}.`;
   // Every node has it; the page of the language says so.
   const elsewhere = new Set([
     "quiet",
@@ -59,11 +54,11 @@ export function nodeTable(method: string): string | undefined {
 
 export function propertyTable(properties: readonly PropertySpec[]): string {
   return table(
-    ["property", "what"],
-    properties.map((property) => [
-      code(`.${property.name}${parameters(property)}`),
-      prose(property.doc),
-    ]),
+    ["Property", "Default", "Description"],
+    properties.map((property) => {
+      const { text, initial } = splitDefault(property.doc);
+      return [code(`.${property.name}${parameters(property)}`), prose(initial), prose(text)];
+    }),
   );
 }
 

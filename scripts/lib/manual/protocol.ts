@@ -21,7 +21,7 @@ interface Listed {
 
 function listed(entries: readonly Listed[]): string {
   return table(
-    ["name", "what"],
+    ["Name", "Purpose"],
     entries.map(({ name, folder }) => [code(name), saidBy(`src/cluster/${folder}/${name}.ts`)]),
   );
 }

@@ -12,7 +12,7 @@ export function recipeText(name: string): string | undefined {
     recipe.comment.replace(/^# /gm, "").trim(),
     fileBlock("tick", `${name}.tick`, sectionOf(recipe, "task")),
     ...handlers.map((text) => fileBlock("yaml", `${handlerId(text)}.yaml`, text)),
-    "Its test:",
+    "Test data, followed by the resulting notifications (→):",
     `\`\`\`text\n${testLines(recipe).join("\n")}\n\`\`\``,
   ].join("\n\n");
 }

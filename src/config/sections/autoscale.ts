@@ -4,24 +4,29 @@ import { flag, text, texts } from "../field.ts";
 import { defineListSection } from "../section.ts";
 import { inEach, tlsClientFields } from "./shared.ts";
 
-const NAME = "Name that scripts and scrapers use; may be left out when there is one element.";
+const NAME =
+  "Name that scripts and scrapers use to refer to this entry. It is optional if there is only one entry.";
 
 export const kubernetes = defineListSection({
   name: "kubernetes",
-  doc: "Kubernetes clusters.",
+  doc: "Kubernetes clusters, for target discovery and autoscaling.",
   list: { key: "id", lone: false, implicitIndex: true },
   overridable: true,
   fields: {
     enabled: flag(),
     id: text("", { doc: NAME }),
     "in-cluster": flag(false, {
-      doc: "Use the account of the pod that the daemon runs in. Excludes api-servers, token, ca-path and namespace.",
+      doc: "Use the service account of the pod that Kapacitor runs in. Cannot be combined with `api-servers`, `token`, `ca-path` or `namespace`.",
     }),
-    "api-servers": texts([], { doc: "URLs; after a connection error the next one is tried." }),
-    token: text("", { redacted: true, doc: "Token of the account." }),
-    "ca-path": text("", { doc: "PEM file of the authority that signed the API's certificate." }),
-    namespace: text("", { doc: "Namespace of the targets; empty = all." }),
-    resource: text("", { doc: "node, pod, service or endpoint, when used for discovery." }),
+    "api-servers": texts([], {
+      doc: "Server URLs. After a connection error, the next URL is tried.",
+    }),
+    token: text("", { redacted: true, doc: "Service account token." }),
+    "ca-path": text("", { doc: "Path of the PEM file with the CA certificate of the API server." }),
+    namespace: text("", {
+      doc: "Namespace in which to discover targets. Default: all namespaces.",
+    }),
+    resource: text("", { doc: "Type of resource to discover: node, pod, service or endpoint." }),
   },
   validate: (elements) =>
     inEach(elements, (element) => {
@@ -42,13 +47,15 @@ export const kubernetes = defineListSection({
 
 export const swarm = defineListSection({
   name: "swarm",
-  doc: "Docker Swarm clusters.",
+  doc: "Docker Swarm clusters, for autoscaling.",
   list: { key: "id", lone: false },
   overridable: true,
   fields: {
     enabled: flag(),
     id: text("", { doc: NAME }),
-    servers: texts([], { doc: "Managers: http://, https://, tcp:// or unix:// each." }),
+    servers: texts([], {
+      doc: "URLs of the manager nodes. The schemes http, https, tcp and unix are supported.",
+    }),
     ...tlsClientFields,
   },
   validate: (elements) =>

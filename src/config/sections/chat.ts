@@ -126,7 +126,7 @@ export const slack = defineListSection({
 
 export const talk = defineSection({
   name: "talk",
-  doc: "Talk rooms.",
+  doc: "Connection to a Talk room.",
   overridable: true,
   fields: { enabled: flag(), url: text("", { redacted: true }), author_name: text() },
   validate: ([element]) =>
@@ -135,7 +135,7 @@ export const talk = defineSection({
 
 export const teams = defineSection({
   name: "teams",
-  doc: "Microsoft Teams channels.",
+  doc: "Connection to a Microsoft Teams channel.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -151,7 +151,7 @@ export const teams = defineSection({
 
 export const telegram = defineSection({
   name: "telegram",
-  doc: "Telegram bots.",
+  doc: "Connection to a Telegram bot.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -161,9 +161,11 @@ export const telegram = defineSection({
     "message-thread-id": text("", {
       numbers: true,
       later: true,
-      doc: "The topic within the chat.",
+      doc: "ID of the forum topic within the chat.",
     }),
-    "parse-mode": text("", { doc: "Markdown, MarkdownV2 or HTML; empty = plain text." }),
+    "parse-mode": text("", {
+      doc: "Message format: Markdown, MarkdownV2 or HTML. Default: plain text.",
+    }),
     "disable-web-page-preview": flag(),
     "disable-notification": flag(),
     global: globalField(),
@@ -174,17 +176,21 @@ export const telegram = defineSection({
 
 export const alerta = defineSection({
   name: "alerta",
-  doc: "Alerta.",
+  doc: "Connection to Alerta.",
   overridable: true,
   fields: {
     enabled: flag(),
     url: text(),
     "insecure-skip-verify": flag(),
     token: text("", { redacted: true }),
-    "token-prefix": text("", { doc: "Empty = Bearer." }),
+    "token-prefix": text("", {
+      doc: "Prefix of the token in the Authorization header. Default: Bearer.",
+    }),
     environment: text(),
     origin: text(),
-    timeout: duration(0, { doc: "When an alert expires; 0 = 24 h." }),
+    timeout: duration(0, {
+      doc: "How long Alerta keeps an alert before it expires. Default: 24h.",
+    }),
   },
   validate: ([element]) =>
     element?.enabled === true && element.url === "" ? "alerta: must specify url" : undefined,

@@ -13,49 +13,53 @@ import { addressProblem } from "./shared.ts";
 export const ENCRYPTION_KEY_BYTES = 32;
 
 const clusterFields = {
-  "bind-address": text(":9090", { doc: "host:port, UDP and TCP; empty host = hostname." }),
+  "bind-address": text(":9090", {
+    doc: "Address for gossip over UDP and TCP, as host:port. An empty host means the global `hostname`.",
+  }),
   "advertise-address": text("", {
-    doc: "Address that other members use; empty = hostname and bind port.",
+    doc: "Address that other members connect to. Default: `hostname` with the port of `bind-address`.",
   }),
   roles: texts(["worker"]),
   zone: text("", {
-    doc: "The rack or data centre of this member. Members that can notify for a topic are in different zones.",
+    doc: "Rack or data center of this member. The owners of a topic are spread across zones.",
   }),
   "gossip-members": integer(0, {
     min: 0,
     max: 100,
-    doc: "Members per gossip round; 0 = 3.",
+    doc: "Number of members contacted in each gossip round. Default: 3.",
   }),
-  "gossip-interval": duration(0, { doc: "Between gossip rounds; 0 = 200 ms." }),
-  "gossip-sync-interval": duration(0, { doc: "Between full exchanges; 0 = 30 s." }),
-  "probe-interval": duration(0, { doc: "Between probes; 0 = 500 ms." }),
+  "gossip-interval": duration(0, { doc: "Time between gossip rounds. Default: 200ms." }),
+  "gossip-sync-interval": duration(0, {
+    doc: "Time between full exchanges of the member list. Default: 30s.",
+  }),
+  "probe-interval": duration(0, { doc: "Time between probes. Default: 500ms." }),
   "probe-timeout": duration(0, {
-    doc: "How long a member may take to answer a probe; 0 = 250 ms.",
+    doc: "How long to wait for the response to a probe. Default: 250ms.",
   }),
   "indirect-checks": integer(0, {
     min: 0,
     max: 100,
-    doc: "Number of members that probe again when one got no answer; 0 = 3.",
+    doc: "Number of other members that are asked to probe an unresponsive member. Default: 3.",
   }),
   "suspicion-mult": integer(0, {
     min: 0,
     max: 1000,
-    doc: "A higher number gives silent members more time before they count as dead; 0 = 4.",
+    doc: "Multiplier for the suspicion timeout. A higher value gives an unresponsive member more time before it is declared dead. Default: 4.",
   }),
   "dead-time": duration(0, {
-    doc: "A dead member is called every 30 s for this long, then every 10 min; 0 = 24 h.",
+    doc: "How long a dead member is retried every 30 seconds. After that, it is retried every 10 minutes. Default: 24h.",
   }),
   "encryption-keys": texts([], {
     redacted: true,
-    doc: "32-byte keys in base64. The first encrypts, all decrypt. Empty = no encryption.",
+    doc: "Base64-encoded 32-byte keys. The first key encrypts, and all keys can decrypt. Without keys, traffic is not encrypted.",
   }),
   "udp-packet-max": integer(0, {
     min: 0,
     max: 9000,
-    doc: "Largest datagram in bytes; 0 = 1400, with IPv6 1200.",
+    doc: "Maximum size of a UDP packet, in bytes. Default: 1400, or 1200 with IPv6.",
   }),
   "accept-plain": flag(false, {
-    doc: "Accept unencrypted packets, too, while members are switched to keys.",
+    doc: "Also accept unencrypted packets. Use this while you enable encryption on a running cluster.",
   }),
 };
 
@@ -63,7 +67,7 @@ export type ClusterSection = ValuesOf<typeof clusterFields>;
 
 export const cluster = defineSection({
   name: "cluster",
-  doc: "Membership and gossip.",
+  doc: "Cluster membership and gossip.",
   fields: clusterFields,
   *validate([element]) {
     if (element === undefined) return;
@@ -105,20 +109,24 @@ function isEncryptionKey(text: string): boolean {
 
 export const rpc = defineSection({
   name: "rpc",
-  doc: "Calls between members.",
+  doc: "RPC between cluster members.",
   fields: {
-    "bind-address": text(":9091", { doc: "host:port, TCP; empty host = hostname." }),
-    "advertise-address": text("", {
-      doc: "Address that other members use; empty = hostname and bind port.",
+    "bind-address": text(":9091", {
+      doc: "TCP address to listen on, as host:port. An empty host means the global `hostname`.",
     }),
-    "enable-grpc-logging": flag(false, { doc: "Accepted; calls are logged at debug level." }),
+    "advertise-address": text("", {
+      doc: "Address that other members connect to. Default: `hostname` with the port of `bind-address`.",
+    }),
+    "enable-grpc-logging": flag(false, {
+      doc: "Accepted for compatibility. RPC calls are logged at debug level.",
+    }),
     "tls-ca": text("", {
-      doc: "PEM file of the authority that signed the members' certificates. With it, calls use TLS.",
+      doc: "Path of the PEM file with the CA certificate that signed the members' certificates. Setting it enables mutual TLS.",
     }),
     "tls-certificate": text("", {
-      doc: "PEM file of this member's certificate, for its hostname.",
+      doc: "Path of the PEM file with this member's certificate, which must be valid for its hostname.",
     }),
-    "tls-private-key": text("", { doc: "PEM file of the certificate's private key." }),
+    "tls-private-key": text("", { doc: "Path of the PEM file with this member's private key." }),
   },
   *validate([element]) {
     if (element === undefined) return;

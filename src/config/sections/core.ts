@@ -9,54 +9,59 @@ import { isCipherSuite, isTlsVersion } from "./tls-names.ts";
 
 export const alert = defineSection({
   name: "alert",
-  doc: "Topics, and which member of a cluster notifies.",
+  doc: "Alert delivery, alert history and self-monitoring.",
   fields: {
     "persist-topics": flag(true, { doc: "Keep topic states across restarts." }),
     "topic-buffer-length": integer(5000, {
       min: 1,
-      doc: "Number of held-back events that a handler sends at once; the others follow.",
+      doc: "Maximum number of pending events that are queued for a handler at once. The rest are queued as the handler catches up.",
     }),
     redundancy: integer(0, {
       min: 0,
-      doc: "Number of members that can notify for each topic; 0 = all.",
+      doc: "Number of members that own each topic and can send its notifications. 0 means all members.",
     }),
     "delay-per-member": duration(10 * SECOND, {
-      doc: "Time that the next member waits for a silent one before it notifies.",
+      doc: "How long a member waits for an unresponsive member before sending a notification in its place.",
     }),
-    "full-sync-interval": duration(5 * MINUTE, { doc: "How often members compare all alerts." }),
+    "full-sync-interval": duration(5 * MINUTE, {
+      doc: "How often members compare their full alert state.",
+    }),
     "deduplicate-inline": flag(true, {
-      doc: "Handlers in scripts notify once, not once for each member that runs the task.",
+      doc: "Send notifications from handlers in scripts once per cluster, instead of once per member.",
     }),
     "global-once": flag(false, {
-      doc: "A receiver with `global` gets every alert, but none that another handler sends there.",
+      doc: "Do not send an alert to a `global` receiver if another handler already sends it to that receiver.",
     }),
     "late-after": duration(5 * MINUTE, {
-      doc: "A notification that waits longer raises an alert on the topic `kapacitor`.",
+      doc: "Raise a health alert when a notification has been pending for longer than this.",
     }),
     "trouble-after": duration(MINUTE, {
-      doc: "Time after which a handler, task, source or member in trouble raises such an alert.",
+      doc: "How long a problem with a handler, task, input or member must last before it raises a health alert.",
     }),
     "silent-after": duration(24 * HOUR, {
-      doc: "Time without points after which a database raises such an alert; 0 = never.",
+      doc: "Raise a health alert when a database has received no points for this long. 0 disables the check.",
     }),
     "disk-free-min": text("256m", {
       numbers: true,
-      doc: "Less free disk raises an alert on the topic `kapacitor`; in bytes or with k, m or g.",
+      doc: "Raise a health alert when free disk space falls below this size. Give bytes, or a number with the suffix k, m or g.",
     }),
-    "memory-free-min": text("64m", { numbers: true, doc: "The same for memory." }),
+    "memory-free-min": text("64m", {
+      numbers: true,
+      doc: "Raise a health alert when free memory falls below this size. Give bytes, or a number with the suffix k, m or g.",
+    }),
     "clock-difference-max": duration(5 * SECOND, {
-      doc: "The same for the difference between the clocks of two members.",
+      doc: "Raise a health alert when the clocks of two members differ by more than this.",
     }),
     "alerts-per-hour-max": integer(100, {
       min: 0,
-      doc: "A task that raises more alerts in an hour is named on the topic `kapacitor`; 0 = never.",
+      doc: "Raise a health alert when a task fires more than this many alerts in an hour. 0 disables the check.",
     }),
     "history-retention": duration(720 * HOUR, {
-      doc: "How long the history of alerts is kept; 0 keeps none.",
+      doc: "How long alert history is kept. 0 disables the history.",
     }),
     "history-max-size": text("64m", {
       numbers: true,
-      doc: "How much disk the history may take, in bytes or with k, m or g. The oldest part goes first.",
+      doc: "Maximum disk space for alert history. Give bytes, or a number with the suffix k, m or g. The oldest entries are deleted first.",
     }),
   },
   validate([element]) {
@@ -71,31 +76,40 @@ export const alert = defineSection({
 
 export const http = defineSection({
   name: "http",
-  doc: "The HTTP API.",
+  doc: "The HTTP API and the web UI.",
   fields: {
-    "bind-address": text(":9092", { doc: "host:port to listen on." }),
-    "auth-enabled": flag(false, { doc: "Require credentials; subscriptions then carry tokens." }),
-    "log-enabled": flag(true, { doc: "One log line per request." }),
-    "write-tracing": flag(false, { doc: "Log the bodies of writes." }),
-    "pprof-enabled": flag(false, { doc: "Serve debug/* without credentials." }),
-    "ui-enabled": flag(true, { doc: "Serve the web pages at /." }),
+    "bind-address": text(":9092", { doc: "Address to listen on, as host:port." }),
+    "auth-enabled": flag(false, {
+      doc: "Require authentication. InfluxDB subscriptions then authenticate with generated tokens.",
+    }),
+    "log-enabled": flag(true, { doc: "Log every request." }),
+    "write-tracing": flag(false, { doc: "Log the body of every write request." }),
+    "pprof-enabled": flag(false, { doc: "Serve the debug endpoints without authentication." }),
+    "ui-enabled": flag(true, { doc: "Serve the web UI." }),
     "https-enabled": flag(false),
     "https-certificate": text("/etc/ssl/kapacitor.pem", {
-      doc: "PEM file; may hold the private key too.",
+      doc: "Path of the PEM certificate file. The file may also contain the private key.",
     }),
-    "https-private-key": text("", { doc: "PEM file; empty = same file as the certificate." }),
-    "shutdown-timeout": duration(10 * SECOND, { doc: "Time that open requests have to finish." }),
-    "shared-secret": text("", { redacted: true, doc: "HMAC key of the JWTs accepted." }),
+    "https-private-key": text("", {
+      doc: "Path of the PEM private key file. Default: the certificate file.",
+    }),
+    "shutdown-timeout": duration(10 * SECOND, {
+      doc: "How long to wait for open requests at shutdown.",
+    }),
+    "shared-secret": text("", {
+      redacted: true,
+      doc: "Secret used to verify the HMAC signature of JWT bearer tokens.",
+    }),
     "allowed-origins": texts([], {
-      doc: "Other sites whose web pages may use the API: https://chart.example; * is all.",
+      doc: "Origins that may call the API from a browser (CORS), such as https://chart.example. * allows all origins.",
     }),
     "public-url": text("", {
-      doc: "Address of the web pages: https://kapacitor.example/. Messages have links to it, as {{ .URL }}.",
+      doc: "External URL of the web UI, such as https://kapacitor.example/. Links in notifications use this URL.",
     }),
     "allowed-hosts": texts([], {
       doc:
-        "More names under which browsers may use this server without a login; * is all. Addresses, names without a dot, " +
-        "this machine's names and public-url always work.",
+        "Additional hostnames that browsers may use to reach this server when authentication is off. * allows all names. " +
+        "IP addresses, names without a dot, this machine's names and the host in `public-url` are always allowed.",
     }),
   },
   validate([element]) {
@@ -111,10 +125,10 @@ export const http = defineSection({
 
 export const replay = defineSection({
   name: "replay",
-  doc: "Place of recordings.",
+  doc: "Storage for recordings.",
   fields: {
     dir: text("./replay", {
-      doc: "Folder of the recordings. Without this key it is in `data_dir`, or where it was before.",
+      doc: "Directory for recordings. If this key is not set, an existing directory is reused, or one is created in `data_dir`.",
     }),
   },
   validate: ([element]) => (element?.dir === "" ? "replay: must specify dir" : undefined),
@@ -122,10 +136,10 @@ export const replay = defineSection({
 
 export const storage = defineSection({
   name: "storage",
-  doc: "The one database file.",
+  doc: "The database file.",
   fields: {
     boltdb: text("./kapacitor.db", {
-      doc: "Path of the database (SQLite). Without this key it is in `data_dir`, or where it was before.",
+      doc: "Path of the SQLite database. If this key is not set, an existing database is reused, or one is created in `data_dir`.",
     }),
   },
   validate: ([element]) =>
@@ -134,19 +148,19 @@ export const storage = defineSection({
 
 export const task = defineSection({
   name: "task",
-  doc: "How tasks run.",
+  doc: "Task execution.",
   fields: {
-    dir: text("./tasks", { doc: "Accepted for old files; not used." }),
+    dir: text("./tasks", { doc: "Accepted for compatibility and ignored." }),
     "snapshot-interval": duration(MINUTE, {
-      doc: "How often the state of nodes is saved; 0 = only when a task or the daemon stops.",
+      doc: "How often task state is saved to disk. With 0, state is saved only when the task or the server stops.",
     }),
     "groups-max": integer(0, {
       min: 0,
-      doc: "A task with more groups fails. 0 = no limit.",
+      doc: "Maximum number of groups in a task. A task that exceeds it fails. 0 means no limit.",
     }),
     "buffered-points-max": integer(0, {
       min: 0,
-      doc: "A task whose nodes hold more points fails. 0 = no limit.",
+      doc: "Maximum number of points that a task may buffer. A task that exceeds it fails. 0 means no limit.",
     }),
     "group-idle": duration(0, {
       doc: "Forget groups after this time without data. With `0s` no group is forgotten, unless the file also has `forget-silent`.",
@@ -155,18 +169,18 @@ export const task = defineSection({
       doc: "Forget groups that are silent for far longer than usual, unless their alert is open.",
     }),
     "batch-query-jitter": duration(0, {
-      doc: "Queries of batch tasks are spread over this time, so that not all of them run at once.",
+      doc: "Maximum random delay added to batch queries, so that they do not all run at once.",
     }),
     "batch-query-concurrency": integer(16, {
       min: 1,
-      doc: "How many queries of batch tasks one database gets at the same time.",
+      doc: "Maximum number of concurrent batch queries per database.",
     }),
   },
 });
 
 export const load = defineSection({
   name: "load",
-  doc: "A directory of tasks, templates and handlers defined at start and on SIGHUP.",
+  doc: "Loads tasks, templates and handlers from a directory at startup and on SIGHUP.",
   fields: { enabled: flag(false), dir: text("./load") },
   validate: ([element]) =>
     element?.enabled === true && !isAbsolute(element.dir)
@@ -176,31 +190,33 @@ export const load = defineSection({
 
 export const logging = defineSection({
   name: "logging",
-  doc: "Place of the log.",
+  doc: "Log destination and level.",
   fields: {
-    file: text("STDERR", { doc: "STDERR, STDOUT or a path." }),
+    file: text("STDERR", { doc: "Log destination: STDERR, STDOUT or a file path." }),
     level: text("DEBUG", {
-      doc: "DEBUG, INFO, WARN or ERROR; anything else is DEBUG.",
+      doc: "Log level: DEBUG, INFO, WARN or ERROR. Any other value is treated as DEBUG.",
     }),
   },
 });
 
 export const configOverride = defineSection({
   name: "config-override",
-  doc: "Changes of the configuration through the API.",
+  doc: "Configuration changes through the API.",
   fields: {
     enabled: flag(true, {
-      doc: "When false, the API refuses changes, and earlier ones are ignored.",
+      doc: "Allow configuration changes through the API. When false, earlier changes are also ignored.",
     }),
   },
 });
 
 export const tls = defineSection({
   name: "tls",
-  doc: "TLS of the HTTP API.",
+  doc: "TLS settings for the HTTP API.",
   fields: {
-    ciphers: texts([], { doc: "Names of cipher suites; empty = the secure ones." }),
-    "min-version": text("", { doc: "1.0 … 1.3 or tls1.0 … tls1.3; empty = 1.2." }),
+    ciphers: texts([], { doc: "Names of the allowed cipher suites. Default: all secure suites." }),
+    "min-version": text("", {
+      doc: "Minimum TLS version, from 1.0 to 1.3. The forms tls1.0 to tls1.3 also work. Default: 1.2.",
+    }),
     "max-version": text(""),
   },
   *validate([element]) {
@@ -216,21 +232,28 @@ export const tls = defineSection({
 
 export const reporting = defineSection({
   name: "reporting",
-  doc: "Usage reports of the original. Accepted; this program reports to nobody.",
+  doc: "Usage reporting in InfluxData Kapacitor. This section is accepted for compatibility, and no reports are sent.",
   fields: { enabled: flag(true), url: text("https://usage.influxdata.com") },
   retired: ["enterprise-url", "stats-interval"],
 });
 
 export const stats = defineSection({
   name: "stats",
-  doc: "Statistics of the daemon, as points for its tasks.",
+  doc: "Internal statistics, which tasks can read as points.",
   fields: {
     enabled: flag(true),
     "stats-interval": duration(10 * SECOND),
     database: text("_kapacitor"),
     "retention-policy": text("autogen"),
-    "timing-sample-rate": float(0.1, { min: 0, max: 1, doc: "Share of points that are timed." }),
-    "timing-movavg-size": integer(1000, { min: 1, doc: "Timings in the moving average." }),
+    "timing-sample-rate": float(0.1, {
+      min: 0,
+      max: 1,
+      doc: "Fraction of points whose processing time is measured.",
+    }),
+    "timing-movavg-size": integer(1000, {
+      min: 1,
+      doc: "Number of measurements in the moving average of processing time.",
+    }),
   },
   validate: ([element]) =>
     element?.enabled === true && element["stats-interval"] <= 0
@@ -239,11 +262,13 @@ export const stats = defineSection({
 });
 
 const udfFields = {
-  socket: text("", { doc: "Unix socket to connect to; excludes prog." }),
-  prog: text("", { doc: "Program to start; excludes socket." }),
+  socket: text("", { doc: "Unix socket to connect to. Cannot be combined with `prog`." }),
+  prog: text("", { doc: "Program to start. Cannot be combined with `socket`." }),
   args: texts(),
-  timeout: duration(0, { doc: "How long an answer may take; more than 1 ms." }),
-  env: textMap({ doc: "Environment of the program." }),
+  timeout: duration(0, {
+    doc: "How long to wait for a response from the function. Must be longer than 1ms.",
+  }),
+  env: textMap({ doc: "Environment variables for the program." }),
 };
 
 export const udf = defineSection({
@@ -264,19 +289,19 @@ export const udf = defineSection({
 
 export const heartbeat = defineSection({
   name: "heartbeat",
-  doc: "A service outside that this member calls while it can alert. It notifies you when the calls end.",
+  doc: "Heartbeats to an external monitoring service, which notifies you when they stop.",
   fields: {
     url: text("", {
       redacted: true,
-      doc: "Address that gets a POST while all is well. Each member needs its own: a shared one hides a member that is gone.",
+      doc: "URL that receives a POST request while this member is healthy. Give each member its own URL.",
     }),
     "fail-url": text("", {
       redacted: true,
-      doc: "Address that gets the POST while something is wrong; empty = none.",
+      doc: "URL that receives the POST request while this member is unhealthy.",
     }),
-    interval: duration(MINUTE, { doc: "How often." }),
+    interval: duration(MINUTE, { doc: "Time between heartbeats." }),
     "points-within": duration(0, {
-      doc: "Without points for this long, something is wrong; 0 = never.",
+      doc: "Treat the member as unhealthy if it has received no points for this long. 0 disables the check.",
     }),
   },
   validate([element]) {
@@ -292,31 +317,37 @@ export const heartbeat = defineSection({
 
 export const deadman = defineSection({
   name: "deadman",
-  doc: "Defaults of deadman alerts. NODE_NAME and INTERVAL are replaced.",
+  doc: "Defaults for deadman alerts. In the ID and message, NODE_NAME and INTERVAL are replaced with their values.",
   fields: {
     interval: duration(10 * SECOND),
-    threshold: float(0, { doc: "Points per interval at or below which a stream counts as dead." }),
+    threshold: float(0, {
+      doc: "Alert when the number of points per interval is at or below this value.",
+    }),
     id: text("{{ .Group }}:NODE_NAME for task '{{ .TaskName }}'"),
     message: text(
       '{{ .ID }} is {{ if eq .Level "OK" }}alive{{ else }}dead{{ end }}: ' +
         '{{ index .Fields "emitted" | printf "%0.3f" }} points/INTERVAL.',
     ),
-    global: flag(false, { doc: "Add one to every task." }),
+    global: flag(false, { doc: "Add a deadman alert to every task." }),
   },
 });
 
 export const auth = defineSection({
   name: "auth",
-  doc: "Users and their privileges.",
+  doc: "Local users and their permissions.",
   fields: {
     enabled: flag(false, {
       doc:
-        "With [http] auth-enabled, check passwords and privileges of local users; otherwise any name is let in. " +
-        "While there is no admin, `kapacitor user add NAME -admin` needs no credentials.",
+        "Check the passwords and permissions of local users. Use it together with `auth-enabled` in the [http] section. " +
+        "Until the first administrator exists, `kapacitor user add NAME -admin` works without credentials on the server itself.",
     }),
-    "cache-expiration": duration(0, { doc: "How long credentials are remembered." }),
+    "cache-expiration": duration(0, {
+      doc: "How long verified credentials are cached. Default: 10m.",
+    }),
     "bcrypt-cost": integer(10, { max: 31 }),
-    "meta-addr": text("", { doc: "host:port of a meta node; empty = users are kept here." }),
+    "meta-addr": text("", {
+      doc: "Address of an InfluxDB Enterprise meta node. Leave it empty, because only local users are supported.",
+    }),
     "meta-use-tls": flag(false),
     "meta-ca": text(),
     "meta-cert": text(),
@@ -363,7 +394,7 @@ export const fluxtask = defineSection({
 
 export const enterprise = defineSection({
   name: "enterprise",
-  doc: "Licence keys of the original. Accepted and ignored: clustering needs no licence.",
+  doc: "License keys of Kapacitor Enterprise. They are ignored, because clustering needs no license.",
   fields: {
     "registration-enabled": flag(false),
     "registration-server-url": text(),

@@ -7,18 +7,21 @@ import { inEach, tlsClientFields } from "./shared.ts";
 
 const secret = (doc = "") => text("", { redacted: true, doc });
 const refresh = (added: number) =>
-  duration(0, { added, doc: `How often targets are looked for; default ${added / SECOND}s.` });
+  duration(0, {
+    added,
+    doc: `How often the list of targets is refreshed. Default: ${added / SECOND}s.`,
+  });
 const port = (added: number) =>
   integer(0, {
     min: 0,
     max: 65535,
     added,
-    doc: `Port of the targets${added === 0 ? ", where records name none" : `; default ${added}`}.`,
+    doc: `Port to scrape${added === 0 ? " if the DNS record has no port" : `. Default: ${added}`}.`,
   });
 
 export const scraper = defineListSection({
   name: "scraper",
-  doc: "Pulls metrics from HTTP targets.",
+  doc: "Scrapes Prometheus metrics from HTTP targets.",
   list: { key: "name", lone: false },
   overridable: true,
   fields: {
@@ -59,17 +62,21 @@ export const scraper = defineListSection({
  * cannot be enabled.
  */
 const IN_ZOOKEEPER: ReadonlySet<string> = new Set(["nerve", "serverset"]);
-const SEPARATOR = "Between a target's tags, in the tag `tags`; default a comma.";
-const SERVER_NAME = "Name that the server's certificate must have.";
+const SEPARATOR = "Separator used to join a target's tags into the `tags` tag. Default: a comma.";
+const SERVER_NAME = "Server name to verify in the TLS certificate.";
 
 /** A discovery source; all have `enabled` and `id`. */
 function source<N extends string, F extends Fields>(name: N, fields: F) {
   return defineListSection({
     name,
-    doc: "Finds targets.",
+    doc: "Discovers targets for a scraper.",
     list: { key: "id", lone: false },
     overridable: true,
-    fields: { enabled: flag(), id: text("", { doc: "Name that scrapers use." }), ...fields },
+    fields: {
+      enabled: flag(),
+      id: text("", { doc: "Name that scrapers use to refer to this entry." }),
+      ...fields,
+    },
     validate: (elements) =>
       inEach(elements, (element) =>
         name === "consul" && element["address"] === ""
@@ -85,28 +92,28 @@ function source<N extends string, F extends Fields>(name: N, fields: F) {
 
 export const azure = source("azure", {
   port: port(80),
-  "subscription-id": text("", { doc: "Subscription with the machines." }),
-  "tenant-id": text("", { doc: "Directory of the application." }),
+  "subscription-id": text("", { doc: "ID of the Azure subscription that contains the machines." }),
+  "tenant-id": text("", { doc: "Tenant (directory) ID of the application." }),
   "client-id": text("", {
-    doc: "Application; it needs to read network interfaces and scale sets.",
+    doc: "Client ID of the application. It needs read access to network interfaces and scale sets.",
   }),
-  "client-secret": secret("Secret of the application."),
+  "client-secret": secret("Client secret of the application."),
   endpoint: text("https://management.azure.com", { doc: "URL of the API." }),
   "login-endpoint": text("https://login.microsoftonline.com", {
-    doc: "Address that gives tokens.",
+    doc: "URL of the token endpoint.",
   }),
   "refresh-interval": refresh(5 * MINUTE),
 });
 
 export const consul = source("consul", {
-  address: text("", { added: "127.0.0.1:8500", doc: "host:port of an agent." }),
+  address: text("", { added: "127.0.0.1:8500", doc: "Address of a Consul agent, as host:port." }),
   token: secret("ACL token."),
-  datacenter: text("", { doc: "Empty = the agent's." }),
+  datacenter: text("", { doc: "Consul datacenter. Default: the datacenter of the agent." }),
   "tag-separator": text("", { added: ",", doc: SEPARATOR }),
-  scheme: text("", { added: "http", doc: "http or https; default http." }),
+  scheme: text("", { added: "http", doc: "URL scheme: http or https. Default: http." }),
   username: text(),
   password: secret(),
-  services: texts([], { doc: "Empty = all." }),
+  services: texts([], { doc: "Services to discover. Default: all services." }),
   ...tlsClientFields,
   "ssl-server-name": text("", { doc: SERVER_NAME }),
 });
@@ -119,21 +126,21 @@ export const dns = source("dns", {
 });
 
 export const ec2 = source("ec2", {
-  region: text("", { doc: "Such as eu-west-1." }),
+  region: text("", { doc: "AWS region, such as eu-west-1." }),
   "access-key": text("", {
-    doc: "AWS credentials; empty = those of the environment, AWS_ACCESS_KEY_ID and others, or of a profile.",
+    doc: "AWS access key ID. Default: from the environment or `profile`.",
   }),
-  "secret-key": secret("AWS credentials."),
+  "secret-key": secret("AWS secret access key."),
   profile: text("", {
-    doc: "Profile in the file with Amazon's credentials, where no keys are given. It wins over the environment.",
+    doc: "Profile in the AWS credentials file, used when no keys are set. It takes precedence over environment variables.",
   }),
   "instance-role": flag(false, {
-    doc: "Without keys: take those of the machine's role, from its metadata service.",
+    doc: "Use the credentials of the instance's IAM role when no keys are set.",
   }),
   "metadata-endpoint": text("http://169.254.169.254", {
-    doc: "Metadata service; used with instance-role only.",
+    doc: "URL of the instance metadata service. Used only with `instance-role`.",
   }),
-  endpoint: text("", { doc: "URL of the API; empty = Amazon's, by region." }),
+  endpoint: text("", { doc: "URL of the API. Default: the AWS endpoint of the region." }),
   "refresh-interval": refresh(MINUTE),
   port: port(80),
 });
@@ -144,17 +151,17 @@ export const fileDiscovery = source("file-discovery", {
 });
 
 export const gce = source("gce", {
-  project: text("", { doc: "Project whose instances are found." }),
-  zone: text("", { doc: "Such as europe-west1-b." }),
-  filter: text("", { doc: "Filter of the API's list." }),
+  project: text("", { doc: "Google Cloud project that contains the instances." }),
+  zone: text("", { doc: "Zone, such as europe-west1-b." }),
+  filter: text("", { doc: "Filter expression for the list of instances." }),
   "credentials-file": text("", {
-    doc: "Key of a service account, JSON; default the file that GOOGLE_APPLICATION_CREDENTIALS names.",
+    doc: "Path of a service account key in JSON format. Default: the file in GOOGLE_APPLICATION_CREDENTIALS.",
   }),
   "instance-account": flag(false, {
-    doc: "Take a token of the machine's account from its metadata service, in place of a key.",
+    doc: "Use the instance's service account instead of a key file.",
   }),
   "metadata-endpoint": text("http://metadata.google.internal", {
-    doc: "Metadata service; used with instance-account only.",
+    doc: "URL of the instance metadata service. Used only with `instance-account`.",
   }),
   endpoint: text("https://compute.googleapis.com", { doc: "URL of the API." }),
   "refresh-interval": refresh(MINUTE),
@@ -163,10 +170,13 @@ export const gce = source("gce", {
 });
 
 export const marathon = source("marathon", {
-  servers: texts([], { doc: "URLs; after a connection error the next one is tried." }),
-  timeout: duration(0, { added: 30 * SECOND, doc: "Accepted; requests end after 10s." }),
+  servers: texts([], { doc: "Server URLs. After a connection error, the next URL is tried." }),
+  timeout: duration(0, {
+    added: 30 * SECOND,
+    doc: "Accepted for compatibility. Requests time out after 10s.",
+  }),
   "refresh-interval": refresh(30 * SECOND),
-  "bearer-token": secret("Sent to Marathon."),
+  "bearer-token": secret("Bearer token for Marathon."),
   ...tlsClientFields,
   "ssl-server-name": text("", { doc: SERVER_NAME }),
 });
@@ -191,18 +201,18 @@ export const staticDiscovery = source("static-discovery", {
 /** The original's packaged file has it below [[static-discovery]], where its name should be [static-discovery.labels]. */
 export const staticLabels = defineSection({
   name: "static",
-  doc: "Labels that the original's packaged file gives under a wrong name. Accepted and ignored.",
+  doc: "A misnamed section in the default configuration of InfluxData Kapacitor. It is ignored.",
   fields: { labels: textMap() },
   ignored: "section [static] is ignored: labels of targets are in [static-discovery.labels]",
 });
 
 export const triton = source("triton", {
-  account: text("", { doc: "Accepted; the certificate tells the account." }),
-  "dns-suffix": text("", { doc: "End of the containers' names, behind their IDs." }),
-  endpoint: text("", { doc: "Host of the container monitor, or its URL." }),
+  account: text("", { doc: "Accepted for compatibility. The certificate identifies the account." }),
+  "dns-suffix": text("", { doc: "DNS suffix that is appended to container IDs." }),
+  endpoint: text("", { doc: "Hostname or URL of the Container Monitor." }),
   port: port(9163),
   "refresh-interval": refresh(MINUTE),
-  version: integer(0, { added: 1, doc: "Version of the monitor's API; default 1." }),
+  version: integer(0, { added: 1, doc: "Version of the Container Monitor API. Default: 1." }),
   ...tlsClientFields,
   "ssl-server-name": text("", { doc: SERVER_NAME }),
 });

@@ -9,14 +9,14 @@ export const globals = defineSection({
   doc: "Names and places of this daemon.",
   fields: {
     hostname: text("localhost", {
-      doc: "Name under which other hosts reach this daemon. Subscriptions, alerts and statistics carry it.",
+      doc: "Hostname that other hosts use to reach this server. It appears in InfluxDB subscriptions, alerts and statistics.",
     }),
-    data_dir: text("", { doc: "Directory of all data. The daemon makes it when it is missing." }),
+    data_dir: text("", { doc: "Directory for all data. It is created if it does not exist." }),
     "skip-config-overrides": flag(false, {
       doc: "Ignore settings that were changed through the API.",
     }),
     "default-retention-policy": text("", {
-      doc: "Retention policy of points whose sender names none.",
+      doc: "Retention policy for points that are written without one.",
     }),
   },
   retired: ["token"],

@@ -12,46 +12,61 @@ const OWN_STATISTICS = { _kapacitor: ["autogen"] };
 const fields = {
   enabled: flag(true),
   name: text("default"),
-  default: flag(false, { doc: "Used where a task names no cluster." }),
+  default: flag(false, { doc: "Use this server when a task does not name one." }),
   urls: texts(["http://localhost:8086"]),
   username: text(),
   password: text("", { redacted: true }),
-  token: text("", { redacted: true, doc: "Token, in place of username and password." }),
+  token: text("", { redacted: true, doc: "API token, used instead of a username and password." }),
   version: integer(0, {
     min: 0,
     max: 3,
-    doc: "1, 2 or 3; 0 = the daemon asks. Only InfluxDB 1 sends its writes here.",
+    doc: "Major version of InfluxDB: 1, 2 or 3. Only version 1 supports subscriptions. Default: detected automatically.",
   }),
-  organization: text("", { doc: "Organization of InfluxDB 2, for writes and Flux." }),
-  "http-shared-secret": flag(false, { doc: "Log in by a JWT, signed with the secret of [http]." }),
+  organization: text("", { doc: "InfluxDB 2 organization, used for writes and Flux queries." }),
+  "http-shared-secret": flag(false, {
+    doc: "Authenticate with a JWT that is signed with `shared-secret` from the [http] section.",
+  }),
   ...tlsClientFields,
-  timeout: duration(0, { doc: "Time limit of a request; 0 = none." }),
+  timeout: duration(0, { doc: "Request timeout. 0 means no timeout." }),
   "disable-subscriptions": flag(false),
   "subscription-protocol": text("http"),
   "subscription-mode": text("", {
     oneOf: ["cluster", "server"],
     shownUnset: "cluster",
-    doc: "server: each member gets all points. cluster: one member gets each point. Empty = server in a cluster.",
+    doc: "With `server`, every member receives all points. With `cluster`, each point goes to one member. Default: `server` in a cluster.",
   }),
-  "kapacitor-hostname": text("", { doc: "Host in subscriptions; empty = hostname." }),
+  "kapacitor-hostname": text("", {
+    doc: "Hostname that InfluxDB sends subscription data to. Default: the global `hostname`.",
+  }),
   "http-port": integer(0, {
     min: 0,
     max: 65535,
-    doc: "Port in subscriptions; 0 = that of [http].",
+    doc: "Port that InfluxDB sends subscription data to. Default: the port of the HTTP API.",
   }),
   "udp-bind": text(),
-  "udp-buffer": integer(UDP_BUFFER_PACKETS, { min: 0, doc: "Packets that may wait." }),
-  "udp-read-buffer": integer(0, { min: 0, doc: "Bytes; 0 = the system's." }),
+  "udp-buffer": integer(UDP_BUFFER_PACKETS, {
+    min: 0,
+    doc: "Maximum number of UDP packets waiting to be processed.",
+  }),
+  "udp-read-buffer": integer(0, {
+    min: 0,
+    doc: "Size of the socket receive buffer, in bytes. Default: set by the operating system.",
+  }),
   "startup-timeout": duration(5 * MINUTE, {
-    doc: "How long the daemon tries to reach InfluxDB at its start.",
+    doc: "How long to keep trying to reach InfluxDB at startup.",
   }),
   "subscriptions-sync-interval": duration(MINUTE),
-  "subscription-path": text("", { doc: "Path at the end of the URL in subscriptions." }),
+  "subscription-path": text("", { doc: "Path appended to the subscription URL." }),
   compression: text("gzip", {
     oneOf: ["gzip", "none"],
     doc: "Compression of writes: gzip or none.",
   }),
-  subscriptions: textsMap({}, { doc: "Databases and their retention policies; empty = all." }),
+  subscriptions: textsMap(
+    {},
+    {
+      doc: "Databases to subscribe to, each with a list of retention policies. Default: all databases.",
+    },
+  ),
   "excluded-subscriptions": textsMap(OWN_STATISTICS, { added: OWN_STATISTICS }),
 };
 
@@ -60,7 +75,7 @@ export type InfluxdbConfig = ValuesOf<typeof fields>;
 
 export const influxdb = defineListSection({
   name: "influxdb",
-  doc: "The databases that points come from and go to.",
+  doc: "InfluxDB servers to subscribe to, query and write to.",
   list: { key: "name", lone: true },
   overridable: true,
   fields,

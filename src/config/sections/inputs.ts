@@ -24,21 +24,27 @@ export function unavailableWhenEnabled(what: string) {
 function timeFormat() {
   return text("auto", {
     oneOf: ["auto", "unix", "unix_ms", "unix_us", "unix_ns"],
-    doc: "JSON: unit of times that are numbers: unix, unix_ms, unix_us or unix_ns; auto = by their size.",
+    doc: "Unit of numeric timestamps in JSON: unix, unix_ms, unix_us or unix_ns. With `auto`, the unit is inferred from the magnitude.",
   });
 }
 
 export const udp = defineListSection({
   name: "udp",
-  doc: "Line protocol in datagrams, one listener per element.",
+  doc: "Listeners for line protocol over UDP.",
   list: { key: "", lone: false },
   fields: {
     enabled: flag(),
     "bind-address": text(),
     database: text(),
     "retention-policy": text(),
-    buffer: integer(1000, { min: 0, doc: "Packets that may wait." }),
-    "read-buffer": integer(0, { min: 0, doc: "Bytes; 0 = the system's." }),
+    buffer: integer(1000, {
+      min: 0,
+      doc: "Maximum number of UDP packets waiting to be processed.",
+    }),
+    "read-buffer": integer(0, {
+      min: 0,
+      doc: "Size of the socket receive buffer, in bytes. Default: set by the operating system.",
+    }),
   },
   conditional: (element) => ({ buffer: element.buffer || 1000 }),
   validate: (elements) =>
@@ -53,7 +59,7 @@ export type UdpConfig = SectionValue<typeof udp>[number];
 
 export const collectd = defineSection({
   name: "collectd",
-  doc: "collectd's binary protocol.",
+  doc: "Listener for the collectd binary protocol.",
   fields: {
     enabled: flag(),
     "bind-address": text(":25826"),
@@ -64,25 +70,25 @@ export const collectd = defineSection({
     "batch-timeout": duration(10 * SECOND),
     "read-buffer": integer(0, { min: 0 }),
     typesdb: text("/usr/share/collectd/types.db", {
-      doc: "Names of values by type; a file, or a directory of files.",
+      doc: "Path of collectd's types.db file, or of a directory of such files.",
     }),
     "security-level": text("none", {
       oneOf: ["none", "sign", "encrypt"],
-      doc: "none, sign or encrypt: less safe packets are refused.",
+      doc: "Minimum security level of accepted packets: none, sign or encrypt.",
     }),
     "auth-file": text("/etc/collectd/auth_file", {
-      doc: "File with `name: password` on each line.",
+      doc: "Path of a file with one `name: password` pair per line.",
     }),
     "parse-multivalue-plugin": text("split", {
       oneOf: ["split", "join"],
-      doc: "split: each value of a plugin is a measurement. join: the values are fields of one.",
+      doc: "With `split`, each value of a plugin becomes a separate measurement. With `join`, the values become fields of one measurement.",
     }),
   },
 });
 
 export const opentsdb = defineSection({
   name: "opentsdb",
-  doc: "OpenTSDB's telnet and HTTP protocols.",
+  doc: "Listener for the OpenTSDB telnet and HTTP protocols.",
   fields: {
     enabled: flag(),
     "bind-address": text(":4242"),
@@ -100,7 +106,7 @@ export const opentsdb = defineSection({
 
 export const graphite = defineListSection({
   name: "graphite",
-  doc: "Graphite's text protocol.",
+  doc: "Listeners for the Graphite plaintext protocol.",
   list: { key: "", lone: false },
   fields: {
     enabled: flag(),
@@ -112,9 +118,13 @@ export const graphite = defineListSection({
     "batch-pending": integer(10, { min: 0 }),
     "batch-timeout": duration(SECOND),
     "consistency-level": text("one"),
-    templates: texts([], { doc: "[filter] template [tag=value,…]; how names become tags." }),
-    tags: texts([], { doc: "key=value, of every point." }),
-    separator: text(".", { doc: "Between parts of a name that go to one measurement or tag." }),
+    templates: texts([], {
+      doc: "Templates that map metric names to measurements and tags, each in the form `[filter] template [tag=value,…]`.",
+    }),
+    tags: texts([], { doc: "Tags added to every point, each as key=value." }),
+    separator: text(".", {
+      doc: "Separator used when several parts of a metric name are joined into one measurement or tag.",
+    }),
     "udp-read-buffer": integer(0, { min: 0 }),
   },
   conditional: (element) => ({
@@ -131,29 +141,38 @@ export const graphite = defineListSection({
 
 export const mqttInput = defineListSection({
   name: "mqtt-input",
-  doc: "Topics of MQTT brokers, one broker per element.",
+  doc: "MQTT brokers to read points from. Each entry configures one broker.",
   list: { key: "", lone: false },
   fields: {
     enabled: flag(),
-    url: text("", { doc: "tcp://host:port, ssl://…, ws://…" }),
-    topics: texts([], { doc: "Topics, or filters with + and #." }),
-    format: text("influx", { oneOf: ["influx", "json"], doc: "Line protocol, or JSON objects." }),
-    database: text("mqtt", { doc: "Database of the points." }),
+    url: text("", {
+      doc: "Broker URL, such as tcp://host:1883. The schemes ssl and ws are also supported.",
+    }),
+    topics: texts([], { doc: "Topics to subscribe to. The wildcards + and # are supported." }),
+    format: text("influx", {
+      oneOf: ["influx", "json"],
+      doc: "Message format: `influx` (line protocol) or `json`.",
+    }),
+    database: text("mqtt", { doc: "Database that the points are assigned to." }),
     "retention-policy": text(),
     qos: text("1", {
       oneOf: ["0", "1"],
       numbers: true,
-      doc: "With 1 the broker keeps messages that have not arrived.",
+      doc: "MQTT quality of service. With 1, the broker keeps messages until they are delivered.",
     }),
-    "client-id": text("", { doc: "Empty = one that no other program has." }),
+    "client-id": text("", { doc: "MQTT client ID. Default: a generated unique ID." }),
     username: text(),
     password: text("", { redacted: true }),
     ...tlsClientFields,
-    measurement: text("", { doc: "JSON: measurement; empty = the last part of the topic." }),
-    tags: texts([], { doc: "JSON: members that are tags; the others are fields." }),
-    "time-key": text("time", { doc: "JSON: member that holds the time." }),
+    measurement: text("", {
+      doc: "Measurement for JSON messages. Default: the last part of the topic.",
+    }),
+    tags: texts([], {
+      doc: "JSON properties that become tags. All other properties become fields.",
+    }),
+    "time-key": text("time", { doc: "JSON property that contains the timestamp." }),
     "time-format": timeFormat(),
-    "topic-tag": text("topic", { doc: "JSON: tag that holds the topic." }),
+    "topic-tag": text("topic", { doc: "Tag that stores the topic of a JSON message." }),
   },
   conditional: (element) => ({
     format: element.format || "influx",
@@ -178,41 +197,45 @@ export type MqttInputConfig = SectionValue<typeof mqttInput>[number];
 
 export const kafkaInput = defineListSection({
   name: "kafka-input",
-  doc: "Topics of Kafka clusters, one cluster per element. Members with the same group share the partitions.",
+  doc: "Kafka clusters to read points from. Members in the same consumer group share the partitions.",
   list: { key: "", lone: false },
   fields: {
     enabled: flag(),
-    brokers: texts([], { doc: "host:port of some brokers; they name the others." }),
-    topics: texts([], { doc: "Names of topics; one that is missing is read when it is there." }),
+    brokers: texts([], { doc: "Bootstrap brokers, each as host:port." }),
+    topics: texts([], {
+      doc: "Topics to consume. A topic that does not exist yet is consumed once it is created.",
+    }),
     group: text("kapacitor", {
-      doc: "Consumer group; the same on all members.",
+      doc: "Consumer group. Use the same group on all members.",
     }),
     format: text("influx", {
       oneOf: ["influx", "json", "prometheus"],
-      doc: "Line protocol, JSON objects, or messages of Prometheus' remote write.",
+      doc: "Message format: `influx` (line protocol), `json` or `prometheus` (remote write).",
     }),
-    database: text("kafka", { doc: "Database of the points." }),
+    database: text("kafka", { doc: "Database that the points are assigned to." }),
     "retention-policy": text(),
     "partitioned-by": texts([], {
-      doc: "Tags that the senders' keys are made of. `kapacitor define` warns of tasks that group by others.",
+      doc: "Tags that producers use as the partition key. `kapacitor define` warns if a task does not group by these tags.",
     }),
     begin: text("newest", {
       oneOf: ["newest", "oldest"],
-      doc: "newest or oldest: where a group begins to read.",
+      doc: "Offset at which a new consumer group starts: newest or oldest.",
     }),
-    timeout: duration(0, { doc: "Time limit of a connection and of each request; 0 = 10 s." }),
+    timeout: duration(0, { doc: "Timeout for connections and requests. Default: 10s." }),
     "session-timeout": duration(10 * SECOND, {
-      doc: "A member that is silent for this long loses its partitions. Brokers allow 6s and more.",
+      doc: "How long a member can be unresponsive before its partitions are reassigned. Brokers require at least 6s.",
     }),
     "use-ssl": flag(),
     ...tlsClientFields,
     ...saslUserFields,
     ...saslTokenFields,
-    measurement: text("", { doc: "JSON: measurement; empty = the topic." }),
-    tags: texts([], { doc: "JSON: members that are tags; the others are fields." }),
-    "time-key": text("time", { doc: "JSON: member that holds the time." }),
+    measurement: text("", { doc: "Measurement for JSON messages. Default: the topic." }),
+    tags: texts([], {
+      doc: "JSON properties that become tags. All other properties become fields.",
+    }),
+    "time-key": text("time", { doc: "JSON property that contains the timestamp." }),
     "time-format": timeFormat(),
-    "topic-tag": text("topic", { doc: "JSON: tag that holds the topic." }),
+    "topic-tag": text("topic", { doc: "Tag that stores the topic of a JSON message." }),
   },
   conditional: (element) => ({
     group: element.group || "kapacitor",

@@ -6,7 +6,7 @@ import { globalField, needs, stateChangesOnlyField } from "./shared.ts";
 
 export const bigpanda = defineSection({
   name: "bigpanda",
-  doc: "BigPanda.",
+  doc: "Connection to BigPanda.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -16,14 +16,16 @@ export const bigpanda = defineSection({
     "state-changes-only": stateChangesOnlyField(),
     "insecure-skip-verify": flag(),
     url: text("https://api.bigpanda.io/data/v2/alerts"),
-    "auto-attributes": text("tags,fields", { doc: "Source of attributes: tags, fields or both." }),
+    "auto-attributes": text("tags,fields", {
+      doc: "Event data to send as attributes: tags, fields or both.",
+    }),
   },
   validate: ([element]) => needs("bigpanda", element, ["url", "app-key", "token"]),
 });
 
 export const opsgenie = defineSection({
   name: "opsgenie",
-  doc: "OpsGenie, first version of its interface.",
+  doc: "Connection to OpsGenie (Alert API v1).",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -39,7 +41,7 @@ export const opsgenie = defineSection({
 
 export const opsgenie2 = defineSection({
   name: "opsgenie2",
-  doc: "OpsGenie, second version of its interface.",
+  doc: "Connection to OpsGenie (Alert API v2).",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -56,7 +58,7 @@ export const opsgenie2 = defineSection({
 
 export const pagerduty = defineSection({
   name: "pagerduty",
-  doc: "PagerDuty, first version of its interface.",
+  doc: "Connection to PagerDuty (legacy Events API v1). Use [pagerduty2] for new integrations.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -69,7 +71,7 @@ export const pagerduty = defineSection({
 
 export const pagerduty2 = defineSection({
   name: "pagerduty2",
-  doc: "PagerDuty, second version of its interface.",
+  doc: "Connection to PagerDuty (Events API v2).",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -82,7 +84,7 @@ export const pagerduty2 = defineSection({
 
 export const pushover = defineSection({
   name: "pushover",
-  doc: "Pushover.",
+  doc: "Connection to Pushover.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -95,7 +97,7 @@ export const pushover = defineSection({
 
 export const servicenow = defineSection({
   name: "servicenow",
-  doc: "ServiceNow.",
+  doc: "Connection to ServiceNow.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -111,7 +113,7 @@ export const servicenow = defineSection({
 
 export const victorops = defineSection({
   name: "victorops",
-  doc: "VictorOps.",
+  doc: "Connection to VictorOps (Splunk On-Call).",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -126,7 +128,7 @@ export const victorops = defineSection({
 
 export const zenoss = defineSection({
   name: "zenoss",
-  doc: "Zenoss.",
+  doc: "Connection to Zenoss.",
   overridable: true,
   fields: {
     enabled: flag(),

@@ -10,16 +10,21 @@ export const PROMETHEUS_URL = "http://localhost:9090";
 
 const fields = {
   enabled: flag(true, { zero: true }),
-  name: text("default", { doc: "Name that scripts use: `.cluster('NAME')`." }),
-  default: flag(false, { doc: "Used where a task names none." }),
+  name: text("default", { doc: "Name that scripts use in `.cluster('NAME')`." }),
+  default: flag(false, { doc: "Use this server when a task does not name one." }),
   url: text(PROMETHEUS_URL, {
-    doc: "Address before /api/v1/query. Mimir's ends with /prometheus, that of a VictoriaMetrics cluster with /select/0/prometheus.",
+    doc: "Base URL, without /api/v1/query. For Mimir it ends with /prometheus, and for a VictoriaMetrics cluster with /select/0/prometheus.",
   }),
   username: text(),
   password: text("", { redacted: true }),
-  token: text("", { redacted: true, doc: "Bearer token. Wins over username and password." }),
-  headers: textMap({ doc: 'Headers of each query: { "X-Scope-OrgID" = "team-a" }.' }),
-  timeout: duration(TIMEOUT, { doc: "Time limit of a query." }),
+  token: text("", {
+    redacted: true,
+    doc: "Bearer token. It takes precedence over the username and password.",
+  }),
+  headers: textMap({
+    doc: 'HTTP headers for every query, such as { "X-Scope-OrgID" = "team-a" }.',
+  }),
+  timeout: duration(TIMEOUT, { doc: "Query timeout." }),
   ...tlsClientFields,
 };
 
@@ -28,7 +33,7 @@ export type PrometheusConfig = ValuesOf<typeof fields>;
 
 export const prometheus = defineListSection({
   name: "prometheus",
-  doc: "The databases that queryProm nodes ask: Prometheus, VictoriaMetrics, Mimir, Thanos.",
+  doc: "Prometheus-compatible servers for the queryProm node, including VictoriaMetrics, Mimir and Thanos.",
   list: { key: "name", lone: true },
   overridable: true,
   fields,

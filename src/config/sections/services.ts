@@ -9,18 +9,23 @@ const global = { global: globalField(), "state-changes-only": stateChangesOnlyFi
 
 export const alertmanager = defineSection({
   name: "alertmanager",
-  doc: "Prometheus' Alertmanager.",
+  doc: "Connection to Prometheus Alertmanager.",
   overridable: true,
   fields: {
     enabled: flag(),
-    urls: texts([], { doc: "Addresses of all members of a cluster of Alertmanagers." }),
+    urls: texts([], { doc: "URLs of all Alertmanager instances in the cluster." }),
     username: text(),
     password: text("", { redacted: true }),
-    token: text("", { redacted: true, doc: "Sent as Bearer, in place of user and password." }),
-    "alert-name": text("", { doc: "A template; empty = the task." }),
-    "generator-url": text("", { doc: "A template." }),
+    token: text("", {
+      redacted: true,
+      doc: "Bearer token, used instead of a username and password.",
+    }),
+    "alert-name": text("", {
+      doc: "Value of the alertname label. Supports templates. Default: the task name.",
+    }),
+    "generator-url": text("", { doc: "URL of the alert's source link. Supports templates." }),
     "resolve-after": duration(24 * HOUR, {
-      doc: "Alertmanager ends an alert after this time without a repetition.",
+      doc: "How long Alertmanager keeps an alert firing if it is not sent again.",
     }),
     ...global,
     ...tlsClientFields,
@@ -33,7 +38,7 @@ export const alertmanager = defineSection({
 
 export const googlechat = defineSection({
   name: "googlechat",
-  doc: "Google Chat spaces.",
+  doc: "Connection to a Google Chat space.",
   overridable: true,
   fields: { enabled: flag(), url: text("", { redacted: true }), thread: text(), ...global },
   validate: ([element]) => needs("googlechat", element, ["url"]),
@@ -41,7 +46,7 @@ export const googlechat = defineSection({
 
 export const jsm = defineSection({
   name: "jsm",
-  doc: "Jira Service Management, OpsGenie's successor.",
+  doc: "Connection to Jira Service Management, the successor of OpsGenie.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -49,7 +54,9 @@ export const jsm = defineSection({
     teams: texts(),
     recipients: texts(),
     url: text("https://api.atlassian.com/jsm/ops/integration/v2/alerts"),
-    recovery_action: text("close", { doc: "close or notes." }),
+    recovery_action: text("close", {
+      doc: "Action on recovery: `close` closes the alert, and `notes` adds a note to it.",
+    }),
     details: flag(),
     ...global,
   },
@@ -58,7 +65,7 @@ export const jsm = defineSection({
 
 export const mattermost = defineSection({
   name: "mattermost",
-  doc: "Mattermost channels.",
+  doc: "Connection to a Mattermost channel.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -74,7 +81,7 @@ export const mattermost = defineSection({
 
 export const ntfy = defineSection({
   name: "ntfy",
-  doc: "Push messages by ntfy.",
+  doc: "Push notifications through ntfy.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -83,7 +90,9 @@ export const ntfy = defineSection({
     username: text(),
     password: text("", { redacted: true }),
     topic: text(),
-    title: text("{{ .Level }}: {{ .ID }}", { doc: "A template." }),
+    title: text("{{ .Level }}: {{ .ID }}", {
+      doc: "Title of the notification. Supports templates.",
+    }),
     tags: text(),
     click: text(),
     ...global,
@@ -94,15 +103,15 @@ export const ntfy = defineSection({
 
 export const sensugo = defineSection({
   name: "sensugo",
-  doc: "Sensu Go.",
+  doc: "Connection to Sensu Go.",
   overridable: true,
   fields: {
     enabled: flag(),
     url: text("http://localhost:8080"),
     "api-key": text("", { redacted: true }),
     namespace: text("default"),
-    entity: text("kapacitor", { doc: "A template." }),
-    handlers: text("", { doc: "Separated by commas." }),
+    entity: text("kapacitor", { doc: "Entity that events are about. Supports templates." }),
+    handlers: text("", { doc: "Comma-separated list of Sensu handlers." }),
     ...global,
     ...tlsClientFields,
   },
@@ -111,17 +120,17 @@ export const sensugo = defineSection({
 
 export const sns = defineSection({
   name: "sns",
-  doc: "Amazon SNS. Credentials come from here alone.",
+  doc: "Connection to Amazon SNS. Credentials are read only from this section.",
   overridable: true,
   fields: {
     enabled: flag(),
     "topic-arn": text(),
-    region: text("", { doc: "Empty = the topic's." }),
-    url: text("", { doc: "Empty = Amazon's for the region." }),
+    region: text("", { doc: "AWS region. Default: the region in the topic ARN." }),
+    url: text("", { doc: "URL of the API. Default: the AWS endpoint of the region." }),
     "access-key-id": text(),
     "secret-access-key": text("", { redacted: true }),
     "session-token": text("", { redacted: true }),
-    subject: text("", { doc: "A template." }),
+    subject: text("", { doc: "Subject line for email subscribers. Supports templates." }),
     ...global,
   },
   validate: ([element]) => needs("sns", element, ["access-key-id", "secret-access-key"]),
@@ -129,22 +138,26 @@ export const sns = defineSection({
 
 export const twilio = defineSection({
   name: "twilio",
-  doc: "Text messages and calls by Twilio.",
+  doc: "Text messages and phone calls through Twilio.",
   overridable: true,
   fields: {
     enabled: flag(),
     url: text("https://api.twilio.com"),
-    "account-sid": text("", { doc: "Begins with AC." }),
+    "account-sid": text("", { doc: "Account SID, which starts with AC." }),
     "auth-token": text("", {
       redacted: true,
-      doc: "Token of the account. Without it, nobody can take an alert by a key in a call.",
+      doc: "Auth token of the account. It is required for acknowledging alerts with a key press during a call.",
     }),
-    "api-key": text("", { doc: "Begins with SK. Used in place of the auth token." }),
+    "api-key": text("", {
+      doc: "API key SID, which starts with SK. It is used instead of the auth token to send requests.",
+    }),
     "api-key-secret": text("", { redacted: true }),
-    from: text("", { doc: "The number that sends and calls: +49…" }),
-    to: text("", { doc: "Number for text messages, unless the handler names one." }),
+    from: text("", {
+      doc: "Phone number that messages and calls come from, in international format.",
+    }),
+    to: text("", { doc: "Default phone number for text messages." }),
     "messaging-service-sid": text("", {
-      doc: "Begins with MG. Used in place of from for text messages.",
+      doc: "Messaging service SID, which starts with MG. It is used instead of `from` for text messages.",
     }),
     ...tlsClientFields,
   },
@@ -165,7 +178,7 @@ export const twilio = defineSection({
 
 export const webex = defineSection({
   name: "webex",
-  doc: "Webex spaces.",
+  doc: "Connection to Webex.",
   overridable: true,
   fields: {
     enabled: flag(),

@@ -6,10 +6,14 @@ import { listed, type Problem, type Problems } from "../section.ts";
 
 /** The client side of TLS, as every section that calls out spells it. */
 export const tlsClientFields = {
-  "ssl-ca": text("", { doc: "PEM file of the authority that signed the server's certificate." }),
-  "ssl-cert": text("", { doc: "PEM file of the client's certificate." }),
-  "ssl-key": text("", { doc: "PEM file of the client's private key." }),
-  "insecure-skip-verify": flag(false, { doc: "Accept any server certificate." }),
+  "ssl-ca": text("", {
+    doc: "Path of the PEM file with the CA certificate used to verify the server.",
+  }),
+  "ssl-cert": text("", { doc: "Path of the PEM file with the client certificate." }),
+  "ssl-key": text("", { doc: "Path of the PEM file with the client's private key." }),
+  "insecure-skip-verify": flag(false, {
+    doc: "Skip verification of the server's TLS certificate.",
+  }),
 } satisfies Record<string, Field<string> | Field<boolean>>;
 
 /** Log in to Kafka with a name … */
@@ -34,10 +38,12 @@ export const saslTokenFields = {
 };
 
 export const globalField = (): Field<boolean> =>
-  flag(false, { doc: "Notify of every alert whose script names no handler of this kind." });
+  flag(false, {
+    doc: "Send every alert to this service, unless the script has its own handler of this kind.",
+  });
 
 export const stateChangesOnlyField = (): Field<boolean> =>
-  flag(false, { doc: "With `global`: notify only when the level changes." });
+  flag(false, { doc: "When `global` is set, notify only when the alert level changes." });
 
 /** Checks each element, and adds its number to the problems found. */
 export function* inEach<T>(

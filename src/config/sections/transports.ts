@@ -16,13 +16,17 @@ import {
 } from "./shared.ts";
 
 const httppostFields = {
-  endpoint: text("example", { doc: "Name that handlers use." }),
-  url: text("http://example.com", { doc: "May contain template actions." }),
+  endpoint: text("example", { doc: "Name that handlers use to refer to this endpoint." }),
+  url: text("http://example.com", { doc: "URL to post to. Supports templates." }),
   headers: textMap(),
   "alert-template": text(),
-  "alert-template-file": text("", { doc: "Absolute path; excludes alert-template." }),
+  "alert-template-file": text("", {
+    doc: "Absolute path of a file that contains the alert template. Cannot be combined with `alert-template`.",
+  }),
   "row-template": text(),
-  "row-template-file": text("", { doc: "Absolute path; excludes row-template." }),
+  "row-template-file": text("", {
+    doc: "Absolute path of a file that contains the row template. Cannot be combined with `row-template`.",
+  }),
   "basic-auth": table(
     { username: text(), password: text("", { redacted: true }) },
     { redacted: true },
@@ -30,7 +34,7 @@ const httppostFields = {
   "signing-key": text("", {
     later: true,
     redacted: true,
-    doc: "Signs alerts: X-Kapacitor-Signature, HMAC-SHA256 over the time stamp, a dot and the body.",
+    doc: "Secret used to sign alert requests. The X-Kapacitor-Signature header carries the HMAC-SHA256 signature.",
   }),
 };
 
@@ -38,7 +42,7 @@ export type HttppostConfig = ValuesOf<typeof httppostFields>;
 
 export const httppost = defineListSection({
   name: "httppost",
-  doc: "Named HTTP endpoints.",
+  doc: "Named HTTP endpoints for the `post` handler and the `httpPost` node.",
   list: { key: "endpoint", lone: true },
   overridable: true,
   fields: httppostFields,
@@ -67,16 +71,19 @@ function templateProblem(
 
 export const kafka = defineListSection({
   name: "kafka",
-  doc: "Kafka clusters.",
+  doc: "Kafka clusters to send alerts to.",
   list: { key: "id", lone: true },
   overridable: true,
   fields: {
     enabled: flag(),
     id: text("default"),
     brokers: texts(),
-    timeout: duration(0, { doc: "0 = 10 s." }),
-    "batch-size": integer(0, { min: 0, doc: "0 = 100." }),
-    "batch-timeout": duration(0, { doc: "0 = 1 s." }),
+    timeout: duration(0, { doc: "Timeout for connections and requests. Default: 10s." }),
+    "batch-size": integer(0, {
+      min: 0,
+      doc: "Maximum number of messages per batch. Default: 100.",
+    }),
+    "batch-timeout": duration(0, { doc: "Maximum time to wait for a batch to fill. Default: 1s." }),
     "use-ssl": flag(),
     ...tlsClientFields,
     ...saslUserFields,
@@ -105,14 +112,16 @@ export const kafka = defineListSection({
 
 export const mqtt = defineListSection({
   name: "mqtt",
-  doc: "MQTT brokers.",
+  doc: "MQTT brokers to send alerts to.",
   list: { key: "name", lone: true },
   overridable: true,
   fields: {
     enabled: flag(),
     name: text("default"),
     default: flag(),
-    url: text("", { doc: "tcp://host:port, ssl://…, ws://…" }),
+    url: text("", {
+      doc: "Broker URL, such as tcp://host:1883. The schemes ssl and ws are also supported.",
+    }),
     ...tlsClientFields,
     "client-id": text(),
     username: text(),
@@ -145,22 +154,29 @@ const smtpFields = {
   from: text(),
   to: texts(),
   toTemplates: texts([], {
-    doc: "Templates that give further recipients.",
+    doc: "Templates that produce additional recipients.",
     apiName: "to-templates",
   }),
-  "idle-timeout": duration(30 * SECOND, { doc: "How long an idle connection is kept." }),
+  "idle-timeout": duration(30 * SECOND, { doc: "How long an idle connection stays open." }),
   oauth: table(
     {
-      "token-url": text("", { doc: "Address that gives tokens; empty = log in by password." }),
+      "token-url": text("", {
+        doc: "URL of the OAuth token endpoint. If it is not set, password authentication is used.",
+      }),
       "client-id": text(),
       "client-secret": text("", { redacted: true }),
-      "refresh-token": text("", { redacted: true, doc: "Empty = the client's own credentials." }),
-      scopes: texts([], { doc: "Microsoft 365: https://outlook.office365.com/.default" }),
+      "refresh-token": text("", {
+        redacted: true,
+        doc: "OAuth refresh token. If it is not set, the client credentials flow is used.",
+      }),
+      scopes: texts([], {
+        doc: "OAuth scopes. For Microsoft 365, use `https://outlook.office365.com/.default`.",
+      }),
     },
     {
       redacted: true,
       later: true,
-      doc: "Log in with a token (XOAUTH2), as Microsoft 365 and Google want it.",
+      doc: "OAuth authentication (XOAUTH2), as required by Microsoft 365 and Google.",
     },
   ),
 };
@@ -169,7 +185,7 @@ export type SmtpConfig = ValuesOf<typeof smtpFields>;
 
 export const smtp = defineSection({
   name: "smtp",
-  doc: "Mail.",
+  doc: "Mail server for email notifications.",
   overridable: true,
   fields: smtpFields,
   *validate([element]) {
@@ -187,7 +203,7 @@ export const smtp = defineSection({
 
 export const snmptrap = defineSection({
   name: "snmptrap",
-  doc: "SNMP traps.",
+  doc: "Receiver of SNMP traps.",
   overridable: true,
   fields: {
     enabled: flag(),
@@ -204,7 +220,7 @@ export const snmptrap = defineSection({
 
 export const sensu = defineSection({
   name: "sensu",
-  doc: "Sensu clients.",
+  doc: "Connection to a Sensu client.",
   overridable: true,
   fields: { enabled: flag(), addr: text(), source: text("Kapacitor"), handlers: texts() },
   validate: ([element]) =>

@@ -55,9 +55,9 @@ const HISTORY_MAX = 10_000;
 export const ALERT_PROPERTIES: readonly PropertySpec[] = [
   ...(
     [
-      ["id", "Template of the event ID."],
-      ["message", "Template of the message."],
-      ["details", "HTML template of the details."],
+      ["id", "Template for the event ID."],
+      ["message", "Message template."],
+      ["details", "HTML template for the details, such as the body of an email."],
     ] as const
   ).map(([name, doc]) => ({
     ...value(name, "string", doc),
@@ -69,32 +69,60 @@ export const ALERT_PROPERTIES: readonly PropertySpec[] = [
   value("infoReset", "lambda", "Condition for leaving INFO."),
   value("warnReset", "lambda", "Condition for leaving WARNING."),
   value("critReset", "lambda", "Condition for leaving CRITICAL."),
-  value("startWhen", "lambda", "Condition for the begin of an alert. An open alert goes on."),
-  value("topic", "string", "Topic that events go to."),
-  value("category", "string", "Category, for alerts that inhibit."),
+  value(
+    "startWhen",
+    "lambda",
+    "Condition that must be true for a new alert to start. It does not affect an alert that is already firing.",
+  ),
+  value("topic", "string", "Topic that events are published to."),
+  value("category", "string", "Category of this alert, which other alerts can inhibit."),
   {
-    ...list("inhibit", "string", "Holds back alerts of a category whose tags are equal."),
+    ...list(
+      "inhibit",
+      "string",
+      "While this alert is firing, inhibits alerts in the given category that have the same values for the given tags.",
+    ),
     params: ["string"],
   },
-  flag("all", "On batches: the level is that of the least severe point."),
-  flag("noRecoveries", "Raises no events for the return to OK."),
+  flag("all", "For batches, uses the level of the least severe point instead of the most severe."),
+  flag("noRecoveries", "Does not send an event when the alert returns to OK."),
   {
     name: "stateChangesOnly",
     params: [],
     rest: "duration",
-    doc: "Raises events only when the level changes, and repeats them after the given time.",
+    doc: "Sends events only when the level changes. With a duration, also repeats the event at that interval.",
   },
-  method("flapping", ["float", "float"], "Raises no events while the level changes too often."),
-  value("for", "duration", "Time for which a level must hold before it counts."),
-  value("keepFiringFor", "duration", "Time for which a level still counts after its end."),
-  value("limit", "int", "After queryProm: an answer with more alerts ends them all."),
-  value("history", "int", "Number of levels remembered for flapping."),
-  value("levelTag", "string", "Tag that gets the level."),
-  value("levelField", "string", "Field that gets the level."),
-  value("messageField", "string", "Field that gets the message."),
-  value("durationField", "string", "Field that gets the duration in nanoseconds."),
-  value("idTag", "string", "Tag that gets the ID."),
-  value("idField", "string", "Field that gets the ID."),
+  method(
+    "flapping",
+    ["float", "float"],
+    "Suppresses events while the level changes too often. The arguments are the low and high thresholds, between 0 and 1.",
+  ),
+  value(
+    "for",
+    "duration",
+    "How long a condition must stay true before the alert reaches that level.",
+  ),
+  value(
+    "keepFiringFor",
+    "duration",
+    "How long the alert keeps its level after the condition stops being true.",
+  ),
+  value(
+    "limit",
+    "int",
+    "Maximum number of alerts from one queryProm result. If a result has more, all alerts of the node resolve.",
+  ),
+  value("history", "int", "Number of past levels used to detect flapping. Default: 21."),
+  value("levelTag", "string", "Adds the level to the output as a tag with this name."),
+  value("levelField", "string", "Adds the level to the output as a field with this name."),
+  value("messageField", "string", "Adds the message to the output as a field with this name."),
+  value(
+    "durationField",
+    "string",
+    "Adds the alert's duration, in nanoseconds, to the output as a field with this name.",
+  ),
+  value("idTag", "string", "Adds the event ID to the output as a tag with this name."),
+  value("idField", "string", "Adds the event ID to the output as a field with this name."),
   QUIET,
 ];
 

@@ -39,9 +39,17 @@ export function defineNamedScaling(spec: NamedScaling): AnyNodeSpec {
     provides: "stream",
     mustDrain: true,
     properties: [
-      value(property, "string", `Name of the ${usually}.`),
-      value(`${property}Tag`, "string", "Tag that holds the name, in place of it."),
-      value(output, "string", `Tag of results with the name; default: that of ${property}Tag.`),
+      value(property, "string", `Name of the ${usually} to scale.`),
+      value(
+        `${property}Tag`,
+        "string",
+        "Tag that contains the name, as an alternative to a fixed name.",
+      ),
+      value(
+        output,
+        "string",
+        `Output tag that stores the name. Default: the value of ${property}Tag.`,
+      ),
       ...SCALING_PROPERTIES,
     ],
     options({ calls: made }) {

@@ -25,13 +25,29 @@ export interface ScalingOptions {
 }
 
 export const SCALING_PROPERTIES = [
-  value("cluster", "string", "`id` of the section's element."),
-  value("replicas", "lambda", "The number of copies, an int. Required."),
-  value("currentField", "string", "Field with the present number, for the expression."),
-  value("min", "int", "Least number; default 1."),
-  value("max", "int", "Greatest number; 0 = no limit."),
-  value("increaseCooldown", "duration", "Least time between two increases, by the points' times."),
-  value("decreaseCooldown", "duration", "Least time between two decreases, by the points' times."),
+  value("cluster", "string", "ID of the configuration entry to use."),
+  value(
+    "replicas",
+    "lambda",
+    "Expression that returns the desired number of replicas as an integer. Required.",
+  ),
+  value(
+    "currentField",
+    "string",
+    "Name of a field that makes the current number of replicas available to the expression.",
+  ),
+  value("min", "int", "Minimum number of replicas. Default: 1."),
+  value("max", "int", "Maximum number of replicas. Default: no limit."),
+  value(
+    "increaseCooldown",
+    "duration",
+    "Minimum time between two increases, measured by point timestamps.",
+  ),
+  value(
+    "decreaseCooldown",
+    "duration",
+    "Minimum time between two decreases, measured by point timestamps.",
+  ),
   QUIET,
 ];
 

@@ -6,13 +6,13 @@ import { flag, value } from "../properties.ts";
 import type { ScheduleSpec } from "./batch-schedule.ts";
 
 export const SCHEDULE_PROPERTIES: readonly PropertySpec[] = [
-  value("every", "duration", "Interval of the queries. Excludes cron."),
+  value("every", "duration", "Time between queries. Cannot be combined with `cron`."),
   value(
     "cron",
     "string",
-    "Times of the queries: five to seven cron fields in local time. Excludes every.",
+    "Cron schedule with five to seven fields, in local time. Cannot be combined with `every`.",
   ),
-  flag("align", "Queries at multiples of `every`."),
+  flag("align", "Runs queries at multiples of `every`."),
 ];
 
 export function readSchedule(calls: Calls): ScheduleSpec {

@@ -2,4 +2,4 @@
 
 import { extremes } from "./influxql-extremes.ts";
 
-export const bottom = extremes("bottom", 1, "Selects the points with the least values.");
+export const bottom = extremes("bottom", 1, "Selects the points with the smallest values.");

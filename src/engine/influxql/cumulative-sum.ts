@@ -9,7 +9,7 @@ export const cumulativeSum: Transform = {
   params: ["string"],
   fieldAt: 0,
   accepts: NUMBERS,
-  doc: "Adds up all values so far.",
+  doc: "Computes the running total.",
   resultType: (input) => input,
   make(input) {
     let total: Int64 = 0;

@@ -10,7 +10,7 @@ export const difference: Transform = {
   params: ["string"],
   fieldAt: 0,
   accepts: NUMBERS,
-  doc: "Computes the difference to the previous value.",
+  doc: "Computes the difference from the previous value.",
   resultType: (input) => input,
   make(input) {
     let previous: { value: FieldValue; ms: number; ns: number } | undefined;

@@ -29,12 +29,16 @@ interface Settings {
   readonly withFit: boolean;
 }
 
-export const holtWinters = declare("holtWinters", false, "Forecasts values.");
+export const holtWinters = declare(
+  "holtWinters",
+  false,
+  "Forecasts values with the Holt-Winters method.",
+);
 
 export const holtWintersWithFit = declare(
   "holtWintersWithFit",
   true,
-  "Forecasts values and also gives the fitted ones.",
+  "Forecasts values with the Holt-Winters method, and also returns the fitted values.",
 );
 
 function declare(name: string, withFit: boolean, doc: string): Multi {

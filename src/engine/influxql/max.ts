@@ -7,7 +7,7 @@ import { selector } from "./influxql-selection.ts";
 export const max = selector({
   name: "max",
   accepts: NUMBERS,
-  doc: "Selects the point with the greatest value.",
+  doc: "Selects the point with the largest value.",
   beats(value, point, kept, keptPoint) {
     const order = compareValues(value, kept);
     if (order !== 0) return order > 0;

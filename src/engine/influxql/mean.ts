@@ -9,7 +9,7 @@ export const mean: Aggregate = {
   params: ["string"],
   fieldAt: 0,
   accepts: NUMBERS,
-  doc: "Averages the values.",
+  doc: "Computes the arithmetic mean.",
   resultType: () => "float",
   ofSum: (sum, points) => toFloat(sum) / points,
   make: (input) => (input === "int" ? new IntMean() : new FloatMean()),

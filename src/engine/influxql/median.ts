@@ -10,7 +10,7 @@ export const median: Aggregate = {
   params: ["string"],
   fieldAt: 0,
   accepts: NUMBERS,
-  doc: "Finds the middle value.",
+  doc: "Computes the median.",
   singleKeepsTime: true,
   resultType: () => "float",
   make(input) {

@@ -7,7 +7,7 @@ import { selector } from "./influxql-selection.ts";
 export const min = selector({
   name: "min",
   accepts: NUMBERS,
-  doc: "Selects the point with the least value.",
+  doc: "Selects the point with the smallest value.",
   beats(value, point, kept, keptPoint) {
     const order = compareValues(value, kept);
     if (order !== 0) return order < 0;

@@ -12,7 +12,7 @@ export const movingAverage: Transform = {
   params: ["string", "int"],
   fieldAt: 0,
   accepts: NUMBERS,
-  doc: "Averages the last values.",
+  doc: "Computes the moving average over a number of points.",
   resultType: () => "float",
   make(_input, args) {
     const size = Number(argument(args, 1, "int").value);

@@ -10,7 +10,7 @@ export const spread: Aggregate = {
   params: ["string"],
   fieldAt: 0,
   accepts: NUMBERS,
-  doc: "Computes the difference between the greatest and the least value.",
+  doc: "Computes the difference between the largest and the smallest value.",
   resultType: (input) => input,
   make(input) {
     let least: FieldValue | undefined;

@@ -10,7 +10,7 @@ export const stddev: Aggregate = {
   params: ["string"],
   fieldAt: 0,
   accepts: NUMBERS,
-  doc: "Computes the standard deviation of a sample.",
+  doc: "Computes the sample standard deviation.",
   resultType: () => "float",
   make() {
     const values: number[] = [];

@@ -9,7 +9,7 @@ export const sum: Aggregate = {
   params: ["string"],
   fieldAt: 0,
   accepts: NUMBERS,
-  doc: "Adds up the values.",
+  doc: "Computes the sum.",
   empty: { type: "float", value: 0 },
   resultType: (input) => input,
   ofSum: (sum) => sum,

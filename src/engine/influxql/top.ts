@@ -2,4 +2,4 @@
 
 import { extremes } from "./influxql-extremes.ts";
 
-export const top = extremes("top", -1, "Selects the points with the greatest values.");
+export const top = extremes("top", -1, "Selects the points with the largest values.");

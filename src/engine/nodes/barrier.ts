@@ -30,11 +30,11 @@ export const barrier = defineNode<Options>({
   goType: "*pipeline.BarrierNode",
   wants: "either",
   provides: "same",
-  doc: "Emits barriers for groups that are silent, or at an interval.",
+  doc: "Emits a barrier, which tells later nodes that time has advanced even though no points have arrived.",
   properties: [
-    value("idle", "duration", "A barrier comes when a group was silent for this long."),
-    value("period", "duration", "A barrier comes every so often."),
-    method("delete", ["bool"], "Forgets the group after each barrier."),
+    value("idle", "duration", "Emits a barrier when a group has received no points for this long."),
+    value("period", "duration", "Emits a barrier at this interval."),
+    method("delete", ["bool"], "Deletes the group's state after each barrier."),
     QUIET,
   ],
 

@@ -20,7 +20,7 @@ export const changeDetect = defineNode<readonly string[]>({
   wants: "either",
   provides: "same",
   rest: "string",
-  doc: "Passes on a point only if one of the named fields has changed. Without names, any field counts.",
+  doc: "Passes a point only if one of the given fields has changed. If no fields are given, all fields are compared.",
   properties: [QUIET],
   options: ({ args }) => strings(args),
   needs: (fields, below) => (fields.length === 0 ? "all" : unionOf(below, fields)),

@@ -36,16 +36,20 @@ export const combine = defineNode<Options>({
   wants: "either",
   provides: "stream",
   rest: "lambda",
-  doc: "Combines points of the same time, one output point per combination.",
+  doc: "Combines points that have the same timestamp, and emits one point per combination.",
   properties: [
-    list("as", "string", "Prefix of the fields and tags of each lambda's point. Required."),
-    value("delimiter", "string", "Between prefix and name; default: a dot."),
+    list(
+      "as",
+      "string",
+      "Prefixes for the fields and tags of the combined points, one per expression. Required.",
+    ),
+    value("delimiter", "string", "Separator between the prefix and the name. Default: a dot."),
     value(
       "tolerance",
       "duration",
-      "Times are rounded to multiples of this before they are compared.",
+      "Rounds timestamps to a multiple of this duration before comparing them.",
     ),
-    value("max", "int", "Most combinations at one time; default 1,000,000."),
+    value("max", "int", "Maximum number of combinations per timestamp. Default: 1,000,000."),
     QUIET,
   ],
 

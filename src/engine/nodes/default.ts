@@ -33,10 +33,10 @@ export const defaultNode = defineNode<Options>({
   goType: "*pipeline.DefaultNode",
   wants: "either",
   provides: "same",
-  doc: "Sets fields and tags where they are missing.",
+  doc: "Sets default values for missing fields and tags.",
   properties: [
-    method("field", ["string", "any"], "Value of a field that is missing or null."),
-    method("tag", ["string", "string"], "Value of a tag that is missing."),
+    method("field", ["string", "any"], "Sets a default value for a field that is missing or null."),
+    method("tag", ["string", "string"], "Sets a default value for a tag that is missing."),
     QUIET,
   ],
 

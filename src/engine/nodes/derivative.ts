@@ -34,9 +34,9 @@ export const derivative = defineNode<Options>({
   params: ["string"],
   doc: "Computes the rate of change of a field.",
   properties: [
-    value("as", "string", "Name of the result; default: the field's own name."),
-    value("unit", "duration", "The rate is per this time; default 1s."),
-    flag("nonNegative", "Drops negative rates, as counters give when they start anew."),
+    value("as", "string", "Name of the result field. Default: the name of the input field."),
+    value("unit", "duration", "Time unit of the rate. Default: 1s."),
+    flag("nonNegative", "Drops negative rates, which occur when a counter resets."),
     QUIET,
   ],
 

@@ -39,8 +39,12 @@ export const evalNode = defineNode<Options>({
   doc: "Evaluates expressions on each point.",
   properties: [
     list("as", "string", "Names of the results, one per expression. Required."),
-    list("tags", "string", "Results that become tags; they must be strings."),
-    list("keep", "string", "Fields to keep besides the results; all when none are named."),
+    list("tags", "string", "Results to convert to tags. They must be strings."),
+    list(
+      "keep",
+      "string",
+      "Fields to keep in addition to the results. Without arguments, all fields are kept.",
+    ),
     QUIET,
   ],
 

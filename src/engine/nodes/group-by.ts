@@ -33,10 +33,10 @@ export const groupBy = defineNode<GroupingRule>({
   wants: "either",
   provides: "same",
   rest: "any",
-  doc: "Groups by tags, or by all tags (*).",
+  doc: "Groups points by the given tags, or by all tags with *.",
   properties: [
     flag("byMeasurement", "Also groups by measurement."),
-    list("exclude", "string", "Tags left out when grouping by *."),
+    list("exclude", "string", "Tags to exclude when grouping by *."),
     QUIET,
   ],
 

@@ -43,13 +43,21 @@ export const httpPost = defineNode<Options>({
   provides: "same",
   rest: "string",
   mustDrain: true,
-  doc: "Posts points and batches as JSON to a URL or to an endpoint of the configuration.",
+  doc: "Posts points and batches as JSON to a URL or a configured endpoint.",
   properties: [
-    value("endpoint", "string", "Name of a [[httppost]] element. Excludes a URL."),
-    method("header", ["string", "string"], "Adds a header."),
-    value("codeField", "string", "Field that gets the status of the answer."),
-    flag("captureResponse", "Shows the answer's body when the status is an error."),
-    value("timeout", "duration", "Time limit of a post."),
+    value(
+      "endpoint",
+      "string",
+      "Name of the [[httppost]] entry to use. Cannot be combined with a URL.",
+    ),
+    method("header", ["string", "string"], "Adds an HTTP header."),
+    value(
+      "codeField",
+      "string",
+      "Adds the HTTP status code to the output as a field with this name.",
+    ),
+    flag("captureResponse", "Includes the response body in error messages."),
+    value("timeout", "duration", "Request timeout."),
     QUIET,
   ],
 

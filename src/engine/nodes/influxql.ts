@@ -26,8 +26,11 @@ function makeNode(fn: InfluxqlFunction): AnyNodeSpec {
     ...(fn.rest === undefined ? {} : { rest: fn.rest }),
     doc: fn.doc,
     properties: [
-      value("as", "string", `Name of the result; default ${methodOf(fn)}.`),
-      flag("usePointTimes", "Results take the time of the point they come from."),
+      value("as", "string", `Name of the result field. Default: ${methodOf(fn)}.`),
+      flag(
+        "usePointTimes",
+        "Uses the timestamp of the selected point instead of the end time of the batch.",
+      ),
       QUIET,
     ],
     options: (definition) => readFunctionCall(fn, definition),

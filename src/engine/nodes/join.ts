@@ -28,13 +28,29 @@ export const join = defineNode<JoinOptions>({
   joinsArguments: true,
   doc: "Joins the data of several nodes by time and group.",
   properties: [
-    list("as", "string", "Prefix of each input's fields. Required."),
+    list("as", "string", "Prefixes for the field names, one per input. Required."),
     list("on", "string", "Tags to join on, when inputs are grouped by different tags."),
-    value("delimiter", "string", "Between prefix and field; default: a dot."),
-    value("streamName", "string", "Measurement of the result."),
-    value("tolerance", "duration", "Times are rounded to multiples of this."),
-    method("fill", ["any"], "Value for missing points: 'none', 'null' or a number."),
-    method("deleteAll", ["bool"], "Deleting a group forgets the times of all inputs."),
+    value(
+      "delimiter",
+      "string",
+      "Separator between the prefix and the field name. Default: a dot.",
+    ),
+    value("streamName", "string", "Measurement name of the joined points."),
+    value(
+      "tolerance",
+      "duration",
+      "Rounds timestamps to a multiple of this duration before joining.",
+    ),
+    method(
+      "fill",
+      ["any"],
+      "Value to use when an input has no matching point: 'none', 'null' or a number. Default: 'none'.",
+    ),
+    method(
+      "deleteAll",
+      ["bool"],
+      "When a barrier deletes a group, also resets the group's latest timestamp for every input.",
+    ),
     QUIET,
   ],
 

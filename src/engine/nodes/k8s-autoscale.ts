@@ -31,13 +31,21 @@ export const k8sAutoscale = defineNode<Options>({
   mustDrain: true,
   doc: "Changes the number of replicas in a Kubernetes cluster.",
   properties: [
-    value("namespace", "string", "Namespace; default `default`."),
-    value("kind", "string", "`deployments`, `replicasets` or `replicationcontrollers`."),
-    value("resourceName", "string", "Name of what is scaled."),
-    value("resourceNameTag", "string", "Tag that holds the name."),
-    value("namespaceTag", "string", "Tag of results with the namespace; default `namespace`."),
-    value("kindTag", "string", "Tag of results with the kind; default `kind`."),
-    value("resourceTag", "string", "Tag of results with the name; default `resource`."),
+    value("namespace", "string", "Kubernetes namespace. Default: `default`."),
+    value(
+      "kind",
+      "string",
+      "Kind of resource: `deployments`, `replicasets` or `replicationcontrollers`.",
+    ),
+    value("resourceName", "string", "Name of the resource to scale."),
+    value("resourceNameTag", "string", "Tag that contains the name of the resource to scale."),
+    value("namespaceTag", "string", "Output tag that stores the namespace. Default: `namespace`."),
+    value("kindTag", "string", "Output tag that stores the kind. Default: `kind`."),
+    value(
+      "resourceTag",
+      "string",
+      "Output tag that stores the resource name. Default: `resource`.",
+    ),
     ...SCALING_PROPERTIES,
   ],
 

@@ -22,10 +22,14 @@ export const log = defineNode<Options>({
   goType: "*pipeline.LogNode",
   wants: "either",
   provides: "same",
-  doc: "Logs the points that pass.",
+  doc: "Logs every point and passes it on.",
   properties: [
-    value("level", "string", "DEBUG, INFO, WARN or ERROR; WARN and unknown ones log as info."),
-    value("prefix", "string", "Put into every line as prefix=."),
+    value(
+      "level",
+      "string",
+      "Log level: DEBUG, INFO, WARN or ERROR. WARN and unknown levels are logged as INFO.",
+    ),
+    value("prefix", "string", "Text added to every log line as `prefix`."),
     QUIET,
   ],
 

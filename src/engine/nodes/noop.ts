@@ -14,7 +14,7 @@ export const noop = defineNode({
   wants: "either",
   provides: "same",
   hidden: true,
-  doc: "Does nothing; made by the language, never by a script.",
+  doc: "Does nothing. It is created internally and cannot be used in a script.",
   options: () => undefined,
   needs: (_options, below) => below,
   start: (_options, context) => new Forwarding(context.out),

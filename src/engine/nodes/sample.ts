@@ -24,7 +24,7 @@ export const sample = defineNode<Options>({
   wants: "either",
   provides: "same",
   params: ["any"],
-  doc: "Keeps every Nth point, or points at multiples of a duration.",
+  doc: "Keeps every Nth point, or only points whose timestamp is a multiple of a duration.",
   properties: [QUIET],
 
   refuses({ args: [every] }) {

@@ -14,7 +14,7 @@ export const shift = defineNode<DurationNs>({
   wants: "either",
   provides: "same",
   params: ["duration"],
-  doc: "Moves points in time, forwards or (negative) backwards.",
+  doc: "Shifts timestamps by a duration. A negative duration shifts them into the past.",
   properties: [QUIET],
   options: ({ args }) => argument(args, 0, "duration").value,
   needs: (_options, below) => below,

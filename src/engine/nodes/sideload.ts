@@ -39,20 +39,20 @@ export const sideload = defineNode<Options>({
   goType: "*pipeline.SideloadNode",
   wants: "either",
   provides: "same",
-  doc: "Adds fields and tags from files, which it finds by the tags of a point.",
+  doc: "Adds fields and tags from external files, which are selected by the tags of each point.",
   properties: [
     value(
       "source",
       "string",
-      "file:///absolute/path, an http:// or https:// URL, or the name of a [[httppost]] endpoint.",
+      "Location of the data: a file:// URL with an absolute path, an HTTP URL, or the name of a [[httppost]] endpoint.",
     ),
     list(
       "order",
       "string",
-      "Templates of file names over the tags, the first that has a key wins.",
+      "File name templates, which can refer to tags. The first file that contains a key provides its value.",
     ),
-    method("field", ["string", "any"], "A field to add, and its default."),
-    method("tag", ["string", "string"], "A tag to add, and its default."),
+    method("field", ["string", "any"], "A field to add, and its default value."),
+    method("tag", ["string", "string"], "A tag to add, and its default value."),
     QUIET,
   ],
 

@@ -19,8 +19,8 @@ export const stateCount = defineNode<Options>({
   wants: "either",
   provides: "same",
   params: ["lambda"],
-  doc: "Adds the number of consecutive points in a state.",
-  properties: [value("as", "string", "Name of the result; default state_count."), QUIET],
+  doc: "Counts the consecutive points for which a condition is true.",
+  properties: [value("as", "string", "Name of the result field. Default: state_count."), QUIET],
 
   options: ({ args, calls }) => ({
     predicate: argument(args, 0, "lambda").value,

@@ -25,10 +25,10 @@ export const stateDuration = defineNode<Options>({
   wants: "either",
   provides: "same",
   params: ["lambda"],
-  doc: "Adds the time for which consecutive points have been in a state.",
+  doc: "Measures how long a condition has been continuously true.",
   properties: [
-    value("as", "string", "Name of the result; default state_duration."),
-    value("unit", "duration", "Unit of the result; default 1s."),
+    value("as", "string", "Name of the result field. Default: state_duration."),
+    value("unit", "duration", "Time unit of the result. Default: 1s."),
     QUIET,
   ],
 

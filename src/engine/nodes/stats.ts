@@ -44,8 +44,8 @@ export const stats = defineNode<Options>({
   provides: "stream",
   params: ["duration"],
   observesParent: true,
-  doc: "Emits, at an interval, the number of points that the parent node has emitted.",
-  properties: [flag("align", "Puts the times on multiples of the interval."), QUIET],
+  doc: "Periodically reports how many points the parent node has emitted.",
+  properties: [flag("align", "Aligns timestamps to multiples of the interval."), QUIET],
 
   options: ({ args, calls }) => ({
     interval: argument(args, 0, "duration").value,

@@ -17,7 +17,7 @@ export const trickle = defineNode({
   goType: "*pipeline.TrickleNode",
   wants: "either",
   provides: "stream",
-  doc: "Emits the points of batches one by one.",
+  doc: "Converts batches to a stream by emitting their points one by one.",
   properties: [QUIET],
   refuses: ({ parent }) =>
     outputType(parent) === "stream" ? "cannot Trickle stream edge" : undefined,

@@ -36,9 +36,13 @@ export const union = defineNode<string>({
   provides: "same",
   rest: "node",
   joinsArguments: true,
-  doc: "Merges several inputs into one, in order of time.",
+  doc: "Merges several inputs into one, ordered by time.",
   properties: [
-    value("rename", "string", "Measurement of all output; default: their own names."),
+    value(
+      "rename",
+      "string",
+      "Measurement name for all output points. Default: the original names.",
+    ),
     QUIET,
   ],
   options: ({ calls }) => new Calls(calls).string("rename") ?? "",

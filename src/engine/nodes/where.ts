@@ -18,7 +18,7 @@ export const where = defineNode<Expression>({
   wants: "either",
   provides: "same",
   params: ["lambda"],
-  doc: "Passes on points for which the expression holds.",
+  doc: "Passes only points for which the expression is true.",
   properties: [QUIET],
   options: ({ args }) => argument(args, 0, "lambda").value,
   needs: (expression, below) => withReferences(below, [expression]),

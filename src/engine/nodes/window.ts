@@ -36,14 +36,18 @@ export const window = defineNode<Options>({
   goType: "*pipeline.WindowNode",
   wants: "either",
   provides: "batch",
-  doc: "Collects points into batches of a time span or a number of points.",
+  doc: "Collects points into batches, by time or by number of points.",
   properties: [
     value("period", "duration", "Length of a window."),
-    value("every", "duration", "Interval of the windows; 0 = a window with every point."),
-    flag("align", "Puts emit times on multiples of `every`."),
-    flag("fillPeriod", "The first window goes out only when a whole period has passed."),
+    value(
+      "every",
+      "duration",
+      "Time between windows. With 0, a window is emitted for every point.",
+    ),
+    flag("align", "Aligns windows to multiples of `every`."),
+    flag("fillPeriod", "Waits for a full period before emitting the first window."),
     value("periodCount", "int", "Number of points in a window."),
-    value("everyCount", "int", "A window goes out after this many points."),
+    value("everyCount", "int", "Number of points between windows."),
     QUIET,
   ],
 

@@ -31,10 +31,10 @@ import { optionTemplate, renderOr } from "../options/option-template.ts";
 const DEFAULT_MESSAGE = "Received {{ .Count }} events in the last {{.Interval}}.";
 
 const options = optionsSchema({
-  interval: durationOption("Time between two summaries."),
-  topic: textOption("Topic in which the summary is raised."),
+  interval: durationOption("Time between summaries. Required."),
+  topic: textOption("Topic that the summary is published to. Required."),
   id: textOption("Event ID of the summary."),
-  message: textOption("Template of the summary's message; sees Count and Interval."),
+  message: textOption("Message template for the summary. It can use .Count and .Interval."),
 });
 
 type AggregateOptions = Static<typeof options>;
@@ -42,7 +42,7 @@ type AggregateOptions = Static<typeof options>;
 export const aggregate = defineHandler<AggregateOptions>({
   kind: "aggregate",
   goType: "*alert.AggregateHandlerConfig",
-  doc: "Sums up the events of an interval in one event of another topic.",
+  doc: "Collects the events of each interval and publishes one summary event to another topic.",
   options,
   external: false,
   templates: ({ message: text }) => ({ message: { text, sees: dataOf(0, 0, "") } }),

@@ -54,30 +54,36 @@ const DEFAULT_TIMEOUT_S = 86_400;
 const REMINDERS_PER_TIMEOUT = 3;
 
 const options = optionsSchema({
-  token: textOption("API token; default the section's."),
-  "token-prefix": textOption("Word before the token; default the section's, or Bearer."),
-  resource: textOption("Resource; a template; default {{ .Name }}."),
-  event: textOption("Event; a template; default {{ .ID }}."),
-  environment: textOption("Environment; a template; default the section's."),
-  group: textOption("Group; a template; default {{ .Group }}."),
-  value: textOption("Value; a template."),
-  origin: textOption("Origin; a template; default the section's."),
-  service: textsOption("Services; templates; default the measurement."),
-  correlate: textsOption("Related events; templates; default the measurement."),
-  timeout: durationOption("When the alert expires; default the section's, or 24 h."),
-  attributes: mapOption("Attributes; texts are templates."),
+  token: textOption("API token. Default: from the configuration."),
+  "token-prefix": textOption(
+    "Prefix of the token in the Authorization header. Default: from the configuration, or Bearer.",
+  ),
+  resource: textOption(
+    "Resource that the alert is about. Supports templates. Default: {{ .Name }}.",
+  ),
+  event: textOption("Event name. Supports templates. Default: {{ .ID }}."),
+  environment: textOption("Environment. Supports templates. Default: from the configuration."),
+  group: textOption("Event group. Supports templates. Default: {{ .Group }}."),
+  value: textOption("Event value. Supports templates."),
+  origin: textOption("Origin. Supports templates. Default: from the configuration."),
+  service: textsOption("Affected services. Supports templates. Default: the measurement."),
+  correlate: textsOption("Names of related events. Supports templates. Default: the measurement."),
+  timeout: durationOption(
+    "How long Alerta keeps the alert before it expires. Default: from the configuration, or 24h.",
+  ),
+  attributes: mapOption("Custom attributes. String values support templates."),
 });
 
 type AlertaOptions = Static<typeof options>;
 
 const PROPERTIES: TextProperties = {
   token: ["token", "API token."],
-  resource: ["resource", "Resource; a template."],
-  event: ["event", "Event; a template."],
-  environment: ["environment", "Environment; a template."],
-  group: ["group", "Group; a template."],
-  value: ["value", "Value; a template."],
-  origin: ["origin", "Origin; a template."],
+  resource: ["resource", "Resource. Supports templates."],
+  event: ["event", "Event. Supports templates."],
+  environment: ["environment", "Environment. Supports templates."],
+  group: ["group", "Group. Supports templates."],
+  value: ["value", "Event value. Supports templates."],
+  origin: ["origin", "Origin. Supports templates."],
 };
 
 export const alerta = defineHandler<AlertaOptions>({
@@ -120,9 +126,9 @@ export const alerta = defineHandler<AlertaOptions>({
   tick: {
     property: handlerProperty("alerta", "*pipeline.AlertaHandler", "Sends events to Alerta.", [
       ...textProperties(PROPERTIES),
-      list("services", "string", "Services; templates."),
-      list("correlated", "string", "Related events; templates."),
-      value("timeout", "duration", "When the alert expires."),
+      list("services", "string", "Services. Supports templates."),
+      list("correlated", "string", "Related events. Supports templates."),
+      value("timeout", "duration", "How long Alerta keeps the alert before it expires."),
       method("attribute", ["string", "any"], "Adds an attribute."),
     ]),
     optionsOf: inlineOptions,

@@ -16,11 +16,11 @@ import { refused, textKind } from "../text-kind.ts";
 
 export const alertmanager = textKind({
   kind: "alertmanager",
-  doc: "Raises and ends alerts in Prometheus' Alertmanager.",
+  doc: "Sends alerts to Prometheus Alertmanager and resolves them there.",
   property: "alertmanager",
   properties: {
-    alertName: ["alert-name", "The label alertname."],
-    generatorURL: ["generator-url", "Address behind the alert's link to its source."],
+    alertName: ["alert-name", "Value of the alertname label."],
+    generatorURL: ["generator-url", "URL of the alert's source link."],
   },
   contract: { service: "Alertmanager", accepts: [200], account: ["username"], place: ["urls"] },
   groupsItself: true,

@@ -29,21 +29,26 @@ const CONTRACT: Contract = {
 };
 
 const options = optionsSchema({
-  "app-key": textOption("Application key; default the section's."),
-  url: textOption("Address; default the section's."),
-  host: textOption("Host; a template; default the tag host, where tags become attributes."),
-  "primary-property": textOption("Attribute that identifies the alert first."),
-  "secondary-property": textOption("Attribute that identifies it second."),
-  attributes: mapOption("More attributes; texts are templates."),
+  "app-key": textOption("Application key. Default: from the configuration."),
+  url: textOption("URL of the service. Default: from the configuration."),
+  host: textOption(
+    "Host that the alert is about. Supports templates. Default: the host tag, if tags are sent as attributes.",
+  ),
+  "primary-property": textOption("Attribute that BigPanda uses as the primary property."),
+  "secondary-property": textOption("Attribute that BigPanda uses as the secondary property."),
+  attributes: mapOption("Additional attributes. String values support templates."),
 });
 
 type BigpandaOptions = Static<typeof options>;
 
 const PROPERTIES: TextProperties = {
   appKey: ["app-key", "Application key."],
-  host: ["host", "Host; a template."],
-  primaryProperty: ["primary-property", "Attribute that identifies the alert first."],
-  secondaryProperty: ["secondary-property", "Attribute that identifies it second."],
+  host: ["host", "Host. Supports templates."],
+  primaryProperty: ["primary-property", "Attribute that BigPanda uses as the primary property."],
+  secondaryProperty: [
+    "secondary-property",
+    "Attribute that BigPanda uses as the secondary property.",
+  ],
 };
 
 export const bigpanda = defineHandler<BigpandaOptions>({

@@ -57,17 +57,19 @@ function pauseMs(after: unknown, url: string): number | undefined {
 const MENTION = /<@[!&]?\d+>|(?<![\w.-])@(?:everyone|here)(?![\w-]|\.\w)/g;
 
 const options = optionsSchema({
-  workspace: textOption("Name of the [[discord]] element."),
-  username: textOption("Name shown; default the section's."),
-  "avatar-url": textOption("Picture shown; default the section's."),
-  "embed-title": textOption("Template of the embed's title; default the section's."),
+  workspace: textOption("Name of the [[discord]] entry to use."),
+  username: textOption("Display name of the sender. Default: from the configuration."),
+  "avatar-url": textOption("URL of the sender's avatar. Default: from the configuration."),
+  "embed-title": textOption(
+    "Title of the embed. Supports templates. Default: from the configuration.",
+  ),
 });
 
 const PROPERTIES: TextProperties = {
-  workspace: ["workspace", "Name of the [[discord]] element."],
-  username: ["username", "Name shown."],
-  avatarURL: ["avatar-url", "Picture shown."],
-  embedTitle: ["embed-title", "Template of the embed's title."],
+  workspace: ["workspace", "Name of the [[discord]] entry to use."],
+  username: ["username", "Display name of the sender."],
+  avatarURL: ["avatar-url", "URL of the sender's avatar."],
+  embedTitle: ["embed-title", "Title of the embed. Supports templates."],
 };
 
 export const discord = defineHandler<Static<typeof options>>({

@@ -23,14 +23,14 @@ import { defined } from "../options/tick-options.ts";
 import { noteProgram } from "../programs.ts";
 
 const options = optionsSchema({
-  prog: textOption("The program, found on the PATH or by its path."),
-  args: textsOption("Its arguments."),
+  prog: textOption("Path of the program, or its name if it is on the PATH."),
+  args: textsOption("Arguments for the program."),
 });
 
 export const exec = defineHandler<Static<typeof options>>({
   kind: "exec",
   goType: "*alert.ExecHandlerConfig",
-  doc: "Runs a program with the event as JSON on its standard input.",
+  doc: "Runs a program and passes the event as JSON on standard input.",
   options,
   external: true,
   oneByOne: true,

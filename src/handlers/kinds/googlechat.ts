@@ -22,8 +22,8 @@ export const googlechat = textKind({
   doc: "Posts the message to a Google Chat space.",
   property: "googleChat",
   properties: {
-    uRL: ["url", "The space's webhook."],
-    thread: ["thread", "Key of the thread; default the alert's ID."],
+    uRL: ["url", "Webhook URL of the space."],
+    thread: ["thread", "Thread key. If no key is set, each alert gets its own thread."],
   },
   contract: {
     service: "Google Chat",

@@ -32,8 +32,8 @@ const CONTRACT = {
 } as const satisfies Contract;
 
 const options = optionsSchema({
-  room: textOption("Room; default the section's."),
-  token: textOption("Token; default the section's."),
+  room: textOption("Room to notify. Default: from the configuration."),
+  token: textOption("API token. Default: from the configuration."),
 });
 
 const PROPERTIES: TextProperties = {

@@ -29,11 +29,17 @@ import { SharedClients } from "../shared-clients.ts";
 import { kafkaSasl } from "./kafka-sasl.ts";
 
 const options = optionsSchema({
-  cluster: textOption("`id` of the [[kafka]] element; default the only one, or default."),
+  cluster: textOption(
+    "ID of the [[kafka]] entry to use. Default: the only entry, or the entry named `default`.",
+  ),
   topic: textOption("Kafka topic."),
-  template: textOption("Template of the message; default the event's JSON."),
-  disablePartitionById: flagOption("Spread the messages of an ID over all partitions."),
-  partitionAlgorithm: textOption("Hash that places an ID: crc32, murmur2, murmur3 or fnv-1a."),
+  template: textOption("Template for the Kafka message. Default: the event as JSON."),
+  disablePartitionById: flagOption(
+    "Spread messages across all partitions, instead of partitioning by event ID.",
+  ),
+  partitionAlgorithm: textOption(
+    "Hash function that maps an event ID to a partition: crc32, murmur2, murmur3 or fnv-1a.",
+  ),
 });
 
 type KafkaOptions = Static<typeof options>;
@@ -47,7 +53,7 @@ const clients = new SharedClients<KafkaSettings, KafkaClient>(
 
 export const kafka = defineHandler<KafkaOptions>({
   kind: "kafka",
-  doc: "Produces the event to a Kafka topic.",
+  doc: "Writes the event to a Kafka topic.",
   options,
   external: true,
   keepsAll: true,
@@ -69,17 +75,21 @@ export const kafka = defineHandler<KafkaOptions>({
   },
   tick: {
     property: handlerProperty("kafka", "*pipeline.KafkaHandler", "Sends events to Kafka.", [
-      value("cluster", "string", "Name of the [[kafka]] element."),
+      value("cluster", "string", "ID of the [[kafka]] entry to use."),
       value("kafkaTopic", "string", "Kafka topic."),
-      value("template", "string", "Template of the message."),
+      value("template", "string", "Message template."),
       {
         name: "disablePartitionById",
         params: ["bool"],
         optional: 1,
-        doc: "Spreads messages over partitions, whatever their ID.",
+        doc: "Spreads messages across all partitions, instead of partitioning by event ID.",
       },
-      value("partitionHashAlgorithm", "string", "Hash that places an ID."),
-      value("partitionAlgorithm", "string", "The same under its other name."),
+      value(
+        "partitionHashAlgorithm",
+        "string",
+        "Hash function that maps an event ID to a partition.",
+      ),
+      value("partitionAlgorithm", "string", "Alias of partitionHashAlgorithm."),
     ]),
     optionsOf: inlineOptions,
   },

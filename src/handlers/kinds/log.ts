@@ -20,13 +20,15 @@ const DEFAULT_MODE = 0o600;
 
 const options = optionsSchema({
   path: textOption("Absolute path of the file."),
-  mode: intOption("Mode of a new file, decimal (420 = 0644); default 0600."),
+  mode: intOption(
+    "Permissions of a new file, as a decimal number. For example, 420 means 0644. Default: 384, which means 0600.",
+  ),
 });
 
 export const log = defineHandler<Static<typeof options>>({
   kind: "log",
   goType: "*alert.LogHandlerConfig",
-  doc: "Appends the event as one line of JSON to a file.",
+  doc: "Appends the event to a file as one line of JSON.",
   options,
   external: true,
   keepsAll: true,
@@ -39,7 +41,7 @@ export const log = defineHandler<Static<typeof options>>({
       doc: "Appends events to a file.",
       opens: {
         goType: "*pipeline.LogHandler",
-        properties: [value("mode", "int", "Mode of a new file; default 0600.")],
+        properties: [value("mode", "int", "Permissions of a new file. Default: 0600.")],
       },
     },
     optionsOf: (call) =>

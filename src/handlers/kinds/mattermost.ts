@@ -16,10 +16,10 @@ export const mattermost = textKind({
   doc: "Posts the message to a Mattermost channel.",
   property: "mattermost",
   properties: {
-    uRL: ["url", "The incoming webhook."],
-    channel: ["channel", "Channel, where the webhook is not bound to one."],
-    username: ["username", "Name shown."],
-    iconURL: ["icon-url", "Picture shown."],
+    uRL: ["url", "URL of the incoming webhook."],
+    channel: ["channel", "Channel to post to, unless the webhook is locked to a channel."],
+    username: ["username", "Display name of the sender."],
+    iconURL: ["icon-url", "URL of the sender's avatar."],
   },
   contract: {
     service: "Mattermost",

@@ -33,10 +33,12 @@ import { offSays, sendsEvent } from "../self-test.ts";
 import { SharedClients } from "../shared-clients.ts";
 
 const options = optionsSchema({
-  "broker-name": textOption("Name of the [[mqtt]] element."),
-  topic: textOption("Topic; a template."),
-  qos: anyOption("at-most-once, at-least-once, exactly-once (also exactly-one), or 0, 1, 2."),
-  retained: flagOption("Whether the broker keeps the message for later subscribers."),
+  "broker-name": textOption("Name of the [[mqtt]] entry to use."),
+  topic: textOption("MQTT topic. Supports templates."),
+  qos: anyOption(
+    "Quality of service: at-most-once (0), at-least-once (1) or exactly-once (2). The spelling exactly-one is also accepted.",
+  ),
+  retained: flagOption("Ask the broker to retain the message for future subscribers."),
 });
 
 type MqttOptions = Static<typeof options>;
@@ -91,10 +93,14 @@ export const mqtt = defineHandler<MqttOptions>({
       opens: {
         goType: "*pipeline.MQTTHandler",
         properties: [
-          value("brokerName", "string", "Name of the [[mqtt]] element."),
-          value("topic", "string", "Topic; a template."),
-          value("qos", "int", "0 at most once, 1 at least once, 2 exactly once."),
-          value("retained", "bool", "Whether the broker keeps the message."),
+          value("brokerName", "string", "Name of the [[mqtt]] entry to use."),
+          value("topic", "string", "MQTT topic. Supports templates."),
+          value(
+            "qos",
+            "int",
+            "Quality of service: 0 (at most once), 1 (at least once) or 2 (exactly once).",
+          ),
+          value("retained", "bool", "Asks the broker to retain the message."),
         ],
       },
     },

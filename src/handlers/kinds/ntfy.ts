@@ -17,10 +17,10 @@ export const ntfy = textKind({
   property: "ntfy",
   hasAckButton: true,
   properties: {
-    topic: ["topic", "Topic."],
-    title: ["title", "Title."],
-    tags: ["tags", "Tags and emojis, separated by commas."],
-    click: ["click", "Address that a tap opens."],
+    topic: ["topic", "ntfy topic."],
+    title: ["title", "Title of the notification."],
+    tags: ["tags", "Comma-separated tags and emojis."],
+    click: ["click", "URL that opens when the notification is tapped."],
   },
   contract: {
     service: "ntfy",

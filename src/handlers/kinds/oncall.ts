@@ -12,11 +12,15 @@ interface OnCallOptions {
 
 export const oncall = defineHandler<OnCallOptions>({
   kind: "oncall",
-  doc: "Notifies the person on call, in the ways that this person has chosen, until somebody has the alert.",
+  doc: "Notifies the person on call through their contact methods, and escalates until the alert is acknowledged.",
   options: optionsSchema({
-    rota: textOption("The rota whose people are notified."),
-    next: durationOption("Nobody has it: after this time the next person is notified, and so on."),
-    otherwise: textOption("A handler of the same topic for when nobody is on call or left."),
+    rota: textOption("ID of the rota (on-call schedule)."),
+    next: durationOption(
+      "How long to wait for an acknowledgement before escalating to the next person.",
+    ),
+    otherwise: textOption(
+      "Fallback handler on the same topic. It is notified when nobody is on call, or nobody is left to escalate to.",
+    ),
   }),
   external: true,
   check({ rota = "", next = 0 }) {

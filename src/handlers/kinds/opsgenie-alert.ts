@@ -38,10 +38,14 @@ export const ALERT_LIMITS = {
 } as const;
 
 const options = optionsSchema({
-  "teams-list": textsOption("Teams; default the section's."),
-  "recipients-list": textsOption("Recipients; default the section's."),
-  recovery_action: textOption("notes or close; default the section's."),
-  details: flagOption("Describe the alert with the event's details instead of its data."),
+  "teams-list": textsOption("Teams to notify. Default: from the configuration."),
+  "recipients-list": textsOption("Users to notify. Default: from the configuration."),
+  recovery_action: textOption(
+    "Action on recovery: `close` closes the alert, and `notes` adds a note to it. Default: from the configuration.",
+  ),
+  details: flagOption(
+    "Use the event's details as the alert description, instead of the event's data.",
+  ),
 });
 
 interface AlertOptions {
@@ -95,8 +99,12 @@ export function alertApiKind(what: {
     tick: {
       property: handlerProperty(property.name, property.goType, property.doc, [
         ...OPSGENIE_PROPERTIES,
-        value("recoveryAction", "string", "notes or close."),
-        flag("details", "Describe the alert with the event's details."),
+        value(
+          "recoveryAction",
+          "string",
+          "Action on recovery: `close` closes the alert, and `notes` adds a note to it.",
+        ),
+        flag("details", "Uses the event's details as the alert description."),
       ]),
       optionsOf(call) {
         const calls = new Calls(call.calls);

@@ -29,8 +29,8 @@ const CONTRACT: Contract = {
 };
 
 const options = optionsSchema({
-  "teams-list": textsOption("Teams; default the section's."),
-  "recipients-list": textsOption("Recipients; default the section's."),
+  "teams-list": textsOption("Teams to notify. Default: from the configuration."),
+  "recipients-list": textsOption("Users to notify. Default: from the configuration."),
 });
 
 export const opsgenie = defineHandler<Static<typeof options>>({

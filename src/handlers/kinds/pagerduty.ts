@@ -34,16 +34,16 @@ const CONTRACT = {
 const DETAILS_BYTES_MAX = 65_536;
 
 const options = optionsSchema({
-  "service-key": textOption("Service key; default the section's."),
+  "service-key": textOption("Integration key. Default: from the configuration."),
 });
 
 const PROPERTIES: TextProperties = {
-  serviceKey: ["service-key", "Service key."],
+  serviceKey: ["service-key", "Integration key."],
 };
 
 export const pagerduty = defineHandler<Static<typeof options>>({
   kind: "pagerduty",
-  doc: "Triggers and resolves PagerDuty incidents (events API v1).",
+  doc: "Triggers and resolves PagerDuty incidents through the legacy Events API v1.",
   options,
   external: true,
   hearsOfAcks: true,

@@ -36,18 +36,18 @@ const CONTRACT = {
 const MESSAGE_MAX = 65_536;
 
 const link = Type.Object({
-  href: textOption("Address; a template."),
+  href: textOption("URL. Supports templates."),
   text: textOption("Text; a template; default the address."),
 });
 
 const options = optionsSchema({
-  "routing-key": textOption("Routing key; default the section's."),
-  links: listOption("Links shown with the incident.", link),
+  "routing-key": textOption("Routing key. Default: from the configuration."),
+  links: listOption("Links to show on the incident, each with `href` and `text`.", link),
 });
 
 export const pagerduty2 = defineHandler<Static<typeof options>>({
   kind: "pagerduty2",
-  doc: "Triggers and resolves PagerDuty incidents (events API v2).",
+  doc: "Triggers and resolves PagerDuty incidents through the Events API v2.",
   options,
   external: true,
   hearsOfAcks: true,
@@ -86,12 +86,12 @@ export const pagerduty2 = defineHandler<Static<typeof options>>({
       "Sends events to PagerDuty (events API v2).",
       [
         value("routingKey", "string", "Routing key."),
-        value("serviceKey", "string", "The same under its older name."),
+        value("serviceKey", "string", "Alias of routingKey."),
         {
           name: "link",
           params: ["string", "string"],
           optional: 1,
-          doc: "Adds a link: address and text, both templates.",
+          doc: "Adds a link with a URL and a label. Both support templates.",
         },
       ],
     ),

@@ -44,14 +44,14 @@ import { sendsEvent } from "../self-test.ts";
 import { receiverKey } from "../service-handler.ts";
 
 const options = optionsSchema({
-  url: textOption("Address; may contain template actions."),
-  endpoint: textOption("Name of a [[httppost]] element; wins over url."),
-  headers: textMapOption("Headers; override the endpoint's."),
+  url: textOption("URL to post to. Supports templates."),
+  endpoint: textOption("Name of the [[httppost]] entry to use. It takes precedence over `url`."),
+  headers: textMapOption("HTTP headers. They override the headers of the endpoint."),
   "capture-response": flagOption(
-    "Show all of a refusal's answer in error texts; false = nothing, default its first words.",
+    "Whether error messages include the response body: all of it with true, none of it with false. Default: only the start of the body.",
   ),
-  timeout: durationOption("Time limit of the request; 0 = the delivery's own."),
-  "skip-ssl-verification": flagOption("Accept any certificate."),
+  timeout: durationOption("Request timeout. Default: 30s."),
+  "skip-ssl-verification": flagOption("Skip verification of the server's TLS certificate."),
 });
 
 type PostOptions = Static<typeof options>;
@@ -62,7 +62,7 @@ const SHOWN = { true: "all", false: "nothing", undefined: "start" } as const;
 export const post = defineHandler<PostOptions>({
   kind: "post",
   goType: "*httppost.HandlerConfig",
-  doc: "Posts the event as JSON, or as a template makes it, to a URL or a named endpoint.",
+  doc: "Sends the event to a webhook with an HTTP POST request.",
   options,
   external: true,
   test: {
@@ -92,11 +92,11 @@ export const post = defineHandler<PostOptions>({
       opens: {
         goType: "*pipeline.AlertHTTPPostHandler",
         properties: [
-          value("endpoint", "string", "Name of a [[httppost]] element."),
-          method("header", ["string", "string"], "Adds a header."),
-          flag("captureResponse", "Show the answer's body in error texts."),
-          value("timeout", "duration", "Time limit of the request."),
-          flag("skipSSLVerification", "Accept any certificate."),
+          value("endpoint", "string", "Name of the [[httppost]] entry to use."),
+          method("header", ["string", "string"], "Adds an HTTP header."),
+          flag("captureResponse", "Includes the response body in error messages."),
+          value("timeout", "duration", "Request timeout."),
+          flag("skipSSLVerification", "Skip verification of the server's TLS certificate."),
         ],
       },
     },

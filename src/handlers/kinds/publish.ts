@@ -10,13 +10,13 @@ import { SENT } from "#alert/outcome.ts";
 import { PUBLISH_HOPS_MAX } from "../limits.ts";
 
 const options = optionsSchema({
-  topics: textsOption("Topics in which the event is raised again."),
+  topics: textsOption("Topics to publish the event to."),
 });
 
 export const publish = defineHandler<Static<typeof options>>({
   kind: "publish",
   goType: "*alert.PublishHandlerConfig",
-  doc: "Raises the event in other topics.",
+  doc: "Publishes the event to other topics.",
   options,
   external: false,
   open: ({ topics = [] }, services) => ({

@@ -28,21 +28,21 @@ const CONTRACT = {
 } as const satisfies Contract;
 
 const options = optionsSchema({
-  "user-key": textOption("User or group; default the section's."),
-  device: textOption("One device of the user."),
-  title: textOption("Title; default the application's name."),
-  url: textOption("A link."),
-  "url-title": textOption("The link's text."),
-  sound: textOption("The sound."),
+  "user-key": textOption("Key of the user or group to notify. Default: from the configuration."),
+  device: textOption("Name of a single device to notify."),
+  title: textOption("Title of the notification. Default: the name of the application."),
+  url: textOption("URL to include in the notification."),
+  "url-title": textOption("Label for the URL."),
+  sound: textOption("Name of the notification sound."),
 });
 
 const PROPERTIES: TextProperties = {
-  userKey: ["user-key", "User or group."],
-  device: ["device", "One device of the user."],
-  title: ["title", "Title."],
-  uRL: ["url", "A link."],
-  uRLTitle: ["url-title", "The link's text."],
-  sound: ["sound", "The sound."],
+  userKey: ["user-key", "Key of the user or group to notify."],
+  device: ["device", "Name of a single device to notify."],
+  title: ["title", "Title of the notification."],
+  uRL: ["url", "URL to include in the notification."],
+  uRLTitle: ["url-title", "Label for the URL."],
+  sound: ["sound", "Name of the notification sound."],
 };
 
 export const pushover = defineHandler<Static<typeof options>>({

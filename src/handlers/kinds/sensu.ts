@@ -33,15 +33,17 @@ import { sendTcp } from "../tcp-sender.ts";
 import { sensuName } from "./sensu-name.ts";
 
 const options = optionsSchema({
-  source: textOption("Source; a template; default the section's."),
-  handlers: textsOption("Sensu handlers; templates; default the section's."),
-  metadata: mapOption("More members of the result; texts are templates."),
+  source: textOption("Source. Supports templates. Default: from the configuration."),
+  handlers: textsOption("Sensu handlers. Supports templates. Default: from the configuration."),
+  metadata: mapOption(
+    "Additional properties of the check result. String values support templates.",
+  ),
 });
 
 type SensuOptions = Static<typeof options>;
 
 const PROPERTIES: TextProperties = {
-  source: ["source", "Source; a template."],
+  source: ["source", "Source. Supports templates."],
 };
 
 export const sensu = defineHandler<SensuOptions>({
@@ -75,7 +77,7 @@ export const sensu = defineHandler<SensuOptions>({
     property: handlerProperty("sensu", "*pipeline.SensuHandler", "Sends events to Sensu.", [
       ...textProperties(PROPERTIES),
       list("handlers", "string", "Sensu handlers."),
-      method("metadata", ["string", "any"], "Adds a member to the result."),
+      method("metadata", ["string", "any"], "Adds a property to the check result."),
     ]),
     optionsOf: (call) => ({
       ...textOptions(call, PROPERTIES),

@@ -15,7 +15,7 @@ export const sensugo = textKind({
   properties: {
     entity: ["entity", "Entity that the event is about."],
     namespace: ["namespace", "Namespace."],
-    handlers: ["handlers", "Sensu handlers, separated by commas."],
+    handlers: ["handlers", "Comma-separated list of Sensu handlers."],
   },
   contract: {
     service: "Sensu Go",

@@ -53,28 +53,30 @@ const CONTRACT = {
 } as const satisfies Contract;
 
 const options = optionsSchema({
-  url: textOption("Address; default the section's."),
-  source: textOption("Source; default the section's."),
-  username: textOption("User; default the section's."),
-  password: textOption("Password; default the section's."),
-  node: textOption("Node; a template."),
-  type: textOption("Type; a template."),
-  resource: textOption("Resource; a template."),
-  metricname: textOption("Metric name; a template."),
-  messagekey: textOption("Message key; a template; default the event ID."),
-  additional_info: mapOption("More members; texts are templates."),
+  url: textOption("URL of the service. Default: from the configuration."),
+  source: textOption("Source of the event. Default: from the configuration."),
+  username: textOption("Username. Default: from the configuration."),
+  password: textOption("Password. Default: from the configuration."),
+  node: textOption("Node that the event is about. Supports templates."),
+  type: textOption("Event type. Supports templates."),
+  resource: textOption("Resource. Supports templates."),
+  metricname: textOption("Metric name. Supports templates."),
+  messagekey: textOption("Message key. Supports templates. Default: the event ID."),
+  additional_info: mapOption(
+    "Additional properties of the event. String values support templates.",
+  ),
 });
 
 const PROPERTIES: TextProperties = {
-  uRL: ["url", "Address."],
-  username: ["username", "User."],
+  uRL: ["url", "URL of the service."],
+  username: ["username", "Username."],
   password: ["password", "Password."],
   source: ["source", "Source."],
-  node: ["node", "Node; a template."],
-  type: ["type", "Type; a template."],
-  resource: ["resource", "Resource; a template."],
-  metricName: ["metricname", "Metric name; a template."],
-  messageKey: ["messagekey", "Message key; a template."],
+  node: ["node", "Node that the event is about. Supports templates."],
+  type: ["type", "Event type. Supports templates."],
+  resource: ["resource", "Resource. Supports templates."],
+  metricName: ["metricname", "Metric name. Supports templates."],
+  messageKey: ["messagekey", "Message key. Supports templates."],
 };
 
 export const servicenow = defineHandler<Static<typeof options>>({
@@ -106,7 +108,11 @@ export const servicenow = defineHandler<Static<typeof options>>({
       "Sends events to ServiceNow.",
       [
         ...textProperties(PROPERTIES),
-        method("additionalInfo", ["string", "any"], "Adds a member to the record's extra data."),
+        method(
+          "additionalInfo",
+          ["string", "any"],
+          "Adds a property to the additional information of the event.",
+        ),
       ],
     ),
     optionsOf: (call) => ({

@@ -59,17 +59,17 @@ const MENTION = /<(?:@[A-Z0-9]+|!(?:here|channel|everyone|subteam\^[A-Z0-9]+))(?
 const WEB_API = "https://slack.com/api/chat.postMessage";
 
 const options = optionsSchema({
-  workspace: textOption("Name of the [[slack]] element."),
-  channel: textOption("Channel or user; default the section's."),
-  username: textOption("Name shown; default the section's."),
-  "icon-emoji": textOption("Emoji shown; default the section's."),
+  workspace: textOption("Name of the [[slack]] entry to use."),
+  channel: textOption("Channel or user to notify. Default: from the configuration."),
+  username: textOption("Display name of the sender. Default: from the configuration."),
+  "icon-emoji": textOption("Emoji to use as the sender's icon. Default: from the configuration."),
 });
 
 const PROPERTIES: TextProperties = {
-  workspace: ["workspace", "Name of the [[slack]] element."],
+  workspace: ["workspace", "Name of the [[slack]] entry to use."],
   channel: ["channel", "Channel or user."],
-  username: ["username", "Name shown."],
-  iconEmoji: ["icon-emoji", "Emoji shown."],
+  username: ["username", "Display name of the sender."],
+  iconEmoji: ["icon-emoji", "Emoji to use as the sender's icon."],
 };
 
 export const slack = defineHandler<Static<typeof options>>({

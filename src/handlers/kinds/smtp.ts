@@ -36,8 +36,8 @@ import { mailBody } from "../text/mail-body.ts";
 import { MailProgress } from "./smtp-progress.ts";
 
 const options = optionsSchema({
-  to: textsOption("Recipients; default the section's."),
-  "to-field": textsOption("Templates over the event's data that give further recipients."),
+  to: textsOption("Users to notify. Default: from the configuration."),
+  "to-field": textsOption("Templates that produce additional recipients from the event's data."),
 });
 
 type SmtpOptions = Static<typeof options>;
@@ -57,7 +57,7 @@ const clients = new SharedClients<SmtpSettings, SmtpClient>(
 
 export const smtp = defineHandler<SmtpOptions>({
   kind: "smtp",
-  doc: "Sends the event by mail.",
+  doc: "Sends the event by email.",
   options,
   external: true,
   hasAckButton: true,
@@ -77,12 +77,12 @@ export const smtp = defineHandler<SmtpOptions>({
       name: "email",
       params: [],
       rest: "string",
-      doc: "Sends events by mail.",
+      doc: "Sends events by email.",
       opens: {
         goType: "*pipeline.EmailHandler",
         properties: [
           list("to", "string", "Adds recipients."),
-          list("toTemplates", "string", "Adds recipients that templates give."),
+          list("toTemplates", "string", "Adds recipients that are produced by templates."),
         ],
       },
     },

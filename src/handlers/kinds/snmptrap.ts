@@ -27,12 +27,15 @@ import { hostAndPort } from "../tcp-sender.ts";
 const datum = Type.Object({
   oid: textOption("Object identifier."),
   type: textOption("c, i, n, s or t."),
-  value: textOption("Value; a template."),
+  value: textOption("Event value. Supports templates."),
 });
 
 const options = optionsSchema({
   "trap-oid": textOption("Object identifier of the trap."),
-  "data-list": listOption("Variables of the trap.", datum),
+  "data-list": listOption(
+    "Variable bindings of the trap, each with an OID, a type and a value.",
+    datum,
+  ),
 });
 
 /** `sysUpTime` of every trap, as the original sends it; hundredths of a second. */
@@ -45,7 +48,7 @@ const TYPES = "cinst";
 
 export const snmptrap = defineHandler<Static<typeof options>>({
   kind: "snmptrap",
-  doc: "Sends the event as SNMP trap.",
+  doc: "Sends the event as an SNMP trap.",
   options,
   external: true,
   test: {

@@ -33,8 +33,8 @@ export const sns = textKind({
   doc: "Publishes the message to an Amazon SNS topic.",
   property: "sns",
   properties: {
-    topicARN: ["topic-arn", "The topic's ARN."],
-    subject: ["subject", "Subject of mails."],
+    topicARN: ["topic-arn", "ARN of the SNS topic."],
+    subject: ["subject", "Subject line for email subscribers."],
   },
   contract: {
     service: "SNS",

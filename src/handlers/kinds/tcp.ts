@@ -11,12 +11,12 @@ import { eventJson } from "../event-json.ts";
 import { defined } from "../options/tick-options.ts";
 import { hostAndPort, sendTcp } from "../tcp-sender.ts";
 
-const options = optionsSchema({ address: textOption("host:port of the receiver.") });
+const options = optionsSchema({ address: textOption("Address of the receiver, as host:port.") });
 
 export const tcp = defineHandler<Static<typeof options>>({
   kind: "tcp",
   goType: "*alert.TCPHandlerConfig",
-  doc: "Sends the event as JSON over a TCP connection of its own.",
+  doc: "Sends the event as JSON over TCP.",
   options,
   external: true,
   keepsAll: true,

@@ -42,16 +42,16 @@ const SUMMARY_BYTES_MAX = 70;
 const SUBJECT_MAX = 1_000;
 
 const options = optionsSchema({
-  "channel-url": textOption("The channel's webhook; default the section's."),
+  "channel-url": textOption("Webhook URL of the channel. Default: from the configuration."),
 });
 
 const PROPERTIES: TextProperties = {
-  channelURL: ["channel-url", "The channel's webhook."],
+  channelURL: ["channel-url", "Webhook URL of the channel."],
 };
 
 export const teams = defineHandler<Static<typeof options>>({
   kind: "teams",
-  doc: "Posts a card to a Microsoft Teams channel, through a workflow's webhook.",
+  doc: "Posts a card to a Microsoft Teams channel through a workflow webhook.",
   options,
   external: true,
   test: {

@@ -52,17 +52,21 @@ const CONTRACT = {
 } as const satisfies Contract;
 
 const options = optionsSchema({
-  "chat-id": textOption("Chat; default the section's."),
-  "parse-mode": textOption("Markdown, MarkdownV2 or HTML; default the section's."),
-  "message-thread-id": textOption("Topic within the chat; default the section's."),
-  "disable-web-page-preview": flagOption("Shows no preview of links."),
-  "disable-notification": flagOption("Delivers silently."),
+  "chat-id": textOption("ID of the chat. Default: from the configuration."),
+  "parse-mode": textOption(
+    "Message format: Markdown, MarkdownV2 or HTML. Default: from the configuration.",
+  ),
+  "message-thread-id": textOption(
+    "ID of the forum topic within the chat. Default: from the configuration.",
+  ),
+  "disable-web-page-preview": flagOption("Disables link previews."),
+  "disable-notification": flagOption("Delivers the message without a sound."),
 });
 
 const PROPERTIES: TextProperties = {
-  chatId: ["chat-id", "Chat."],
+  chatId: ["chat-id", "ID of the chat."],
   parseMode: ["parse-mode", "Markdown, MarkdownV2 or HTML."],
-  messageThreadId: ["message-thread-id", "Topic within the chat."],
+  messageThreadId: ["message-thread-id", "ID of the forum topic within the chat."],
 };
 
 export const telegram = defineHandler<Static<typeof options>>({
@@ -100,8 +104,8 @@ export const telegram = defineHandler<Static<typeof options>>({
       "Sends events to Telegram.",
       [
         ...textProperties(PROPERTIES),
-        flag("disableWebPagePreview", "Shows no preview of links."),
-        flag("disableNotification", "Delivers silently."),
+        flag("disableWebPagePreview", "Disables link previews."),
+        flag("disableNotification", "Delivers the message without a sound."),
       ],
     ),
     optionsOf(call) {

@@ -44,19 +44,19 @@ const CONTRACT = {
 } as const satisfies Contract;
 
 const options = optionsSchema({
-  text: textOption("Number that gets a text message; default the section's."),
-  call: textOption("Number that is called, in place of a text message."),
+  text: textOption("Phone number to send a text message to. Default: from the configuration."),
+  call: textOption("Phone number to call instead of sending a text message."),
 });
 type Options = Static<typeof options>;
 
 const PROPERTIES: TextProperties = {
-  text: ["text", "Number that gets a text message."],
-  call: ["call", "Number that is called."],
+  text: ["text", "Phone number to send a text message to."],
+  call: ["call", "Phone number to call."],
 };
 
 export const twilio = defineHandler<Options>({
   kind: "twilio",
-  doc: "Sends a text message by Twilio, or calls and reads the alert out.",
+  doc: "Sends a text message through Twilio, or makes a phone call that reads out the alert.",
   options,
   external: true,
   hasAckButton: true,
@@ -90,7 +90,7 @@ export const twilio = defineHandler<Options>({
     property: handlerProperty(
       "twilio",
       "*pipeline.TwilioHandler",
-      "Sends text messages or calls by Twilio.",
+      "Sends text messages or makes phone calls through Twilio.",
       textProperties(PROPERTIES),
     ),
     optionsOf: (call) => textOptions(call, PROPERTIES),

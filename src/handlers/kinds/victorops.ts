@@ -37,7 +37,7 @@ const CONTRACT: Contract = {
 };
 
 const options = optionsSchema({
-  "routing-key": textOption("Routing key; default the section's."),
+  "routing-key": textOption("Routing key. Default: from the configuration."),
 });
 
 const PROPERTIES: TextProperties = {

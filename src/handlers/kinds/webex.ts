@@ -13,8 +13,8 @@ export const webex = textKind({
   doc: "Sends the message to a Webex space or person.",
   property: "webex",
   properties: {
-    roomId: ["room-id", "The space."],
-    toPersonEmail: ["to-person-email", "Somebody, in place of a space."],
+    roomId: ["room-id", "ID of the space."],
+    toPersonEmail: ["to-person-email", "Email address of a person to notify instead of a space."],
   },
   contract: {
     service: "Webex",

@@ -39,39 +39,41 @@ const CONTRACT = {
 } as const satisfies Contract;
 
 const options = optionsSchema({
-  url: textOption("Address; default the section's."),
-  username: textOption("User; default the section's."),
-  password: textOption("Password; default the section's."),
-  action: textOption("Router; default the section's."),
-  method: textOption("Router method; default the section's."),
-  type: textOption("Call type; default the section's."),
-  tid: intOption("Transaction number; default the section's."),
-  collector: textOption("Collector; a template; default the section's."),
-  summary: textOption("Summary; a template; default the message."),
-  device: textOption("Device; a template."),
-  component: textOption("Component; a template."),
-  eventclasskey: textOption("Event class key; a template."),
-  eventclass: textOption("Event class; a template."),
-  message: textOption("Message; a template."),
-  customField: mapOption("More members; texts are templates, those starting with { or [ are JSON."),
+  url: textOption("URL of the service. Default: from the configuration."),
+  username: textOption("Username. Default: from the configuration."),
+  password: textOption("Password. Default: from the configuration."),
+  action: textOption("Name of the Zenoss router. Default: from the configuration."),
+  method: textOption("Router method. Default: from the configuration."),
+  type: textOption("Request type. Default: from the configuration."),
+  tid: intOption("Transaction ID. Default: from the configuration."),
+  collector: textOption("Collector. Supports templates. Default: from the configuration."),
+  summary: textOption("Summary. Supports templates. Default: the message."),
+  device: textOption("Device. Supports templates."),
+  component: textOption("Component. Supports templates."),
+  eventclasskey: textOption("Event class key. Supports templates."),
+  eventclass: textOption("Event class. Supports templates."),
+  message: textOption("Message. Supports templates."),
+  customField: mapOption(
+    "Custom fields. String values support templates, and are parsed as JSON if they start with { or [.",
+  ),
 });
 
 type ZenossOptions = Static<typeof options>;
 
 const PROPERTIES: TextProperties = {
-  uRL: ["url", "Address."],
-  username: ["username", "User."],
+  uRL: ["url", "URL of the service."],
+  username: ["username", "Username."],
   password: ["password", "Password."],
   action: ["action", "Router."],
   method: ["method", "Router method."],
   type: ["type", "Call type."],
-  collector: ["collector", "Collector; a template."],
-  summary: ["summary", "Summary; a template."],
-  device: ["device", "Device; a template."],
-  component: ["component", "Component; a template."],
-  eventClassKey: ["eventclasskey", "Event class key; a template."],
-  eventClass: ["eventclass", "Event class; a template."],
-  message: ["message", "Message; a template."],
+  collector: ["collector", "Collector. Supports templates."],
+  summary: ["summary", "Summary. Supports templates."],
+  device: ["device", "Device. Supports templates."],
+  component: ["component", "Component. Supports templates."],
+  eventClassKey: ["eventclasskey", "Event class key. Supports templates."],
+  eventClass: ["eventclass", "Event class. Supports templates."],
+  message: ["message", "Message. Supports templates."],
 };
 
 export const zenoss = defineHandler<ZenossOptions>({
@@ -98,7 +100,7 @@ export const zenoss = defineHandler<ZenossOptions>({
     property: handlerProperty("zenoss", "*pipeline.ZenossHandler", "Sends events to Zenoss.", [
       ...textProperties(PROPERTIES),
       value("tid", "int", "Transaction number."),
-      method("customField", ["string", "any"], "Adds a member to the event."),
+      method("customField", ["string", "any"], "Adds a custom field to the event."),
     ]),
     optionsOf: (call) => ({
       ...textOptions(call, PROPERTIES),

@@ -6,7 +6,7 @@ import { type FunctionSpec, type Signature, signature } from "./spec.ts";
 export const conditionFunctions: readonly FunctionSpec[] = [
   {
     name: "isPresent",
-    doc: "TRUE unless the field or tag is missing on the point. The only function that takes a missing value.",
+    doc: "Returns TRUE if the point has the field or tag. This is the only function that accepts a missing value.",
     examples: [
       { expression: 'isPresent("nowhere")', result: "false" },
       { expression: "isPresent(1)", result: "true" },
@@ -23,7 +23,7 @@ export const conditionFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "if",
-    doc: "The second argument when the first is TRUE, else the third. Both must have the same type.",
+    doc: "Returns the second argument if the first is TRUE, and the third otherwise. Both results must have the same type.",
     examples: [{ expression: "if(1 < 2, 'yes', 'no')", result: "yes" }],
     mayFail: false,
     pure: true,

@@ -15,7 +15,7 @@ const FALSE_WORDS: ReadonlySet<string> = new Set(["0", "f", "F", "FALSE", "false
 export const conversionFunctions: readonly FunctionSpec[] = [
   {
     name: "bool",
-    doc: "Converts to a boolean: words such as TRUE, t and 1 for strings, only 0 and 1 for numbers.",
+    doc: "Converts to a boolean. Accepts strings such as 'TRUE', 't' and '1', and the numbers 0 and 1.",
     examples: [
       { expression: "bool('True')", result: "true" },
       { expression: "bool(0)", result: "false" },
@@ -31,7 +31,7 @@ export const conversionFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "int",
-    doc: "Converts to an integer: strings in base 10, floats truncated towards zero, TRUE to 1.",
+    doc: "Converts to an integer. Strings are parsed in base 10, floats are truncated toward zero, and TRUE becomes 1.",
     examples: [
       { expression: "int('42')", result: "42" },
       { expression: "int(-1.9)", result: "-1" },
@@ -47,7 +47,7 @@ export const conversionFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "float",
-    doc: "Converts to a float. Strings may have an exponent, or be inf or nan.",
+    doc: "Converts to a float. Strings may use an exponent, or be 'inf' or 'nan'.",
     examples: [
       { expression: "float(3)", result: "3" },
       { expression: "float('1e3')", result: "1000" },
@@ -63,7 +63,7 @@ export const conversionFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "string",
-    doc: "Converts to a string: floats in their shortest form without exponent, durations in one unit.",
+    doc: "Converts to a string. Floats use their shortest form without an exponent, and durations use a single unit.",
     examples: [
       { expression: "string(1.0)", result: "1" },
       { expression: "string(1500u)", result: "1500u" },
@@ -80,7 +80,7 @@ export const conversionFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "duration",
-    doc: "Makes a duration: a number times a unit, or a string such as 1h30m (a unit behind it is ignored).",
+    doc: "Converts a number and a unit, or a string such as '1h30m', to a duration. The unit is ignored for strings.",
     examples: [
       { expression: "string(duration(90, 1s))", result: "90s" },
       { expression: "string(duration('1h30m'))", result: "90m" },

@@ -10,7 +10,7 @@ import { type CallContext, contextSignature, type FunctionSpec } from "./spec.ts
 export const statefulFunctions: readonly FunctionSpec[] = [
   {
     name: "count",
-    doc: "How often it has been called, this call included.",
+    doc: "Number of times the function has been called, including this call.",
     examples: [{ expression: "count() + count()", result: "3" }],
     mayFail: false,
     pure: false,
@@ -18,7 +18,7 @@ export const statefulFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "sigma",
-    doc: "Standard deviations between the value and the running mean; 0 until two values differ.",
+    doc: "Number of standard deviations between the value and the running mean. Returns 0 until two different values have been seen.",
     examples: [{ expression: "sigma(5.0)", result: "0" }],
     mayFail: false,
     pure: false,
@@ -26,7 +26,7 @@ export const statefulFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "spread",
-    doc: "Largest minus smallest value so far.",
+    doc: "Difference between the largest and the smallest value seen so far.",
     examples: [{ expression: "spread(5.0)", result: "0" }],
     mayFail: false,
     pure: false,
@@ -34,7 +34,7 @@ export const statefulFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "rand",
-    doc: "A random integer: below 2^63, or below the argument; 0 for 0.",
+    doc: "Random integer below the argument, or below 2^63 without an argument. rand(0) returns 0.",
     examples: [{ expression: "rand(1)", result: "0" }],
     mayFail: true,
     pure: false,

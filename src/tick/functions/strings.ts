@@ -43,7 +43,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strCount",
-    doc: "How often the second string is in the first, not overlapping; for '' one more than characters.",
+    doc: "Number of non-overlapping occurrences of the second string in the first. For '', it is the number of characters plus one.",
     examples: [{ expression: "strCount('five', '')", result: "5" }],
     ...pure,
     signatures: [signature(["string", "string"], "int", count)],
@@ -73,7 +73,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strReplace",
-    doc: "Replaces the first n occurrences (all when n < 0) of the second string by the third.",
+    doc: "Replaces the first n occurrences of the second string with the third. A negative n replaces all occurrences.",
     examples: [{ expression: "strReplace('oink oink', 'k', 'ky', 1)", result: "oinky oink" }],
     mayFail: true,
     pure: true,
@@ -81,7 +81,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strSubstring",
-    doc: "Bytes start (included) to stop (excluded). stop is at most the length in bytes.",
+    doc: "Substring from byte position start up to, but not including, stop. The stop position must not exceed the length.",
     examples: [{ expression: "strSubstring('abc', 0, 2)", result: "ab" }],
     mayFail: true,
     pure: true,
@@ -89,21 +89,21 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strToLower",
-    doc: "Lower case.",
+    doc: "Converts to lowercase.",
     examples: [{ expression: "strToLower('CPU')", result: "cpu" }],
     ...pure,
     signatures: [signature(["string"], "string", (s) => eachChar(s, (c) => c.toLowerCase()))],
   },
   {
     name: "strToUpper",
-    doc: "Upper case.",
+    doc: "Converts to uppercase.",
     examples: [{ expression: "strToUpper('cpu')", result: "CPU" }],
     ...pure,
     signatures: [signature(["string"], "string", (s) => eachChar(s, (c) => c.toUpperCase()))],
   },
   {
     name: "strTrimSpace",
-    doc: "Without white space at both ends.",
+    doc: "Removes leading and trailing whitespace.",
     examples: [{ expression: "strTrimSpace('  a b ')", result: "a b" }],
     ...pure,
     signatures: [
@@ -112,7 +112,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strTrim",
-    doc: "Without any of the characters of the second string at both ends.",
+    doc: "Removes leading and trailing characters that occur in the second string.",
     examples: [{ expression: "strTrim('xxhixy', 'xy')", result: "hi" }],
     ...pure,
     signatures: [
@@ -121,21 +121,21 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strTrimLeft",
-    doc: "Without any of the characters of the second string at the beginning.",
+    doc: "Removes leading characters that occur in the second string.",
     examples: [{ expression: "strTrimLeft('xxhix', 'x')", result: "hix" }],
     ...pure,
     signatures: [signature(["string", "string"], "string", trimLeft)],
   },
   {
     name: "strTrimRight",
-    doc: "Without any of the characters of the second string at the end.",
+    doc: "Removes trailing characters that occur in the second string.",
     examples: [{ expression: "strTrimRight('xxhix', 'x')", result: "xxhi" }],
     ...pure,
     signatures: [signature(["string", "string"], "string", trimRight)],
   },
   {
     name: "strTrimPrefix",
-    doc: "Without the second string at the beginning.",
+    doc: "Removes the given prefix.",
     examples: [{ expression: "strTrimPrefix('cpu0', 'cpu')", result: "0" }],
     ...pure,
     signatures: [
@@ -146,7 +146,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strTrimSuffix",
-    doc: "Without the second string at the end.",
+    doc: "Removes the given suffix.",
     examples: [{ expression: "strTrimSuffix('cpu0', '0')", result: "cpu" }],
     ...pure,
     signatures: [
@@ -157,7 +157,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "regexReplace",
-    doc: "Replaces every match. In the replacement $1 and $name, also in braces, stand for groups.",
+    doc: "Replaces every match of a regular expression. In the replacement, $1 and $name refer to capture groups.",
     examples: [{ expression: "regexReplace(/a(.)/, 'abab', 'x$1')", result: "xbxb" }],
     mayFail: true,
     pure: true,
@@ -169,7 +169,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "humanBytes",
-    doc: "A size in bytes with a decimal unit; one decimal below ten.",
+    doc: "Formats a number of bytes with a decimal unit, such as kB or MB.",
     examples: [
       { expression: "humanBytes(82854982)", result: "83 MB" },
       { expression: "humanBytes(1024.0)", result: "1.0 kB" },
@@ -204,7 +204,7 @@ function indexFunction(
   const what = any ? "any character of the second string" : "the second string";
   return {
     name,
-    doc: `Byte position of the ${which} occurrence of ${what} in the first, −1 if absent.`,
+    doc: `Byte position of the ${which} occurrence of ${what} in the first, or −1 if there is none.`,
     examples: [{ expression, result }],
     ...pure,
     signatures: [

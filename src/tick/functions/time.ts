@@ -12,7 +12,7 @@ import { type CallContext, contextSignature, type FunctionSpec, signature } from
 export const timeFunctions: readonly FunctionSpec[] = [
   {
     name: "unixNano",
-    doc: "Nanoseconds since 1970.",
+    doc: "Unix time in nanoseconds.",
     examples: [{ expression: 'unixNano("time")', result: "1600000000500000000" }],
     mayFail: false,
     pure: true,
@@ -20,13 +20,18 @@ export const timeFunctions: readonly FunctionSpec[] = [
   },
   field("minute", "Minute of the hour, 0 to 59.", (date) => date.getUTCMinutes(), "26"),
   field("hour", "Hour of the day, 0 to 23.", (date) => date.getUTCHours(), "12"),
-  field("weekday", "Day of the week, 0 is Sunday.", (date) => date.getUTCDay(), "0"),
+  field(
+    "weekday",
+    "Day of the week, from 0 (Sunday) to 6 (Saturday).",
+    (date) => date.getUTCDay(),
+    "0",
+  ),
   field("day", "Day of the month, 1 to 31.", (date) => date.getUTCDate(), "13"),
   field("month", "Month, 1 to 12.", (date) => date.getUTCMonth() + 1, "9"),
   field("year", "Year.", (date) => date.getUTCFullYear(), "2020"),
   {
     name: "now",
-    doc: "The server's wall-clock time.",
+    doc: "The current time on the server.",
     examples: [{ expression: "unixNano(now())", result: "1600000000500000000" }],
     mayFail: false,
     pure: false,

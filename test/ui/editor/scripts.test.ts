@@ -35,7 +35,9 @@ describe("offers", () => {
       meaningOf(text, text.indexOf(word, from), words)?.doc;
     expect(at("where")).toContain("Only points for which this holds");
     expect(at("abs")).toBe("Absolute value.");
-    expect(at("alert")).toBe("Raises an event when a point reaches a level.");
+    expect(at("alert")).toBe(
+      "Evaluates conditions on each point or batch, and raises alert events.",
+    );
     expect(at("alert", text.indexOf("'"))).toBeUndefined();
   });
 });
