@@ -33,7 +33,7 @@ describe("offers", () => {
     const text = "stream|from().where(lambda: abs(\"x\") > 1)|alert().message('alert')";
     const at = (word: string, from = 0): string | undefined =>
       meaningOf(text, text.indexOf(word, from), words)?.doc;
-    expect(at("where")).toContain("Only points for which this holds");
+    expect(at("where")).toContain("Selects only points that match");
     expect(at("abs")).toBe("Absolute value.");
     expect(at("alert")).toBe(
       "Evaluates conditions on each point or batch, and raises alert events.",
