@@ -181,19 +181,14 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     for (const names of this.#gone) this.#events.endAs(names, at, { group, name, series });
     const state = this.#events.stateOf(group, name, series);
     if (state !== undefined && state.level !== OK) {
-      const known = this.begin(group);
-      known.takeUp(state);
-      // It is called so until the script changes that, or somebody ends it.
-      known.id = state.id;
+      const known = this.#resume(group, state);
       this.#events.takesOver(state);
       return known;
     }
     for (const names of this.#earlier) {
       const open = this.#events.openAs(names, { group, name, series });
       if (open === undefined) continue;
-      const known = this.begin(group);
-      known.takeUp(open);
-      known.id = open.id;
+      const known = this.#resume(group, open);
       this.#renamed(
         known,
         names.slice(1).filter((topic) => topic !== ""),
@@ -201,6 +196,15 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       return known;
     }
     return this.#history === 0 ? this.#states.set(group, FRESH) : this.begin(group);
+  }
+
+  /** Continues an alert that is firing in a topic. It keeps its ID until the script changes that. */
+  #resume(group: Group, state: EventState): AlertGroup {
+    const known = this.begin(group);
+    known.takeUp(state);
+    known.id = state.id;
+    this.#inhibiting?.follow(known);
+    return known;
   }
 
   /** True while its alert is open, or its topics are owed a level. */
@@ -233,7 +237,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const known = this.#states.get(group);
     if (known === undefined) return false;
     if (!isShared(known)) {
-      this.#inhibiting?.set(known, false);
+      this.#inhibiting?.follow(known, OK);
       this.#absent?.forget(known);
     }
     return this.#states.delete(group);
@@ -257,14 +261,13 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       known.hold.load(savedList(hold).map((part) => (part === null ? null : savedNumber(part))));
     }
     known.id = savedText(id);
-    const inhibits = known.inhibits;
-    known.inhibits = false;
     const state = known.id === "" ? undefined : this.#events.savedState(known.id);
     if (state !== undefined && isLater(state, known)) {
       known.takeUp(state);
       known.hold = undefined;
     }
-    this.#inhibiting?.set(known, inhibits);
+    // A flapping group raises no events, so its alert has the level that the topics know.
+    this.#inhibiting?.follow(known, known.isFlapping ? state?.level : known.level);
     this.#absent?.loaded(known, state);
     if (known.level !== OK && known.id !== "") this.#loaded.push(known);
     return known;

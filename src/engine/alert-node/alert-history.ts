@@ -34,8 +34,6 @@ export class AlertGroup {
   /** When the level last left OK. */
   firstMs: number;
   firstNs: number;
-  /** True while this group inhibits others. */
-  inhibits = false;
   /** The level that the topics know, while inhibition keeps later ones from them; `undefined`: they know the last. */
   told: Level | undefined;
   /** The topics that knew its alert before the script changed, until its next data; see `AlertEvents.moved`. */
@@ -67,7 +65,8 @@ export class AlertGroup {
   save(): readonly number[] {
     const { level, previous, lastMs, lastNs, firstMs, firstNs } = this;
     const told = this.told === undefined ? 0 : 4 * (this.told + 1);
-    const flags = (this.isFlapping ? 1 : 0) + (this.inhibits ? 2 : 0) + told;
+    // Only earlier releases read bit 2, which makes the group inhibit others.
+    const flags = (this.isFlapping ? 1 : 0) + (level === OK ? 0 : 2) + told;
     const times = [lastMs, lastNs, firstMs, firstNs];
     return [level, previous, flags, ...times, this.#newest, ...(this.#ring ?? [])];
   }
@@ -79,7 +78,6 @@ export class AlertGroup {
     this.level = levelOf(level);
     this.previous = levelOf(previous);
     this.isFlapping = (flags & 1) !== 0;
-    this.inhibits = (flags & 2) !== 0;
     this.told = flags < 4 ? undefined : levelOf((flags >> 2) - 1);
     this.lastMs = lastMs;
     this.lastNs = lastNs;

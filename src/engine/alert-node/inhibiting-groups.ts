@@ -1,5 +1,9 @@
-/** The groups of one alert node that hold back alerts of other nodes, until they are OK again, end, or the task stops. */
+/**
+ * The groups of one alert node that inhibit other alerts. A group inhibits exactly while its level
+ * is not OK; nothing about inhibition is restored from a snapshot.
+ */
 
+import { type Level, OK } from "#alert/level.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import type { Inhibitors, InhibitRule } from "./inhibitors.ts";
 
@@ -13,9 +17,10 @@ export class InhibitingGroups {
     this.#inhibitors = inhibitors;
   }
 
-  set(known: AlertGroup, active: boolean): void {
-    if (known.inhibits === active) return;
-    known.inhibits = active;
+  /** Call whenever the level of a group may have changed. */
+  follow(known: AlertGroup, level: Level = known.level): void {
+    const active = level !== OK;
+    if (this.#active.has(known) === active) return;
     const tag = (key: string): string | undefined => known.group.series.tag(key);
     for (const rule of this.#rules) {
       if (active) this.#inhibitors.activate(rule, tag);
@@ -26,6 +31,6 @@ export class InhibitingGroups {
   }
 
   clear(): void {
-    for (const known of this.#active) this.set(known, false);
+    for (const known of this.#active) this.follow(known, OK);
   }
 }

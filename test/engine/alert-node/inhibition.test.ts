@@ -1,0 +1,63 @@
+/** An alert inhibits others exactly while it fires, whatever the last snapshot says. */
+
+import { expect, test } from "bun:test";
+import type { SnapshotStore } from "#engine/ports.ts";
+import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
+import { TestEngine } from "#test/support/engine.ts";
+
+const alertOn = (measurement: string, more: string): string =>
+  `stream|from().measurement('${measurement}').groupBy('h')
+    |alert().crit(lambda: "v" > 1).stateChangesOnly().topic('${measurement}')${more}`;
+const HOSTS = alertOn("host", ".inhibit('services', 'h')");
+const SERVICES = alertOn("service", ".category('services')");
+
+/** Kills the engine when the host has had one value before its last snapshot and one after it. */
+async function afterKill(inSnapshot: number, inTopic: number): Promise<TestEngine> {
+  const saved = new Map<string, TaskSnapshot>();
+  const load: SnapshotStore["load"] = (task) => saved.get(task);
+  const save: SnapshotStore["save"] = async (task, snapshot) =>
+    void saved.set(task, structuredClone(snapshot));
+  let states = new TestEngine().alerts.states;
+  const start = (snapshots: SnapshotStore): TestEngine => {
+    const site = new TestEngine({ snapshots });
+    for (const [key, state] of states) site.alerts.states.set(key, state);
+    states = site.alerts.states;
+    site.start("hosts", HOSTS);
+    site.start("services", SERVICES);
+    return site;
+  };
+  const first = start({ load, save });
+  await first.write(`host,h=x v=${inSnapshot} 1000000000\n`);
+  await first.engine.close();
+  await start({ load, save: async () => {} }).write(`host,h=x v=${inTopic} 2000000000\n`);
+  return start({ load, save });
+}
+
+const topicsOf = ({ alerts }: TestEngine): string[] => alerts.events.map(({ topic }) => topic);
+
+test("an alert that was resolved after the last snapshot inhibits nothing", async () => {
+  const site = await afterKill(2, 0);
+  await site.write("service,h=x v=2 3000000000\n");
+  expect(topicsOf(site)).toEqual(["service"]);
+});
+
+test("an alert that still fires inhibits, also when it began after the last snapshot", async () => {
+  for (const inSnapshot of [2, 0]) {
+    const site = await afterKill(inSnapshot, 2);
+    await site.write("host,h=x v=2 3000000000\n");
+    await site.write("service,h=x v=2 3000000000\n");
+    expect(topicsOf(site)).toEqual([]);
+  }
+});
+
+test("an inhibited alert stops inhibiting others when it recovers without an event", async () => {
+  const site = new TestEngine();
+  site.start("racks", alertOn("rack", ".inhibit('hosts', 'h')"));
+  site.start("hosts", `${HOSTS}.category('hosts')`);
+  site.start("services", SERVICES);
+  const values = ["rack 2", "host 2", "rack 0", "host 0", "service 2"];
+  for (const [i, value] of values.entries()) {
+    await site.write(`${value.replace(" ", ",h=x v=")} ${i + 1}000000000\n`);
+  }
+  expect(topicsOf(site)).toEqual(["rack", "rack", "service"]);
+});
