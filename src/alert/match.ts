@@ -1,8 +1,9 @@
 /**
  * A handler's `match` expression, compiled once and asked per event.
  *
- * The language is the lambda's (tick/lambda/match.ts); here it meets an event. An expression that fails, for
- * example on a tag the event lacks, does not match, and says why. Hours are those of the machine's time zone, as in scripts.
+ * The language is the lambda's (tick/lambda/match.ts); here it meets an event. An expression that fails,
+ * for example because its result depends on a missing tag, does not match and says why.
+ * Hours are those of the machine's time zone, as in scripts.
  */
 
 import type { Clock } from "#lib/clock.ts";

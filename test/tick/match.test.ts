@@ -33,12 +33,24 @@ describe("match conditions", () => {
     ["FALSE AND nope()", false],
     ['"used" > 90.0 AND "used" < 92', true],
     ['"is_down" AND int("used") == 91', true],
+    ['isPresent("host") AND !isPresent("dc")', true],
+    ['!isPresent("dc") OR "dc" != \'x\'', true],
+    ['isPresent("dc") AND "dc" == \'x\'', false],
+    ["\"host\" == 's001' OR \"dc\" == 'x'", true],
+    ["\"dc\" == 'x' OR \"host\" == 's001'", true],
+    ["\"dc\" == 'x' AND \"host\" == 'other'", false],
+    ["!(\"dc\" == 'x' AND level() == OK)", true],
+    ["(strHasPrefix(\"dc\", 'x') OR changed()) == TRUE", true],
+    ["if(isPresent(\"dc\"), \"dc\", 'none') == 'none'", true],
   ])("%s", (text, expected) => {
     expect(compileMatch(text).evaluate(EVENT)).toBe(expected);
   });
 
   test.each([
     ["\"dc\" == 'x'", "no tag or field exists for dc"],
+    ["\"dc\" != 'x'", "no tag or field exists for dc"],
+    ["!(\"dc\" == 'x') AND changed()", "no tag or field exists for dc"],
+    ["level() == OK OR \"dc\" == 'x'", "no tag or field exists for dc"],
     ["nope() == 1", 'undefined function: "nope"'],
     ["count() == 1", 'undefined function: "count"'],
     ["now() == 1", 'undefined function: "now"'],

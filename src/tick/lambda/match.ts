@@ -19,6 +19,7 @@ import { referencesOf } from "../syntax/inspect.ts";
 import { parseExpression } from "../syntax/parser.ts";
 import { type Evaluated, interpret, type Surroundings } from "./interpreter.ts";
 import { wrongType } from "./operators.ts";
+import { evaluatePartially } from "./partial-evaluation.ts";
 import { problemForAllTypes } from "./unknown-types.ts";
 import { LambdaError, type LambdaType, type LambdaValue } from "./value.ts";
 
@@ -40,7 +41,7 @@ export interface MatchScope {
 
 export interface Match {
   readonly text: string;
-  /** Throws `LambdaError`, for example when a tag is missing; the event is then not handled. */
+  /** Throws `LambdaError`, for example when the result depends on a missing tag. */
   evaluate(scope: MatchScope): boolean;
   /** The error that events would meet whatever they are like, found without one. */
   certainProblem(): string | undefined;
@@ -104,18 +105,25 @@ function doubtOf(expression: Expression, references: Iterable<string>): string |
 
 function evaluateMatch(expression: Expression, scope: MatchScope, around: Surroundings): boolean {
   const found = new Map<string, Evaluated>();
+  let isComplete = true;
   for (const name of around.references) {
     const one = scope.find(name);
-    if (one === undefined) throw new LambdaError(`no tag or field exists for ${name}`);
-    found.set(name, one);
+    if (one === undefined) isComplete = false;
+    else found.set(name, one);
   }
   const names = {
     typeOf: (name: string): LambdaType => found.get(name)?.type ?? "missing",
     valueOf: (name: string): LambdaValue => found.get(name)?.value ?? null,
   };
-  const { type, value } = interpret(expression, names, around);
-  if (type !== "boolean") throw new LambdaError(wrongType(type, "boolean"));
-  return value === true;
+  const holds = (condition: Expression): boolean => {
+    const { type, value } = interpret(condition, names, around);
+    if (type !== "boolean") throw new LambdaError(wrongType(type, "boolean"));
+    return value === true;
+  };
+  if (isComplete) return holds(expression);
+  const result = evaluatePartially(expression, { holds, has: (name) => found.has(name) });
+  if (typeof result === "boolean") return result;
+  throw new LambdaError(`no tag or field exists for ${result.missing}`);
 }
 
 /** The clock is never asked: `now()` is not offered without services. */
