@@ -1,37 +1,41 @@
 /**
- * Another member's clock in terms of ours. The sender of a time adds the reading of its clock, so the receiver knows how far
- * both are apart.
+ * Estimates the clock skew between members. A payload with timestamps also carries the sender's
+ * current time, from which the receiver computes the offset.
  */
 
 import type { Clock } from "#lib/clock.ts";
 import type { MonoMs } from "./ports.ts";
 
-/** Clocks are taken for equal up to this, ms: what a message needs on its way counts, too. */
+/** Offsets up to this size are ignored, because they include network latency. */
 export const CLOCKS_EQUAL_MS = 1_000;
 
-/** The time by which another member's clock is ahead of ours; 0 when the difference is small or unknown. */
+/**
+ * Returns how far another member's clock is ahead of ours, or 0 if the offset is small or unknown.
+ */
 export function aheadMs(theirNowMs: number | undefined, ourNowMs: number): number {
   const ahead = (theirNowMs ?? ourNowMs) - ourNowMs;
   return Math.abs(ahead) <= CLOCKS_EQUAL_MS ? 0 : ahead;
 }
 
-/** The time by which a clock is ahead of ours, and the largest error of this measurement, ms. */
+/** How far a peer's clock is ahead of ours, and the error bound of that measurement. */
 export interface ClockReading {
   readonly offsetMs: number;
   readonly errorMs: number;
 }
 
-/** Clocks are read in whole milliseconds. */
+/** Clocks have a resolution of one millisecond. */
 const WHOLE_MS = 1;
 
-/** From an answer that has just come; the question left at `askedAt`. */
+/**
+ * Estimates the offset from a response that has just arrived. The request was sent at `askedAt`.
+ */
 export function readClock(clock: Clock, theirNowMs: number, askedAt: MonoMs): ClockReading {
-  // The answer was written about half of the round trip ago.
+  // Assume that the peer read its clock half a round trip ago.
   const halfMs = (clock.monoMs() - askedAt) / 2;
   return { offsetMs: theirNowMs - (clock.now().ms - halfMs), errorMs: halfMs + WHOLE_MS };
 }
 
-/** A quick answer is more exact than slow ones after it, and is kept until one contradicts it. */
+/** Keeps the reading with the smaller error, unless the new reading contradicts the old one. */
 export function betterReading(known: ClockReading | undefined, heard: ClockReading): ClockReading {
   if (known === undefined || known.errorMs >= heard.errorMs) return heard;
   const apart = Math.abs(known.offsetMs - heard.offsetMs);

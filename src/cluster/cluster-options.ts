@@ -1,4 +1,4 @@
-/** The configuration of a member, and what the membership core makes of it. */
+/** A member's cluster options, and the SWIM options derived from them. */
 
 import type { Log } from "#lib/log.ts";
 import { rolesWithWords } from "./capabilities/peer-capabilities.ts";
@@ -8,28 +8,31 @@ import type { Address } from "./ports.ts";
 import { LAN, type SwimOptions, soundOptions } from "./swim/options.ts";
 import { rolesWithZone } from "./zone-role.ts";
 
-/** Packet size when an address is IPv6: its smallest link carries 1,280 bytes. */
+/** Packet size for IPv6, whose minimum MTU is 1,280 bytes. */
 const PACKET_MAX_V6 = 1_200;
 
-/** The settings of `[cluster]`, `[rpc]` and `[alert]` that matter here; `config/cluster-settings.ts` makes them. */
+/** Built by `config/cluster-settings.ts` from the `[cluster]`, `[rpc]` and `[alert]` sections. */
 export interface ClusterOptions {
   readonly gossipBind: Address;
-  /** `host:port` texts that other members get. Port 0 means the bound one. */
+  /** The `host:port` addresses advertised to other members. Port 0 means the bound port. */
   readonly gossipAdvertise: string;
   readonly rpcAdvertise: string;
   readonly apiAdvertise: string;
   readonly roles: readonly string[];
   readonly zone: string;
-  /** Where InfluxDBs send this member their points, `host:port`; absent: its API. */
+  /**
+   * The `host:port` addresses to which InfluxDB sends this member's points. Defaults to the API
+   * address.
+   */
   readonly dataAddresses?: readonly string[];
-  /** Settings that differ from the LAN profile. */
+  /** Overrides for the LAN defaults. */
   readonly protocol: Partial<SwimOptions>;
   readonly encryptionKeys: readonly Uint8Array[];
   readonly acceptPlain: boolean;
   readonly redundancy: number;
 }
 
-/** The roles that this member announces. */
+/** Returns the configured roles plus the pseudo-roles for zone, capabilities and data addresses. */
 export function rolesToTell({
   apiAdvertise,
   dataAddresses = [],
@@ -40,7 +43,7 @@ export function rolesToTell({
   return rolesWithData(known, dataAddresses, apiAdvertise);
 }
 
-/** The numbers that the core runs with. */
+/** Combines the defaults with the configured overrides. */
 export function swimOptions(options: ClusterOptions, log: Log): SwimOptions {
   const v6 = [options.gossipBind.host, options.gossipAdvertise].some(
     (text) => text.includes("::") || text.startsWith("["),

@@ -1,10 +1,12 @@
 /**
- * Membership as the rest of the daemon sees it: the `Membership` port over the core, real sockets and disk.
+ * Implements the `Membership` port with the SWIM core, real sockets and the disk.
  *
- * Life: `load` reads the disk and reserves this start's numbers on it; `open` binds and goes on the air; `close` leaves
- * gracefully. Between `load` and `open` the view already exists, so that RPC can be built on it.
- * A member that is alone is silent: no packet leaves before an add. It leaves the gossip port to others until then, because
- * Prometheus has the same one.
+ * `load` reads the saved state and persists the new boot number and incarnation. `open` binds the
+ * port and starts gossiping. `close` leaves gracefully. The view is available after `load`, so RPC
+ * can be constructed before `open`.
+ *
+ * A standalone member sends no packets and does not bind the gossip port until a member is added,
+ * because Prometheus uses the same default port.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -25,34 +27,51 @@ import type { KeyReport } from "./swim/packets/key-ring.ts";
 import type { Swim } from "./swim/swim.ts";
 import { Runner } from "./swim-driver.ts";
 
-/** For LEFT to be on its way, milliseconds; the core needs at most a second. */
+/** How long to wait for the LEFT messages to be sent. The core needs at most one second. */
 const DEPART_MS = 1_500;
 
-/** In the data directory of a member that has added others, or was added. */
+/**
+ * Marker file in the data directory. It exists once this member has taken part in a `member add`.
+ */
 const MET_FILE = "cluster.met";
 
 export interface ClusterSetup extends SwimSetup {
-  /** Persists `cluster.id` and re-links what hangs on it. Called when it differs, also at `load`. */
+  /**
+   * Persists `cluster.id` and updates whatever depends on it. Called whenever the ID changes,
+   * including during `load`.
+   */
   readonly onClusterId: (id: string) => void | Promise<void>;
-  /** Passes on pending work before leaving or being removed. */
+  /** Hands off pending work before this member leaves or is removed. */
   readonly handOver?: (why: "leaving" | "removed") => Promise<void>;
-  /** A member was added and is alive: resolves when it holds what is replicated, rejects when it takes too long. */
+  /** Resolves when a newly added member has received all replicated data. Rejects on timeout. */
   readonly caughtUp?: (member: MemberId) => Promise<void>;
-  /** The reason why this member refuses to join a cluster that offers this token; undefined: it joins. Absent: it joins any. */
+  /**
+   * Returns the reason for rejecting a join offer with this token, or `undefined` to accept it. By
+   * default, all offers are accepted.
+   */
   readonly refusesJoin?: (token: string | undefined) => string | undefined;
-  /** This member was removed from its cluster, and others live there. Called before the view shows it. */
+  /**
+   * Called before the view changes when this member is removed from a cluster that still has live
+   * members.
+   */
   readonly onRemoved?: () => void;
-  /** The process did not run for a while: alert sending holds. */
+  /**
+   * Called after the process was paused, so that notifications can be held back until it has caught
+   * up.
+   */
   readonly onStall?: (ms: number) => void;
-  /** Another live process has this identity: this one must not answer for it any more. */
+  /**
+   * Called when another live process has this member's ID. This process must stop acting as that
+   * member.
+   */
   readonly onDuplicate?: () => void;
-  /** A hint from another member. */
+  /** Called with a user event from another member. */
   readonly onNote?: (kind: number, origin: MemberId, bytes: Uint8Array) => void;
 }
 
 export class Cluster implements Membership {
   readonly #setup: ClusterSetup;
-  /** This start's boot number, for the HELLO of RPC. */
+  /** The boot number of this process, sent in the RPC handshake. */
   readonly boot: bigint;
   readonly #swim: Swim;
   readonly #runner: Runner;
@@ -62,7 +81,7 @@ export class Cluster implements Membership {
   readonly #waits: StepWaits;
   #view: ClusterView | undefined;
   #join: Join | undefined;
-  /** The reason why this member cannot add others; "" when it can. */
+  /** Why this member cannot add others, or an empty string if it can. */
   #closedBecause = "";
   #knownClusterId: string;
   #cancelFollow: Cancel = () => {};
@@ -88,7 +107,7 @@ export class Cluster implements Membership {
     this.#address = new OwnAddress(setup.options, swim, this.#runner, setup.log);
   }
 
-  /** Throws `Error` when what is on disk is damaged or cannot be written. */
+  /** Throws if the saved state is corrupt or cannot be written. */
   static async load(setup: ClusterSetup): Promise<Cluster> {
     const cluster = new Cluster(setup, await loadSwim(setup));
     await cluster.#clusterIdChanged();
@@ -100,21 +119,22 @@ export class Cluster implements Membership {
     return this.#address.port;
   }
 
-  /** Local health score, 0 (well) … 7. */
+  /** Local health score, from 0 (healthy) to 7. */
   get health(): number {
     return this.#swim.health.score;
   }
 
-  /** No other member is known. */
+  /** True if no other member is known. */
   get isAlone(): boolean {
     return this.#swim.table().length <= 1;
   }
 
   /**
-   * Binds the gossip port when there are others, and goes on the air. Throws `Error` with one line when the port
-   * is taken, a name does not resolve, or what we would advertise cannot be reached by our peers. While there are
-   * none, that only keeps others from being added: most daemons stand alone and never need these addresses. So does
-   * `unreachable`, why others cannot call us.
+   * Starts the membership protocol, and binds the gossip port if other members are known.
+   *
+   * Throws if the port is in use, a name does not resolve, the advertised address is unusable for
+   * peers, or `unreachable` reports that RPC could not listen. On a standalone member, these errors
+   * only disable `member add`, because most standalone servers never need the addresses.
    */
   async open(rpc: Rpc, unreachable?: Error): Promise<void> {
     try {
@@ -135,14 +155,20 @@ export class Cluster implements Membership {
     this.#runner.input({ kind: "start" });
   }
 
-  /** No other member has this one in its table. Any free port has to be bound to be known. */
+  /**
+   * True if binding can be postponed because no other member knows this one. Port 0 must be bound
+   * right away to learn the actual port.
+   */
   async #isUnmet(): Promise<boolean> {
     const { options, store } = this.#setup;
     if (!this.isAlone || options.gossipBind.port === 0) return false;
     return (await store.load(MET_FILE)) === undefined;
   }
 
-  /** Binds the gossip port, once. The next start does so at once: another member may know this one after a crash. */
+  /**
+   * Binds the gossip port once. Later starts bind it immediately, because another member may have
+   * recorded this one just before a crash.
+   */
   #listen(): Promise<void> {
     this.#listening ??= this.#bind().catch((error: unknown) => {
       this.#listening = undefined;
@@ -177,7 +203,10 @@ export class Cluster implements Membership {
     this.#cancelFollow = this.#address.follow(clock);
   }
 
-  /** Leaves gracefully: says so, hands over, says LEFT, closes. */
+  /**
+   * Leaves gracefully: announces `leaving`, hands off pending work, sends LEFT and closes the
+   * sockets.
+   */
   async close(): Promise<void> {
     if (this.#state !== "open") return this.kill();
     this.#runner.input({ kind: "leave" });
@@ -191,7 +220,7 @@ export class Cluster implements Membership {
     await this.kill();
   }
 
-  /** Closes sockets and timers without a word, as a crash would. */
+  /** Closes sockets and timers without notifying other members, like a crash. */
   async kill(): Promise<void> {
     this.#state = "closed";
     this.#cancelFollow();
@@ -223,28 +252,31 @@ export class Cluster implements Membership {
     return { ...this.#swim.counters, ...this.#runner.counters };
   }
 
-  /** Was this member taken out of our cluster? For RPC's HELLO. */
+  /** True if the member was removed from this cluster. Used by the RPC handshake. */
   isRemoved(member: MemberId): boolean {
     return this.#swim.entry(member)?.rank === REMOVED;
   }
 
-  /** Somebody says that we were removed: asks that member by gossip, whose answer carries the epoch. */
+  /**
+   * Verifies a peer's claim that we were removed by starting a full sync with it, which carries the
+   * epoch.
+   */
   checkRemoval(by: MemberId): void {
     this.#runner.input({ kind: "sync", with: by });
   }
 
-  /** Do gossip datagrams and connections pass to this member? Takes 1.5 s at most. */
+  /** Tests UDP and TCP gossip connectivity to a member. Takes at most 1.5 s. */
   checkPath(member: MemberId): Promise<PathOutcome> {
     return this.#paths.ask(member);
   }
 
-  /** Milliseconds since a ping of this member came by datagram; `undefined` when none did. */
+  /** Milliseconds since the last UDP ping from the member, or `undefined` if none has arrived. */
   pingAgeMs(member: MemberId): number | undefined {
     const at = this.#swim.pingHeardAt(member);
     return at === undefined ? undefined : this.#setup.clock.monoMs() - at;
   }
 
-  /** Sends a hint to everybody; losing one must not matter. At most 512 bytes. */
+  /** Broadcasts a user event of up to 512 bytes. Delivery is best effort. */
   note(kind: number, bytes: Uint8Array): void {
     this.#runner.input({ kind: "note", noteKind: kind, bytes });
   }
@@ -254,7 +286,10 @@ export class Cluster implements Membership {
     return this.#swim.keyReport(this.#setup.clock.monoMs());
   }
 
-  /** Live reload of keys, and of intervals, which hold from the next round on. Addresses need a restart. */
+  /**
+   * Reloads keys and intervals. New intervals apply from the next round. Changing an address
+   * requires a restart.
+   */
   reload({
     protocol,
     encryptionKeys: keys,
@@ -265,7 +300,7 @@ export class Cluster implements Membership {
     this.#runner.input({ kind: "keys", keys, acceptPlain });
   }
 
-  /** InfluxDBs send this member their points elsewhere from now on. */
+  /** Advertises new addresses at which this member receives points from InfluxDB. */
   tellDataAddresses(dataAddresses: readonly string[]): void {
     const roles = rolesToTell({ ...this.#setup.options, dataAddresses });
     if (Bun.deepEquals(roles, this.#swim.profile.roles)) return;

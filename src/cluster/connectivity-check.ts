@@ -1,11 +1,11 @@
-/** Asks the membership core whether datagrams and connections pass to a member, and waits for what it finds. */
+/** Runs a UDP and TCP connectivity check in the SWIM core and waits for the result. */
 
 import type { Clock } from "#lib/clock.ts";
 import type { MemberId } from "./ports.ts";
 import type { PathOutcome } from "./swim/io.ts";
 import type { Runner } from "./swim-driver.ts";
 
-/** For the outcome, milliseconds; the core needs 1,200. */
+/** Timeout for the result. The core needs up to 1,200 ms. */
 const WAIT_MS = 1_500;
 
 export class PathInquiry {
@@ -33,7 +33,7 @@ export class PathInquiry {
     return outcome;
   }
 
-  /** The core's answer. */
+  /** Called when the core has finished a check. */
   answered(check: number, outcome: PathOutcome): void {
     this.#waiting.get(check)?.(outcome);
   }

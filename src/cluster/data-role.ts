@@ -1,16 +1,20 @@
 /**
- * The addresses at which a member gets its points, announced as one of its roles, like its zone. Members behind one address have
- * one subscription (src/ingest/subscriptions/), so each has to know the addresses of the others.
+ * Advertises the addresses at which a member receives points, as a pseudo-role. Members behind the
+ * same address share one InfluxDB subscription (see `ingest/subscriptions/`), so each member needs
+ * the addresses of the others.
  */
 
 import type { MemberView } from "./ports.ts";
 
 const DATA = "data=";
 
-/** The longest role, bytes. Addresses beyond it are left out, and a member that has one of them is taken to be elsewhere. */
+/**
+ * Maximum length of the role. Addresses that do not fit are omitted, so peers will not know that
+ * they share them.
+ */
 const ROLE_BYTES_MAX = 200;
 
-/** `api`: the address of its own API; a role without addresses stands for it. */
+/** Appends the data role. A role without addresses means the member's API address, `api`. */
 export function rolesWithData(
   roles: readonly string[],
   addresses: readonly string[],
@@ -25,7 +29,10 @@ export function rolesWithData(
   return [...roles, role];
 }
 
-/** The other roles, and the addresses, which are absent where the member has no such role. */
+/**
+ * Separates the data addresses from the other roles. They are absent if the member has no data
+ * role.
+ */
 export function splitData(
   roles: readonly string[],
   api: string,

@@ -1,10 +1,13 @@
 /**
- * Gives stamps of the hybrid clock to events that this member raises and to deleted topics, and limits those that it receives.
+ * Assigns hybrid logical clock timestamps to local events and topic deletions, and clamps
+ * timestamps from other members that are too far in the future.
  *
- * A member alone stamps nothing. Stamps are reserved on disk some seconds ahead, so a start never gives one that an
- * earlier start gave, whatever the wall clock did meanwhile; a write per few seconds of events is what that costs. (One
- * that jumps beyond the reservation is given at once, while the next is on its way to the disk: an event does not wait.)
- * Events without a stamp, which a member alone or of an earlier release has raised, are left as they are.
+ * Timestamps are reserved on disk a few seconds ahead, so a restart never reuses one, even if the
+ * wall clock has moved back. This costs one write every few seconds while events flow. Events never
+ * wait for that write: a timestamp beyond the reservation is issued immediately.
+ *
+ * Standalone members and older releases do not timestamp events. Such events pass through
+ * unchanged.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -36,11 +39,11 @@ export interface EventStampsParts {
   readonly membership: { view(): ClusterView };
 }
 
-/** A deletion by another member, as it counts here. */
+/** A topic deletion from another member, adjusted to the local clock. */
 export interface HeardDeletion extends TopicDeletion {
   /**
-   * False: that member's clock is too far ahead. All that is known now is older, and of what comes later only what was
-   * raised before now: a wrong clock must not silence the future.
+   * False if that member's clock is too far ahead. The deletion then only covers events raised
+   * until now, so that a wrong clock cannot suppress future events.
    */
   readonly isBelieved: boolean;
 }
@@ -48,20 +51,25 @@ export interface HeardDeletion extends TopicDeletion {
 export class EventStamps {
   readonly #parts: EventStampsParts;
   readonly #clock: HybridClock;
-  /** Topics deleted by a stamp that this member's clock does not follow: events of theirs are stamped above it. */
+  /**
+   * Deletion timestamps that are ahead of the local clock, by topic. New events of such a topic get
+   * a higher timestamp.
+   */
   readonly #floors = new Map<string, HybridTime>();
-  /** A stamp from here on wants a new reservation. */
+  /** Issuing this timestamp or a later one renews the reservation. */
   #renewFrom: HybridTime = 0;
   #reserveFailures = 0;
   #warnedAt = Number.NEGATIVE_INFINITY;
 
-  /** Reads from disk which stamps are used up. Throws `StorageError`. */
+  /** Loads the last reservation from disk. Throws `StorageError`. */
   constructor(parts: EventStampsParts) {
     this.#parts = parts;
     this.#clock = new HybridClock(parts.store.table(hybridClock).get(HYBRID_CLOCK_ROW)?.untilMs);
   }
 
-  /** The event as raised by this member now; the same one while there is no other member. */
+  /**
+   * Adds a timestamp and this member's ID to the event. A standalone member returns it unchanged.
+   */
   stamped(event: AlertEvent): AlertEvent {
     const { localId, members } = this.#parts.membership.view();
     if (members.length <= 1) return event;
@@ -70,7 +78,7 @@ export class EventStamps {
     return { ...event, raisedAt, raisedBy: localId };
   }
 
-  /** The batch of another member with stamps that are believed; the same batch when all are. */
+  /** Clamps the timestamps in another member's batch. Returns the same object if none changes. */
   taken(batch: Batch, from: string): Batch {
     const take = (event: AlertEvent): AlertEvent => this.#taken(event, from);
     const events = changed(batch.events, take);
@@ -83,7 +91,7 @@ export class EventStamps {
     return isSame ? batch : { ...batch, events, notices };
   }
 
-  /** A stamp that another member gave; returns what of it is believed. */
+  /** Advances the clock with a timestamp from another member, and returns the clamped timestamp. */
   hear(stamp: HybridTime, from: string): HybridTime {
     if (stamp <= this.#clock.last) return stamp;
     const nowMs = this.#nowMs();
@@ -92,13 +100,16 @@ export class EventStamps {
     return believed;
   }
 
-  /** A topic is deleted here now: what is stamped up to `before`, the end of a millisecond, was raised before that. */
+  /**
+   * Timestamps a local topic deletion. It covers all events up to `before`, the end of the current
+   * millisecond.
+   */
   deletion(): TopicDeletion & { readonly atMs: number } {
     const before = this.#kept(this.#clock.close(this.#nowMs()));
     return { atMs: millisOf(before), before, by: this.#parts.membership.view().localId };
   }
 
-  /** The same for a topic that another member deleted at its `atMs`. */
+  /** Converts a topic deletion that another member made at `atMs` on its own clock. */
   deletedElsewhere(topic: string, atMs: number, by: string): HeardDeletion {
     const before = lastOf(atMs);
     if (this.hear(before, by) === before) return { before, by, isBelieved: true };
@@ -106,7 +117,10 @@ export class EventStamps {
     return { before: lastOf(this.#nowMs()), by, isBelieved: false };
   }
 
-  /** The same for a deletion found on disk; `undefined` when it is ahead of the clock: its time of arrival is forgotten. */
+  /**
+   * Returns the cutoff of a deletion loaded from disk, or `undefined` if the deletion is in the
+   * future. The time at which such a deletion arrived is not stored.
+   */
   deletedBefore(topic: string, atMs: number): HybridTime | undefined {
     if (atMs < this.#nowMs()) return lastOf(atMs);
     this.#setFloor(topic, lastOf(atMs));
@@ -129,8 +143,8 @@ export class EventStamps {
   }
 
   /**
-   * The member that deleted the topic believes its own stamp: events that are raised here from now on must be later than that,
-   * there.
+   * The deleting member uses its own unclamped timestamp, so new local events must exceed it or
+   * that member would discard them.
    */
   #setFloor(topic: string, floor: HybridTime): void {
     this.#floors.set(topic, Math.max(floor, this.#floors.get(topic) ?? 0));
@@ -177,7 +191,7 @@ export class EventStamps {
   }
 }
 
-/** The same list when nothing in it changes. */
+/** Like `Array.map`, but returns the original array if no item changes. */
 function changed<T>(all: readonly T[], change: (one: T) => T): readonly T[] {
   let out: T[] | undefined;
   all.forEach((one, i) => {

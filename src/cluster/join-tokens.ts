@@ -1,9 +1,9 @@
 /**
- * One-time tokens for `member add`: this member belongs to whoever brings one.
+ * One-time tokens that authorize `member add` to add this member to a cluster.
  *
- * A member whose API asks for credentials must not join whoever reaches its RPC port, since members take over each other's
- * handlers and tasks. Encryption keys or certificates prove that the caller belongs here; where there are none, a token does.
- * Tokens live in memory: they are for the next minutes.
+ * Members adopt each other's handlers and tasks, so a member with API authentication must not join
+ * just anyone who can reach its RPC port. Encryption keys or certificates normally authenticate the
+ * caller. Without them, a token is required. Tokens are short-lived and kept only in memory.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -18,11 +18,11 @@ export interface JoinToken {
 }
 
 export class JoinTokens {
-  /** Without one nobody is followed into a cluster. */
+  /** True if join offers without a valid token are rejected. */
   readonly isNeeded: boolean;
   readonly #clock: Clock;
   readonly #random: Random;
-  /** Until when each is good, in monotonic ms. */
+  /** Expiry of each token, in monotonic ms. */
   readonly #issued = new Map<string, number>();
 
   constructor(isNeeded: boolean, clock: Clock, random: Random) {
@@ -39,7 +39,7 @@ export class JoinTokens {
     return { token, validMs: JOIN_TOKEN_MS };
   }
 
-  /** May whoever brings this make us a member? A token is good once. */
+  /** Validates a token and consumes it. */
   admits(token: string | undefined): boolean {
     if (!this.isNeeded) return true;
     const until = token === undefined ? undefined : this.#issued.get(token);

@@ -1,9 +1,10 @@
 /**
- * `member add` and `member remove` as the operator sees them: calls, waiting, and the error lines.
+ * Runs `member add` and `member remove`: the RPC calls, the waiting and the error messages.
  *
- * Add: offer → target persists and answers → we persist → gossip and a full sync → wait until the new member has sent gossip
- * itself and holds the same handlers. Every step may be repeated: an add that a crash cut short is finished by running it
- * again. `swim/join-rules.ts` decides which member may join which cluster.
+ * To add a member, we send an offer, the target persists it and responds, and we persist the new
+ * member. We then wait until the new member has gossiped and has the same handlers. Every step is
+ * idempotent, so an add interrupted by a crash can simply be repeated. `swim/join-rules.ts` decides
+ * whether a member may join.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -18,17 +19,17 @@ import { entryFromJson, entryToJson } from "./swim/snapshot.ts";
 import type { Swim } from "./swim/swim.ts";
 import { parseMemberId } from "./transport/hello.ts";
 
-/** For the target to persist and answer, milliseconds. */
+/** Timeout for the target to persist the offer and respond. */
 const OFFER_MS = 10_000;
-/** Offers under way at once; further adds wait for a lane, that is for another member's disk. */
+/** Maximum number of concurrent offers. Further adds are queued. */
 const ADDS_AT_ONCE = 32;
-/** For another member to record a removal, milliseconds; the hand-over comes before it. */
+/** Timeout for another member to record this member's removal, after the handoff. */
 const REMOVE_MS = 10_000;
-/** For others to record one that this member has recorded already, milliseconds. */
+/** Timeout for other members to record a removal that is already recorded here. */
 const SHARE_MS = 2_000;
-/** For gossip to inform a member of its removal, when the connection to the member that removed it is lost, milliseconds. */
+/** How long to wait for gossip to confirm our removal after the RPC call has failed. */
 const NEWS_MS = 500;
-/** The number of other members that are asked to record a removal. */
+/** Number of members that are asked to record a removal. */
 const TAKERS_MAX = 3;
 const REMOVED_MEANWHILE = "this member was removed meanwhile";
 
@@ -37,18 +38,20 @@ export interface JoinHost {
   readonly clock: Clock;
   readonly log: Log;
   readonly rpc: Rpc;
-  /** Others can reach this member by gossip when it resolves. */
+  /** Binds the gossip port. */
   listen(): Promise<void>;
   input(input: Input): void;
-  /** Feeds an input that persists; resolves when it is on disk. */
+  /** Feeds an input to the core and resolves when the resulting state is on disk. */
   durable(input: Input): Promise<void>;
-  /** Resolves true as soon as the predicate holds after a step, false after `waitMs`. */
+  /**
+   * Resolves to true once the predicate holds after a step of the core, or to false after `waitMs`.
+   */
   until(holds: () => boolean, waitMs: number): Promise<boolean>;
-  /** The cluster ID changed: `cluster.id` and what hangs on it. */
+  /** Persists a changed cluster ID and updates whatever depends on it. */
   clusterIdChanged(): Promise<void>;
-  /** The member is alive here: waits until it holds what this one does. Bounded; rejects when it does not. */
+  /** Resolves when the new member has received all replicated data. Rejects on timeout. */
   caughtUp(member: MemberId): Promise<void>;
-  /** Passes on pending work; bounded, never rejects. */
+  /** Hands off pending work, with a timeout. Never rejects. */
   handOver(why: "leaving" | "removed"): Promise<void>;
   /** See `ClusterSetup.refusesJoin`. */
   refuses(token: string | undefined): string | undefined;
@@ -56,9 +59,9 @@ export interface JoinHost {
 
 export class Join {
   readonly #host: JoinHost;
-  /** Removals run one after the other, and not while members are added. */
+  /** Removals run sequentially, and never concurrently with adds. */
   #removals: Promise<void> = Promise.resolve();
-  /** Several adds run at once, one after the other in each lane. */
+  /** Adds are distributed over these queues. Each queue runs its adds sequentially. */
   readonly #lanes: Promise<void>[] = Array.from({ length: ADDS_AT_ONCE }, () => Promise.resolve());
   #nextLane = 0;
   #adding = 0;
@@ -73,14 +76,14 @@ export class Join {
     });
   }
 
-  /** Throws `Error` with one line for the operator. */
+  /** Errors have a one-line message for the operator. */
   async add(rpcAddress: string, token?: string): Promise<void> {
     this.#adding++;
     const { initialized, clusterId } = this.#host.swim;
     try {
       const lane = this.#nextLane++ % ADDS_AT_ONCE;
       const admitted = Promise.all([this.#removals, this.#lanes[lane]]).then(() => {
-        // The operator meant the cluster that this member was in, not one that it would begin now.
+        // This member was removed while the add was queued. Do not start a new cluster by accident.
         if (initialized && this.#host.swim.clusterId !== clusterId)
           throw new Error(REMOVED_MEANWHILE);
         return this.#admit(rpcAddress, token);
@@ -101,7 +104,7 @@ export class Join {
     return mine;
   }
 
-  /** Both sides persist the membership; resolves to the new member's ID. */
+  /** Persists the membership on both sides and returns the new member's ID. */
   async #admit(rpcAddress: string, token: string | undefined): Promise<string> {
     const { swim, rpc } = this.#host;
     await this.#host.listen().catch((error: unknown) => {
@@ -120,14 +123,14 @@ export class Join {
     const entry = entryFromJson(answer.member);
     if (entry.rank !== ALIVE) throw new Error(`member at ${rpcAddress} answered nonsense`);
     const { version, profile } = entry;
-    // The target answered for the cluster that it was offered.
+    // The target accepted the offered cluster, which this member may have left since.
     if (swim.clusterId !== cluster) throw new Error(REMOVED_MEANWHILE);
     await this.#host.durable({ kind: "admit", version, profile });
     if (swim.clusterId !== cluster) throw new Error(REMOVED_MEANWHILE);
     return profile.id;
   }
 
-  /** Waits until the member has sent gossip itself, and not only its answer, and holds the same handlers. */
+  /** Waits until gossip has arrived directly from the new member and it has the same handlers. */
   async #awaitAlive(id: string): Promise<void> {
     const { swim } = this.#host;
     const member = parseMemberId(id);
@@ -197,14 +200,17 @@ export class Join {
     if (swim.clusterId !== cluster) throw new Error(REMOVED_MEANWHILE);
   }
 
-  /** Another member has it on disk, too, before the operator gets an answer: this one may be lost or removed in a moment. */
+  /**
+   * Stores the removal on at least one other member before responding, in case this member fails or
+   * is removed next.
+   */
   async #shareRemoval(id: MemberId): Promise<void> {
     const { swim, rpc } = this.#host;
     const alive = [...swim.entries()].filter((e) => e.id !== swim.id && e.rank === ALIVE);
     const told = alive
       .slice(0, TAKERS_MAX)
       .map((entry) => rpc.call(entry.id, "remove-member", { id }, SHARE_MS));
-    // Where none can be reached, gossip informs them later.
+    // If no member is reachable, gossip delivers the removal later.
     await Promise.any(told).catch(() => {});
   }
 
@@ -239,7 +245,8 @@ export class Join {
         await rpc.call(taker, "remove-member", { id: swim.id }, REMOVE_MS);
         return;
       } catch (error) {
-        // The other member closes the connection by which its answer would come, before or after we learn of it by gossip.
+        // Recording the removal closes the connection that would carry the response, so check
+        // whether gossip confirms it.
         if (await this.#host.until(() => swim.clusterId !== cluster, NEWS_MS)) return;
         last = errorMessage(error);
       }
@@ -265,6 +272,6 @@ function parseAnswer(input: unknown): JoinAnswer {
   if (typeof answer !== "object" || answer === null) throw new Error("bad answer");
   if (answer["ok"] === false) return { ok: false, error: String(answer["error"]) };
   if (answer["yields"] === true) return { ok: true, yields: true, id: String(answer["id"]) };
-  // The entry is checked where it is used.
+  // The caller validates the entry.
   return { ok: true, member: answer["member"] as never };
 }

@@ -1,59 +1,74 @@
-/**
- * Bounds of the membership part, in one place, each with its unit and what happens beyond it.
- */
+/** Limits and timeouts of the membership protocol. */
 
-/** Members in a table, tombstones included; further ones are not learned and counted. */
+/**
+ * Maximum size of the member table, including tombstones. Further members are ignored and counted.
+ */
 export const MEMBERS_MAX = 10_000;
-/** Senders not in the table for which replay state is kept; further ones are dropped and counted. */
+/** Maximum number of unknown senders that have a replay window. */
 export const STRANGERS_MAX = 256;
-/** Largest datagram accepted, bytes; longer ones are dropped and counted. */
+/** Maximum datagram size in bytes. Larger datagrams are dropped and counted. */
 export const DATAGRAM_MAX = 9_000;
-/** Smallest packet the size search goes down to, bytes: what every IPv4 host must take. */
+/** Lower bound for path MTU discovery: the UDP payload size that every IPv4 host must accept. */
 export const PACKET_MIN = 508;
-/** Accepted gossip connections at once, in all and per remote address; further ones are closed. */
+/** Maximum inbound gossip connections, in total and per remote address. Further ones are closed. */
 export const CONNECTIONS_MAX = 128;
 export const CONNECTIONS_PER_ADDRESS_MAX = 8;
-/** Outgoing gossip connections at once; further dials fail at once and are counted. */
+/** Maximum outbound gossip connections. Further dials fail immediately and are counted. */
 export const DIALS_MAX = 64;
-/** Full syncs we run at once; further requests wait. */
+/** Maximum concurrent full syncs. Further requests are queued. */
 export const SYNCS_AT_ONCE_MAX = 4;
-/** Sync requests waiting, one per member at most; further ones are dropped and counted, the periodic sync covers them. */
+/**
+ * Maximum queued full syncs, at most one per member. Further requests are dropped and left to the
+ * periodic sync.
+ */
 export const SYNCS_WAITING_MAX = MEMBERS_MAX;
-/** Pings made for others at once; further PING-REQs are answered NACK `unknown` and counted. */
+/**
+ * Maximum concurrent indirect pings on behalf of other members. Further PING-REQs get a NACK with
+ * reason `unknown`.
+ */
 export const RELAYS_MAX = 256;
-/** Milliseconds from dialling or accepting to a finished HELLO. */
+/** Timeout for the handshake, measured from dialling or accepting. */
 export const HELLO_MS = 5_000;
-/** Milliseconds of silence allowed before each following frame. */
+/** Read timeout for each frame after the handshake. */
 export const FRAME_MS = 10_000;
-/** The same for the connection of a tcp-only pair, whose pings may be far apart. */
+/** Read timeout for the persistent connection to a TCP-only peer, whose pings may be far apart. */
 export const IDLE_LINK_MS = 90_000;
-/** Notes queued per packet cycle beyond membership facts: the queue holds 4 n + this many entries. */
+/**
+ * The broadcast queue holds four entries per member plus this many. Beyond that, user events are
+ * dropped.
+ */
 export const QUEUE_EXTRA = 1_024;
-/** Inputs read before timers run after a stall: 50 ms. */
+/** After a stall, timers are paused for this long so that buffered input is read first. */
 export const STALL_READ_MS = 50;
-/** A member that died less than this ago still gets gossip, so that it can refute. */
+/** A dead member still receives gossip for this long, so that it can refute its death. */
 export const GOSSIP_TO_DEAD_MS = 30_000;
-/** At most one state write per this many milliseconds, unless urgent. */
+/** Minimum interval between non-urgent writes of the membership state. */
 export const PERSIST_EVERY_MS = 1_000;
-/** Incarnations reserved on disk ahead, so that refuting needs no write before it may be sent. */
+/**
+ * Number of incarnations reserved on disk in advance, so that a refutation need not wait for a
+ * write.
+ */
 export const INCARNATION_RESERVE = 8;
-/** At most one answer per this many milliseconds to a removed or superseded sender. */
+/** Minimum interval between replies to a removed or superseded sender. */
 export const ANSWER_EVERY_MS = 1_000;
-/** The longest time that `member add` waits until the new member is alive, milliseconds. */
+/** How long `member add` waits for the new member to become alive. */
 export const ADD_WAIT_MS = 30_000;
-/** The longest time that a leaving or removed member has to hand over its work, milliseconds. */
+/** Timeout for a leaving or removed member to hand off its work. */
 export const HANDOVER_MS = 10_000;
 
-/** The beat of everything that a member does all the time, ms. Most of the cost is the wake-up, so they share one. */
+/**
+ * Periodic work is aligned to this shared tick, because waking the process costs more than the
+ * work.
+ */
 export const BEAT_MS = 250;
-/** So much later than asked for membership is woken up for a beat's sake, ms, when it has nothing to say. */
+/** An idle SWIM timer may be delayed by this much to coincide with the shared tick. */
 export const BEAT_SLACK_MS = 60;
 
-/** The time for which a token for `member add` is valid, milliseconds: enough to copy it to another terminal. */
+/** Lifetime of a join token: long enough to copy it to another terminal. */
 export const JOIN_TOKEN_MS = 10 * 60 * 1000;
 
-/** Tokens that are good at once; beyond it the oldest is not any more. */
+/** Maximum number of valid join tokens. Issuing another one revokes the oldest. */
 export const JOIN_TOKENS_MAX = 1_000;
 
-/** Tasks and handlers of a member that a check-up compares; more are not sent: it is a few lines for a person. */
+/** Maximum number of task and handler names that a member reports to the doctor. */
 export const HOLDINGS_MAX = 2_000;

@@ -1,4 +1,4 @@
-/** Brings the membership core back from disk, with the numbers of a new start. */
+/** Restores the SWIM core from disk with a new boot number and incarnation. */
 
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -31,8 +31,8 @@ export interface SwimSetup {
 }
 
 /**
- * Reads `cluster.members` and makes this start's numbers durable. Throws `Error` when the file is damaged or
- * cannot be written: a member must never run with numbers that are not on disk.
+ * Reads `cluster.members` and persists the new boot number and incarnation. Throws if the file is
+ * corrupt or cannot be written, because a member must never use numbers that are not on disk.
  */
 export async function loadSwim(setup: SwimSetup): Promise<Swim> {
   const { store, identity, clock, random } = setup;
@@ -74,7 +74,7 @@ function makeSwim(setup: SwimSetup, image: Image | undefined, start: StartNumber
   return swim;
 }
 
-/** Own description before the address is known: `open` completes it. */
+/** Builds the initial profile. `Cluster.open` fills in the gossip address later. */
 function firstProfile(setup: SwimSetup, start: StartNumbers, image: Image | undefined): Profile {
   const { options, identity } = setup;
   const id = parseMemberId(identity.serverId) ?? (identity.serverId as MemberId);

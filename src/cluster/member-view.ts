@@ -1,4 +1,4 @@
-/** The membership core's table as the rest of the daemon sees it. */
+/** Converts the SWIM member table to the `ClusterView` that the rest of the daemon uses. */
 
 import { splitWords } from "./capabilities/peer-capabilities.ts";
 import { splitData } from "./data-role.ts";
@@ -16,7 +16,7 @@ export const RANK_WORDS: Readonly<Record<Rank, MemberStatus>> = {
   4: "removed",
 };
 
-/** Members in the order in which they joined. */
+/** Lists members in join order. */
 export function clusterView(swim: Swim): ClusterView {
   const members: MemberView[] = [];
   for (const entry of swim.entries()) {
@@ -28,7 +28,7 @@ export function clusterView(swim: Swim): ClusterView {
   return { clusterId, localId: id, initialized, members };
 }
 
-/** `undefined` for one that is removed or not described yet. */
+/** Returns `undefined` for a member that is removed or has no profile yet. */
 export function memberView(entry: Entry): MemberView | undefined {
   const { profile, rank } = entry;
   if (profile === undefined || rank === REMOVED) return undefined;

@@ -1,4 +1,4 @@
-/** Waits for something that the membership core comes to by itself: looked at after each of its steps. */
+/** Waits for conditions on the SWIM state. Conditions are checked after every step of the core. */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
 
@@ -16,7 +16,7 @@ export class StepWaits {
     this.#clock = clock;
   }
 
-  /** True as soon as the predicate holds, false after `waitMs` or `end`. */
+  /** Resolves to true once the predicate holds, or to false after `waitMs` or `end`. */
   until(holds: () => boolean, waitMs: number): Promise<boolean> {
     if (holds()) return Promise.resolve(true);
     const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -29,12 +29,12 @@ export class StepWaits {
     return promise;
   }
 
-  /** The core made a step. */
+  /** Called after every step of the core. */
   stepped(): void {
     for (const waiter of this.#waiters) if (waiter.holds()) this.#settle(waiter, true);
   }
 
-  /** There are no more steps. */
+  /** Resolves all pending waits to false. */
   end(): void {
     for (const waiter of this.#waiters) this.#settle(waiter, false);
   }

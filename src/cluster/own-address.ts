@@ -1,7 +1,8 @@
 /**
- * The place where others find this member: the port that it binds for gossip, and the address that it advertises.
+ * Manages this member's gossip bind address and advertised address.
  *
- * The advertised address may be a name. The member looks it up now and then, because the name may lead elsewhere by then.
+ * The advertised address may be a host name. It is resolved periodically because its IP address can
+ * change.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
@@ -28,7 +29,7 @@ export class OwnAddress {
   readonly #runner: Runner;
   readonly #log: Log;
   #port = 0;
-  /** The host that the gossip sockets are bound to; empty before. */
+  /** The host that the gossip sockets are bound to. Empty before `bind`. */
   #boundHost = "";
 
   constructor(options: ClusterOptions, swim: Swim, runner: Runner, log: Log) {
@@ -43,7 +44,7 @@ export class OwnAddress {
     return this.#port;
   }
 
-  /** Rejects when the port is taken, or the address does not resolve. */
+  /** Rejects if the port is in use or the address does not resolve. */
   async bind(): Promise<void> {
     const text = formatHostPort(this.#options.gossipBind);
     const bind = await this.#resolve(text, "bind-address");
@@ -51,7 +52,7 @@ export class OwnAddress {
     this.#boundHost = bind.host;
   }
 
-  /** Finds the literal address we advertise and refuses one that our peers could not use. */
+  /** Resolves and advertises the gossip address. Throws if peers could not reach it. */
   async advertise(): Promise<void> {
     const change = await this.#advertised();
     const others = this.#swim.table();
@@ -66,7 +67,7 @@ export class OwnAddress {
     this.#runner.input({ kind: "profile", change });
   }
 
-  /** Looks the name up now and then, and advertises a new address. */
+  /** Periodically resolves the host name and advertises the new address if it has changed. */
   follow(clock: Clock): Cancel {
     return every(clock, RESOLVE_EVERY_MS, () => {
       this.#lookUp().catch((error: unknown) =>
@@ -95,7 +96,7 @@ export class OwnAddress {
   }
 }
 
-/** Port 0 of an advertised text is the bound port. */
+/** Replaces port 0 in an advertised address with the bound port. */
 function withPort(text: string, port: number): string {
   const address = splitHostPort(text);
   return address?.port === 0 ? formatHostPort({ host: address.host, port }) : text;

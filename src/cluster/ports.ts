@@ -1,48 +1,57 @@
 /**
- * The surroundings of the cluster core, cut so that the simulator can give them.
+ * Types and I/O ports of the cluster module. The simulator provides its own implementations.
  *
- * The core (swim, ownership) is synchronous: inputs in, actions out, no promise, no clock, no dice. The shell in
- * `cluster/cluster.ts` performs actions on sockets, timers and the store.
+ * The state machines are synchronous and deterministic: they take inputs and return actions.
+ * `cluster/cluster.ts` performs those actions on sockets, timers and the disk.
  */
 
 declare const memberId: unique symbol;
-/** A member's UUID, lower-case text form. Names and addresses identify nothing. */
+/**
+ * A member's UUID in lower case. It is the only identity of a member: host names and addresses can
+ * change.
+ */
 export type MemberId = string & { readonly [memberId]: true };
 
 /** Monotonic milliseconds. */
 export type MonoMs = number;
 
-/** A literal address. Names are resolved in the shell. */
+/** An IP address and port. Host names are resolved before they reach the core. */
 export interface Address {
   readonly host: string;
   readonly port: number;
 }
 
-/** alive → suspect → dead; left = stopped gracefully; removed = taken out by an operator. */
+/**
+ * A failing member goes from `alive` to `suspect` to `dead`. `left` means a graceful shutdown, and
+ * `removed` means removal by an operator.
+ */
 export type MemberStatus = "alive" | "leaving" | "suspect" | "dead" | "left" | "removed";
 
-/** Status words of the API and command line. */
+/** Member statuses as shown by the API and the CLI. */
 export type ShownStatus = "alive" | "suspect" | "leaving" | "left" | "failed";
 
-/** A member as everybody sees it. Addresses are `host:port` texts as advertised. */
+/** The public view of a member. Addresses are the advertised `host:port` strings. */
 export interface MemberView {
   readonly id: MemberId;
   readonly gossipAddress: string;
   readonly rpcAddress: string;
   readonly apiAddress: string;
   readonly roles: readonly string[];
-  /** `[cluster] zone`, empty for none; absent from members of releases without zones. */
+  /** The member's `[cluster] zone`, or empty if unset. Absent for releases without zones. */
   readonly zone?: string;
-  /** The number of entries of `cluster/capabilities/capabilities.ts` that the member knows; absent: none. */
+  /** How many entries of `CAPABILITIES` the member supports. Absent means none. */
   readonly words?: number;
-  /** Addresses to which InfluxDBs send it their points, `host:port`; absent from older members. */
+  /**
+   * The `host:port` addresses to which InfluxDB sends the member's points. Absent for older
+   * releases.
+   */
   readonly dataAddresses?: readonly string[];
   readonly status: MemberStatus;
-  /** Position in join order, for listings (oldest first). */
+  /** Position in join order. Listings show the oldest member first. */
   readonly joined: number;
-  /** `[alert] redundancy` it runs with. */
+  /** The member's `[alert] redundancy` setting. */
   readonly redundancy: number;
-  /** True when its death was seen as refused connections: the process is surely gone. */
+  /** True if the member's host refused connections, which proves that the process is gone. */
   readonly crashEvidence: boolean;
 }
 
@@ -50,40 +59,52 @@ export interface ClusterView {
   readonly clusterId: string;
   readonly localId: MemberId;
   readonly initialized: boolean;
-  /** Without removed ones, in join order. */
+  /** In join order, excluding removed members. */
   readonly members: readonly MemberView[];
 }
 
-/** Offered to the rest of the daemon. */
+/** The membership interface used by the rest of the daemon. */
 export interface Membership {
   view(): ClusterView;
   /** Called after every change of the view. */
   onChange(listener: (view: ClusterView) => void): void;
-  /** `member add`: throws `Error` with one line for the operator. `token`: of the member to be added. */
+  /**
+   * Implements `member add`. `token` is a join token issued by the member being added. Errors have
+   * a one-line message for the operator.
+   */
   add(rpcAddress: string, token?: string): Promise<void>;
-  /** `member remove`. */
+  /** Implements `member remove`. */
   remove(id: string): Promise<void>;
   counters(): Readonly<Record<string, number>>;
 }
 
-/** Calls between members. One framed TCP connection per pair; see cluster/rpc. */
+/** RPC between members, over one TCP connection per pair. Implemented in `cluster/rpc/`. */
 export interface Rpc {
-  /** Request and answer; rejects with `WireError` on refusal, timeout or a lost connection. */
+  /**
+   * Sends a request and returns the response. Rejects with `WireError` on an error response, a
+   * timeout or a lost connection.
+   */
   call(to: MemberId, type: string, payload: unknown, timeoutMs: number): Promise<unknown>;
-  /** The same to an address whose member we may not know yet (`member add`); uses an unbound connection. */
+  /**
+   * Like `call`, but to an address that may not belong to a known member. Uses a one-off
+   * connection.
+   */
   callAddress(address: string, type: string, payload: unknown, timeoutMs: number): Promise<unknown>;
-  /** Sends without an answer; kept in order per member. False when there is no connection and none can be queued. */
+  /**
+   * Sends a one-way message. Order is preserved per member. Returns false if it can be neither sent
+   * nor queued.
+   */
   notify(to: MemberId, type: string, payload: unknown): boolean;
-  /** Registers the answerer of a call type. */
+  /** Registers the handler for a call type. */
   handle(
     type: string,
     answer: (from: MemberId, payload: unknown) => unknown | Promise<unknown>,
   ): void;
-  /** Connection to a member went up, was lost, or is refused (the process is not there). */
+  /** Reports connection state changes. `refused` means that the member's process is not running. */
   onLink(listener: (member: MemberId, state: "up" | "lost" | "refused") => void): void;
 }
 
-/** Bytes from another member that we cannot accept: sender's fault, our state unchanged. */
+/** Invalid data from another member. Local state is unchanged. */
 export class WireError extends Error {
   override name = "WireError";
 }

@@ -1,8 +1,8 @@
-/** Status words of the API, the command line and error texts. */
+/** Maps member statuses to the names used by the API, the CLI and error messages. */
 
 import type { MemberStatus, ShownStatus } from "./ports.ts";
 
-/** `removed` members are in no listing; the word is for error texts about them. */
+/** `removed` appears only in error messages, because removed members are not listed. */
 export function shownStatus(status: MemberStatus): ShownStatus | "removed" {
   return status === "dead" ? "failed" : status;
 }

@@ -1,8 +1,8 @@
 /**
- * Runs the membership core on real sockets, timers and disk: performs its actions, feeds it what happens.
+ * Runs the SWIM core on real sockets, timers and the disk: feeds it inputs and performs its
+ * actions.
  *
- * Inputs that arise while a step's actions are performed wait in line, so the core never runs inside itself. The runner decides
- * nothing about membership.
+ * Inputs that arise while actions are being performed are queued, so the core is never re-entered.
  */
 
 import { binding } from "#lib/bind-error.ts";
@@ -17,15 +17,15 @@ import type { Swim } from "./swim/swim.ts";
 import { TcpHost } from "./transport/tcp.ts";
 import { openUdp, type UdpSocket } from "./transport/udp.ts";
 
-/** Durable files in the data directory; the daemon gives it. */
+/** Durable file storage in the data directory, provided by the daemon. */
 export interface ClusterStore {
   /** `undefined` when there is no such file. */
   load(file: string): Promise<Uint8Array | undefined>;
-  /** Resolves when the new content is on disk, whole. */
+  /** Replaces the file atomically and resolves when it is on disk. */
   replace(file: string, bytes: Uint8Array): Promise<void>;
 }
 
-/** Membership state in the data directory. */
+/** Name of the membership snapshot in the data directory. */
 export const MEMBERS_FILE = "cluster.members";
 
 export interface RunnerOptions {
@@ -33,9 +33,9 @@ export interface RunnerOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly store: ClusterStore;
-  /** Sees every action after it was performed. */
+  /** Called after each action has been performed. */
   readonly onAction: (action: Action) => void;
-  /** After every step. */
+  /** Called after each step. */
   readonly onStep: () => void;
 }
 
@@ -44,7 +44,7 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** Ports asked for until one is free for UDP and TCP; more failures have another cause. */
+/** Number of attempts to find a port that is free for both UDP and TCP. */
 const FREE_PORT_TRIES = 20;
 
 export class Runner {
@@ -55,7 +55,7 @@ export class Runner {
   #udp: UdpSocket | undefined;
   #tcp: TcpHost | undefined;
   #cancelWake: Cancel | undefined;
-  /** Waiting for what is decided next to be on disk. */
+  /** Callers waiting for the next snapshot write. */
   #waiters: Waiter[] = [];
   #writing: Promise<void> = Promise.resolve();
   readonly counters: Record<string, number> = {};
@@ -65,8 +65,8 @@ export class Runner {
   }
 
   /**
-   * Binds UDP and TCP on one port; returns it. Rejects when either cannot be bound. Port 0 means any that is free for
-   * both: one that the system gives for UDP may be taken for TCP, then another one is asked for.
+   * Binds UDP and TCP to the same port and returns it. Rejects if either bind fails. With port 0,
+   * it retries if the UDP port that the system picks is in use for TCP.
    */
   async bind(address: Address): Promise<number> {
     for (let left = address.port === 0 ? FREE_PORT_TRIES : 1; ; left--) {
@@ -103,7 +103,10 @@ export class Runner {
     return udp.port;
   }
 
-  /** Closes the sockets; the core goes on. For a member that is alone, which sends nothing. */
+  /**
+   * Closes the sockets but keeps the core running. Used on a standalone member, which sends
+   * nothing.
+   */
   unbind(): void {
     this.#udp?.close();
     this.#tcp?.stop();
@@ -125,7 +128,9 @@ export class Runner {
     }
   }
 
-  /** Feeds an input and resolves when what it decided is on disk. Rejects when it cannot be saved. */
+  /**
+   * Feeds an input and resolves when the resulting state is on disk. Rejects if the write fails.
+   */
   durable(input: Input): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.#waiters.push({ resolve, reject });
@@ -148,7 +153,7 @@ export class Runner {
     try {
       actions = swim.step(input, clock.monoMs());
     } catch (error) {
-      // A bug of ours: this input is lost, the daemon goes on.
+      // The core should never throw. Drop this input and keep the daemon running.
       this.#count("step-errors");
       log.error("membership step failed", { input: input.kind, err: errorMessage(error) });
       return;
@@ -223,7 +228,7 @@ export class Runner {
   }
 }
 
-/** With the next beat, if that comes soon. */
+/** Delays a wake-up to the next shared tick if that tick is close. */
 function inStep(at: MonoMs): MonoMs {
   const beat = Math.ceil(at / BEAT_MS) * BEAT_MS;
   return beat - at <= BEAT_SLACK_MS ? beat : at;

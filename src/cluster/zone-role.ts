@@ -1,6 +1,7 @@
 /**
- * Sends a member's zone as one of its roles, because members of releases without zones keep and pass on all roles, and act on
- * none. The role is there for an empty zone, too: it says that the member places by zones.
+ * Advertises a member's zone as a pseudo-role, because older releases store and forward all roles
+ * without acting on them. The role is sent even for an empty zone, to show that the member supports
+ * zone-aware placement.
  */
 
 import type { MemberView } from "./ports.ts";
@@ -11,7 +12,7 @@ export function rolesWithZone(roles: readonly string[], zone: string): readonly 
   return [...new Set(roles), ZONE + zone];
 }
 
-/** The roles as configured, and the zone, which is absent where the member says none. */
+/** Separates the zone from the other roles. `zone` is absent if the member advertises none. */
 export function splitRoles(roles: readonly string[]): Pick<MemberView, "roles" | "zone"> {
   const said = roles.find((role) => role.startsWith(ZONE));
   if (said === undefined) return { roles };

@@ -1,5 +1,6 @@
 /**
- * `announce-inline`: which inline topics the caller runs, with a fingerprint of the handlers of each; a page of changes.
+ * `announce-inline`: one page of changes to the inline topics that the caller runs, each with a
+ * fingerprint of its handlers.
  */
 
 import type { Announcement, AnnouncementAnswer } from "#delivery/ownership/owners/announcements.ts";
@@ -13,7 +14,7 @@ import {
   wireText,
 } from "../rpc/define-call.ts";
 
-/** Far above what one page holds; only a liar sends more. */
+/** Sanity limit, far above the size of a real page. */
 const TOPICS_MAX = 100_000;
 
 export const announceInline = defineCall<Announcement, AnnouncementAnswer>({

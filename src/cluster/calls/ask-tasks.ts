@@ -1,8 +1,8 @@
 /**
- * `ask-tasks`: members report to each other which cluster tasks they run, and answer questions about these tasks.
+ * `ask-tasks`: members report which cluster tasks they run, and query each other about those tasks.
  *
- * A member answers a report with its own, so that one exchange brings both up to date. The state of a task travels as the text
- * that the API would print, so that no digit is lost.
+ * The response to a report is the callee's own report, so one exchange updates both members. Task
+ * state is sent as the JSON text that the API prints, which preserves 64-bit numbers.
  */
 
 import { type MemberId, WireError } from "../ports.ts";
@@ -17,38 +17,41 @@ import {
 } from "../rpc/define-call.ts";
 import { readMember } from "./payloads/alert-payloads.ts";
 
-/** Members of a cluster; far more than there can be. */
+/** Sanity limit, far above any real cluster size. */
 const MEMBERS_MAX = 10_000;
 
-/** The member's own report. */
+/** A member's report of the cluster tasks that it runs. */
 export interface TaskReport {
-  /** Grows with every report of a process, so that an older one is not taken for news. */
+  /** Sequence number within one process, used to ignore outdated reports. */
   readonly number: number;
-  /** IDs of the cluster tasks that run there. */
+  /** IDs of the cluster tasks that the member runs. */
   readonly running: readonly string[];
-  /** Cluster tasks that cannot run there, because a task of its own has the same ID. */
+  /** Cluster tasks that the member cannot run because it has a local task with the same ID. */
   readonly blocked: readonly string[];
-  /** Members that it does not give tasks, because they were gone and have not been back for long. */
+  /** Members that the sender excludes from placement because they were recently down. */
   readonly out: readonly MemberId[];
   /** The member is about to be removed from the cluster. */
   readonly leaving: boolean;
 }
 
 export type TaskQuestion =
-  /** Does a task of this ID belong to that member alone? */
+  /** Asks whether the member has a local task with this ID. */
   | { readonly what: "own"; readonly task: string }
-  /** State, numbers and graph of a task that runs there. */
+  /** Asks for the state, statistics and graph of a running task. */
   | { readonly what: "show"; readonly task: string; readonly view: "attributes" | "labels" }
-  /** The data of one of its httpOut endpoints. */
+  /** Asks for the data of one of the task's httpOut endpoints. */
   | { readonly what: "endpoint"; readonly task: string; readonly endpoint: string }
-  /** Asks what the named tasks do there, or those that belong to that member alone. Members of an earlier release refuse it. */
+  /**
+   * Asks for the run state of the given tasks, or of all local tasks. Older releases reject this
+   * request.
+   */
   | { readonly what: "runs"; readonly tasks: readonly string[] };
 
 export type TaskRequest = { readonly what: "report"; readonly report: TaskReport } | TaskQuestion;
 
 export type TaskAnswer =
   | { readonly kind: "report"; readonly report: TaskReport }
-  /** `undefined` when the member has nothing of the kind. */
+  /** `text` is `undefined` if the member has no such task or endpoint. */
   | { readonly kind: "text"; readonly text: string | undefined };
 
 export const askTasks = defineCall<TaskRequest, TaskAnswer>({

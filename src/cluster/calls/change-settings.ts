@@ -1,16 +1,19 @@
-/** `change-settings`: options of a section of the configuration that an operator has changed on all members. */
+/**
+ * `change-settings`: applies a configuration override that an operator has requested for all
+ * members.
+ */
 
 import { defineCall, wireRecord, wireText } from "../rpc/define-call.ts";
 
 export interface SettingsChange {
   readonly section: string;
-  /** Absent for a change of the list of elements. */
+  /** Absent when the change adds or removes elements of the section. */
   readonly element?: string | undefined;
-  /** As the API takes it; who carries it out reads it. */
+  /** The action in the API's format. The receiving member validates it. */
   readonly action: Readonly<Record<string, unknown>>;
 }
 
-/** The member's answer; `error` is the reason why it refused the change, and empty when it accepted. */
+/** `error` says why the member rejected the change. It is empty on success. */
 export interface SettingsAnswer {
   readonly error: string;
 }

@@ -1,4 +1,7 @@
-/** `check-members`: checks every other member, for `kapacitorctl doctor`. */
+/**
+ * `check-members`: asks a member to check its connectivity to all others, for `kapacitorctl
+ * doctor`.
+ */
 
 import type { Holdings } from "#health/doctor/inventory.ts";
 import { FAULTS, type MemberReport, PATH_CHECKS, type PathCheck } from "#health/doctor/report.ts";
@@ -90,7 +93,7 @@ function readCheck(input: unknown): PathCheck {
   };
 }
 
-/** Throws `WireError` unless it is one of the words. */
+/** Throws `WireError` unless the input is one of the allowed values. */
 function oneOf<Word extends string>(words: readonly Word[], input: unknown, what: string): Word {
   const word = words.find((known) => known === input);
   if (word === undefined) throw new WireError(`${what}: ${String(input).slice(0, 40)} is unknown`);

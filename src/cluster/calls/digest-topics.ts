@@ -1,17 +1,20 @@
-/** `digest-topics`: one page of `[topic, digest of its states]`, in order of topics; the asker compares with its own. */
+/**
+ * `digest-topics`: returns one page of `[topic, checksum of its event states]`, sorted by topic,
+ * for the caller to compare with its own checksums.
+ */
 
 import { defineCall, wireCount, wireList, wireRecord, wireText } from "../rpc/define-call.ts";
 
 export interface DigestRequest {
-  /** `next` of the page before; empty at first. */
+  /** Cursor: the previous page's `next`, or empty for the first page. */
   readonly after: string;
 }
 
 export interface DigestAnswer {
   readonly topics: readonly (readonly [topic: string, digest: string])[];
-  /** Events counted per topic, in the same order; absent: unknown. */
+  /** The number of collected events for each entry of `topics`. Absent if unknown. */
   readonly collected?: readonly number[];
-  /** To be given as `after` next; empty when this was the last page. */
+  /** Cursor for the next page. Empty on the last page. */
   readonly next: string;
 }
 

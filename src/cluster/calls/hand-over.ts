@@ -1,4 +1,7 @@
-/** `hand-over`: asks a member that will be removed to pass on its events; answered when that is done. */
+/**
+ * `hand-over`: asks a member that is about to be removed to hand off its pending events. The
+ * response is sent when the handoff is complete.
+ */
 
 import { defineCall, wireNothing } from "../rpc/define-call.ts";
 

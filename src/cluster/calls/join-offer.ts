@@ -1,7 +1,8 @@
 /**
- * `join-offer`: "belong to my cluster" — sent by `member add` to a member that may not know us.
+ * `join-offer`: sent by `member add` to invite a member, which may not know the caller yet, into
+ * the cluster.
  *
- * The payload's shape is checked in `swim/join-rules.ts`, where the decision is made too.
+ * `swim/join-rules.ts` validates the payload and decides whether to accept.
  */
 
 import { type Call, defineCall, wireRecord } from "../rpc/define-call.ts";

@@ -1,6 +1,7 @@
 /**
- * `member-facts`: who are you? Asked over a new connection by a check-up, also of a member that belongs to another
- * cluster by now, because that is one of the things to find out.
+ * `member-facts`: returns a member's identity, version and clock. The doctor calls it over a new
+ * connection. It is allowed across clusters so that the doctor can detect a member that has joined
+ * a different one.
  */
 
 import type { MemberFacts } from "#health/doctor/report.ts";
@@ -25,7 +26,7 @@ export const memberFacts = defineCall<null, MemberFacts>({
   parseAnswer: readFacts,
 });
 
-/** Throws `WireError` for anything that is not facts. */
+/** Throws `WireError` if the input is malformed. */
 export function readFacts(input: unknown): MemberFacts {
   const raw = wireRecord(input, "member facts");
   return {

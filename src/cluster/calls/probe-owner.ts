@@ -1,4 +1,7 @@
-/** `probe-owner`: asks whether an owner is there, before a handler of its topic is edited. */
+/**
+ * `probe-owner`: checks that a topic's owner is reachable before one of the topic's handlers is
+ * edited.
+ */
 
 import { defineCall, wireNothing } from "../rpc/define-call.ts";
 

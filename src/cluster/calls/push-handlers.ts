@@ -1,4 +1,4 @@
-/** `push-handlers`: definitions that are new to the sender. Answered when they are on the receiver's disk. */
+/** `push-handlers`: replicates changed handlers. The callee responds once they are on its disk. */
 
 import { pushDefinitions } from "./payloads/definition-payloads.ts";
 import { readHandler } from "./payloads/handler-payloads.ts";

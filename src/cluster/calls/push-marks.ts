@@ -1,4 +1,4 @@
-/** `push-marks`: marks in the history that are new to the sender. */
+/** `push-marks`: replicates changed history marks. */
 
 import { markRecords } from "./payloads/mark-payloads.ts";
 import { pushRecords } from "./payloads/record-payloads.ts";

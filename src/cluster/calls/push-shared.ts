@@ -1,4 +1,4 @@
-/** `push-shared`: records of any kind that all members share, new to the sender. */
+/** `push-shared`: replicates changed shared records of any kind. */
 
 import { pushDefinitions } from "./payloads/definition-payloads.ts";
 import { readShared } from "./payloads/shared-payloads.ts";

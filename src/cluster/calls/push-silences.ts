@@ -1,4 +1,4 @@
-/** `push-silences`: silences that are new to the sender. */
+/** `push-silences`: replicates changed silences. */
 
 import { pushRecords } from "./payloads/record-payloads.ts";
 import { silenceRecords } from "./payloads/silence-payloads.ts";

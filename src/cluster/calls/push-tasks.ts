@@ -1,4 +1,7 @@
-/** `push-tasks`: cluster tasks and templates that are new to the sender. Answered when the receiver follows them. */
+/**
+ * `push-tasks`: replicates changed cluster tasks and templates. The callee responds once it has
+ * applied them.
+ */
 
 import { pushDefinitions } from "./payloads/definition-payloads.ts";
 import { readTask } from "./payloads/task-payloads.ts";

@@ -1,4 +1,6 @@
-/** `read-history`: a page of a member's history of alerts; nothing when the asker's is equal. */
+/**
+ * `read-history`: returns a page of a member's alert history, unless it equals the caller's page.
+ */
 
 import { decodeEntry, encodeEntry, type HistoryEvent } from "#alert/history/entry.ts";
 import type { HistoryPage, HistoryQuery } from "#alert/history/ports.ts";
@@ -17,22 +19,22 @@ import {
 import { readLevel } from "./payloads/alert-payloads.ts";
 import { readNow } from "./payloads/record-payloads.ts";
 
-/** Names that may be asked for at once. */
+/** Maximum length of each filter list in a query. */
 const NAMES_MAX = 10_000;
 
-/** Ends of one event that travel; nobody reads more. */
+/** Maximum number of history entries accepted for one event. */
 const ENDS_MAX = 10_000;
 
 export interface HistoryRequest {
   readonly query: HistoryQuery;
-  /** The digest of the page that the asker has. */
+  /** Checksum of the caller's own page. */
   readonly digest: string;
 }
 
-/** `undefined`: as the asker's. */
+/** `undefined` means that the page equals the caller's. */
 export type HistoryAnswer =
   | (HistoryPage & {
-      /** The member's clock, wall-clock ms; absent from members of an earlier release. */
+      /** The callee's wall clock in ms. Older releases omit it. */
       readonly now?: number | undefined;
     })
   | undefined;
@@ -93,7 +95,7 @@ export function encodeHistoryAnswer(answer: HistoryAnswer): unknown {
   return { events: events.map(eventLines), whole: isWhole, ...(now === undefined ? {} : { now }) };
 }
 
-/** The lines as they are stored: the event, what became of it, and who took it. */
+/** Encodes an event, its delivery outcomes and its acknowledgements in their stored format. */
 function eventLines(event: HistoryEvent): readonly string[] {
   const { topic, id, level, time, toldTime } = event;
   const of = { topic, id, level, time, toldTime };
@@ -120,7 +122,7 @@ function readEvent(input: unknown): HistoryEvent {
   return { ...first.event, ends, ...(holders.length === 0 ? {} : { holders }) };
 }
 
-/** JSON has no word for "from the first" and "to the last". */
+/** JSON cannot represent Infinity, so an unbounded end of the range is sent as null. */
 function moment(ms: number): number | null {
   return Number.isFinite(ms) ? Math.trunc(ms) : null;
 }

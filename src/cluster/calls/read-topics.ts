@@ -1,4 +1,6 @@
-/** `read-topics`: states of topics, for the API of a member that does not own them. */
+/**
+ * `read-topics`: reads topic state from an owner, so that any member can serve it through the API.
+ */
 
 import type { EventState } from "#alert/event.ts";
 import type { AlertStory } from "#alert/history/timeline.ts";
@@ -22,39 +24,39 @@ const ITEMS_MAX = 1_000_000;
 
 export type ReadRequest =
   | { readonly what: "topics" }
-  /** Refused by members of an earlier release. */
+  /** Older releases reject this request. */
   | { readonly what: "health" }
-  /** The same; alerts of topics that belong to scripts, without their details. */
+  /** Reads the alerts of inline topics, without details. Older releases reject this request. */
   | { readonly what: "inline" }
   | { readonly what: "topic"; readonly topic: string }
-  /** Refused by members of an earlier release, too. */
-  /** `id`: of this event ID alone; members of an earlier release answer all. */
+  /** Older releases reject this request. */
+  /** `id` limits the result to one event. Older releases ignore it and return all events. */
   | { readonly what: "stories"; readonly topic: string; readonly id?: string }
   | { readonly what: "duties"; readonly topic: string }
   | { readonly what: "events"; readonly topic: string; readonly minLevel: Level }
   | { readonly what: "event"; readonly topic: string; readonly id: string };
 
-/** A topic that belongs to a script, as one member knows it. */
+/** One member's copy of an inline topic, that is, a topic private to a task's alert node. */
 export interface InlineTopic {
   readonly id: string;
   readonly collected: number;
   readonly states: readonly EventState[];
-  /** Its task does not run there; members of an earlier release never say so. */
+  /** True if the topic's task is not running on that member. Older releases omit it. */
   readonly isClosed?: boolean;
 }
 
-/** `known` is false when that member knows nothing of the topic or event. */
+/** `known` is false if the member does not have the topic or event. */
 export interface ReadAnswer {
   readonly known: boolean;
   readonly topics: readonly TopicInfo[];
   readonly states: readonly EventState[];
-  /** Answers `duties` only. */
+  /** Set only for `duties` requests. */
   readonly duties?: OwnerDuties;
-  /** Answers `stories` only. */
+  /** Set only for `stories` requests. */
   readonly stories?: ReadonlyMap<string, AlertStory>;
-  /** Answers `health` only. */
+  /** Set only for `health` requests. */
   readonly health?: readonly HandlerHealth[];
-  /** Answers `inline` only. */
+  /** Set only for `inline` requests. */
   readonly inline?: readonly InlineTopic[];
 }
 

@@ -1,5 +1,6 @@
 /**
- * Every RPC call, in order of its number. Append-only: numbers travel between releases and are never used again.
+ * All RPC calls, ordered by number. Append only: the numbers are part of the wire protocol and must
+ * never be reused.
  */
 
 import type { Call } from "../rpc/define-call.ts";

@@ -1,4 +1,4 @@
-/** `remove-member`: a member that removes itself asks another one to record the removal. */
+/** `remove-member`: asks another member to record the removal of a member. */
 
 import { defineCall, wireNothing, wireRecord, wireText } from "../rpc/define-call.ts";
 

@@ -1,4 +1,4 @@
-/** `report-troubles`: a member's troubles with alerting, for the member that raises alerts about them. */
+/** `report-troubles`: sends a member's health issues to the member that raises health alerts. */
 
 import { readTroubles, type Trouble } from "#health/health-issue.ts";
 import { defineCall, wireNothing } from "../rpc/define-call.ts";

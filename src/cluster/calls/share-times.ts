@@ -1,19 +1,19 @@
 /**
- * `share-times`: when what one member does for all was last done, as far as the caller knows; answered with what the receiver
- * knows. The later of two times counts.
+ * `share-times`: exchanges the last run times of actions that one member performs for the whole
+ * cluster. Both sides keep the later time.
  */
 
 import { WireError } from "../ports.ts";
 import { defineCall, wireList, wireNumber, wireRecord, wireText } from "../rpc/define-call.ts";
 
 export interface SharedTimes {
-  /** Named as the topics of a task's alert nodes are. */
+  /** Identifies the node, using the same naming scheme as inline alert topics. */
   readonly duty: string;
-  /** Duties, and when each was done; data time, ms. */
+  /** Each action with its last run time, in ms of data time. */
   readonly times: readonly (readonly [what: string, at: number])[];
 }
 
-/** Far above what a task scales; only a liar sends more. */
+/** Sanity limit, far above the number of resources that a task autoscales. */
 export const SHARED_TIMES_MAX = 10_000;
 
 function readTimes(input: unknown): SharedTimes {

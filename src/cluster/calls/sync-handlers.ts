@@ -1,4 +1,4 @@
-/** `sync-handlers`: one page of all definitions, in order of their keys; nothing when the whole tables are equal. */
+/** `sync-handlers`: returns one page of handlers sorted by key, unless both tables are equal. */
 
 import { syncDefinitions } from "./payloads/definition-payloads.ts";
 import { readHandler } from "./payloads/handler-payloads.ts";

@@ -1,4 +1,4 @@
-/** `sync-marks`: one page of all marks in the history, in order of their IDs; nothing when both sides hold the same. */
+/** `sync-marks`: returns one page of history marks sorted by ID, unless both tables are equal. */
 
 import { markRecords } from "./payloads/mark-payloads.ts";
 import { syncRecords } from "./payloads/record-payloads.ts";

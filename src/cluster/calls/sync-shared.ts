@@ -1,4 +1,4 @@
-/** `sync-shared`: one page of all shared records, whatever their kind; nothing when the whole tables are equal. */
+/** `sync-shared`: returns one page of shared records of all kinds, unless both tables are equal. */
 
 import { syncDefinitions } from "./payloads/definition-payloads.ts";
 import { readShared } from "./payloads/shared-payloads.ts";

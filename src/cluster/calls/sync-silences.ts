@@ -1,4 +1,4 @@
-/** `sync-silences`: one page of all silences, in order of their IDs; nothing when both sides hold the same. */
+/** `sync-silences`: returns one page of silences sorted by ID, unless both tables are equal. */
 
 import { syncRecords } from "./payloads/record-payloads.ts";
 import { silenceRecords } from "./payloads/silence-payloads.ts";

@@ -1,4 +1,4 @@
-/** `sync-tasks`: one page of all cluster tasks and templates; nothing when the whole tables are equal. */
+/** `sync-tasks`: returns one page of cluster tasks and templates, unless both tables are equal. */
 
 import { syncDefinitions } from "./payloads/definition-payloads.ts";
 import { readTask } from "./payloads/task-payloads.ts";

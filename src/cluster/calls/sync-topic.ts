@@ -1,26 +1,27 @@
 /**
- * `sync-topic`: states of one topic whose buckets differ from the asker's, a page at a time, in order of event IDs.
+ * `sync-topic`: returns one page of a topic's event states, sorted by ID, from the buckets whose
+ * checksums differ from the caller's.
  */
 
 import type { EventState } from "#alert/event.ts";
 import { defineCall, wireList, wireRecord, wireText } from "../rpc/define-call.ts";
 import { encodeBeside, encodeState, readState, withBeside } from "./payloads/topic-payloads.ts";
 
-/** Event IDs fall into this many buckets by hash. */
+/** Number of buckets that event IDs are hashed into. */
 export const BUCKETS = 256;
 const STATES_MAX = 100_000;
 
 export interface SyncTopicRequest {
   readonly topic: string;
-  /** One digest per bucket; empty text for a bucket without states. */
+  /** One checksum per bucket, or an empty string for an empty bucket. */
   readonly buckets: readonly string[];
-  /** `next` of the page before; empty at first. */
+  /** Cursor: the previous page's `next`, or empty for the first page. */
   readonly after: string;
 }
 
 export interface SyncTopicAnswer {
   readonly states: readonly EventState[];
-  /** To be given as `after` next; empty when this was the last page. */
+  /** Cursor for the next page. Empty on the last page. */
   readonly next: string;
 }
 

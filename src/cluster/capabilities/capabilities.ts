@@ -1,14 +1,14 @@
 /**
- * Words of definitions that members of the first release do not know, in the order in which they came.
+ * Capabilities added since the first release, in the order in which they were added.
  *
- * A member announces how many of these lines it knows. The API refuses handlers and cluster tasks that use a line which some
- * member does not know, and names that member. So whoever adds one of these appends a line, and never moves one:
+ * Each member advertises how many entries of this list it supports. The API rejects a handler or
+ * cluster task that needs a capability that some member lacks. The list is therefore append only.
+ * Entries have the form `handler KIND`, `handler KIND OPTION`, `handler-key KEY`, `node METHOD`,
+ * `node METHOD.PROPERTY` or `function NAME`, or any other that `alert/required-capabilities.ts` and
+ * `tasks/required-capabilities.ts` produce.
  *
- *     handler KIND, handler KIND OPTION, handler-key KEY, node METHOD, node METHOD.PROPERTY, function NAME
- *
- * and whatever else `alert/required-capabilities.ts` and `tasks/required-capabilities.ts` find in definitions.
- *
- * A line covers what lies below it, as the options of a kind. `test/released/` names what has no line yet.
+ * An entry also covers its children: `handler KIND` includes all options of that kind. The tests in
+ * `test/released/` report features that have no entry yet.
  */
 export const NEW_WORDS: readonly string[] = [
   "handler alertmanager",
@@ -56,5 +56,7 @@ export const NEW_WORDS: readonly string[] = [
   "ends at former receivers",
 ];
 
-/** The number of lines that the release knew which announced its zone, but no number yet. */
+/**
+ * Number of capabilities assumed for the release that advertises a zone but no capability count.
+ */
 export const KNOWN_WITH_ZONES = 23;

@@ -1,8 +1,8 @@
 /**
- * Finds members that do not know a word of a definition.
+ * Finds members that lack a capability that a definition requires.
  *
- * One of a member's roles is the number of `NEW_WORDS` that it knows, as another one is its zone: members of all releases keep
- * roles and pass them on.
+ * A member advertises the number of `CAPABILITIES` that it supports as a pseudo-role, because all
+ * releases store and forward roles.
  */
 
 import type { MemberView } from "../ports.ts";
@@ -14,7 +14,10 @@ export function rolesWithWords(roles: readonly string[]): readonly string[] {
   return [...roles, KNOWS + NEW_WORDS.length];
 }
 
-/** The other roles, and how many words the member knows; `hasZone`: it announces its zone. */
+/**
+ * Separates the capability count from the other roles. `hasZone` is true if the member advertises a
+ * zone.
+ */
 export function splitWords(
   roles: readonly string[],
   hasZone: boolean,
@@ -28,12 +31,12 @@ export function splitWords(
   };
 }
 
-/** May a definition say something that the member does not know? */
+/** True if the member lacks any capability of this release. */
 export function isBehind(member: MemberView): boolean {
   return wordsOf(member) < NEW_WORDS.length;
 }
 
-/** The first of a definition's words that the member does not know. */
+/** Returns the first capability in `used` that the member lacks. */
 export function firstUnknown(member: MemberView, used: readonly string[]): string | undefined {
   const unknown = NEW_WORDS.slice(wordsOf(member));
   return unknown.length === 0
@@ -41,7 +44,10 @@ export function firstUnknown(member: MemberView, used: readonly string[]): strin
     : used.find((word) => unknown.some((entry) => covers(entry, word)));
 }
 
-/** The reason why a definition with these words is refused, with a member that does not know one; `undefined`: all know them. */
+/**
+ * Returns an error message that names a member lacking one of the capabilities, or `undefined` if
+ * all members support them.
+ */
 export function wordsProblem(
   members: readonly MemberView[],
   used: () => readonly string[],
@@ -57,7 +63,7 @@ export function wordsProblem(
   return undefined;
 }
 
-/** Is there a line for the word, or for what it is a part of? */
+/** True if `CAPABILITIES` lists the capability or one of its parents. */
 export function isNewWord(word: string): boolean {
   return NEW_WORDS.some((entry) => covers(entry, word));
 }
@@ -66,7 +72,7 @@ function wordsOf({ words = 0 }: MemberView): number {
   return words;
 }
 
-/** Options may be written in letters of any case. */
+/** Option names are case-insensitive. */
 function covers(entry: string, word: string): boolean {
   const [whole, part] = [entry.toLowerCase(), word.toLowerCase()];
   return part === whole || part.startsWith(`${whole} `) || part.startsWith(`${whole}.`);

@@ -1,11 +1,13 @@
-/** ACK: answers a PING, directly or relayed by a helper; `seq` is the asker's. */
+/**
+ * ACK: the reply to a PING, sent directly or relayed. `seq` echoes the prober's sequence number.
+ */
 
 import { defineMessage } from "./message.ts";
 
 export interface Ack {
   readonly kind: "ack";
   readonly seq: number;
-  /** The sender's (a helper's, when relayed) view hash. */
+  /** The view hash of the sender, which is the relay in an indirect probe. */
   readonly hashHigh: number;
   readonly hashLow: number;
 }

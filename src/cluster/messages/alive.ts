@@ -1,4 +1,7 @@
-/** ALIVE: a member's own announcement. Only the member makes one; everybody may repeat it. */
+/**
+ * ALIVE: announces a member and its profile. Only the member itself creates it, but any member may
+ * forward it.
+ */
 
 import { defineMessage, type Profile, readVersion, type Version, writeVersion } from "./message.ts";
 import { readProfile, writeProfile } from "./profile.ts";

@@ -1,13 +1,13 @@
 /**
- * BIG: marks a TCP frame whose following records were too large for the pair's datagrams. BIG carries their number, so that a
- * frame cut short by a bug is noticed.
+ * BIG: starts a TCP frame of records that are too large for a datagram. It carries the record count
+ * so that truncation can be detected.
  */
 
 import { defineMessage } from "./message.ts";
 
 export interface Big {
   readonly kind: "big";
-  /** Records that follow in the frame, 1 … 65,535. */
+  /** Number of records that follow in the frame, from 1 to 65,535. */
   readonly records: number;
 }
 

@@ -1,9 +1,8 @@
 /**
- * Writing and reading the gossip wire's bytes: big-endian numbers and short texts.
+ * Binary writer and reader for the gossip protocol: big-endian integers and short strings.
  *
- * The writer works in one buffer that is reused for every packet, so that encoding allocates nothing
- * but the final copy. The reader never reads beyond its window: a short or overlong field is a
- * `WireError`, caught once per packet and counted.
+ * The writer reuses one buffer, so encoding a packet allocates only the final copy. The reader
+ * checks all bounds and throws `WireError`, which the caller catches once per packet.
  */
 
 import { WireError } from "../ports.ts";
@@ -11,7 +10,7 @@ import { WireError } from "../ports.ts";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** Appends to a growing buffer; `at` is the next position. */
+/** Appends to a growable buffer. `at` is the write offset. */
 export class ByteWriter {
   bytes: Uint8Array;
   #view: DataView;
@@ -52,7 +51,7 @@ export class ByteWriter {
     this.at += length;
   }
 
-  /** Length byte and UTF-8; texts beyond 255 bytes are the caller's bug and are refused. */
+  /** Writes a length byte followed by UTF-8. Throws if the string exceeds 255 bytes. */
   text(value: string): void {
     const bytes = encoder.encode(value);
     if (bytes.length > 255) throw new WireError("text longer than 255 bytes");
@@ -60,7 +59,7 @@ export class ByteWriter {
     this.raw(bytes);
   }
 
-  /** Overwrites two bytes written earlier: lengths are known only afterwards. */
+  /** Overwrites two earlier bytes, to fill in a length once it is known. */
   patchU16(at: number, value: number): void {
     this.#view.setUint16(at, value);
   }
@@ -69,7 +68,7 @@ export class ByteWriter {
     this.#view.setUint32(at, value);
   }
 
-  /** A copy of everything written since `from`. */
+  /** Returns a copy of the bytes written since offset `from`. */
   copy(from = 0): Uint8Array {
     return this.bytes.slice(from, this.at);
   }
@@ -83,7 +82,7 @@ export class ByteWriter {
   }
 }
 
-/** Reads from `start` to `end` of a buffer; what it returns by `raw` is a view into that buffer. */
+/** Reads a buffer from `start` to `end`. `raw` returns views, not copies. */
 export class ByteReader {
   readonly bytes: Uint8Array;
   at: number;
@@ -103,7 +102,10 @@ export class ByteReader {
     return this.#end - this.at;
   }
 
-  /** Narrows the window to the next `count` bytes; returns the end that `widen` takes back. */
+  /**
+   * Limits reading to the next `count` bytes. Returns the previous end, to be restored with
+   * `widen`.
+   */
   narrow(count: number): number {
     const end = this.#end;
     if (this.at + count > end) throw new WireError("record is cut short");
@@ -148,12 +150,12 @@ export class ByteReader {
     this.#take(count);
   }
 
-  /** Skips `expected` if exactly these bytes come next; says whether they did. */
+  /** Skips the next bytes and returns true if they equal `expected`. */
   skipIfNext(expected: Uint8Array): boolean {
     const { bytes, at } = this;
     const { length } = expected;
     if (at + length > this.#end) return false;
-    // From the end: what changes between two descriptions of a member are its last fields or its boot.
+    // Compare backwards, because two profiles of a member usually differ near the end.
     for (let i = length - 1; i >= 0; i--) if (bytes[at + i] !== expected[i]) return false;
     this.at = at + length;
     return true;

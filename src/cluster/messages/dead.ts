@@ -1,6 +1,6 @@
 /**
- * DEAD: a suspicion that nobody refuted in time. The reason goes along, because ownership skips a
- * member whose process is surely gone at once.
+ * DEAD: a suspicion was not refuted in time. It includes the reason, because alert delivery
+ * immediately skips a member whose process is known to be gone.
  */
 
 import { type Accusation, defineAccusation } from "./message.ts";

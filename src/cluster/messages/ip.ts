@@ -1,19 +1,19 @@
 /**
- * Literal addresses as bytes and back.
+ * Converts IP addresses between text and bytes.
  *
- * Addresses are compared as bytes, an IPv4 address mapped into IPv6 is the IPv4 address, brackets
- * belong to `host:port` texts only, and link-local addresses are refused, because they mean different
- * machines on different links.
+ * Addresses are compared as bytes, and an IPv4-mapped IPv6 address equals its IPv4 address.
+ * Link-local addresses are rejected on the wire because they identify different hosts on different
+ * links.
  */
 
 import type { Address } from "../ports.ts";
 
-/** The 4 or 16 bytes of a literal address; `undefined` when the text is a name or no address. */
+/** Returns the 4 or 16 bytes of an IP address, or `undefined` if the text is not one. */
 export function parseIp(text: string): Uint8Array | undefined {
   return text.includes(":") ? parseV6(text) : parseV4(text);
 }
 
-/** Canonical text of 4 or 16 bytes. */
+/** Formats 4 or 16 bytes as a canonical IP address. */
 export function formatIp(bytes: Uint8Array): string {
   if (bytes.length === 4) return bytes.join(".");
   const words: number[] = [];
@@ -28,7 +28,7 @@ export function formatIp(bytes: Uint8Array): string {
   return `${hex(0, gap.start)}::${hex(gap.start + gap.length, 8)}`;
 }
 
-/** `host:port` with brackets around IPv6. */
+/** Formats `host:port`, with brackets around an IPv6 address. */
 export function formatHostPort(address: Address): string {
   return address.host.includes(":")
     ? `[${address.host}]:${address.port}`
@@ -43,7 +43,7 @@ export function splitHostPort(text: string): Address | undefined {
   return port > 65535 ? undefined : { host: match[1] ?? match[2] ?? "", port };
 }
 
-/** 0.0.0.0, :: and the empty host: good to bind, useless to advertise. */
+/** True for 0.0.0.0, :: and the empty host, which can be bound but not advertised. */
 export function isWildcard(host: string): boolean {
   const bytes = parseIp(host);
   return host === "" || bytes?.every((byte) => byte === 0) === true;

@@ -1,4 +1,7 @@
-/** LEFT: a graceful stop. The member stays in the cluster and counts as an owner. */
+/**
+ * LEFT: the member has shut down gracefully. It remains in the cluster and still counts as an
+ * owner.
+ */
 
 import type { MemberId } from "../ports.ts";
 import { defineMessage, readVersion, type Version, writeVersion } from "./message.ts";

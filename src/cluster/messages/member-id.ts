@@ -1,9 +1,8 @@
 /**
- * Member IDs between text and 16 wire bytes.
+ * Converts member IDs between text and their 16-byte wire format.
  *
- * Hot path: every packet carries its sender's ID. Known IDs are interned in an `IdTable`, so reading
- * one makes no string; unknown ones are formatted and not remembered, so foreign packets cannot grow
- * the table.
+ * Every packet carries its sender's ID, so known IDs are interned in an `IdTable` and reading one
+ * allocates no string. Unknown IDs are not cached, so foreign packets cannot grow the table.
  */
 
 import type { MemberId } from "../ports.ts";
@@ -11,7 +10,7 @@ import { memberIdFromBytes, uuidToBytes } from "../transport/hello.ts";
 import type { ByteReader } from "./bytes.ts";
 import type { Profile } from "./message.ts";
 
-/** A version 4 UUID of 16 random bytes. */
+/** Builds a version 4 UUID from 16 random bytes. */
 export function randomUuid(bytes: Uint8Array): MemberId {
   const copy = bytes.slice(0, 16);
   copy[6] = ((copy[6] ?? 0) & 0x0f) | 0x40;
@@ -20,26 +19,27 @@ export function randomUuid(bytes: Uint8Array): MemberId {
 }
 
 /**
- * A learned ID with what is derived from it once: its wire bytes, its place in tables, its share of hashes,
- * and the last description of the member that was read or written, so that a table full of
- * descriptions that did not change is neither decoded nor encoded again.
+ * An interned ID with cached derived values: its wire bytes, table index and hash. The member's
+ * last profile is cached too, so that unchanged profiles are not encoded or decoded again.
  */
 export interface KnownId {
   readonly id: MemberId;
   readonly bytes: Uint8Array;
-  /** 0, 1, 2 … in the order of learning: an index into tables. */
+  /** Dense index for array lookups, assigned in the order of interning. */
   readonly slot: number;
   readonly hash: number;
   described: Described | undefined;
 }
 
-/** A member's description and its bytes as `profile.ts` writes them. */
+/** A profile and its encoding. */
 export interface Described {
   readonly profile: Profile;
   readonly bytes: Uint8Array;
 }
 
-/** Interned IDs of one or (in the simulator) many members. Bounded by what `learn` is called for. */
+/**
+ * Interned member IDs. Only `intern` adds entries. In the simulator, all members share one table.
+ */
 export class IdTable {
   readonly #byId = new Map<MemberId, KnownId>();
   readonly #byHash = new Map<number, KnownId[]>();
@@ -61,7 +61,7 @@ export class IdTable {
     return this.#byId.get(id);
   }
 
-  /** The learned ID at this place of a packet, if it is one. */
+  /** Looks up the ID at an offset in a packet. Returns `undefined` if it is not interned. */
   knownAt(bytes: Uint8Array, at: number): KnownId | undefined {
     const bucket = this.#byHash.get(hashAt(bytes, at));
     if (bucket === undefined) return undefined;

@@ -1,8 +1,9 @@
 /**
- * The form in which gossip records are defined: one file per record gives its wire number, kind and codec.
+ * Shared types and codecs for gossip records. Each record has its own file with its wire number,
+ * kind and codec.
  *
- * Records are plain data. A decoder may throw `WireError` and nothing else; the packet that carried
- * the record is then counted as malformed and dropped from that record on.
+ * Records are plain data. A decoder may throw only `WireError`. The packet is then counted as
+ * malformed and its remaining records are dropped.
  */
 
 import { type Address, type MemberId, WireError } from "../ports.ts";
@@ -10,14 +11,17 @@ import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { formatIp, isLinkLocal, parseIp } from "./ip.ts";
 import type { IdTable } from "./member-id.ts";
 
-/** The evidence against a suspected or dead member. `refused`: its host refuses connections, so the process is gone. */
+/**
+ * Why a member is suspect or dead. `refused` means that its host refuses connections, so the
+ * process is gone.
+ */
 export type Reason = "silent" | "refused";
 
-/** Order of facts about one member, compared left to right. */
+/** Orders updates about one member: first by epoch, then by incarnation. */
 export interface Version {
-  /** u32, raised by the member that runs `member add`. */
+  /** u32. Incremented when `member add` adds the member. */
   readonly epoch: number;
-  /** u32, raised by the member itself only. */
+  /** u32. Only the member itself increments it. */
   readonly incarnation: number;
 }
 
@@ -30,14 +34,17 @@ export const DEAD = 2;
 export const LEFT = 3;
 export const REMOVED = 4;
 
-/** A member's description of itself. Texts are `host:port` as advertised. */
+/** The metadata that a member advertises about itself. Address strings are `host:port`. */
 export interface Profile {
   readonly id: MemberId;
   /** Boot number, u64: 48 bits of wall-clock milliseconds and 16 random ones. */
   readonly boot: bigint;
-  /** Literal address for datagrams. */
+  /** The resolved IP address for datagrams. */
   readonly gossip: Address;
-  /** The same as advertised, perhaps a name; equal text is not sent twice. */
+  /**
+   * The gossip address as configured, which may be a host name. Omitted on the wire if it equals
+   * `gossip`.
+   */
   readonly gossipText: string;
   readonly rpc: string;
   readonly api: string;
@@ -45,24 +52,24 @@ export interface Profile {
   readonly protocolMin: number;
   readonly protocolMax: number;
   readonly redundancy: number;
-  /** Position in join order; ties by ID. */
+  /** Position in join order. Ties are broken by ID. */
   readonly joined: number;
   readonly tcpOnly: boolean;
   readonly leaving: boolean;
-  /** This boot won the identity back from a clone. */
+  /** True if this process has reclaimed its ID from a clone. */
   readonly reclaimed: boolean;
 }
 
 export interface MessageSpec<R extends { readonly kind: string }> {
-  /** Wire number; never moves, never reused. */
+  /** Wire number. It must never change or be reused. */
   readonly number: number;
   readonly kind: R["kind"];
-  /** A method, so that specs of different records fit one list; the kind picks the right one. */
+  /** Declared as a method so that its parameters are bivariant and all specs fit in one array. */
   encode(to: ByteWriter, record: R, ids: IdTable): void;
   decode(from: ByteReader, ids: IdTable): R;
 }
 
-/** Keeps the record type; exists so that each file reads the same. */
+/** Identity function that gives a spec its type. */
 export function defineMessage<R extends { readonly kind: string }>(
   spec: MessageSpec<R>,
 ): MessageSpec<R> {
@@ -100,12 +107,12 @@ export function writeReason(to: ByteWriter, reason: Reason): void {
   to.u8(REASONS.indexOf(reason));
 }
 
-/** An unknown reason is read as `silent`: newer members may know more of them. */
+/** Newer releases may add reasons. An unknown reason is read as `silent`. */
 export function readReason(from: ByteReader): Reason {
   return REASONS[from.u8()] ?? "silent";
 }
 
-/** One member accuses another: SUSPECT and DEAD are written alike. */
+/** The layout shared by SUSPECT and DEAD records. */
 export interface Accusation<Kind extends string> {
   readonly kind: Kind;
   readonly version: Version;

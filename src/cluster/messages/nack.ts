@@ -1,4 +1,7 @@
-/** NACK: a helper is well but could not reach the target; without it the asker doubts itself. */
+/**
+ * NACK: the relay of an indirect probe is healthy but could not reach the target. A missing NACK
+ * worsens the prober's local health score.
+ */
 
 import { defineMessage } from "./message.ts";
 

@@ -1,17 +1,19 @@
-/** NOTE: a hint that rides on gossip ("handlers changed"). Losing one must never matter. */
+/**
+ * NOTE: a user event piggybacked on gossip, such as "handlers changed". Delivery is best effort.
+ */
 
 import { type MemberId, WireError } from "../ports.ts";
 import { defineMessage } from "./message.ts";
 
-/** Largest body of a note in bytes. */
+/** Maximum payload size of a user event. */
 export const NOTE_BYTES_MAX = 512;
 
 export interface Note {
   readonly kind: "note";
-  /** The subject of the hint; the listener's numbering. */
+  /** Event type, defined by the application. */
   readonly noteKind: number;
   readonly origin: MemberId;
-  /** Origin's own count of notes, so that each is delivered once. */
+  /** Sequence number at the origin, used for deduplication. */
   readonly counter: number;
   readonly bytes: Uint8Array;
 }

@@ -1,10 +1,10 @@
-/** PAD: fills a probe to the largest packet, to learn whether large packets pass. */
+/** PAD: pads a probe to the maximum packet size, for path MTU discovery. */
 
 import { defineMessage } from "./message.ts";
 
 export interface Pad {
   readonly kind: "pad";
-  /** Zero bytes carried. */
+  /** Number of padding bytes. */
   readonly size: number;
 }
 

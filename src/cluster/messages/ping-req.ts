@@ -1,4 +1,4 @@
-/** PING-REQ: asks a helper to ping somebody who did not answer us. */
+/** PING-REQ: asks another member to probe a target that did not reply to a direct ping. */
 
 import type { Address, MemberId } from "../ports.ts";
 import { defineMessage, readAddress, writeAddress } from "./message.ts";
@@ -7,7 +7,7 @@ export interface PingReq {
   readonly kind: "ping-req";
   readonly seq: number;
   readonly target: MemberId;
-  /** Where the asker believes the target to be. */
+  /** The target's address as known to the requester. */
   readonly address: Address;
 }
 

@@ -1,4 +1,7 @@
-/** PING: "are you there?" The target's ID makes a reused address answer nothing. */
+/**
+ * PING: a liveness probe. It includes the target's ID, so that a different member at a reused
+ * address does not reply.
+ */
 
 import type { MemberId } from "../ports.ts";
 import { defineMessage } from "./message.ts";

@@ -1,8 +1,8 @@
 /**
- * A member's own description on the wire, shared by ALIVE and SYNC: about 90 bytes with short names.
+ * Wire format of a member's profile, used by ALIVE and SYNC. A profile takes about 90 bytes.
  *
- * Tables repeat the same descriptions for ever. The last one seen of each learned ID is kept with its bytes, so that
- * equal bytes give the same object without decoding and the same object its bytes without encoding.
+ * Profiles rarely change, so the last profile of each interned ID is cached together with its
+ * bytes. An unchanged profile is neither decoded nor encoded again.
  */
 
 import { WireError } from "../ports.ts";
@@ -11,7 +11,7 @@ import { formatHostPort } from "./ip.ts";
 import type { IdTable } from "./member-id.ts";
 import { type Profile, readAddress, writeAddress } from "./message.ts";
 
-/** Roles a member may carry; each at most 32 bytes. */
+/** Maximum number of roles in a profile. */
 export const ROLES_MAX = 8;
 
 const TCP_ONLY = 1;
@@ -99,7 +99,7 @@ function readRoles(from: ByteReader): string[] {
   return roles;
 }
 
-/** Same description, ignoring the boot number. */
+/** Compares two profiles, ignoring the boot number. */
 export function sameProfile(a: Profile, b: Profile): boolean {
   if (a === b) return true;
   return (

@@ -1,6 +1,6 @@
 /**
- * All gossip records. Append only: numbers travel on the wire, so they never move and are never
- * reused. A record on the wire is `type u8 · length u16 · bytes`; unknown types are skipped.
+ * All gossip records. Append only: the numbers are part of the wire protocol and must never change
+ * or be reused. A record is framed as `type u8 · length u16 · bytes`. Unknown types are skipped.
  */
 
 import { WireError } from "../ports.ts";
@@ -42,7 +42,7 @@ interface AnySpec {
   decode(from: ByteReader, ids: IdTable): GossipRecord;
 }
 
-/** In order of their numbers. */
+/** Ordered by wire number. */
 export const messages: readonly AnySpec[] = [
   ping,
   ack,
@@ -75,7 +75,10 @@ export function writeRecord(to: ByteWriter, record: GossipRecord, ids: IdTable):
   to.patchU16(lengthAt, length);
 }
 
-/** The next record, or `undefined` for an unknown type (skipped). Throws `WireError`. */
+/**
+ * Reads the next record. Skips a record of unknown type and returns `undefined`. Throws
+ * `WireError`.
+ */
 export function readRecord(from: ByteReader, ids: IdTable): GossipRecord | undefined {
   const number = from.u8();
   const length = from.u16();

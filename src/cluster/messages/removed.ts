@@ -1,4 +1,7 @@
-/** REMOVED: taken out by an operator. Beats every incarnation of its epoch; answered to the removed member's packets. */
+/**
+ * REMOVED: an operator has removed the member. It overrides every incarnation of the same epoch,
+ * and is also sent in reply to packets from the removed member.
+ */
 
 import type { MemberId } from "../ports.ts";
 import { defineMessage } from "./message.ts";

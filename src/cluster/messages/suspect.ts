@@ -1,4 +1,4 @@
-/** SUSPECT: somebody did not answer the accuser; it may still refute. */
+/** SUSPECT: a member has failed the accuser's probe. The member can still refute the suspicion. */
 
 import { type Accusation, defineAccusation } from "./message.ts";
 

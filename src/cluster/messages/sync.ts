@@ -1,6 +1,6 @@
 /**
- * SYNC: a part of the sender's member table. A table larger than one record (64 KiB) is several SYNC
- * records in one frame; the last one says so.
+ * SYNC: a chunk of the sender's member table. A record holds at most 64 KiB, so a large table is
+ * sent as several records in one frame, and the final record has `last` set.
  */
 
 import { type MemberId, WireError } from "../ports.ts";
@@ -21,7 +21,7 @@ import {
 } from "./message.ts";
 import { readProfile, writeProfile } from "./profile.ts";
 
-/** A table entry as sent. Removed members have no profile, only their epoch. */
+/** A member table entry on the wire. A removed member has an epoch but no profile. */
 export type SyncEntry =
   | {
       readonly rank: Exclude<Rank, 4>;
@@ -33,7 +33,7 @@ export type SyncEntry =
 
 export interface Sync {
   readonly kind: "sync";
-  /** Part of `member add`. */
+  /** True if the sync is part of `member add`. */
   readonly join: boolean;
   readonly last: boolean;
   readonly hashHigh: number;
@@ -44,7 +44,7 @@ export interface Sync {
 const JOIN = 1;
 const LAST = 2;
 
-/** Entries per record: 100 of the largest possible profiles stay below 64 KiB minus header. */
+/** Maximum entries per record, chosen so that even the largest profiles fit in 64 KiB. */
 export const SYNC_ENTRIES_MAX = 50;
 
 export const sync = defineMessage<Sync>({

@@ -1,8 +1,10 @@
 /**
- * The history of alerts of all members, for the API: every owner of a topic keeps it, and each knows what the others missed.
+ * Merges the alert history of all members for the API. Every owner of a topic keeps its history,
+ * and each may have entries that the others missed.
  *
- * The member that is asked reads its own page and asks the others for theirs; those whose page is equal, the ordinary case, say
- * only that. Members that are away, slow or of a release without history are left out.
+ * The serving member reads its own page and requests the same page from the others. In the usual
+ * case the pages are equal, and peers respond with just a flag. Members that are down, slow or too
+ * old to have a history are skipped.
  */
 
 import {
@@ -37,7 +39,7 @@ export class ClusterHistory implements HistoryReads {
     this.#parts = parts;
   }
 
-  /** Starts answering. Call it before RPC accepts connections. */
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
     serve(this.#parts.rpc, readHistory, async (_from, { query, digest }) => {
       const page = await this.#parts.history.read(query);
@@ -81,7 +83,7 @@ export class ClusterHistory implements HistoryReads {
     return { events: events.slice(0, query.limit), isWhole };
   }
 
-  /** `undefined`: as ours, or no answer. */
+  /** Returns `undefined` if the member's page equals ours or the call fails. */
   async #ask(
     member: MemberId,
     query: HistoryQuery,
@@ -96,7 +98,7 @@ export class ClusterHistory implements HistoryReads {
   }
 }
 
-/** Times at which a member did something are by its clock, data times are everybody's. */
+/** Converts a peer's wall-clock times to the local clock. Data timestamps need no correction. */
 function inOurTime({ events, isWhole }: HistoryPage, ahead: number): HistoryPage {
   const ours = <T extends { readonly atMs: number }>(one: T): T => ({
     ...one,
@@ -120,7 +122,10 @@ function isComplete(page: HistoryPage | undefined): boolean {
   return page?.isWhole !== false;
 }
 
-/** The member that notified knows best when. */
+/**
+ * Prefers the entry from the member that sent the notification, because its time is the most
+ * accurate.
+ */
 function addEnd(ends: Map<string, HistoryEnd>, end: HistoryEnd, member: MemberId): void {
   const key = endKey(end);
   if (!ends.has(key) || end.by === member) ends.set(key, end);
@@ -130,7 +135,7 @@ function endKey({ stage, handler, verdict, reason, by }: HistoryEnd): string {
   return JSON.stringify([stage, handler, verdict, reason, by]);
 }
 
-/** Equal for pages that say the same, whenever each member learned of it. */
+/** Checksum of a page's content, excluding the times at which each member recorded it. */
 function digestOfPage({ events, isWhole }: HistoryPage): string {
   let digest = isWhole ? 1n : 0n;
   for (const event of events) {

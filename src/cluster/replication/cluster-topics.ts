@@ -1,9 +1,9 @@
 /**
- * Topics of a cluster for the API: reads go to a topic's owners, deleting reaches every member.
+ * Cluster-wide topic reads for the API.
  *
- * A member that owns a topic answers by itself. Another one asks the owners in turn, within one second in all, and falls
- * back to its own copy without an error. The list is the union over all members; of a topic known to several, its first
- * owner's word counts.
+ * An owner of a topic responds from local state. Any other member tries the owners in order, for up
+ * to one second in total, and then silently falls back to its own copy. The topic list is the union
+ * over all members, preferring each topic's first owner.
  */
 
 import type { EventState } from "#alert/event.ts";
@@ -38,19 +38,22 @@ export interface ClusterTopicsParts {
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
   readonly local: Topics;
-  /** Owners of a topic that act now, first one first. */
+  /** Returns the currently acting owners of a topic, in rank order. */
   readonly acting: (topic: string) => readonly MemberId[];
   readonly isShared: (topic: string) => boolean;
-  /** All owners of a topic, and the work of this member for it; where absent, answers contain none. */
+  /**
+   * `ranked` returns the owners of a topic, and `duties` this member's workload for it. Both are
+   * optional.
+   */
   readonly ranked?: (topic: string) => {
     readonly ranking: readonly MemberId[];
     readonly home: readonly MemberId[];
     readonly acting: readonly MemberId[];
   };
   readonly duties?: (topic: string) => OwnerDuties;
-  /** The health of the handlers attached here; where absent, answers contain none. */
+  /** Returns the health of the local handlers. If absent, responses omit it. */
   readonly health?: () => readonly HandlerHealth[];
-  /** The stories of a topic's alerts, by event ID; where absent, answers contain none. */
+  /** Returns the timelines of a topic's alerts by event ID. If absent, responses omit them. */
   readonly stories?: (topic: string, id?: string) => ReadonlyMap<string, AlertStory>;
 }
 
@@ -67,7 +70,7 @@ export class ClusterTopics implements TopicReads {
     });
   }
 
-  /** Starts answering. Call it before RPC accepts connections. */
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
     serve(this.#parts.rpc, readTopics, (_from, request) => encodeReadAnswer(this.#answer(request)));
   }
@@ -124,7 +127,7 @@ export class ClusterTopics implements TopicReads {
     const { membership, ranked, duties } = this.#parts;
     const { members, localId } = membership.view();
     const { ranking = [], home = [], acting = [] } = ranked?.(topic) ?? {};
-    // The acting members come first, in their order; then the others.
+    // Acting owners come first, followed by the other members in rank order.
     const order = [...new Set([...acting, ...ranking])];
     return Promise.all(
       order.map(async (id) => {
@@ -157,7 +160,7 @@ export class ClusterTopics implements TopicReads {
     return [...worst.values()];
   }
 
-  /** Members that may answer. */
+  /** Returns the other members that are not dead and have not left. */
   #others(): readonly MemberId[] {
     const { members, localId } = this.#parts.membership.view();
     return members
@@ -165,7 +168,10 @@ export class ClusterTopics implements TopicReads {
       .map(({ id }) => id);
   }
 
-  /** The answer of an owner; `undefined` when this member is one, or none of them knows anything in time. */
+  /**
+   * Reads from an owner. Returns `undefined` if this member is an owner, or if no owner returns
+   * data in time.
+   */
   async #fromOwner(topic: string, request: ReadRequest): Promise<ReadAnswer | undefined> {
     const { acting, clock, isShared, membership } = this.#parts;
     if (!isShared(topic)) {

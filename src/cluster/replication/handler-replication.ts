@@ -1,10 +1,11 @@
 /**
- * Topic handlers on every member: edits with the owners' consent, then replicated like all definitions.
+ * Replicates topic handlers to every member.
  *
- * Every member holds all handlers. An edit is checked, gated on the liveness of the topic's owners, written here and
- * pushed to all members; it is answered when all owners have it on disk. A deleted topic is a tombstone in the same
- * table, under an empty handler ID. Versions order deletions among edits. The time of a deletion, by the hybrid clock, decides
- * which events are older than it and are discarded.
+ * An edit is validated, requires the topic's owners to be reachable, is stored locally, and is then
+ * pushed to all members. It succeeds once all owners have it on disk.
+ *
+ * A deleted topic is a tombstone with an empty handler ID in the same table. The deletion's hybrid
+ * clock timestamp determines which events predate it and are discarded.
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
@@ -37,16 +38,19 @@ import { isAway } from "./task-placement.ts";
 
 export interface ReplicationParts extends ReplicationBase {
   readonly table: HandlerTable;
-  /** Home owners of a topic, which gate its handlers. */
+  /** Returns a topic's home owners, which must be reachable for its handlers to be edited. */
   readonly owners: (topic: string) => readonly MemberId[];
   /**
-   * Drops a topic's states on this member; also called for deletions made elsewhere. Events older than `deletion` are discarded
-   * from now on.
+   * Drops a topic's local event states, for both local and remote deletions. Events older than
+   * `deletion` are discarded from then on.
    */
   readonly deleteTopic: (topic: string, deletion?: TopicDeletion) => Promise<void>;
-  /** A deletion that an earlier start carried out. */
+  /** Restores the cutoff of a deletion that was applied before a restart. */
   readonly recallDeletion?: (topic: string, before: number) => void;
-  /** The hybrid clock; absent: deletions drop what is there and nothing else. */
+  /**
+   * The hybrid clock. Without it, a deletion drops the current states but does not discard late
+   * events.
+   */
   readonly stamps?: Pick<EventStamps, "deletion" | "deletedElsewhere" | "deletedBefore">;
 }
 
@@ -71,7 +75,7 @@ export class HandlerReplication implements HandlerDefinitions {
   readonly #replication: DefinitionReplication<HandlerSpec>;
   #edits: Promise<unknown> = Promise.resolve();
 
-  /** Reads the definitions from disk and attaches them. Throws `StorageError`. */
+  /** Loads the definitions from disk and activates the handlers. Throws `StorageError`. */
   constructor(parts: ReplicationParts, options: ReplicationOptions) {
     this.#parts = parts;
     this.#replication = new DefinitionReplication(parts, HANDLERS, options, {
@@ -92,7 +96,10 @@ export class HandlerReplication implements HandlerDefinitions {
     }
   }
 
-  /** Starts answering and repairing. Call it before RPC accepts connections. */
+  /**
+   * Registers the RPC handlers and starts the periodic sync. Call it before RPC accepts
+   * connections.
+   */
   open(): void {
     serve(this.#parts.rpc, probeOwner, () => null);
     this.#replication.open();
@@ -154,7 +161,10 @@ export class HandlerReplication implements HandlerDefinitions {
     );
   }
 
-  /** Drops a topic's states on all members; those that are away learn it when they return. */
+  /**
+   * Deletes a topic's event states on all members. Offline members apply the deletion when they
+   * return.
+   */
   async deleteTopic(topic: string): Promise<void> {
     const { deleteTopic, stamps } = this.#parts;
     const others = this.#replication.others();
@@ -166,20 +176,19 @@ export class HandlerReplication implements HandlerDefinitions {
     await Promise.all(others.map((member) => this.#replication.push(member, deleted, 1)));
   }
 
-  /**
-   * Called after every sync that went through: this member and that one hold the same definitions and have both carried
-   * out the deletions that the other knew of.
-   */
+  /** See `DefinitionReplication.onSynced`. */
   onSynced(listener: (member: MemberId) => void): void {
     this.#replication.onSynced(listener);
   }
 
-  /** Syncs until the member's table equals this one's; false when that took longer than `boundMs`. */
+  /**
+   * Syncs until the member's table equals ours. Returns false if that takes longer than `boundMs`.
+   */
   untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
     return this.#replication.untilEqual(member, boundMs);
   }
 
-  /** Equal on members whose tables are equal. */
+  /** Checksum of the table, for comparison with other members. */
   get digest(): string {
     return this.#replication.digest;
   }
@@ -193,8 +202,8 @@ export class HandlerReplication implements HandlerDefinitions {
   }
 
   /**
-   * Edits run one after the other. `decide` is called before the owners are probed, so that a faulty request is refused
-   * first, and again afterwards, because the table may have changed meanwhile.
+   * Runs edits sequentially. `decide` is called before the owners are probed, to reject invalid
+   * requests early, and again afterwards, because the table may have changed.
    */
   #edit(
     topic: string,
@@ -222,7 +231,8 @@ export class HandlerReplication implements HandlerDefinitions {
   }
 
   /**
-   * Any member may have to send for the handler. A flaw that the `old` definition had already is no reason to refuse a change.
+   * Checks that every member supports the handler, because any member may have to run it.
+   * Capabilities that the `old` definition already used are not checked.
    */
   #unknown(spec: HandlerSpec, force: boolean, old: HandlerSpec | undefined): string | undefined {
     const { members } = this.#parts.membership.view();
@@ -235,7 +245,7 @@ export class HandlerReplication implements HandlerDefinitions {
     return wrong;
   }
 
-  /** All home owners must answer now. */
+  /** Rejects the edit unless all home owners respond. */
   async #probeOwners(topic: string): Promise<HandlerEdit> {
     const { rpc, membership, owners } = this.#parts;
     const self = membership.view().localId;
@@ -257,14 +267,17 @@ export class HandlerReplication implements HandlerDefinitions {
     );
   }
 
-  /** A member that gossip still calls alive but that did not answer is under suspicion. */
+  /**
+   * Returns the status to report for a member that did not respond. If gossip still considers it
+   * alive, it is reported as suspect.
+   */
   #statusOf(member: MemberId): string {
     const { members } = this.#parts.membership.view();
     const status = members.find(({ id }) => id === member)?.status ?? "removed";
     return status === "alive" ? "suspect" : shownStatus(status);
   }
 
-  /** Sends an edit to all members, and resolves when all owners have it on disk. */
+  /** Pushes an edit to all members and resolves when all owners have it on disk. */
   async #spread(
     topic: string,
     made: readonly HandlerDefinition[],
@@ -284,7 +297,7 @@ export class HandlerReplication implements HandlerDefinitions {
     );
   }
 
-  /** Events that were raised before a topic was deleted are discarded after a start too. */
+  /** Restores a topic deletion's cutoff at startup, so that older events are still discarded. */
   #recall({ key, at }: HandlerDefinition): void {
     const { topic, id } = handlerOfKey(key);
     const before = id === "" ? this.#parts.stamps?.deletedBefore(topic, at) : undefined;

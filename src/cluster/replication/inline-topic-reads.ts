@@ -1,9 +1,10 @@
 /**
- * Alerts of topics that belong to a script, for the API: only members that run the task know them, and each its own copy.
+ * Cluster-wide reads of inline topics for the API. An inline topic belongs to one task and is not
+ * replicated: each member that runs the task has its own copy.
  *
- * The memories of all members are put together: of each alert the newest state counts, because a member that ran the task
- * earlier still has the states of then. A topic whose task runs nowhere is unknown until it does again. Details stay where they
- * are; they are asked for with their event.
+ * The copies of all members are merged. The newest state of each alert wins, because a member that
+ * ran the task earlier still has outdated states. A topic is reported as unknown while its task
+ * runs nowhere. Event details are left out and fetched only when a single event is requested.
  */
 
 import type { EventState } from "#alert/event.ts";
@@ -23,7 +24,7 @@ export interface InlineTopicsParts {
   readonly ask: (member: MemberId, request: ReadRequest) => Promise<ReadAnswer | undefined>;
 }
 
-/** A state and the member that knows it; `undefined`: this one. */
+/** An event state and the member that has it. `member` is `undefined` for the local member. */
 interface Held {
   readonly state: EventState;
   readonly member: MemberId | undefined;
@@ -32,11 +33,11 @@ interface Held {
 interface Known {
   collected: number;
   readonly states: Map<string, Held>;
-  /** The member that has the newest state. */
+  /** The newest state in the topic. */
   newest: Held | undefined;
 }
 
-/** The topics that another member reported, by name. */
+/** The inline topics of another member, by ID. */
 interface Told {
   readonly member: MemberId;
   readonly topics: ReadonlyMap<string, InlineTopic>;
@@ -50,7 +51,7 @@ export class InlineTopics {
     this.#parts = parts;
   }
 
-  /** The topics that this member reports to others, with alerts that are open and those that are over. */
+  /** Returns the local inline topics with their firing and resolved alerts. */
   local(): readonly InlineTopic[] {
     let free = READ_EVENTS_MAX;
     const { isShared, local } = this.#parts;
@@ -95,7 +96,10 @@ export class InlineTopics {
       .filter(({ level }) => level >= minLevel);
   }
 
-  /** The member to ask for what belongs to an alert; `undefined`: this member knows best, or nobody does. */
+  /**
+   * Returns the member with the newest state of an alert, or `undefined` if that is the local
+   * member or the alert is unknown.
+   */
   async holder(topic: string, id?: string): Promise<MemberId | undefined> {
     const known = await this.#known(topic);
     return (id === undefined ? known?.newest : known?.states.get(id))?.member;
@@ -105,7 +109,7 @@ export class InlineTopics {
     return this.#joined(topic, await this.#told());
   }
 
-  /** The joint knowledge of a topic; `undefined` while its task runs nowhere. */
+  /** Merges all members' copies of a topic. Returns `undefined` if its task runs nowhere. */
   #joined(id: string, told: readonly Told[]): Known | undefined {
     const { local } = this.#parts;
     const known: Known = { collected: 0, states: new Map(), newest: undefined };
@@ -124,7 +128,7 @@ export class InlineTopics {
     return isOpen ? known : undefined;
   }
 
-  /** Reads that come together ask once. */
+  /** Caches the peers' topics briefly, so that concurrent reads share one round of calls. */
   #told(): Promise<readonly Told[]> {
     const now = this.#parts.clock.monoMs();
     if (this.#last === undefined || now - this.#last.at > INLINE_FRESH_MS) {

@@ -1,4 +1,4 @@
-/** The rows of replication on disk: the definitions with their versions, and which cluster they belong to. */
+/** Storage tables for replication: versioned definitions, and the cluster that they belong to. */
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import { jsonKind, type Kind } from "#storage/store.ts";
@@ -10,21 +10,21 @@ import { decodePayload, encodePayload } from "../rpc/codec.ts";
 import { wireCount, wireRecord, wireText } from "../rpc/define-call.ts";
 import type { Definition } from "./definitions/definition-table.ts";
 
-/** Key: the handler's. Numbers in options keep every digit. */
+/** Keyed by `handlerKey`. Large integers in options are stored exactly. */
 export const handlerDefinitions: Kind<Definition<HandlerSpec>> = definitionKind(
   "handler_definitions",
   encodeHandler,
   readHandler,
 );
 
-/** Key: `task/ID` or `template/ID`. Numbers in vars keep every digit. */
+/** Keyed by `task/ID` or `template/ID`. Large integers in vars are stored exactly. */
 export const taskDefinitions: Kind<Definition<TaskFields>> = definitionKind(
   "task_definitions",
   encodeDefinition,
   readTask,
 );
 
-/** Key: `KIND/ID`. All kinds that `lib/shared-records.ts` makes. */
+/** Keyed by `KIND/ID`. Holds every kind declared with `lib/shared-records.ts`. */
 export const sharedRecords: Kind<Definition<Fields>> = definitionKind(
   "shared_records",
   encodeDefinition,
@@ -44,15 +44,18 @@ function definitionKind<V>(
 }
 
 export interface ReplicationState {
-  /** Cluster that the definitions belong to; another one in the view means that this member joined or was removed. */
+  /**
+   * The cluster that the definitions belong to. A different ID in the view means that this member
+   * has joined a cluster or was removed.
+   */
   readonly clusterId: string;
-  /** Last successful sync with another member, wall-clock ms; 0 = never. */
+  /** Time of the last successful sync in wall-clock ms, or 0 if there was none. */
   readonly contactAt: number;
-  /** Had that cluster other members? */
+  /** True if that cluster had other members. */
   readonly shared: boolean;
 }
 
-/** One row under this key. */
+/** Key of the only row in a replication state table. */
 export const REPLICATION_STATE = "state";
 
 export const handlerState = stateKind("handler_replication");

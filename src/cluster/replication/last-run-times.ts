@@ -1,8 +1,9 @@
 /**
- * Keeps the times at which one member last did something for all, so that the next one goes on as the first would have.
+ * Shares the last run times of actions that one member performs for the whole cluster, such as
+ * autoscaling, so that cooldowns survive a failover.
  *
- * Each time is sent to the others at once, without waiting for them; the next member asks them first. The times are not on disk:
- * the node that does the work keeps its own.
+ * A new time is sent to all peers without waiting for a response, and a member that takes over
+ * queries its peers first. Times are kept only in memory, because the task's node persists its own.
  */
 
 import { SHARED_TIMES_MAX, shareTimes } from "../calls/share-times.ts";
@@ -23,14 +24,14 @@ interface Noted {
 
 export class DutyTimes {
   readonly #parts: DutyTimesParts;
-  /** By duty and what was done; those noted last stand last. */
+  /** Keyed by duty and action, in order of last update. */
   readonly #noted = new Map<string, Noted>();
 
   constructor(parts: DutyTimesParts) {
     this.#parts = parts;
   }
 
-  /** Starts answering. Call it before RPC accepts connections. */
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
     serve(this.#parts.rpc, shareTimes, (_from, { duty, times }) => {
       for (const [what, at] of times) this.#note({ duty, what, at });
@@ -38,13 +39,16 @@ export class DutyTimes {
     });
   }
 
-  /** This member did it. */
+  /** Records that this member has performed an action, and informs the peers. */
   done(duty: string, what: string, at: number): void {
     this.#note({ duty, what, at });
     for (const member of this.#others()) void this.#share(member, duty, [[what, at]]);
   }
 
-  /** The newest times that any member knows; members that do not answer within a second are left out. */
+  /**
+   * Returns the latest times known to any member. Members that do not respond within a second are
+   * skipped.
+   */
   async read(duty: string): Promise<ReadonlyMap<string, number>> {
     await Promise.all(this.#others().map((member) => this.#share(member, duty, [])));
     return this.#of(duty);
@@ -56,7 +60,7 @@ export class DutyTimes {
     times: readonly (readonly [what: string, at: number])[],
   ): Promise<void> {
     const how = { payload: { duty, times }, timeoutMs: READ_TIMEOUT_MS };
-    // One that is away, or of a release that has no such call, knows nothing.
+    // Ignore members that are down or too old to have this call.
     const answer = await ask(this.#parts.rpc, shareTimes, member, how).catch(() => undefined);
     for (const [what, at] of answer?.times ?? []) this.#note({ duty, what, at });
   }

@@ -1,69 +1,83 @@
-/** Bounds and waits of handler replication, with units and reasons. */
+/** Limits and timeouts of replication. */
 
-/** Tombstones are kept this long; a member away for longer takes the others' table instead of merging, ms. */
+/**
+ * Tombstone retention. A member that was offline for longer replaces its table with a peer's
+ * instead of merging.
+ */
 export const TOMBSTONE_MS = 7 * 24 * 60 * 60 * 1000;
-/** Definitions on one page of a sync, and characters of their texts (a single one may have more). */
+/**
+ * Maximum number and total size of the definitions on one sync page. A single definition may exceed
+ * the size.
+ */
 export const SYNC_PAGE_MAX = 500;
 export const SYNC_PAGE_BYTES = 1024 * 1024;
-/** Wait for one page, ms. */
+/** Timeout for one sync page. */
 export const SYNC_TIMEOUT_MS = 10_000;
-/** Wait for an owner's sign of life before an edit, ms. */
+/** Timeout for probing an owner before an edit. */
 export const PROBE_TIMEOUT_MS = 2000;
-/** Wait for a member to have an edit on disk, ms, and how often that is tried. */
+/** Timeout for a member to store a pushed edit, and the number of attempts. */
 export const PUSH_TIMEOUT_MS = 3000;
 export const PUSH_TRIES = 3;
-/** Pause between comparisons while a new member's table is awaited, ms; how long that may take in all. */
+/** Poll interval and overall timeout while waiting for a new member to catch up. */
 export const EQUAL_PAUSE_MS = 50;
 export const EQUAL_MAX_MS = 30_000;
-/** Topics on one page of digests, and bytes of states (by a guess) on one page of a topic. */
+/**
+ * Maximum topics on a page of checksums, and approximate maximum size of a page of event states.
+ */
 export const DIGEST_PAGE_MAX = 2_000;
 export const STATE_PAGE_BYTES = 256 * 1024;
-/** Pages of states taken from one member in one go; the rest comes with the next sync. */
+/** Maximum pages of event states fetched in one sync. The rest follows in the next sync. */
 export const STATE_PAGES_MAX = 1_000;
 /**
- * Recovered events are compared for so long, ms: less than they are remembered (`RECOVERED_KEPT_MS`), by more than clocks of members
- * differ.
+ * How long resolved events are included in checksums. It is shorter than their retention by more
+ * than any plausible clock skew.
  */
 export const COMPARED_FOR_MS = 21 * 60 * 60 * 1000;
-/** Wait for one page of digests or states, ms. */
+/** Timeout for one page of checksums or event states. */
 export const STATE_TIMEOUT_MS = 10_000;
-/** Events of one topic read from an owner for the API; further ones are left out. */
+/** Maximum number of events read from another member for one API request. */
 export const READ_EVENTS_MAX = 20_000;
-/** Members are asked again for their alerts of scripts after this, ms. */
+/** How long the inline topics of other members are cached. */
 export const INLINE_FRESH_MS = 500;
-/** Budget of a read from another member, and of taking states over before tasks start, ms. */
+/** Timeout for a read from another member, and for fetching event states before tasks start. */
 export const READ_TIMEOUT_MS = 1_000;
-/** Before tasks start, states are taken from at most so many members, and again only after this, ms. */
+/**
+ * Before tasks start, event states are refreshed from at most this many members, and at most once
+ * per `REFRESH_MIN_MS`.
+ */
 export const REFRESH_MEMBERS_MAX = 16;
 export const REFRESH_MIN_MS = 500;
-/** A failed sync is tried again after this, ms. */
+/** Delay before a failed sync is retried. */
 export const SYNC_RETRY_MS = 2000;
-/** Definitions that the disk refused are written again after this, ms. */
+/** Delay before a failed write of definitions is retried. */
 export const WRITE_RETRY_MS = 1000;
-/** The time of the last contact is written to disk at most this often, ms; far below `TOMBSTONE_MS`. */
+/** Minimum interval between writes of the last sync time. Must be far below `TOMBSTONE_MS`. */
 export const CONTACT_EVERY_MS = 60 * 60 * 1000;
-/** Cluster tasks, templates and their tombstones; further ones are refused. */
+/** Maximum number of cluster tasks and templates, including tombstones. */
 export const CLUSTER_TASKS_MAX = 10_000;
-/** Text of one of them, characters; a larger one is refused. */
+/** Maximum encoded length of one cluster task or template, in characters. */
 export const CLUSTER_TASK_LENGTH_MAX = 4 * 1024 * 1024;
-/** An edit of a cluster task or a shared record waits for all live members to follow it, or for this long, ms. */
+/** How long an edit of a cluster task or shared record waits for all live members to apply it. */
 export const SPREAD_MS = 2000;
 /**
- * Shared records of all kinds, deleted ones of the last days among them; further ones are refused. A member that has others
- * than its neighbour takes all of them over, which is some ten megabytes then.
+ * Maximum number of shared records of all kinds, including tombstones. A sync transfers the whole
+ * table if any record differs, which is tens of megabytes at this limit.
  */
 export const SHARED_ROWS_MAX = 100_000;
-/** A member that was gone gets its tasks back when it has been alive for this many times `delay-per-member`. */
+/**
+ * A returning member gets its tasks back after it has been alive for this multiple of
+ * `delay-per-member`.
+ */
 export const RETURN_DELAYS = 3;
-/** Wait for what a member says of its tasks, ms; at a start, for all of them. */
+/** Timeout for a member's task report. At startup, all members are queried within this time. */
 export const RUNNERS_TIMEOUT_MS = 1_000;
-/** Wait for a member to change its configuration, ms: a service may have to begin anew. */
+/** Timeout for a member to apply a configuration change, which may restart a service. */
 export const SETTINGS_TIMEOUT_MS = 10_000;
-/** Wait for what a member shows of a running task, ms. */
+/** Timeout for reading the state of a task from another member. */
 export const TASK_READ_TIMEOUT_MS = 2_000;
-/** A removed member keeps running its tasks until others have started them, or for this long, ms. */
+/** Maximum time for which a removed member keeps running its tasks while others start them. */
 export const TASK_HANDOVER_MS = 3_000;
-/** A removal that did not happen is forgotten after this, ms. */
+/** If a removal has not happened within this time, the member takes its tasks back. */
 export const REMOVAL_FORGOTTEN_MS = 20_000;
-/** Topic states that were taken over this recently are fresh enough for a task that starts, ms. */
+/** A starting task does not refresh topic states that were fetched within this time. */
 export const FRESH_STATES_MS = 2_000;

@@ -1,4 +1,7 @@
-/** Records that any member may write, whoever is away: silences, and marks in the history. */
+/**
+ * Replication settings for silences and history marks, which any member can write even while others
+ * are down.
+ */
 
 import { type MarkChange, markInOurTime } from "#alert/history/mark.ts";
 import { inOurTime, type SilenceChange } from "#alert/silences/silence.ts";
@@ -25,6 +28,6 @@ export const MARKS: RecordForm<MarkChange> = {
   sync: syncMarks,
   records: markRecords,
   inOurTime: ({ mark, isRemoved }, ahead) => ({ mark: markInOurTime(mark, ahead), isRemoved }),
-  // A mark is made, and perhaps removed, once.
+  // A mark has only two versions: created and removed.
   versionOf: ({ isRemoved }) => ({ counter: isRemoved ? 1 : 0, member: "" }),
 };

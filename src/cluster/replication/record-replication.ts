@@ -1,10 +1,11 @@
 /**
- * Records that any member may write, whoever is away, on every member: pushed when they are made or changed, repaired by a
- * sync after each sync of the handlers.
+ * Replicates records that any member can write even while others are down, such as silences and
+ * history marks. Changes are pushed immediately, and a sync after each handler sync repairs missed
+ * pushes.
  *
- * A record is one person's word (a silence, a mark in the history): the newest version wins and nobody's consent is needed.
- * An edit is answered when the members that can be reached have it on disk, so whoever lists the records elsewhere
- * afterwards sees it. Joining a cluster brings one's records along; their IDs never clash.
+ * The newest version wins. An edit returns once all reachable members have it on disk, so a
+ * subsequent read on any of them sees it. A joining member keeps its records, because record IDs
+ * never collide.
  */
 
 import { digestOf } from "#delivery/ownership/owners/ranking.ts";
@@ -25,26 +26,26 @@ import { isUnknownCall } from "../rpc/rpc-error.ts";
 import { ask, serve } from "../rpc/typed-calls.ts";
 import { PROBE_TIMEOUT_MS, SYNC_TIMEOUT_MS } from "./limits.ts";
 
-/** The records of this member. */
+/** The local store of one kind of record. */
 export interface RecordTable<Change> {
-  /** Every record that other members may still need. */
+  /** Returns every record that other members may still need. */
   changes(): readonly Change[];
-  /** False when ours is as new. Rejects with `StorageError`. */
+  /** Returns false if the local version is at least as new. Rejects with `StorageError`. */
   apply(change: Change): Promise<boolean>;
-  /** Called after every edit made here; the edit's answer waits for what is returned. */
+  /** Registers a listener for local edits. The edit waits for the returned promise. */
   onChange(listener: (change: Change) => Promise<void>): void;
 }
 
 /** The calls and rules by which records of one kind are replicated. */
 export interface RecordForm<Change> {
-  /** In the log and in names of counters: `silence`. */
+  /** Used in log messages and counter names, such as `silence`. */
   readonly name: string;
   readonly push: Call<RecordPush<Change>, null>;
   readonly sync: Call<RecordSyncRequest, RecordSyncAnswer<Change>>;
   readonly records: WireRecords<Change>;
-  /** The change of a member whose clock is ahead of ours by this, ms, in our time. */
+  /** Converts the times in a change to the local clock. The sender's clock is `aheadMs` ahead. */
   inOurTime(change: Change, aheadMs: number): Change;
-  /** The larger counter is newer; of equal ones the member decides. */
+  /** The higher counter is newer. Ties are broken by member ID. */
   versionOf(change: Change): { readonly counter: number; readonly member: string };
 }
 
@@ -69,7 +70,7 @@ export class RecordReplication<Change> {
     this.#form = form;
   }
 
-  /** Starts answering. Call it before RPC accepts connections. */
+  /** Registers the RPC handlers. Call it before RPC accepts connections. */
   open(): void {
     const { rpc } = this.#parts;
     const { push, sync } = this.#form;
@@ -87,7 +88,7 @@ export class RecordReplication<Change> {
     });
   }
 
-  /** Joins both members' records. Never rejects; a failure is made good by the next sync. */
+  /** Exchanges records with a member. Never rejects, because the next sync repairs a failure. */
   async sync(member: MemberId): Promise<void> {
     if (this.#syncing.has(member)) return;
     this.#syncing.add(member);
@@ -119,7 +120,7 @@ export class RecordReplication<Change> {
     };
   }
 
-  /** Members with a connection; the others take everything over when theirs comes up. */
+  /** Returns the connected members. The others sync when they reconnect. */
   #reachable(): readonly MemberId[] {
     const { members, localId } = this.#parts.membership.view();
     return members.map(({ id }) => id).filter((id) => id !== localId && this.#linked.has(id));
@@ -135,7 +136,7 @@ export class RecordReplication<Change> {
       });
       this.#counters.pushed += changes.length;
     } catch (error) {
-      // A member of an earlier release takes them over when it runs this one.
+      // An older release lacks this call. It will sync after its upgrade.
       if (isUnknownCall(error)) return;
       this.#counters.pushesFailed++;
       log.warn(`a member has not got a ${name}; it will with the next sync`, {
@@ -200,7 +201,7 @@ export class RecordReplication<Change> {
     return { same: false, ...encode(page), next, now: this.#nowMs() };
   }
 
-  /** Equal for equal records, in whatever order they came. */
+  /** Order-independent checksum of all record IDs and versions. */
   #digest(): string {
     const { versionOf, records } = this.#form;
     let digest = 0n;

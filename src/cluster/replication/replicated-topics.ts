@@ -1,6 +1,4 @@
-/**
- * Topics of a cluster for the API: reads are this member's own, deleting reaches every member.
- */
+/** Wraps the local topics so that deletions are replicated to every member. Reads stay local. */
 
 import type { Topics } from "#alert/ports.ts";
 import type { HandlerReplication } from "./handler-replication.ts";

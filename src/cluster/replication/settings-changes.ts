@@ -1,6 +1,6 @@
 /**
- * Changes of the configuration that are meant for all members. Each member keeps its own configuration; those that did not take a
- * change are named, and nobody tries again for them.
+ * Forwards a configuration change to all members. Each member keeps its own configuration. Members
+ * that fail to apply the change are reported to the caller and are not retried.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -13,12 +13,15 @@ import { SETTINGS_TIMEOUT_MS } from "./limits.ts";
 export interface SettingsParts {
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
-  /** Changes this member's own configuration; resolves with why it did not, empty when it did. */
+  /**
+   * Changes the local configuration. Resolves to an error message, or to an empty string on
+   * success.
+   */
   readonly change: (change: SettingsChange) => Promise<string>;
 }
 
 export interface NotChanged {
-  /** Its API address. */
+  /** The member's API address. */
   readonly member: string;
   readonly error: string;
 }
@@ -30,13 +33,13 @@ export class SettingsChanges {
     this.#parts = parts;
   }
 
-  /** Starts answering. Call it before RPC accepts connections. */
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
     const { rpc, change } = this.#parts;
     serve(rpc, changeSettings, async (_from, asked) => ({ error: await change(asked) }));
   }
 
-  /** Resolves with the members, without this one, that did not take it. */
+  /** Sends the change to the other members and returns those that did not apply it. */
   async tellOthers(change: SettingsChange): Promise<readonly NotChanged[]> {
     const { members, localId } = this.#parts.membership.view();
     const others = members.filter(({ id, status }) => id !== localId && status !== "left");

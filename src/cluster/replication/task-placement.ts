@@ -1,25 +1,26 @@
 /**
- * Chooses the members that run a cluster task: the first R in the order of rendezvous hashing over its ID, in different zones
- * and on different hosts as far as possible.
+ * Chooses the members that run a cluster task: the top R by rendezvous hash of the task ID, spread
+ * across zones and hosts where possible.
  *
- * Members are *in* or *out*. One goes out when it has been dead or left for longer than a delay, and in again when it
- * has been alive for a longer one, so a process that restarts keeps its tasks and one that flaps gets none. Members
- * that are out stand in only while fewer than R are in. Time is the caller's; nothing here waits.
+ * Placement uses hysteresis. A member is excluded ("out") once it has been down for one delay, and
+ * included again once it has been alive for a longer delay. A restarting member thus keeps its
+ * tasks, and a flapping member gets none. Excluded members are used only if fewer than R others are
+ * available. The caller supplies the time.
  */
 
 import { effectiveRedundancy, Rankings } from "#delivery/ownership/owners/ranking.ts";
 import type { ClusterView, MemberId, MemberStatus } from "../ports.ts";
 
 export interface PlacementOptions {
-  /** Gone for this long: its tasks move, ms. */
+  /** How long a member must be down before its tasks move. */
   readonly goneMs: number;
-  /** Back for this long: it gets them back, ms. */
+  /** How long a member must be alive again before its tasks move back. */
   readonly returnMs: number;
 }
 
 interface Standing {
   isOut: boolean;
-  /** Since when it is not where it has to be for staying in or out; monotonic ms. */
+  /** Start of the pending transition into or out of placement, in monotonic ms. */
   since: number | undefined;
 }
 
@@ -34,7 +35,7 @@ export class TaskPlacement {
     this.#options = options;
   }
 
-  /** Takes the members as they are now. True when a member went in or out, came, was removed or is elsewhere now. */
+  /** Applies the current view. Returns true if placement may have changed. */
   update(view: ClusterView, now: number): boolean {
     const known = view.members.map(({ id }) => id).join();
     const before = this.#view?.members.map(({ id }) => id).join();
@@ -54,13 +55,16 @@ export class TaskPlacement {
     return changed;
   }
 
-  /** Counts all members in, as those of another cluster. */
+  /** Resets all state, after the cluster ID has changed. */
   forget(): void {
     this.#standings.clear();
     this.#view = undefined;
   }
 
-  /** Another member says that this one is out; believed at a start, when nothing is known from own sight. */
+  /**
+   * Excludes a member because a peer reports it as excluded. Used at startup, when there are no
+   * local observations yet.
+   */
   putOut(member: MemberId, now: number): void {
     const standing = this.#standings.get(member);
     if (standing === undefined || standing.isOut) return;
@@ -68,19 +72,19 @@ export class TaskPlacement {
     standing.since = this.#isAway(member) ? undefined : now;
   }
 
-  /** Members that get no tasks for now. */
+  /** Returns the members that are currently excluded from placement. */
   out(): readonly MemberId[] {
     return [...this.#standings].filter(([, { isOut }]) => isOut).map(([id]) => id);
   }
 
-  /** All members, first one first. */
+  /** Returns all members in rank order for the task. */
   ranking(task: string): readonly MemberId[] {
     return this.#rankings.of(task).ranking;
   }
 
   /**
-   * The members that are to run the task, first one first: `all`, or as many as redundancy says. `cannot` names members that
-   * never can.
+   * Returns the members that should run the task, in rank order: either all of them or as many as
+   * the redundancy requires. `cannot` filters out ineligible members.
    */
   wanted(
     task: string,
@@ -95,7 +99,7 @@ export class TaskPlacement {
     return order.slice(0, many === "all" ? undefined : this.#redundancy);
   }
 
-  /** When the next member goes in or out by time alone; `undefined` when none is on its way. */
+  /** Returns when the next pending transition is due, or `undefined` if there is none. */
   nextAt(): number | undefined {
     let next: number | undefined;
     for (const { isOut, since } of this.#standings.values()) {
@@ -136,7 +140,7 @@ export class TaskPlacement {
   }
 }
 
-/** Silence alone is no absence: a suspect may yet answer. */
+/** A suspect member does not count as down, because it may still refute the suspicion. */
 export function isAway(status: MemberStatus): boolean {
   return status === "dead" || status === "left" || status === "removed";
 }

@@ -1,9 +1,9 @@
 /**
- * Cluster tasks and their templates as every member holds them.
+ * Replicates cluster tasks and their templates to every member.
  *
- * An edit needs nobody's consent: it is good when it is on this member's disk, and is then spread to all that live; who is away
- * learns it by sync. The task service knows what the fields mean, and follows changes. A member that was removed from its
- * cluster drops them, unless there was nobody else to keep them.
+ * An edit succeeds once it is on the local disk. It is then pushed to all live members, and the
+ * others receive it by sync. The task service interprets the fields and reacts to changes. A member
+ * that is removed from its cluster drops these definitions, unless it was the only member.
  */
 
 import type { Write } from "#storage/store.ts";
@@ -23,16 +23,19 @@ import type { ReplicatedKind, ReplicationBase } from "./definitions/replicated-k
 import { taskDefinitions, taskState } from "./kinds.ts";
 import { CLUSTER_TASK_LENGTH_MAX, CLUSTER_TASKS_MAX } from "./limits.ts";
 
-/** `null` deletes. */
+/** A `null` value deletes the key. */
 export interface TaskEdit {
   readonly key: string;
   readonly value: TaskFields | null;
 }
 
-/** Sends saved edits to the live members; resolves when all follow, or after two seconds. Never rejects. */
+/**
+ * Pushes saved edits to the live members. Resolves when all have applied them, or after two
+ * seconds. Never rejects.
+ */
 export type Spread = () => Promise<void>;
 
-/** Called with the keys that changed without an edit made here; its promise is waited for, within bounds. */
+/** Called with keys that were changed remotely. The RPC response waits for the returned promise. */
 type Follower = (keys: readonly string[]) => Promise<void>;
 
 const TASKS: ReplicatedKind<TaskFields> = {
@@ -68,7 +71,10 @@ export class TaskReplication {
     });
   }
 
-  /** Starts answering and repairing. Call it before RPC accepts connections. */
+  /**
+   * Registers the RPC handlers and starts the periodic sync. Call it before RPC accepts
+   * connections.
+   */
   open(): void {
     this.#replication.open();
   }
@@ -77,12 +83,12 @@ export class TaskReplication {
     this.#replication.close();
   }
 
-  /** `null`: deleted. `undefined`: unknown. */
+  /** Returns `null` for a deleted key and `undefined` for an unknown one. */
   get(key: string): TaskFields | null | undefined {
     return this.#replication.get(key)?.value;
   }
 
-  /** Keys of definitions that are not deleted, in no order. */
+  /** Returns the keys of all definitions that are not deleted, unsorted. */
   keys(): readonly string[] {
     return [...this.#replication.all()].filter(({ value }) => value !== null).map(({ key }) => key);
   }
@@ -92,8 +98,8 @@ export class TaskReplication {
   }
 
   /**
-   * Makes edits durable here, together with `more`, and returns what is left to do. Rejects with `StorageError`, or with
-   * an `Error` of one line when one is too large or there are too many.
+   * Commits edits in one transaction with `more`, and returns a function that pushes them. Rejects
+   * with `StorageError`, or with `Error` if a size or count limit is exceeded.
    */
   async save(edits: readonly TaskEdit[], more: readonly Write[]): Promise<Spread> {
     for (const edit of edits) this.#check(edit);
@@ -101,14 +107,16 @@ export class TaskReplication {
     return () => this.#spread(made);
   }
 
-  /** The reason why a definition with these words is refused: a member that may have to run it does not know one of them. */
+  /** Returns an error message if any member lacks one of the `used` capabilities. */
   unknown(used: () => readonly string[]): string | undefined {
     const wrong = wordsProblem(this.#base.membership.view().members, used);
     if (wrong !== undefined) this.#replication.count("edits_refused_unknown");
     return wrong;
   }
 
-  /** Syncs until the member's table equals this one's; false when that took longer than `boundMs`. */
+  /**
+   * Syncs until the member's table equals ours. Returns false if that takes longer than `boundMs`.
+   */
   untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
     return this.#replication.untilEqual(member, boundMs);
   }

@@ -1,9 +1,10 @@
 /**
- * Knows which member runs which cluster task: reports of all members, and what follows from them for this one.
+ * Tracks which member runs which cluster task, and decides which tasks this member runs.
  *
- * Members report to each other what they run, at every change and when a connection comes up. A member that is to run a task
- * starts it. A member that is to stop it waits until its successors report that they run it, so that moving leaves no gap.
- * Views may differ for a while: then more members run a task than need be, never fewer.
+ * Members report their running tasks on every change and whenever a connection comes up. A member
+ * starts an assigned task immediately, but stops a task only after its successors report that they
+ * run it, so a move leaves no gap. While views differ, too many members may run a task, but never
+ * too few.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -33,17 +34,22 @@ import { isAway, type PlacementOptions, TaskPlacement } from "./task-placement.t
 export interface LocalTasks {
   /** Cluster tasks that run here. */
   running(): readonly string[];
-  /** Cluster tasks that cannot run here, because a task of this member's own has the same ID. */
+  /** Cluster tasks that cannot run here because a local task has the same ID. */
   blocked(): readonly string[];
   runs(task: string): boolean;
-  /** Is it a task of this member alone? */
+  /** True if this is a local task rather than a cluster task. */
   owns(task: string): boolean;
-  /** Do members divide its points among them, so that it must run on all? Default: no. */
+  /**
+   * True if the task's series are partitioned across members, so that it must run on all of them.
+   */
   isDivided?(task: string): boolean;
-  /** The answers to what other members ask, as text; `undefined` when there is none. */
+  /**
+   * `show` and `endpoint` serve queries from other members. They return `undefined` if there is no
+   * result.
+   */
   show(task: string, view: "attributes" | "labels"): string | undefined;
   endpoint(task: string, endpoint: string): string | undefined;
-  /** The state of the named tasks here; with no names, of those that belong to this member alone. */
+  /** Returns the run state of the given tasks, or of all local tasks if the list is empty. */
   runsOf?(tasks: readonly string[]): string;
 }
 
@@ -55,14 +61,17 @@ export interface TaskRunnersParts {
     view(): ClusterView;
     onChange(listener: (view: ClusterView) => void): void;
   };
-  /** Takes over what a member knows of topics. Never rejects. */
+  /** Fetches topic states from a member. Never rejects. */
   readonly takeStates: (member: MemberId) => Promise<void>;
 }
 
-/** `keep`: go on if it runs, for those that are to run it do not yet; do not start it. */
+/**
+ * `keep` leaves the task as it is, running or not, because its assigned members have not started it
+ * yet.
+ */
 export type TaskDecision = "run" | "keep" | "stop";
 
-/** A member as other rooms name it. */
+/** A member as exposed to other modules. */
 export interface TaskMember {
   readonly id: MemberId;
   /** `host:port` of its API. */
@@ -90,7 +99,7 @@ export class TaskRunners {
   readonly #placement: TaskPlacement;
   readonly #heard = new Map<MemberId, Heard>();
   readonly #linked = new Set<MemberId>();
-  /** The number of the last report that a member has received. `#telling`: members to which one is on the way. */
+  /** The number of the last report that each member has received. */
   readonly #told = new Map<MemberId, number>();
   readonly #telling = new Set<MemberId>();
   readonly #listeners = new Set<() => void>();
@@ -110,7 +119,7 @@ export class TaskRunners {
     this.#placement = new TaskPlacement(options);
   }
 
-  /** Starts answering. Call it before RPC accepts connections. */
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
     const { rpc, membership } = this.#parts;
     serve(rpc, askTasks, (from, request) => encodeTaskAnswer(this.#answer(from, request)));
@@ -135,8 +144,8 @@ export class TaskRunners {
   }
 
   /**
-   * The tasks of this member are ready: from now on it reports them. Resolves, within a second, when the members that are
-   * there have reported what they run and which members get no tasks for now.
+   * Starts reporting the local tasks. Resolves, within a second, once the live members have
+   * reported their running tasks and excluded members.
    */
   async join(local: LocalTasks): Promise<void> {
     this.#local = local;
@@ -149,7 +158,7 @@ export class TaskRunners {
     this.#look();
   }
 
-  /** Called after everything that may change a decision. */
+  /** Registers a listener for any change that may affect `decide`. */
   onChange(listener: () => void): void {
     this.#listeners.add(listener);
   }
@@ -162,12 +171,15 @@ export class TaskRunners {
     return isCovered ? "stop" : "keep";
   }
 
-  /** Members that said that they run it, first one first. */
+  /** Returns the members that report running the task, in rank order. */
   runners(task: string): readonly TaskMember[] {
     return this.#named(this.#placement.ranking(task).filter((id) => this.#runs(id, task)));
   }
 
-  /** Other members that can answer questions about the task: those that run it, or else those that are to run it. */
+  /**
+   * Returns the other members to query about a task: those that run it, or else those assigned to
+   * it.
+   */
   witnesses(task: string): readonly TaskMember[] {
     const { localId } = this.#parts.membership.view();
     const running = this.runners(task);
@@ -175,19 +187,21 @@ export class TaskRunners {
     return able.filter(({ id }) => id !== localId);
   }
 
-  /** This member, and the others that may answer. */
+  /** Returns this member and the other members that are not down. */
   present(): { readonly self: TaskMember; readonly others: readonly TaskMember[] } {
     const { members, localId } = this.#parts.membership.view();
     const address = members.find(({ id }) => id === localId)?.apiAddress ?? "";
     return { self: { id: localId, address }, others: this.#others().map(named) };
   }
 
-  /** Reports to the others what runs here, if that has changed. */
+  /** Sends the local report to all connected members if it has changed. */
   report(): void {
     if (this.#refresh()) for (const member of this.#linked) void this.#tell(member);
   }
 
-  /** Live members that have a task of their own with this ID; those that do not answer are left out. */
+  /**
+   * Returns the live members that have a local task with this ID. Unresponsive members are skipped.
+   */
   async owners(task: string): Promise<readonly TaskMember[]> {
     const question = { what: "own", task } as const;
     const answers = await Promise.all(
@@ -201,14 +215,16 @@ export class TaskRunners {
     return answers.flat();
   }
 
-  /** Asks a member that runs the task for its state. Rejects when it does not answer. */
+  /** Queries a member about a task. Rejects if the member does not respond. */
   ask(member: string, question: TaskQuestion): Promise<string | undefined> {
     const known = this.#parts.membership.view().members.find(({ id }) => id === member);
     if (known === undefined) return Promise.reject(new Error(`unknown member ${member}`));
     return this.#question(known.id, question, TASK_READ_TIMEOUT_MS);
   }
 
-  /** Resolves, within a second, when this member knows the topics' levels as others do; call it before a start. */
+  /**
+   * Refreshes topic states from the peers, for at most one second. Call it before starting a task.
+   */
   async freshStates(): Promise<void> {
     const { clock, takeStates } = this.#parts;
     const now = clock.monoMs();
@@ -220,12 +236,15 @@ export class TaskRunners {
     cancel();
   }
 
-  /** This member is about to be removed: resolves when others run its tasks, or after three seconds. */
+  /**
+   * Hands off this member's tasks before its removal. Resolves when others run them, or after three
+   * seconds.
+   */
   async leave(): Promise<void> {
     if (this.#others().length === 0) return;
     const { clock } = this.#parts;
     this.#isLeaving = true;
-    // Should the removal fail after all, this member takes its tasks back.
+    // Take the tasks back if the removal does not happen.
     this.#cancelLeaving = clock.after(REMOVAL_FORGOTTEN_MS, () => {
       this.#isLeaving = false;
       this.report();
@@ -274,7 +293,7 @@ export class TaskRunners {
     });
   }
 
-  /** The other members that may answer. */
+  /** Returns the other members that are not down. */
   #others(): readonly MemberView[] {
     const { members, localId } = this.#parts.membership.view();
     return members.filter(({ id, status }) => id !== localId && !isAway(status));
@@ -285,7 +304,7 @@ export class TaskRunners {
     const { clock, membership } = this.#parts;
     const view = membership.view();
     if (view.clusterId !== this.#clusterId) {
-      // Joined or removed: what was known of members was another cluster's affair.
+      // This member has joined or left a cluster, so the placement state is obsolete.
       this.#clusterId = view.clusterId;
       this.#cancelLeaving();
       this.#isLeaving = false;
@@ -336,7 +355,7 @@ export class TaskRunners {
     };
   }
 
-  /** Gives the next number when the report is not the last one; true when it did. */
+  /** Increments the report number and returns true if the report has changed. */
   #refresh(): boolean {
     const { number: _, ...content } = this.#own();
     const text = JSON.stringify(content);
@@ -346,7 +365,10 @@ export class TaskRunners {
     return true;
   }
 
-  /** Brings a member up to date; again when there was news meanwhile or it failed. */
+  /**
+   * Sends the current report to a member. Repeats after a failure or if the report has changed
+   * meanwhile.
+   */
   async #tell(member: MemberId): Promise<void> {
     if (this.#telling.has(member)) return;
     this.#telling.add(member);
@@ -363,7 +385,7 @@ export class TaskRunners {
     }
   }
 
-  /** Gives this member's report for the other's; `undefined` when that failed. */
+  /** Sends the local report and returns the member's report, or `undefined` on failure. */
   async #exchange(member: MemberId, timeoutMs: number): Promise<TaskReport | undefined> {
     const { rpc, log } = this.#parts;
     this.#counters.task_reports++;

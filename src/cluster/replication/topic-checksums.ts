@@ -1,9 +1,10 @@
 /**
- * Digests of topic states: 64 bits per bucket of event IDs, and one for the whole topic.
+ * 64-bit checksums of a topic's event states, per bucket of event IDs and for the whole topic.
  *
- * A digest is the XOR of its states' hashes, so it does not depend on order, and equal tables have equal digests. Digests are
- * computed when asked for: that is once per full sync, and costs less than keeping them while events flow. Stamps are left out:
- * every producer of an event has its own, and members of an earlier release have none.
+ * A checksum is the XOR of the states' hashes, so it does not depend on order. Checksums are
+ * computed on demand, once per full sync, which is cheaper than updating them for every event.
+ * Hybrid clock timestamps are excluded, because each producer of an event assigns its own and older
+ * releases assign none.
  */
 
 import type { EventState } from "#alert/event.ts";
@@ -13,9 +14,9 @@ import { BUCKETS } from "../calls/sync-topic.ts";
 import { COMPARED_FOR_MS } from "./limits.ts";
 
 /**
- * Is the event over for so long that members may have forgotten it? Members forget at different times, so such states are
- * compared by none, and only taken over by a member that believes that the alert goes on. By hours, so that nearly always all
- * agree.
+ * True if the event was resolved so long ago that some members may have purged it. Such states are
+ * excluded from checksums, and are merged only by a member that still has the alert. The cutoff is
+ * rounded to the hour so that members almost always agree on it.
  */
 export function isLongOver({ level, raisedAt, time }: EventState, nowMs: number): boolean {
   if (level !== OK) return false;
@@ -24,7 +25,7 @@ export function isLongOver({ level, raisedAt, time }: EventState, nowMs: number)
   return (raisedAt === undefined ? time.ms : millisOf(raisedAt)) < before;
 }
 
-/** One digest per bucket; empty text for a bucket without states. */
+/** Returns one checksum per bucket, or an empty string for an empty bucket. */
 export function bucketDigests(states: Iterable<EventState>): readonly string[] {
   const sums = new Map<number, bigint>();
   for (const state of states) {
@@ -34,7 +35,6 @@ export function bucketDigests(states: Iterable<EventState>): readonly string[] {
   return Array.from({ length: BUCKETS }, (_, bucket) => sums.get(bucket)?.toString(16) ?? "");
 }
 
-/** The whole topic's. */
 export function topicDigest(states: Iterable<EventState>): string {
   let sum = 0n;
   for (const state of states) sum ^= hashOf(state);

@@ -1,10 +1,13 @@
 /**
- * Topic states joined between members: digests first, then only what differs.
+ * Anti-entropy for topic event states: compares checksums, then fetches only the states that
+ * differ.
  *
- * A member takes over what others know better after each sync of the handlers with them, so deletions of topics are
- * carried out on both sides before states travel and nothing deleted comes back. Owners get events directly; this walk
- * repairs what was missed and brings states to a member that was away. A member that starts waits for it, briefly, so
- * that its tasks know the levels they had. Every member keeps copies; owners are asked where freshness matters
+ * It runs after each handler sync, so both members have applied topic deletions first and deleted
+ * states cannot reappear. Owners receive events directly. This sync repairs missed events and
+ * updates members that were offline. A starting member waits briefly for it, so that its tasks
+ * resume with the right alert levels.
+ *
+ * Every member keeps a copy of the states. Reads that must be fresh go to an owner
  * (`cluster-topics.ts`).
  */
 
@@ -44,17 +47,17 @@ export interface TopicSyncParts {
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
   readonly states: TopicStates;
-  /** Topics of one member alone (a task's anonymous one) are left out. */
+  /** False for inline topics, which are not synced. */
   readonly isShared: (topic: string) => boolean;
-  /** Judges the stamps of other members; absent: all are believed. */
+  /** Clamps timestamps from other members. If absent, they are accepted unchanged. */
   readonly stamps?: Pick<EventStamps, "hear">;
 }
 
-/** One pass over what a member knows better. */
+/** The progress of one sync with a member. */
 interface Walk {
   /** The number of pages that may still be read. */
   pages: number;
-  /** The other member knows of the recoveries that were known here before; monotonic, ms. */
+  /** The peer has all recoveries that we had before this time, in monotonic ms. */
   knownUntil: number;
 }
 
@@ -62,12 +65,15 @@ export class TopicSync {
   readonly #parts: TopicSyncParts;
   readonly #syncing = new Map<MemberId, Promise<void>>();
   readonly #unreachable = new Set<MemberId>();
-  /** Members know of the recoveries that were known here before these times; monotonic, ms. */
+  /** For each member, the time before which it has all our recoveries, in monotonic ms. */
   readonly #knownUntil = new Map<MemberId, number>();
   readonly #counters = { topic_syncs: 0, topic_syncs_failed: 0, topic_states_merged: 0 };
   #settled: (() => void)[] = [];
   #refreshedAt = Number.NEGATIVE_INFINITY;
-  /** Buckets of the topic that somebody asks for page by page: after a storm each page would take them anew. */
+  /**
+   * Cached bucket checksums of the topic that a peer is paging through, to avoid recomputing them
+   * for every page.
+   */
   #paged: { readonly topic: string; readonly own: readonly string[] } | undefined;
   #closed = false;
 
@@ -75,7 +81,7 @@ export class TopicSync {
     this.#parts = parts;
   }
 
-  /** Starts answering. Call it before RPC accepts connections. */
+  /** Registers the RPC handlers. Call it before RPC accepts connections. */
   open(): void {
     const { rpc } = this.#parts;
     serve(rpc, digestTopics, (_from, { after }) => this.#digests(after));
@@ -92,7 +98,7 @@ export class TopicSync {
     this.#wake();
   }
 
-  /** Resolves when states were taken over from a member, when none can be reached, or after a second. */
+  /** Resolves after the first successful sync, when no member is reachable, or after one second. */
   settled(): Promise<void> {
     if (this.#closed || this.#counters.topic_syncs > 0 || this.#isAlone()) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -105,8 +111,8 @@ export class TopicSync {
   }
 
   /**
-   * Takes over what members that live know better, for a task that is about to start; resolves when that is done
-   * or after a second. Tasks that start together share one refresh.
+   * Fetches newer states from live members before a task starts, for at most one second. Tasks that
+   * start together share one refresh.
    */
   async refresh(): Promise<void> {
     const { clock, membership, random } = this.#parts;
@@ -126,7 +132,7 @@ export class TopicSync {
     this.#refreshedAt = clock.monoMs();
   }
 
-  /** Takes what the member knows better. Never rejects; a failure is made good by the next sync. */
+  /** Fetches the member's newer states. Never rejects, because the next sync repairs a failure. */
   sync(member: MemberId): Promise<void> {
     const running = this.#syncing.get(member);
     if (this.#closed || running !== undefined) return running ?? Promise.resolve();
@@ -135,7 +141,7 @@ export class TopicSync {
     return sync;
   }
 
-  /** Every member knows of the recoveries that were known here before this time; monotonic, ms. */
+  /** Returns the time before which all members have all our recoveries, in monotonic ms. */
   knownUntil(): number {
     const { clock, membership } = this.#parts;
     const { members, localId } = membership.view();
@@ -214,7 +220,7 @@ export class TopicSync {
     if (states.mergeState(topic, state)) {
       this.#counters.topic_states_merged++;
     } else if (state.level !== OK) {
-      // The other member believes that the alert goes on.
+      // The peer still considers the alert firing.
       const since = states.recoveredSince?.(topic, state.id) ?? Number.POSITIVE_INFINITY;
       walk.knownUntil = Math.min(walk.knownUntil, since);
     }
@@ -261,7 +267,7 @@ export class TopicSync {
       return bytes > STATE_PAGE_BYTES;
     });
     if (fits < 0) return { states: wanted, next: "" };
-    // A state that is larger than a page travels alone.
+    // Always send at least one state, even if it exceeds the page size.
     const states = wanted.slice(0, Math.max(1, fits));
     return { states, next: states.length < wanted.length ? cursorOf(states.at(-1)?.id) : "" };
   }
@@ -283,7 +289,10 @@ export class TopicSync {
   }
 }
 
-/** Where a page ended. The ID itself may be empty, the cursor is only at the start. */
+/**
+ * Builds a pagination cursor. The prefix distinguishes an empty event ID from the empty cursor of
+ * the first page.
+ */
 function cursorOf(id = ""): string {
   return `=${id}`;
 }

@@ -1,9 +1,9 @@
 /**
- * The bytes of RPC frames; the only place that knows how payloads are encoded (JSON today).
+ * Encodes and decodes RPC frames and their JSON payloads.
  *
- * Body: `kind u8 · call number u32 · call type u16 · deadline ms u32 · payload`, big-endian. A frame is built with
- * its length prefix in one buffer, so that sending copies once. `done` gives an empty answer to several
- * calls at once (payload: their numbers, u32 each).
+ * The body is `kind u8 · call number u32 · call type u16 · deadline ms u32 · payload`, big-endian.
+ * A frame is built in one buffer together with its length prefix, to avoid a second copy. A `done`
+ * frame is an empty response to several calls. Its payload lists their call numbers as u32.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -11,17 +11,20 @@ import { parseJson } from "#lib/formats/json.ts";
 import { WireError } from "../ports.ts";
 import { FRAME_PREFIX, RPC_FRAMES, writeFrameLength } from "../transport/frame.ts";
 
-/** The number on the wire is the position, from 1. */
+/** The wire number of a kind is its index plus one. */
 const KINDS = ["call", "answer", "refusal", "one-way", "cancel", "ping", "pong", "done"] as const;
 export type RpcFrameKind = (typeof KINDS)[number];
 
 export interface RpcHeader {
   readonly kind: RpcFrameKind;
-  /** Chosen by the caller, unique among its calls in flight; 0 where there is no call. */
+  /**
+   * Call number, unique among the caller's in-flight calls. 0 if the frame does not belong to a
+   * call.
+   */
   readonly call: number;
   /** Call type; 0 for kinds without one. */
   readonly type: number;
-  /** The time that the caller waits for an answer, ms; 0 in frames that are no calls. */
+  /** The caller's timeout. 0 in frames other than calls. */
   readonly deadlineMs: number;
 }
 
@@ -33,17 +36,20 @@ export interface RpcFrame extends RpcHeader {
 export const RPC_HEADER_BYTES = 11;
 const CALL_NUMBER_BYTES = 4;
 
-/** A complete frame, length prefix included. Throws `WireError` when the payload is too large for a frame. */
+/**
+ * A complete frame, length prefix included. Throws `WireError` when the payload is too large for a
+ * frame.
+ */
 export function encodeRpcFrame(header: RpcHeader, payload: string): Uint8Array {
   const out = frameWith(header, Buffer.byteLength(payload));
   if (payload !== "") out.write(payload, FRAME_PREFIX + RPC_HEADER_BYTES);
   return out;
 }
 
-/** Lowest protocol version of a peer that reads `done` frames. */
+/** The first protocol version that supports `done` frames. */
 export const DONE_SINCE_VERSION = 2;
 
-/** A complete frame that answers these calls with nothing. */
+/** Encodes a frame that sends an empty response to all these calls. */
 export function encodeDoneFrame(calls: readonly number[]): Uint8Array {
   const header: RpcHeader = { kind: "done", call: 0, type: 0, deadlineMs: 0 };
   const out = frameWith(header, calls.length * CALL_NUMBER_BYTES);
@@ -52,7 +58,7 @@ export function encodeDoneFrame(calls: readonly number[]): Uint8Array {
   return out;
 }
 
-/** The calls that such a frame answers. Throws `WireError` unless the payload is whole numbers of calls. */
+/** Returns the call numbers in a `done` frame. Throws `WireError` if the length is invalid. */
 export function decodeDoneCalls(payload: Uint8Array): readonly number[] {
   if (payload.length % CALL_NUMBER_BYTES !== 0) {
     throw new WireError(`rpc frame with call numbers of ${payload.length} bytes`);
@@ -75,7 +81,7 @@ function frameWith(header: RpcHeader, payloadBytes: number): Buffer {
   return out;
 }
 
-/** Reads a frame body. Throws `WireError` on anything that is none. */
+/** Decodes a frame body. Throws `WireError` if it is malformed. */
 export function decodeRpcFrame(body: Uint8Array): RpcFrame {
   if (body.length < RPC_HEADER_BYTES) throw new WireError(`rpc frame of ${body.length} bytes`);
   const kind = KINDS[(body[0] ?? 0) - 1];
@@ -90,7 +96,7 @@ export function decodeRpcFrame(body: Uint8Array): RpcFrame {
   };
 }
 
-/** A payload that goes to several members: its text is made once, when it is first asked for. */
+/** A payload for several members. It is encoded lazily and only once. */
 export class EncodedPayload {
   readonly #payload: unknown;
   #text: string | undefined;
@@ -99,17 +105,23 @@ export class EncodedPayload {
     this.#payload = payload;
   }
 
-  /** Throws `WireError` for what JSON cannot say. */
+  /** Throws `WireError` if the payload cannot be encoded as JSON. */
   get text(): string {
     this.#text ??= encodePayload(this.#payload);
     return this.#text;
   }
 }
 
-/** Answers a call with nothing, in no hurry: it leaves with the next frame to that member, or a moment later. */
+/**
+ * Return this from an RPC handler to send an empty response lazily, with the next frame to that
+ * member or on the next tick.
+ */
 export const PATIENT = Symbol("patient");
 
-/** Payload text; bigints are written with all their digits. Throws `WireError` for what JSON cannot say. */
+/**
+ * Encodes a payload as JSON, with bigints at full precision. Throws `WireError` if that is
+ * impossible.
+ */
 export function encodePayload(payload: unknown): string {
   if (payload instanceof EncodedPayload) return payload.text;
   try {
@@ -123,7 +135,7 @@ export function encodePayload(payload: unknown): string {
   }
 }
 
-/** Throws `WireError` unless the bytes are UTF-8 JSON; no bytes mean `null`. */
+/** Throws `WireError` unless the bytes are UTF-8 JSON. An empty payload decodes to `null`. */
 export function decodePayload(payload: Uint8Array, exact: boolean): unknown {
   if (payload.length === 0) return null;
   let text: string;
@@ -150,7 +162,7 @@ function exactNumbers(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? rawJson(String(value)) : value;
 }
 
-/** `JSON.rawJSON` is in the runtime but not yet in the compiler's library. */
+/** Bun supports `JSON.rawJSON`, but TypeScript does not declare it yet. */
 function rawJson(text: string): unknown {
   const raw = (JSON as { rawJSON?: (text: string) => unknown }).rawJSON;
   return raw === undefined ? text : raw(text);

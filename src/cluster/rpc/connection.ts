@@ -1,8 +1,8 @@
 /**
- * One RPC connection: frames in and out, seals, silence.
+ * One RPC connection: framing, encryption and keepalive.
  *
- * A connection knows nothing of members or dialling; `Connections` owns it and is called when something happens. Anything wrong
- * in the bytes ends this connection and nothing else.
+ * Membership and dialling are handled by `Connections`, which owns the connection. A protocol error
+ * closes only this connection.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -26,21 +26,21 @@ import { type OutgoingCall, PendingCalls } from "./pending-calls.ts";
 import { ServedCalls } from "./served-calls.ts";
 import { type ByteSink, WriteQueue } from "./write-queue.ts";
 
-/** The owner of a connection, as the connection calls it. */
+/** Callbacks to the owner of a connection. */
 export interface ConnectionHost {
   readonly clock: Clock;
   callByNumber(number: number): Call | undefined;
-  /** Frames until `greet` was called. Throws `WireError` to turn the peer away. */
+  /** Receives frames until the handshake is complete. Throws `WireError` to reject the peer. */
   onHello(connection: RpcConnection, body: Uint8Array): void;
-  /** Answers a request of a greeted peer; the parsed payload. Throws or rejects to refuse. */
+  /** Handles a parsed request. Throwing or rejecting sends an error response. */
   onCall(connection: RpcConnection, call: Call, payload: unknown): unknown | Promise<unknown>;
-  /** A slot became free: a waiting call may go. */
+  /** Called when there is capacity for another call. */
   onRoom(connection: RpcConnection): void;
-  /** The peer said what its clock says. */
+  /** Called with a new measurement of the peer's clock offset. */
   onClock(connection: RpcConnection, reading: ClockReading): void;
-  /** A sealed frame could not be opened. */
+  /** Called when a frame cannot be decrypted. */
   onBadSeal(connection: RpcConnection, reason: "unknown-key" | "bad-seal"): void;
-  /** Once per connection, after its calls were failed. */
+  /** Called once, after all in-flight calls have been rejected. */
   onClosed(connection: RpcConnection, why: string): void;
   count(counter: string): void;
 }
@@ -60,7 +60,7 @@ export class RpcConnection {
   #seal: FrameSeal | undefined;
   #heardAt: number;
   #pinged = false;
-  /** The last ping: only its own answer shows how long it took. */
+  /** The last ping sent. Only the pong with the same number gives a valid round-trip time. */
   #ping: { readonly number: number; readonly sentAt: number };
   #closed = false;
 
@@ -86,7 +86,7 @@ export class RpcConnection {
     });
   }
 
-  /** The peer's HELLO, once it was accepted by the host. */
+  /** The peer's HELLO. Set when the handshake is complete. */
   get peer(): Hello | undefined {
     return this.#peer;
   }
@@ -95,7 +95,10 @@ export class RpcConnection {
     return this.#seal !== undefined;
   }
 
-  /** The host knows who the peer is. With a seal every further frame, both ways, is sealed. */
+  /**
+   * Marks the handshake as complete. If `seal` is given, all further frames are encrypted in both
+   * directions.
+   */
   greet(peer: Hello, seal: FrameSeal | undefined): void {
     this.#peer = peer;
     this.#seal = seal;
@@ -106,12 +109,12 @@ export class RpcConnection {
     return !this.#closed;
   }
 
-  /** May another call be sent? */
+  /** True if another call can be sent. */
   get hasRoom(): boolean {
     return this.#pending.hasRoom;
   }
 
-  /** No call of ours or the peer's is under way. */
+  /** True if no call is in flight in either direction. */
   get isIdle(): boolean {
     return this.#pending.isEmpty && this.#served.isIdle && this.#writes.isEmpty;
   }
@@ -120,7 +123,9 @@ export class RpcConnection {
     return this.#host.clock.monoMs() - this.#heardAt;
   }
 
-  /** Queues bytes that already are a frame. False when the connection is closed or its queue is full. */
+  /**
+   * Queues an encoded frame. Returns false if the connection is closed or its write queue is full.
+   */
   sendFrame(plain: Uint8Array): boolean {
     this.#served.sendDone();
     if (this.#closed) return false;
@@ -128,19 +133,19 @@ export class RpcConnection {
       this.#host.count("rpc_write_queue_full");
       return false;
     }
-    // Only what is surely queued is sealed: the seal counts frames.
+    // Encrypt only after the capacity check, because each encryption advances the nonce.
     const frame = this.#seal === undefined ? plain : this.#seal.seal(plain);
     if (frame === undefined) return false;
     this.#writes.push(frame);
     return true;
   }
 
-  /** Starts a call; the caller has checked `hasRoom`. */
+  /** Starts a call. The caller must check `hasCapacity` first. */
   sendCall(out: OutgoingCall): void {
     this.#pending.start(out);
   }
 
-  /** False when it could not be queued. */
+  /** Returns false if the message could not be queued. */
   sendOneWay(call: Call, payload: string): boolean {
     return this.sendFrame(
       encodeRpcFrame({ kind: "one-way", call: 0, type: call.number, deadlineMs: 0 }, payload),
@@ -162,12 +167,15 @@ export class RpcConnection {
     }
   }
 
-  /** The kernel takes bytes again. */
+  /** Called when the socket is writable again. */
   drained(): void {
     this.#writes.drained();
   }
 
-  /** Called every tick. `slept`: this process itself was away, so silence proves nothing. */
+  /**
+   * Sends keepalives and detects timeouts. `slept` is true if this process was paused, in which
+   * case the peer's silence is ignored.
+   */
   tick(slept: boolean): void {
     if (this.#closed) return;
     if (slept) this.#heardAt = this.#host.clock.monoMs();
@@ -186,7 +194,7 @@ export class RpcConnection {
     }
   }
 
-  /** Fails the calls in flight and informs the host; does nothing when it is called again. */
+  /** Closes the connection and rejects all in-flight calls. Idempotent. */
   close(why: string): void {
     if (this.#closed) return;
     this.#served.sendDone();
@@ -250,7 +258,7 @@ export class RpcConnection {
     this.sendFrame(encodeRpcFrame({ kind: "ping", call: number, type: 0, deadlineMs: 0 }, ""));
   }
 
-  /** Says what our wall clock says, ms since 1970; released members say and read nothing here. */
+  /** The pong carries our wall clock in Unix ms. Older releases neither send nor read it. */
   #sendPong(call: number): void {
     const nowMs = encodePayload(this.#host.clock.now().ms);
     this.sendFrame(encodeRpcFrame({ kind: "pong", call, type: 0, deadlineMs: 0 }, nowMs));
@@ -263,10 +271,13 @@ export class RpcConnection {
   }
 }
 
-/** The payload of an answer that is `null`. */
+/** An empty payload, which decodes to `null`. */
 const NOTHING = new Uint8Array();
 
-/** A handshake or an alert of TLS; no frame of ours may begin like that before the peer is trusted. */
+/**
+ * True if the chunk starts with a TLS handshake or alert record. A valid HELLO frame never starts
+ * with these bytes.
+ */
 function isTlsRecord(chunk: Uint8Array): boolean {
   return (chunk[0] === 0x15 || chunk[0] === 0x16) && chunk[1] === 3;
 }

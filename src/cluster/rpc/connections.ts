@@ -1,7 +1,8 @@
 /**
- * Every open connection of this member, greeted or not: accepting, dialling, and who the other side is.
+ * Accepts and dials RPC connections, runs their handshakes, and tracks all that are open.
  *
- * The links decide what a greeted connection is used for; one that was dialled for a single call, to join, ends with it.
+ * After the handshake, a connection is passed to the peer pool. A one-off connection for a join
+ * call is closed when that call ends.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -23,7 +24,7 @@ import { RpcError } from "./rpc-error.ts";
 import { CLOSED_BY_PEER, type Listening, type RpcSockets } from "./sockets.ts";
 import type { ByteSink } from "./write-queue.ts";
 
-/** The links, as their connections call them. */
+/** Dependencies and callbacks provided by the peer pool. */
 export interface ConnectionsHost {
   readonly clock: Clock;
   readonly random: Random;
@@ -36,13 +37,13 @@ export interface ConnectionsHost {
   onRemoved(by: MemberId): void;
   callByNumber(number: number): Call | undefined;
   answer(from: MemberId, call: Call, payload: unknown): unknown | Promise<unknown>;
-  /** The connection may be used for calls from now on. */
+  /** Called when the handshake is complete and the connection can carry calls. */
   greeted(connection: RpcConnection, hello: Hello): void;
-  /** Another call fits into one of the member's connections. */
+  /** Called when a connection to the member has capacity for another call. */
   onRoom(member: MemberId): void;
-  /** A member said what its clock says. */
+  /** Called with a new measurement of a member's clock offset. */
   clockRead(member: MemberId, reading: ClockReading): void;
-  /** A connection of this member, or one dialled to it, is gone. */
+  /** Called when an inbound or outbound connection to the member has closed. */
   closed(connection: RpcConnection, member: MemberId): void;
   count(counter: string): void;
 }
@@ -85,17 +86,23 @@ export class Connections {
     return this.#host.sockets.listen(bind, (sink) => this.#accept(sink));
   }
 
-  /** Connects to a member and says HELLO; `greeted` or `closed` follows. Rejects with `RpcError`. */
+  /**
+   * Connects to a member and starts the handshake, which ends in `onEstablished` or `onClosed`.
+   * Rejects with `RpcError`.
+   */
   dial(member: MemberId, address: string): Promise<RpcConnection> {
     return this.#dial(address, { kind: "link", member });
   }
 
-  /** Makes one call to whoever is there, which may be in no cluster or another one; its promise is `out`'s. */
+  /**
+   * Opens a one-off connection for a single call to a member of any cluster. The result is
+   * delivered through `out`.
+   */
   dialForCall(address: string, out: OutgoingCall): Promise<RpcConnection> {
     return this.#dial(address, { kind: "join", out });
   }
 
-  /** Connections that may not go on as they were agreed are closed and made anew. */
+  /** Replaces the keys, and closes connections whose negotiated encryption is no longer allowed. */
   setKeys(keys: readonly Uint8Array[], acceptPlain: boolean): void {
     this.#ring.set(keys, acceptPlain);
     for (const connection of [...this.#open.keys()]) {
@@ -112,7 +119,7 @@ export class Connections {
     return this.#ring.report(this.#host.clock.monoMs());
   }
 
-  /** `slept`: this process itself was away. */
+  /** `slept` is true if this process was paused since the last tick. */
   tick(slept: boolean): void {
     for (const connection of [...this.#open.keys()]) connection.tick(slept);
   }
@@ -163,7 +170,7 @@ export class Connections {
     this.#open.set(connection, { purpose, greeting, cancelTimer });
   }
 
-  /** A frame of a peer that is not greeted yet. */
+  /** Handles a frame received before the handshake is complete. */
   #greet(connection: RpcConnection, body: Uint8Array): void {
     const state = this.#open.get(connection);
     const hello = state?.greeting.take(body);

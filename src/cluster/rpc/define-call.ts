@@ -1,21 +1,21 @@
 /**
- * An RPC call: number and name on the wire, and the one place where its payloads are checked.
+ * Defines an RPC call: its wire number, its name and the validation of its payloads.
  *
- * A call is one file in `cluster/calls/` that calls `defineCall`, plus a line in `cluster/calls/registry.ts`. Payloads are
- * plain JSON-able data, so encoding needs no code; reading does, because they come from elsewhere.
+ * Each call has a file in `cluster/calls/` and an entry in `cluster/calls/registry.ts`. Payloads
+ * are plain JSON data, so they need no encoder, but incoming payloads must be validated.
  */
 
 import { WireError } from "../ports.ts";
 
 export interface Call<Request = unknown, Answer = unknown> {
-  /** 1 … 65535; never changed, never used again. */
+  /** Wire number from 1 to 65535. It must never change or be reused. */
   readonly number: number;
   readonly name: string;
-  /** May be called by and on a member that shares no cluster with us yet. */
+  /** True if the call is allowed between members of different clusters. */
   readonly joining: boolean;
-  /** Numbers beyond 2^53 inside keep every digit (read as bigint); costs a slower parse. */
+  /** True to parse integers beyond 2^53 as bigint, at the cost of slower parsing. */
   readonly exact: boolean;
-  /** Both throw `WireError` when the shape is wrong. */
+  /** Both parsers throw `WireError` for a malformed payload. */
   parseRequest(input: unknown): Request;
   parseAnswer(input: unknown): Answer;
 }
@@ -35,7 +35,10 @@ export function defineCall<Request, Answer>(
   return { joining: false, exact: false, ...spec };
 }
 
-/** Readers of the parts of a payload. `what` names the part in the error. */
+/**
+ * The `wire…` functions validate one value of a payload. `what` names the value in the error
+ * message.
+ */
 export function wireRecord(input: unknown, what: string): Readonly<Record<string, unknown>> {
   if (typeof input !== "object" || input === null || Array.isArray(input)) {
     throw new WireError(`${what}: an object expected`);
@@ -43,7 +46,7 @@ export function wireRecord(input: unknown, what: string): Readonly<Record<string
   return input as Readonly<Record<string, unknown>>;
 }
 
-/** At most `max` items; more is the sender's fault. */
+/** Accepts an array of at most `max` items. */
 export function wireList(input: unknown, what: string, max: number): readonly unknown[] {
   if (!Array.isArray(input)) throw new WireError(`${what}: a list expected`);
   if (input.length > max) throw new WireError(`${what}: ${input.length} items, at most ${max}`);
@@ -55,7 +58,7 @@ export function wireText(input: unknown, what: string): string {
   return input;
 }
 
-/** A whole number in [0, 2^53). */
+/** Accepts a non-negative safe integer. */
 export function wireCount(input: unknown, what: string): number {
   if (typeof input !== "number" || !Number.isSafeInteger(input) || input < 0) {
     throw new WireError(`${what}: a whole number expected`);
@@ -63,7 +66,7 @@ export function wireCount(input: unknown, what: string): number {
   return input;
 }
 
-/** Any finite number. */
+/** Accepts any finite number. */
 export function wireNumber(input: unknown, what: string): number {
   return typeof input === "number" && Number.isFinite(input) ? input : wireCount(input, what);
 }
@@ -73,7 +76,7 @@ export function wireFlag(input: unknown, what: string): boolean {
   return input;
 }
 
-/** For calls whose answer or request carries nothing. */
+/** Parser for an empty request or response. */
 export function wireNothing(): null {
   return null;
 }

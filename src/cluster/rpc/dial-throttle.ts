@@ -1,8 +1,9 @@
 /**
- * Members met a moment ago, which are not dialled yet without need.
+ * Delays dialling newly discovered members during a burst of joins.
  *
- * When many join at once, everybody dialling everybody meets them in the midst of it, and what is said on a new
- * connection would be said again for every further member: so they are dialled when no more come, one after the other.
+ * Each new connection triggers a sync, which would have to be repeated for every member that joins
+ * afterwards. New members are therefore dialled one at a time once the burst is over, unless a call
+ * needs the connection sooner.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -20,11 +21,11 @@ export class Newcomers {
   readonly #onReady: () => void;
   readonly #waiting = new Set<MemberId>();
   #waitingSince = 0;
-  /** When somebody new was last met. */
+  /** When the last new member was discovered. */
   #metAt = Number.NEGATIVE_INFINITY;
   #cancel: Cancel = () => {};
 
-  /** `onReady`: one of them may be dialled now, and is none any more. */
+  /** `onReady` is called each time a member is released for dialling. */
   constructor(clock: Clock, onReady: () => void) {
     this.#clock = clock;
     this.#onReady = onReady;
@@ -38,7 +39,7 @@ export class Newcomers {
     this.#waiting.delete(member);
   }
 
-  /** Members never seen before; a few that come in quiet times are no newcomers. */
+  /** Registers newly discovered members. A small number outside of a burst is not delayed. */
   meet(fresh: readonly MemberId[]): void {
     if (fresh.length === 0) return;
     const now = this.#clock.monoMs();

@@ -1,9 +1,10 @@
 /**
- * Sealed frames of one RPC connection: `length u32 · key hint u8 · AES-256-GCM of the plain body`.
+ * Encrypts the frames of one RPC connection as `length u32 · key hint u8 · AES-256-GCM of the
+ * body`.
  *
- * The nonce is the number of the frame in its direction, so frames can neither be repeated, left out nor swapped. The
- * hint names the configured key whose derivation seals the frame: a rotation changes keys while the connection
- * lives. The associated data is the hint and the cluster ID.
+ * The nonce is a per-direction frame counter, so frames cannot be replayed, dropped or reordered.
+ * The hint identifies the configured key, which allows key rotation on an open connection. The
+ * associated data is the hint followed by the cluster ID.
  */
 
 import { type Crypto, SEAL_BYTES } from "../swim/packets/crypto.ts";
@@ -11,14 +12,14 @@ import type { KeyRing } from "../swim/packets/key-ring.ts";
 import { encodeFrame, FRAME_PREFIX } from "../transport/frame.ts";
 import type { Channels } from "../transport/handshake.ts";
 
-/** Bytes a seal adds to a body. */
+/** Bytes that encryption adds to a frame body. */
 export const FRAME_SEAL_BYTES = 1 + SEAL_BYTES;
 
 export interface FrameSealOptions {
   readonly crypto: Crypto;
   readonly ring: KeyRing;
   readonly channels: Channels;
-  /** Empty for joining. */
+  /** Empty on join connections. */
   readonly clusterId: string;
   /** Monotonic milliseconds. */
   readonly now: () => number;
@@ -26,7 +27,7 @@ export interface FrameSealOptions {
 
 export class FrameSeal {
   readonly #options: FrameSealOptions;
-  /** The hint's place, then the cluster ID. */
+  /** Associated data: one byte for the key hint, then the cluster ID. */
   readonly #aad: Uint8Array;
   #sent = 0;
   #received = 0;
@@ -38,7 +39,7 @@ export class FrameSeal {
     this.#aad.set(id, 1);
   }
 
-  /** Takes and gives a frame with its length in front. Undefined when there is no key any more. */
+  /** Encrypts a length-prefixed frame. Returns `undefined` if no key is configured any more. */
   seal(frame: Uint8Array): Uint8Array | undefined {
     const { crypto, ring, channels } = this.#options;
     const key = ring.first;
@@ -53,7 +54,7 @@ export class FrameSeal {
     return encodeFrame(body);
   }
 
-  /** The plain body of the next frame. After a refusal the connection is of no use any more. */
+  /** Decrypts the next frame body. After a failure, the connection must be closed. */
   open(body: Uint8Array): Uint8Array | "unknown-key" | "bad-seal" {
     const { crypto, ring, channels, now } = this.#options;
     const hint = body[0] ?? 0;

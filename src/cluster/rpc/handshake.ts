@@ -1,9 +1,10 @@
 /**
- * The opening of one RPC connection: who the peer is, and with keys the proof of it, before anything else is read.
+ * The handshake of an RPC connection. It identifies the peer and, if keys are configured,
+ * authenticates it.
  *
- * Order of checks: cluster, version and identity of the HELLO cost nothing; then the proof; only then is what the
- * HELLO says acted on. A member with keys never answers a stranger; one without keys answers with its HELLO, so that
- * the other side can show its operator what is missing.
+ * The cheap checks of cluster, version and identity run first, then the proof is verified, and only
+ * then is the HELLO acted on. A member with keys does not reply to a peer without them. A member
+ * without keys replies with its HELLO, so that the peer can report the mismatch to its operator.
  */
 
 import { type MemberId, WireError } from "../ports.ts";
@@ -31,7 +32,7 @@ import {
 import type { RpcConnection } from "./connection.ts";
 import { FrameSeal } from "./frame-seal.ts";
 
-/** Values that all greetings of a member share. */
+/** Dependencies shared by all handshakes of a member. */
 export interface GreetingHost {
   readonly crypto: Crypto;
   readonly ring: KeyRing;
@@ -49,7 +50,7 @@ export interface GreetingHost {
 
 type Purpose = "rpc" | "join";
 
-/** For the operator at the dialling end. */
+/** Error messages for the operator of the dialling member. */
 const REFUSALS: Readonly<Record<GreetingRefusal, string>> = {
   "plain-with-keys": "it has no [cluster] encryption-keys, this member has",
   "sealed-without-keys": "it has [cluster] encryption-keys, this member has none",
@@ -60,9 +61,9 @@ const REFUSALS: Readonly<Record<GreetingRefusal, string>> = {
 export class PeerGreeting {
   readonly #host: GreetingHost;
   readonly #connection: RpcConnection;
-  /** The purpose for which we dialled; undefined: the peer dialled. */
+  /** The purpose of an outbound connection. `undefined` for an inbound one. */
   readonly #dialledFor: Purpose | undefined;
-  /** Whom we dialled, when we know. */
+  /** The expected peer of an outbound connection, if known. */
   readonly #member: MemberId | undefined;
   #dialled: DialledGreeting | undefined;
   #accepted: AcceptedGreeting | undefined;
@@ -80,14 +81,17 @@ export class PeerGreeting {
     this.#member = dialled?.member;
   }
 
-  /** The dialler speaks first. */
+  /** Sends the first HELLO. Called on the dialling side only. */
   start(): void {
     const purpose = this.#dialledFor ?? "rpc";
     this.#dialled = new DialledGreeting(this.#options(purpose), this.#hello(purpose, false));
     this.#connection.sendFrame(encodeFrame(this.#dialled.hello));
   }
 
-  /** A frame of the peer: its HELLO when the connection may be used now. Throws `WireError` to turn it away. */
+  /**
+   * Handles a handshake frame, and returns the peer's HELLO once the handshake is complete. Throws
+   * `WireError` to reject the peer.
+   */
   take(body: Uint8Array): Hello | undefined {
     if (this.#accepted !== undefined) return this.#prove(this.#accepted, body);
     const hello = decodeHello(body);
@@ -96,7 +100,7 @@ export class PeerGreeting {
       : this.#meet(this.#dialled, hello, body);
   }
 
-  /** Advice for the operator when the peer closed without a word. */
+  /** The error message to use if the peer closes the connection during the handshake. */
   get silence(): string {
     return this.#host.ring.sealing
       ? "it closed the connection while greeting: it may hold no common key ([cluster] encryption-keys)"
@@ -189,7 +193,7 @@ export class PeerGreeting {
     };
   }
 
-  /** Throws `WireError`, which closes the connection, unless the peer may talk to us. */
+  /** Validates the peer's HELLO. Throws `WireError`, which closes the connection. */
   #check(hello: Hello, purpose: Purpose): void {
     const { count } = this.#host;
     if (hello.purpose !== purpose) {
@@ -199,13 +203,15 @@ export class PeerGreeting {
     const ours = { versionMin: PROTOCOL_MIN, versionMax: PROTOCOL_MAX };
     if (commonVersion(hello, ours) === undefined) {
       count("rpc_version_mismatch");
-      // Strangers get the HELLO, too, so that the other side's operator reads of versions and not of a silence.
+      // Send our HELLO anyway, so that the peer reports a version mismatch instead of a closed
+      // connection.
       if (this.#dialledFor === undefined) {
         this.#connection.sendFrame(encodeFrame(encodeHello(this.#hello(purpose, false))));
       }
       throw new WireError(`protocol ${hello.versionMin} to ${hello.versionMax} is not spoken`);
     }
-    // A member that joins may have dialled itself: the answer to its offer says so.
+    // A join connection may reach this same member. The response to the join offer reports that
+    // case.
     if (purpose === "rpc" && hello.memberId === this.#host.localId()) {
       count("rpc_own_identity");
       throw new WireError("the peer claims our own member ID");

@@ -1,56 +1,79 @@
-/** Bounds and waits of member-to-member calls, with units and reasons. */
+/** Limits and timeouts of RPC between members. */
 
 import { BEAT_MS } from "../limits.ts";
 
-/** Calls in flight per direction and connection; more wait at the caller, and a peer that sends more is refused. */
+/**
+ * Maximum in-flight calls per connection and direction. The caller queues further calls, and the
+ * callee rejects them.
+ */
 export const IN_FLIGHT_MAX = 256;
-/** Calls and notices waiting at the caller for a connection or a free slot, per member; more are refused. */
+/** Maximum queued calls and one-way messages per member. Further ones are rejected. */
 export const WAITING_MAX = 4096;
-/** Bytes waiting for the kernel per connection; a frame that would exceed it is refused. Two largest frames. */
+/**
+ * Maximum buffered bytes per connection, enough for two frames of maximum size. Further frames are
+ * rejected.
+ */
 export const WRITE_QUEUE_MAX = 64 * 1024 * 1024;
-/** So many answers that nobody waits for leave by themselves; fewer with another frame, or at the next tick. */
+/**
+ * Delayed empty responses are batched. The batch is sent at this size, with the next frame, or on
+ * the next tick.
+ */
 export const PATIENT_MAX = 4;
-/** Small frames are joined into writes of up to this size. */
+/** Small frames are coalesced into writes of up to this many bytes. */
 export const WRITE_JOIN_MAX = 256 * 1024;
-/** Connections accepted at once; further ones are closed. */
+/** Maximum open connections. Further inbound connections are closed. */
 export const ACCEPTED_MAX = 2048;
-/** Deadlines on the wire are capped here, so that a forgotten call cannot hold its slot for ever. */
+/** Upper bound for call timeouts, so that an abandoned call cannot occupy its slot forever. */
 export const DEADLINE_MAX_MS = 10 * 60 * 1000;
 
 /** The longest time that a peer may take to send HELLO. */
 export const HELLO_TIMEOUT_MS = 5000;
-/** Bound of one connect. */
 export const CONNECT_TIMEOUT_MS = 2000;
-/** The other side is asked when it was silent for so long. */
+/** A keepalive ping is sent when nothing has been received for this long. */
 export const PING_AFTER_MS = 1000;
-/** The peer's clock is read at least so often, by a ping where calls leave no silence. */
+/** Maximum interval between pings on a busy connection, to keep the clock offset up to date. */
 export const CLOCK_AFTER_MS = 30_000;
 /**
- * The connection is lost when the other side was silent for so long. Short, because redialling after a cut heals sooner than
- * TCP's own retransmission, which doubles its wait each time.
+ * A connection is closed when nothing has been received for this long. The timeout is short because
+ * redialling recovers from a partition faster than TCP's exponential retransmission backoff.
  */
 export const SILENCE_MAX_MS = 4000;
-/** Period of the tick that looks for silence. A tick late by more than the same again means that *we* slept. */
+/**
+ * Interval of the keepalive check. A tick that is late by more than one interval means that this
+ * process was paused.
+ */
 export const TICK_MS = BEAT_MS;
-/** A connection that lost its place (the other one of a pair survived) is closed after its calls ended, at most this. */
+/**
+ * If two members dial each other, the redundant connection is closed once it is idle, or at the
+ * latest after this time.
+ */
 export const DRAIN_MAX_MS = 10_000;
-/** … and at least after this, so that what the peer sent meanwhile is still read. */
+/**
+ * A redundant connection stays open for at least this long, to read frames that are still in
+ * transit.
+ */
 export const DRAIN_MIN_MS = 1000;
 
-/** As many new members are dialled at once when none came shortly before. */
+/** Up to this many new members are dialled without delay, unless others have just joined. */
 export const MEET_AT_ONCE = 4;
-/** More are dialled when no further one came for this long … */
+/** A burst of joins is over when no new member has appeared for this long. */
 export const MEET_QUIET_MS = 300;
-/** … and this for each that waits already: where many join, and share cores, they come with longer pauses … */
+/**
+ * Added to the quiet period for each waiting member, because large groups that share CPUs join with
+ * longer gaps.
+ */
 export const MEET_QUIET_EACH_MS = 25;
-/** … and at most this long after the first; sooner when a call needs the connection … */
+/** Maximum delay before the members of a burst are dialled. */
 export const MEET_MAX_MS = 5000;
-/** … and one after the other, this far apart: each has much to say to a new one. */
+/** Interval between dials after a burst, because each new connection starts several syncs. */
 export const MEET_PACE_MS = 25;
-/** After a loss: first redial, and the second one which makes two refusals proof that the process is gone. */
+/**
+ * Delays of the first two redials after a lost connection. If both are refused, the process is
+ * known to be gone.
+ */
 export const REDIAL_FIRST_MS = 10;
 export const REDIAL_SECOND_MS = 100;
-/** Then doubling from here … */
+/** Initial delay of the exponential backoff for further redials. */
 export const REDIAL_START_MS = 250;
-/** … to here, with ± 30 % jitter. */
+/** Maximum redial delay, before a jitter of ±30% is applied. */
 export const REDIAL_MAX_MS = 5000;

@@ -1,11 +1,13 @@
 /**
- * Calls between members over one TCP connection per pair; implements the `Rpc` port.
+ * Implements the `Rpc` port with one TCP connection per pair of members.
  *
- * The member with the smaller ID keeps a connection to every member of the view; the other one dials only when it has
- * something to send, or to find out, after a loss, whether the process is still there. When both dialled, the
- * connection of the smaller ID survives and the other is drained. Two refused dials 100 ms apart are reported as
- * `refused`: only a process that is gone (or a host that is set to refuse) causes that, silence never does.
- * Addresses come from the membership view and are resolved at every dial.
+ * The member with the smaller ID keeps the connection open. The other member dials only when it has
+ * something to send, or to check after a lost connection whether the process is still running. If
+ * both dial, the smaller ID's connection is kept and the other is drained.
+ *
+ * Two refused dials 100 ms apart are reported as `refused`. Unlike a timeout, that shows that the
+ * process is gone, unless a firewall rejects the connection. Addresses come from the membership
+ * view and are resolved on every dial.
  */
 
 import { bindError } from "#lib/bind-error.ts";
@@ -29,27 +31,30 @@ import { RpcError } from "./rpc-error.ts";
 import { type Listening, type RpcSockets, systemSockets } from "./sockets.ts";
 import { type RpcTls, tlsSockets } from "./tls-sockets.ts";
 
-/** The membership, as far as links need it; a view may change at any time. */
+/** The part of the membership that the pool needs. The view may change at any time. */
 export interface LinkMembership {
   view(): ClusterView;
   onChange(listener: (view: ClusterView) => void): void;
 }
 
 export interface RpcLinksOptions {
-  /** Where to listen. Port 0 picks one; see `port`. */
+  /** The listen address. Port 0 picks a free port, which `port` then returns. */
   readonly bind: { readonly host: string; readonly port: number };
   /** Boot number of this process. */
   readonly boot: bigint;
   /** All calls this build knows. */
   readonly calls: readonly Call[];
-  /** Was this member removed from our cluster? Then it is informed of that and turned away. */
+  /**
+   * True if the member was removed from this cluster. Its handshake is then rejected with that
+   * reason.
+   */
   readonly isRemoved?: (member: MemberId) => boolean;
-  /** Another member says that we were removed from the cluster. */
+  /** Called when another member reports that this member was removed. */
   readonly onRemoved?: (by: MemberId) => void;
-  /** Default: the system's, with TLS when `tls` is given. */
+  /** Defaults to system sockets, with TLS if `tls` is set. */
   readonly sockets?: RpcSockets;
   readonly tls?: RpcTls;
-  /** `[cluster] encryption-keys`; none: everything is plain. */
+  /** `[cluster] encryption-keys`. Without keys, frames are not encrypted. */
   readonly encryptionKeys?: readonly Uint8Array[];
   readonly acceptPlain?: boolean;
 }
@@ -97,8 +102,9 @@ export class RpcLinks implements Rpc {
   }
 
   /**
-   * Listens and starts dialling. The membership is given here and not to the constructor, because it needs an `Rpc`
-   * itself. Throws when the address cannot be bound, unless `onUnbound` takes the error: then nobody can call us.
+   * Starts listening and dialling. The membership is passed here because it depends on `Rpc`
+   * itself. Throws if the address cannot be bound, unless `onUnbound` is given, in which case the
+   * pool runs without a listener.
    */
   open(membership: LinkMembership, onUnbound?: (error: Error) => void): void {
     this.#membership = membership;
@@ -129,7 +135,9 @@ export class RpcLinks implements Rpc {
     });
   }
 
-  /** Closes the listener and every connection; calls in flight fail with reason `lost` or `closed`. */
+  /**
+   * Closes the listener and every connection; calls in flight fail with reason `lost` or `closed`.
+   */
   async close(): Promise<void> {
     this.#closed = true;
     for (const link of this.#links.values()) link.close();
@@ -187,12 +195,15 @@ export class RpcLinks implements Rpc {
     this.#listeners.push(listener);
   }
 
-  /** Members that are connected say what their clocks say, every second or so; released ones do not. */
+  /**
+   * Registers a listener for clock offset measurements, which arrive about once a second per idle
+   * peer. Older releases send none.
+   */
   onClock(listener: ClockListener): void {
     this.#clockListeners.push(listener);
   }
 
-  /** Live reload. Connections that may not go on as they were agreed are closed and made anew. */
+  /** Replaces the keys, and closes connections whose negotiated encryption is no longer allowed. */
   setKeys(keys: readonly Uint8Array[], acceptPlain: boolean): void {
     this.#connections.setKeys(keys, acceptPlain);
   }
@@ -208,7 +219,7 @@ export class RpcLinks implements Rpc {
     return { ...this.#counters, rpc_connections: this.#connections.size, rpc_links_up: up };
   }
 
-  /** Bound calls only; runs `act` and turns what it throws into a rejection. */
+  /** Runs `act`, and passes any exception to `reject`. Also rejects if the pool is closed. */
   #attempt(reject: (error: unknown) => void, act: () => void): void {
     try {
       if (this.#closed) throw new RpcError("closed", "shutting down");
@@ -259,7 +270,7 @@ export class RpcLinks implements Rpc {
     return link;
   }
 
-  /** Notes who is new, before links are made to them. */
+  /** Passes new members to the dial throttle. Must run before their peers are created. */
   #meet(): void {
     if (this.#closed) return;
     const { localId, members } = this.#view();
@@ -268,7 +279,10 @@ export class RpcLinks implements Rpc {
     this.#newcomers.meet(members.map(({ id }) => id).filter(isNew));
   }
 
-  /** Adjusts links to the view: members are dialled unless they are new, those that are no more are let go. */
+  /**
+   * Reconciles the peers with the view: dials members that are not throttled, and drops removed
+   * members.
+   */
   #follow(): void {
     if (this.#closed) return;
     const view = this.#view();
@@ -282,7 +296,7 @@ export class RpcLinks implements Rpc {
     }
     for (const [id, link] of this.#links) {
       if (present.has(id)) continue;
-      // Closed while it is known here, so that a connection that worked is reported as lost: the member may come back.
+      // Close the peer before deleting it, so that listeners see its connection as lost.
       link.close();
       this.#links.delete(id);
       this.#newcomers.delete(id);
@@ -340,7 +354,7 @@ export class RpcLinks implements Rpc {
 
   #greeted(connection: RpcConnection, hello: Hello): void {
     const { memberId } = hello;
-    // The cluster may know a member that dials us before we do.
+    // A new member may connect before gossip has added it to our view.
     const link =
       this.#links.get(memberId) ?? (connection.dialled ? undefined : this.#newLink(memberId));
     link?.adopt(connection, hello);

@@ -1,9 +1,10 @@
 /**
- * The link to one member: which connection carries its calls, what waits for one, when to dial again.
+ * The RPC state for one member: its primary connection, queued calls and redial backoff.
  *
- * States: up (a primary connection), or down with or without a dial under way. A link is `wanted` when this side
- * must keep it up; an unwanted one dials when something is to be sent, and twice after every loss, to learn whether
- * the process is gone. Back-off grows from 250 ms to 5 s with jitter and starts anew when the member turns alive.
+ * A peer is `wanted` if this side is responsible for keeping it connected. Otherwise it is dialled
+ * only when there is something to send, and twice after a lost connection to detect whether the
+ * process is gone. The backoff grows from 250 ms to 5 s with jitter, and resets when the member
+ * becomes alive.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -30,11 +31,14 @@ import { RpcError } from "./rpc-error.ts";
 export interface LinkHost {
   readonly clock: Clock;
   readonly random: Random;
-  /** Opens a connection to the member; it is handed back through `Link.adopt` once greeted. Rejects `RpcError`. */
+  /**
+   * Opens a connection, which is passed to `Peer.adopt` after the handshake. Rejects with
+   * `RpcError`.
+   */
   dial(member: MemberId): Promise<RpcConnection>;
   emit(member: MemberId, state: "up" | "lost" | "refused"): void;
   count(counter: string): void;
-  /** Is our own ID smaller than that one? */
+  /** True if the local member ID sorts before the given one. */
   isSmaller(member: MemberId): boolean;
 }
 
@@ -42,7 +46,7 @@ type Waiting =
   | { readonly kind: "call"; readonly out: OutgoingCall; readonly until: number }
   | { readonly kind: "one-way"; readonly call: Call; readonly payload: string };
 
-/** An older connection that was silent for longer gives way to a new one. */
+/** A connection that has been silent for longer than this is replaced by a new one. */
 const STALE_AFTER_MS = PING_AFTER_MS + 2 * TICK_MS;
 const REFUSALS_FOR_PROOF = 2;
 
@@ -54,7 +58,7 @@ export class Link {
   #waiting: Waiting[] = [];
   #wanted = false;
   #status: MemberStatus | undefined;
-  /** A dial is under way: connecting, or waiting for the peer's HELLO. */
+  /** True while connecting or waiting for the peer's HELLO. */
   #dialling = false;
   #greeting: RpcConnection | undefined;
   #dials = 0;
@@ -73,7 +77,10 @@ export class Link {
     return this.#primary !== undefined;
   }
 
-  /** Keep it connected from this side? A member turning alive is dialled at once. */
+  /**
+   * Sets whether this side keeps the peer connected. A member that has just become alive is dialled
+   * immediately.
+   */
   setWanted(wanted: boolean, status: MemberStatus): void {
     const revived = status === "alive" && this.#status !== "alive";
     this.#wanted = wanted;
@@ -111,7 +118,7 @@ export class Link {
     return true;
   }
 
-  /** Sends what waits, as far as there is room. */
+  /** Sends queued calls until the connection is at capacity. */
   pump(): void {
     const primary = this.#primary;
     if (primary === undefined) return;
@@ -125,7 +132,10 @@ export class Link {
     if (sent > 0) this.#waiting.splice(0, sent);
   }
 
-  /** A greeted connection of this member, dialled by either side; decides which one survives. */
+  /**
+   * Takes an established inbound or outbound connection. If one already exists, decides which to
+   * keep.
+   */
   adopt(connection: RpcConnection, hello: Hello): void {
     if (this.#greeting === connection) {
       this.#greeting = undefined;
@@ -190,7 +200,7 @@ export class Link {
     }
   }
 
-  /** Closes a good connection that is not needed. */
+  /** Closes a healthy connection that is no longer needed. */
   #letGo(connection: RpcConnection, why: string): void {
     this.#host.count("rpc_connections_let_go");
     connection.close(why);
@@ -261,7 +271,10 @@ export class Link {
     );
   }
 
-  /** The TCP connection stands; the peer's HELLO is awaited, unless it was quicker than this promise. */
+  /**
+   * Called when the TCP connection is open. The handshake may already have finished or failed by
+   * now.
+   */
   #connected(connection: RpcConnection): void {
     if (this.#closed) {
       connection.close("the link was closed");

@@ -1,4 +1,4 @@
-/** Calls of ours that the peer has not answered yet; each ends with its answer, its time, or the connection. */
+/** Tracks outgoing calls until they get a response, time out, or lose their connection. */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -16,7 +16,7 @@ export interface OutgoingCall {
 }
 
 interface InFlight extends Pick<OutgoingCall, "call" | "resolve" | "reject"> {
-  /** When it is given up, monotonic ms. */
+  /** Deadline in monotonic ms. */
   readonly until: number;
 }
 
@@ -24,7 +24,7 @@ export interface PendingCallsHost {
   readonly clock: Clock;
   /** False when the frame could not be queued. */
   send(frame: Uint8Array): boolean;
-  /** A call ended: another one may go. */
+  /** Called when a call has ended, which frees capacity for another. */
   onRoom(): void;
   count(counter: string): void;
 }
@@ -33,7 +33,7 @@ export class PendingCalls {
   readonly #host: PendingCallsHost;
   readonly #inFlight = new Map<number, InFlight>();
   #nextCall = 1;
-  /** When calls are looked at next, monotonic ms; not later than the first is to be given up. */
+  /** When the timeout timer fires next, in monotonic ms. Never later than the earliest deadline. */
   #lookAt = Number.POSITIVE_INFINITY;
   #cancelLook: Cancel = () => {};
 
@@ -49,7 +49,7 @@ export class PendingCalls {
     return this.#inFlight.size < IN_FLIGHT_MAX;
   }
 
-  /** The caller has checked `hasRoom`. */
+  /** The caller must check `hasCapacity` first. */
   start({ call, payload, timeoutMs, resolve, reject }: OutgoingCall): void {
     const number = this.#takeNumber();
     const deadlineMs = Math.min(Math.max(1, Math.ceil(timeoutMs)), DEADLINE_MAX_MS);
@@ -70,7 +70,7 @@ export class PendingCalls {
     this.#lookBy(until);
   }
 
-  /** The peer's answer to a call. */
+  /** Completes a call with the peer's response. */
   settle(number: number, kind: "answer" | "refusal", answer: Uint8Array): void {
     const waiting = this.#inFlight.get(number);
     if (waiting === undefined) {
@@ -90,7 +90,7 @@ export class PendingCalls {
     this.#host.onRoom();
   }
 
-  /** The connection is gone. */
+  /** Rejects all in-flight calls because the connection has closed. */
   fail(why: string): void {
     const failed = [...this.#inFlight.values()];
     this.#inFlight.clear();
@@ -100,7 +100,10 @@ export class PendingCalls {
     }
   }
 
-  /** One timer serves all calls, and stays when they are answered: nearly all are, long before. */
+  /**
+   * All calls share one timer. It is not cancelled on a response, because almost all calls finish
+   * long before their deadline.
+   */
   #lookBy(at: number): void {
     if (at >= this.#lookAt) return;
     this.#cancelLook();

@@ -1,14 +1,17 @@
 /**
- * From an advertised `host:port` text to addresses one can dial.
+ * Resolves an advertised `host:port` to IP addresses.
  *
- * Names are resolved by whoever dials, each time, and all answers are tried.
+ * Names are resolved on every dial, and all resulting addresses are tried.
  */
 
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { type Address, WireError } from "../ports.ts";
 
-/** Splits `host:port`, `[v6]:port`; an empty host means loopback. Throws `WireError` with the reason. */
+/**
+ * Parses an address to dial. An empty host means loopback. Throws `WireError` if the address is
+ * invalid.
+ */
 export function parseHostPort(text: string): Address {
   const match = /^(?:\[([^\]]*)\]|([^:[\]]*)):(\d{1,5})$/.exec(text.trim());
   const port = Number(match?.[3]);
@@ -19,7 +22,9 @@ export function parseHostPort(text: string): Address {
   return { host: host === "" ? "127.0.0.1" : host, port };
 }
 
-/** All literal addresses of a `host:port` text, in the resolver's order. Throws `WireError` when there is none. */
+/**
+ * Returns all IP addresses for `host:port` in resolver order. Throws `WireError` if there are none.
+ */
 export async function resolveAddress(text: string): Promise<readonly Address[]> {
   const { host, port } = parseHostPort(text);
   if (isIP(host) !== 0) return [{ host, port }];
@@ -27,7 +32,7 @@ export async function resolveAddress(text: string): Promise<readonly Address[]> 
     const found = await lookup(host, { all: true });
     if (found.length > 0) return found.map(({ address }) => ({ host: address, port }));
   } catch {
-    // Falls through to the one error text.
+    // Reported below, like an empty result.
   }
   throw new WireError(`name ${host} does not resolve`);
 }

@@ -1,13 +1,18 @@
-/** The error of a failed call, with a kind for callers that must distinguish failures; it is a `WireError`. */
+/** The error of a failed RPC call, with a reason that callers can branch on. */
 
 import { WireError } from "../ports.ts";
 
 /**
- * `refused`: nothing listens there. `unreachable`: no connection for another reason. `lost`: the connection broke
- * while the call was in flight (it may have been carried out). `timeout`: no answer in time (same). `answered`: the
- * peer refused the call for good; the text is its own. `busy`: the peer cannot answer now, trying again may help.
- * `full`: too much is waiting here, nothing was sent. `too-large`: no frame is large enough. `closed`: this side is
- * shutting down.
+ * Why a call failed:
+ * - `refused`: nothing is listening at the address.
+ * - `unreachable`: the connection failed for another reason.
+ * - `lost`: the connection closed while the call was in flight. The call may have been executed.
+ * - `timeout`: no response arrived in time. The call may have been executed.
+ * - `answered`: the peer returned a permanent error, with its own message.
+ * - `busy`: the peer returned a temporary error. A retry may succeed.
+ * - `full`: the local queue is full, and nothing was sent.
+ * - `too-large`: the payload exceeds the maximum frame size.
+ * - `closed`: this member is shutting down.
  */
 export type RpcFailure =
   | "refused"
@@ -29,10 +34,13 @@ export class RpcError extends WireError {
   }
 }
 
-/** Refusals of a call that the peer's release does not know begin so, in every release. */
+/**
+ * Every release starts its error response to an unknown call type with this text. It is part of the
+ * wire protocol.
+ */
 export const UNKNOWN_CALL = "unknown call type";
 
-/** Is the member of an earlier release, which has no such call? */
+/** True if the call failed because the peer runs an older release that lacks it. */
 export function isUnknownCall(error: unknown): boolean {
   return (
     error instanceof RpcError &&

@@ -1,7 +1,8 @@
 /**
- * Calls of the peer: each is answered once, unless the peer has given up meanwhile.
+ * Tracks incoming calls. Each gets exactly one response, unless the caller has cancelled it or
+ * timed out.
  *
- * Empty answers go out together, in one frame.
+ * Empty responses are batched into one frame.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -23,19 +24,19 @@ import { RpcError, UNKNOWN_CALL } from "./rpc-error.ts";
 export interface ServedCallsHost {
   readonly clock: Clock;
   callByNumber(number: number): Call | undefined;
-  /** Throws or rejects to refuse. */
+  /** Handles a request. Throwing or rejecting sends an error response. */
   answer(call: Call, payload: unknown): unknown | Promise<unknown>;
   send(frame: Uint8Array): void;
-  /** Does the peer read frames that answer several calls? */
+  /** True if the peer supports `done` frames, which respond to several calls at once. */
   readsDone(): boolean;
   count(counter: string): void;
 }
 
 export class ServedCalls {
   readonly #host: ServedCallsHost;
-  /** Calls that are being answered, and until when the peer waits; deleted when cancelled. */
+  /** Deadlines of the calls being handled, by call number. Cancelled calls are deleted. */
   readonly #answering = new Map<number, number>();
-  /** Calls that are done, with nothing to say but that. */
+  /** Finished calls whose empty response has not been sent yet. */
   #done: number[] = [];
 
   constructor(host: ServedCallsHost) {
@@ -46,7 +47,7 @@ export class ServedCalls {
     return this.#answering.size === 0 && this.#done.length === 0;
   }
 
-  /** Throws `WireError` when the peer has lost count of its calls. */
+  /** Throws `WireError` if the peer reuses the number of an in-flight call. */
   take(frame: RpcFrame): void {
     if (this.#answering.has(frame.call)) throw new WireError(`call ${frame.call} is repeated`);
     const call = this.#host.callByNumber(frame.type);
@@ -78,7 +79,7 @@ export class ServedCalls {
     );
   }
 
-  /** A notice: nobody waits for its answer. */
+  /** Handles a one-way message, which gets no response. */
   takeOneWay(frame: RpcFrame): void {
     const call = this.#host.callByNumber(frame.type);
     if (call === undefined) {
@@ -93,12 +94,15 @@ export class ServedCalls {
     }
   }
 
-  /** The peer does not wait any more. */
+  /** Called when the peer cancels a call. */
   cancel(call: number): void {
     this.#answering.delete(call);
   }
 
-  /** Nobody waits for these any more, also when the peer's cancel did not come: their slots are free again. */
+  /**
+   * Frees the slots of calls that are past their deadline, in case the peer's cancel frame never
+   * arrived.
+   */
   expire(): void {
     if (this.#answering.size === 0) return;
     const now = this.#host.clock.monoMs();
@@ -109,12 +113,12 @@ export class ServedCalls {
     }
   }
 
-  /** The connection is gone. */
+  /** Called when the connection has closed. */
   forget(): void {
     this.#answering.clear();
   }
 
-  /** Sends the empty answers of the calls that are done. */
+  /** Sends the batched empty responses. */
   sendDone(): void {
     if (this.#done.length === 0) return;
     const calls = this.#done;
@@ -132,7 +136,7 @@ export class ServedCalls {
     return this.#host.answer(call, call.parseRequest(decodePayload(frame.payload, call.exact)));
   }
 
-  /** Sends the result of a call unless the caller gave up meanwhile. */
+  /** Sends the result of a call, unless the call was cancelled or has expired. */
   #finish(call: number, kind: "answer" | "refusal", result: unknown): void {
     if (!this.#answering.delete(call)) {
       this.#host.count("rpc_answers_unwanted");
@@ -145,7 +149,7 @@ export class ServedCalls {
     const isPatient = result === PATIENT;
     if (isPatient || result == null) {
       this.#done.push(call);
-      // Else with the next frame or the next tick.
+      // A delayed ack is otherwise sent with the next frame or on the next tick.
       if (!isPatient || this.#done.length >= PATIENT_MAX) this.sendDone();
       return;
     }
@@ -157,7 +161,10 @@ export class ServedCalls {
     }
   }
 
-  /** Bad payloads are refused for good; what a handler throws may be over at the next try. */
+  /**
+   * Sends an error response. An invalid payload is a permanent error, while other handler errors
+   * are retryable.
+   */
   #refuse(call: number, error: unknown): void {
     this.#host.count("rpc_calls_refused");
     const busy =

@@ -1,8 +1,9 @@
 /**
- * Bun's TCP sockets behind two functions: the only file of `cluster/rpc` that touches them.
+ * Adapts Bun's TCP sockets for RPC.
  *
- * `write` returns what the kernel took and keeps nothing; a refused connect is distinguished from every other failure,
- * because refusal is evidence that the process is gone. There is no connect timeout in the runtime; it is raced.
+ * `write` does not buffer: it returns the number of bytes that the kernel accepted. A refused
+ * connection is reported separately from other failures, because it shows that the process is gone.
+ * Bun has no connect timeout, so a timer provides one.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -12,7 +13,7 @@ import { parseHostPort, resolveAddress } from "./resolve.ts";
 import { RpcError } from "./rpc-error.ts";
 import type { ByteSink } from "./write-queue.ts";
 
-/** The connection behind a socket, called when something happens to the socket. */
+/** Receives the events of a socket. */
 export interface ByteConnection {
   received(chunk: Uint8Array): void;
   drained(): void;
@@ -24,13 +25,16 @@ export interface Listening {
   stop(): void;
 }
 
-/** A network, as far as links need it; the simulator gives a virtual one. */
+/** The network port of RPC. The simulator provides a virtual implementation. */
 export interface RpcSockets {
   listen(
     bind: { readonly host: string; readonly port: number },
     accept: (sink: ByteSink) => ByteConnection,
   ): Listening;
-  /** Rejects with `RpcError`: `refused` only when the host answered that nobody listens. */
+  /**
+   * Rejects with `RpcError`. The reason is `refused` only if the host actively refused the
+   * connection.
+   */
   dial<C extends ByteConnection>(
     clock: Clock,
     address: string,
@@ -38,7 +42,10 @@ export interface RpcSockets {
   ): Promise<C>;
 }
 
-/** The reason that is given for a connection that the other side closed; after a reset, the system's error follows. */
+/**
+ * The close reason when the peer has closed the connection. After a reset, the system error is
+ * appended.
+ */
 export const CLOSED_BY_PEER = "closed by the peer";
 
 interface Bound {
@@ -57,7 +64,7 @@ export const sinkOf = (socket: RawSocket): ByteSink => ({
   abort: () => void socket.terminate(),
 });
 
-/** Accepts until stopped. Throws when the address cannot be bound. */
+/** Starts listening. Throws if the address cannot be bound. */
 export function listen(
   bind: { readonly host: string; readonly port: number },
   accept: (sink: ByteSink) => ByteConnection,
@@ -80,15 +87,15 @@ export function listen(
   return { port: server.port, stop: () => server.stop(true) };
 }
 
-/** Connects to one literal address; `name` is the host as it was asked for. */
+/** Connects to one IP address. `name` is the host name before resolution. */
 export type DialOne = <C extends ByteConnection>(
   to: { readonly host: string; readonly port: number; readonly name: string },
   opened: (sink: ByteSink) => C,
 ) => Promise<C>;
 
 /**
- * Connects to one of the addresses behind `address`, tried in order. Rejects with `RpcError`: `refused` only when
- * every address refused.
+ * Resolves `address` and tries each IP address in order. Rejects with `RpcError`, whose reason is
+ * `refused` only if all of them refused.
  */
 export async function dialEach<C extends ByteConnection>(
   address: string,
@@ -114,7 +121,7 @@ export async function dialEach<C extends ByteConnection>(
     : failure;
 }
 
-/** The same, plainly. */
+/** Connects without TLS. */
 export function dial<C extends ByteConnection>(
   clock: Clock,
   address: string,

@@ -1,8 +1,9 @@
 /**
- * Bun's TLS sockets for calls between members: both sides show a certificate of one authority.
+ * Mutual TLS for RPC. Both sides must present a certificate signed by the same CA.
  *
- * The dialler also checks that the certificate is for the host it dialled, as the member advertises it. A peer is not read
- * before its certificate was found good; one that shows none, or a bad one, is counted and closed.
+ * The dialling side also verifies that the certificate matches the advertised host name. No data is
+ * read before the peer's certificate is verified. Connections with a missing or invalid certificate
+ * are counted and closed.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -19,11 +20,11 @@ import {
 } from "./sockets.ts";
 import type { ByteSink } from "./write-queue.ts";
 
-/** PEM texts. */
+/** PEM-encoded TLS material. */
 export interface RpcTls {
-  /** The authority that signed every member's certificate. */
+  /** The CA that signed every member's certificate. */
   readonly ca: string;
-  /** With its chain. */
+  /** This member's certificate and its chain. */
   readonly cert: string;
   readonly key: string;
 }
@@ -37,11 +38,11 @@ interface TlsSocket {
 
 interface Accepted {
   connection?: ByteConnection;
-  /** Ends the wait for the handshake. */
+  /** Cancels the handshake timeout. */
   cancel?: Cancel;
 }
 
-/** `count` gets the reasons for which peers are turned away. */
+/** `count` is called with a counter name for each rejected peer. */
 export function tlsSockets(
   clock: Clock,
   { ca, cert, key }: RpcTls,

@@ -1,13 +1,14 @@
 /**
- * Typed doors to `Rpc`: the one spot where a call's registered types meet the port, which knows none.
+ * Type-safe wrappers around the untyped `Rpc` port.
  *
- * Safe because the connection has run the call's own `parseRequest` or `parseAnswer` on whatever comes through here.
+ * The casts are safe because the connection has already validated each payload with the call's own
+ * parser.
  */
 
 import type { MemberId, Rpc } from "../ports.ts";
 import type { Call } from "./define-call.ts";
 
-/** Registers the answerer of a call; it gets the parsed request. */
+/** Registers the handler for a call. The handler receives the parsed request. */
 export function serve<Request>(
   rpc: Rpc,
   call: Call<Request, unknown>,
@@ -16,7 +17,7 @@ export function serve<Request>(
   rpc.handle(call.name, (from, payload) => answer(from, payload as Request));
 }
 
-/** Calls a member; resolves with the parsed answer. `payload` is the wire form. */
+/** Calls a member and returns the parsed response. `payload` must already be in wire format. */
 export function ask<Answer>(
   rpc: Rpc,
   call: Call<unknown, Answer>,

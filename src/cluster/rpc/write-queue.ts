@@ -1,17 +1,20 @@
 /**
- * Frames on their way into a socket: small ones are joined, one `write` per microtask.
+ * A bounded write buffer for a socket. Small frames are coalesced into one write per microtask.
  *
- * Frames that the kernel does not take wait for `drained`, within a byte bound.
+ * Bytes that the kernel does not accept stay queued until `drained` is called.
  */
 
 import { WRITE_JOIN_MAX, WRITE_QUEUE_MAX } from "./limits.ts";
 
-/** The part of a socket that is used. `write` returns how many bytes were taken, negative when closed. */
+/**
+ * The writable side of a socket. `write` returns the number of bytes accepted, or a negative number
+ * if the socket is closed.
+ */
 export interface ByteSink {
   write(bytes: Uint8Array): number;
-  /** Closes after what was written is delivered. */
+  /** Closes the socket after flushing written data. */
   end(): void;
-  /** Closes at once, for a peer that does not listen anyway. */
+  /** Closes the socket immediately, for an unresponsive peer. */
   abort(): void;
 }
 
@@ -45,14 +48,14 @@ export class WriteQueue {
     });
   }
 
-  /** The kernel takes bytes again. */
+  /** Called when the socket is writable again. */
   drained(): void {
     this.#blocked = false;
     this.#flushing = false;
     this.#flush();
   }
 
-  /** Writes what the kernel takes now, and forgets the rest. */
+  /** Writes as much as the kernel accepts now, and discards the rest. */
   end(): void {
     this.#flush();
     this.#frames = [];
@@ -75,7 +78,10 @@ export class WriteQueue {
     }
   }
 
-  /** The next bytes to write: the first frame, joined with followers while all are small. */
+  /**
+   * Dequeues the next frames as one buffer, of up to `WRITE_JOIN_MAX` bytes unless the first frame
+   * is larger.
+   */
   #takeJoined(): Uint8Array {
     let count = 0;
     let size = 0;

@@ -1,6 +1,6 @@
 /**
- * Changes the cluster that this member belongs to: it is added to one, removed from it, or gives way to a younger process that
- * has its identity.
+ * Handles changes of this member's cluster identity: being added, being removed, and stopping
+ * because another process has the same member ID.
  */
 
 import { randomUuid } from "../messages/member-id.ts";
@@ -12,12 +12,15 @@ import type { Syncer } from "./dissemination/push-pull.ts";
 import type { Adoption } from "./io.ts";
 import type { Facts } from "./merge-rules.ts";
 
-/** Work that a member does by itself while it has others. */
+/**
+ * Controls the background work (probing, gossip, sync) that runs while the cluster has other
+ * members.
+ */
 export interface Activity {
   hasStarted(): boolean;
-  /** Does nothing where all runs. */
+  /** Starts the background work. Idempotent. */
   resume(): void;
-  /** Forgets everything that is under way. */
+  /** Cancels all work in progress. */
   stop(): void;
 }
 
@@ -34,7 +37,7 @@ export class Affiliation {
     this.#activity = activity;
   }
 
-  /** The member that this one adds has said yes. */
+  /** Adds a member that has accepted our join offer. */
   admit(version: Version, profile: Profile): void {
     const core = this.#core;
     core.initialized = true;
@@ -45,10 +48,10 @@ export class Affiliation {
     if (entry !== undefined) this.#syncer.request(entry, "join");
   }
 
-  /** Another member adds this one to its cluster. */
+  /** Joins the cluster of the member whose offer we have accepted. */
   adopt(offer: Adoption): void {
     const core = this.#core;
-    // Added again before we learned of our removal: what we know of this cluster stays true.
+    // If we are re-added before learning of our removal, our member table is still valid.
     const known = core.initialized && core.clusterId === offer.clusterId;
     if (!known) {
       this.#activity.stop();
@@ -71,7 +74,7 @@ export class Affiliation {
     this.#facts.announceSelf();
   }
 
-  /** An operator removes a member, perhaps this one. */
+  /** Removes a member, which may be this one, at an operator's request. */
   remove(id: MemberId): void {
     const core = this.#core;
     if (id === core.id) {
@@ -80,7 +83,7 @@ export class Affiliation {
       return;
     }
     const entry = core.table.get(id);
-    // The removal waited here while this member was removed itself: there is nobody to remove any more.
+    // This member was itself removed while the request was queued, which cleared the table.
     if (entry === undefined) return;
     const { epoch, profile } = entry;
     const gossip = profile?.gossip;
@@ -89,7 +92,7 @@ export class Affiliation {
     if (gossip !== undefined) core.sendUdp(gossip, [record], undefined, false);
   }
 
-  /** Announces that this member has removed itself, because nobody else can. */
+  /** Broadcasts this member's own removal, which no other member has recorded. */
   #tellRemoval(): void {
     const core = this.#core;
     const { id, epoch } = core.self;
@@ -99,14 +102,14 @@ export class Affiliation {
     }
   }
 
-  /** Alone again, under a new cluster ID, with the old member ID. */
+  /** Becomes a standalone member with a new cluster ID and the same member ID. */
   selfRemoved(): void {
     const core = this.#core;
     core.count("removed-self");
     const othersGoOn = core.table.live.length > 0;
     this.#activity.stop();
     const clusterId = randomUuid(core.random.bytes(16));
-    // The epoch is kept: whoever adds us later may not know of this removal.
+    // Keep the epoch, because a member that adds us later may not know about this removal.
     core.becomeAlone(clusterId, false, core.self.epoch);
     core.setIncarnation(core.self.incarnation + 1);
     core.viewChanged = true;
@@ -114,7 +117,7 @@ export class Affiliation {
     core.persist(true);
   }
 
-  /** Another process lives under this identity, and it stays with that one. */
+  /** Stops clustering because another live process owns this member ID. */
   stopAsDuplicate(): void {
     const core = this.#core;
     core.halted = true;
@@ -125,7 +128,7 @@ export class Affiliation {
     });
   }
 
-  /** Takes entries as they are, from disk or from the adder, without announcing them. */
+  /** Loads entries from disk or from a join offer without gossiping them. */
   remember(entries: readonly SyncEntry[]): void {
     const core = this.#core;
     for (const entry of entries) {
@@ -137,7 +140,7 @@ export class Affiliation {
         added.remover = entry.remover;
         continue;
       }
-      // A suspicion does not survive its process: without its timer it would last for ever.
+      // Restore a suspect as alive. The suspicion has no timer here, so it would never end.
       const rank = entry.rank === SUSPECT ? 0 : entry.rank;
       const { version, profile, reason } = entry;
       core.table.add(id, { ...version, rank, profile, reason }, core.now);

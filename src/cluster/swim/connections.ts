@@ -1,9 +1,10 @@
 /**
- * Gossip connections over TCP: HELLO both ways, then frames that are packets.
+ * Gossip over TCP: both sides send HELLO, and each following frame holds one packet.
  *
- * The core numbers its own dials upwards from 1, the shell numbers accepted ones downwards from −1, so they
- * cannot collide. With keys both sides prove that they hold one before anything happens, and every frame is sealed
- * with a key made from both HELLOs, so a frame of another connection, or the same one again, cannot be opened.
+ * Outbound connections are numbered upwards from 1 by the core, and inbound ones downwards from −1
+ * by the driver, so IDs never collide. With encryption, both sides first prove that they have a
+ * cluster key. Frames are then encrypted with a key derived from both HELLOs, which prevents replay
+ * within and across connections.
  */
 
 import {
@@ -40,24 +41,27 @@ import type { Opened } from "./packets/packet.ts";
 import type { Entry } from "./table.ts";
 import type { Timer } from "./timers.ts";
 
-/** The reason why a connection ended: the network, a fault of the other side, or `done`: it has served its purpose. */
+/** Why a connection ended: a network error, a protocol error, or `done` for a normal close. */
 export type LinkEnd = EndReason | "not-the-member" | "protocol" | "full" | "done";
 
-/** One connection. Fields but `onReady` and `onEnd` belong to `Links`. */
+/**
+ * One gossip connection. Only `GossipConnections` may modify fields other than `onReady` and
+ * `onEnd`.
+ */
 export interface Link {
   readonly id: number;
   readonly inbound: boolean;
   readonly from: Address | undefined;
   purpose: HelloPurpose;
-  /** Whom we dialled, or who said HELLO. */
+  /** The member that we dialled, or the one named in an inbound HELLO. */
   peer: MemberId | undefined;
-  /** `proof`: HELLO was answered, the dialler's proof is awaited. */
+  /** `proof` means that we have replied to HELLO and are waiting for the dialler's proof. */
   state: "dialling" | "hello" | "proof" | "ready";
   readonly cutter: FrameCutter;
   readonly nonce: Uint8Array;
   greeting: DialledGreeting | AcceptedGreeting | undefined;
   peerBoot: bigint;
-  /** Undefined: everything on it is plain. */
+  /** `undefined` if the connection is not encrypted. */
   channels: Channels | undefined;
   sent: number;
   received: number;
@@ -67,7 +71,7 @@ export interface Link {
   onEnd: (why: LinkEnd) => void;
 }
 
-/** Reasons to turn away that say the other side is not who was meant. */
+/** Rejection reasons that mean that the peer is not the expected member. */
 const WRONG_PEER: ReadonlySet<string> = new Set([
   "foreign-cluster",
   "own-id",
@@ -78,7 +82,7 @@ const WRONG_PEER: ReadonlySet<string> = new Set([
 export interface DialOptions {
   readonly purpose: HelloPurpose;
   readonly peer: MemberId;
-  /** `host:port`, perhaps a name. */
+  /** `host:port`, where the host may be a name. */
   readonly to: string;
   onReady(link: Link): void;
   onEnd(why: LinkEnd): void;
@@ -88,7 +92,7 @@ export class Links {
   readonly #core: Core;
   readonly #receive: (packet: Opened, link: Link) => void;
   readonly #links = new Map<number, Link>();
-  /** Connections kept open to members of tcp-only pairs. */
+  /** Persistent connections to TCP-only peers. */
   readonly #kept = new Map<MemberId, Link>();
   #next = 1;
   #inbound = 0;
@@ -103,7 +107,10 @@ export class Links {
     return this.#links.size;
   }
 
-  /** Dials a member. `onEnd` is called once, later or, beyond the bound, at once with `full`. */
+  /**
+   * Dials a member. `onEnd` is called exactly once, and synchronously with `full` if the dial limit
+   * is reached.
+   */
   dial(options: DialOptions): Link | undefined {
     const core = this.#core;
     if (this.#links.size - this.#inbound >= DIALS_MAX) {
@@ -153,7 +160,7 @@ export class Links {
       });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      // A connection that was turned away already has its reason; the rest of its bytes has none.
+      // Do not count trailing bytes as malformed if the connection was already rejected.
       if (this.#links.get(connection) !== link) return;
       this.#core.count("dropped-frame-malformed");
       this.#fail(link, "protocol");
@@ -176,7 +183,7 @@ export class Links {
     this.#write(link, this.#core.frame(records, ++link.sent, link.channels?.sealing, news));
   }
 
-  /** Records encoded before, too large for a datagram, announced by BIG. */
+  /** Sends pre-encoded records that are too large for a datagram, preceded by a BIG record. */
   sendRaw(link: Link, records: readonly Uint8Array[]): void {
     if (link.state !== "ready" || this.#links.get(link.id) !== link) return;
     const big = { kind: "big", records: records.length } as const;
@@ -184,14 +191,14 @@ export class Links {
     this.#write(link, this.#core.frame([big], ++link.sent, sealing, false, records));
   }
 
-  /** We have what we wanted. */
+  /** Closes a connection gracefully. */
   finish(link: Link): void {
     if (this.#links.get(link.id) !== link) return;
     this.#core.out.push({ kind: "close", connection: link.id, how: "finish" });
     this.#forget(link, "done");
   }
 
-  /** Ends connections that may not go on as they were agreed: plain ones with keys, sealed ones without. */
+  /** Closes connections whose negotiated encryption is no longer allowed by the keys. */
   keysChanged(): void {
     const { ring } = this.#core.codec;
     for (const link of [...this.#links.values()]) {
@@ -214,7 +221,10 @@ export class Links {
     this.#inbound = 0;
   }
 
-  /** News and records over the kept connection of a tcp-only pair, dialled when it is missing. */
+  /**
+   * Sends records and pending broadcasts to a TCP-only peer, dialling its persistent connection if
+   * necessary.
+   */
   #sendKept(entry: Entry, first: readonly GossipRecord[]): void {
     const kept = this.#kept.get(entry.id);
     if (kept !== undefined) {
@@ -273,7 +283,7 @@ export class Links {
     else this.#packet(link, body);
   }
 
-  /** The other side's HELLO. */
+  /** Handles the peer's HELLO. */
   #greet(link: Link, body: Uint8Array): void {
     const hello = decodeHello(body);
     const refusal = this.#refusalOf(link, hello);
@@ -364,7 +374,7 @@ export class Links {
       this.#fail(link, "protocol");
       return;
     }
-    // Only the one that said HELLO may speak, and each frame is the next one.
+    // Every frame must come from the process that sent HELLO, with the next counter value.
     if (
       opened.sender !== link.peer ||
       opened.boot !== link.peerBoot ||

@@ -1,8 +1,8 @@
 /**
- * The core that all parts of one member share: its clock reading, dice, table, queue, counters and way out.
+ * State shared by all components of the SWIM state machine: the current time, random source, member
+ * table, broadcast queue, counters and output.
  *
- * The parts (`facts`, `spreader`, `prober`, `links`, `syncer`) hold this object and push actions to `out`; `Swim.step` hands
- * them over. The core never waits or calls outside.
+ * Components append actions to `out`, which `Swim.step` returns. The core performs no I/O.
  */
 
 import type { LogFields, LogLevel } from "#lib/log.ts";
@@ -27,10 +27,7 @@ import type { StartNumbers } from "./snapshot.ts";
 import { type Entry, INCARNATION_MAX, MemberTable, pathOf } from "./table.ts";
 import { Timers } from "./timers.ts";
 
-/**
- * Deliberate faults, only ever passed by the simulator's tests, which must find each of them.
- * Production passes none.
- */
+/** Bugs that tests inject to verify that the simulator detects them. Never set in production. */
 export type PlantedBug =
   | "no-refute"
   | "removed-can-return"
@@ -45,28 +42,32 @@ export type PlantedBug =
 export interface CoreSetup {
   readonly clusterId: string;
   readonly initialized: boolean;
-  /** Own epoch; of an uninitialized member the last one it was removed in, 0 if never. */
+  /**
+   * This member's epoch. For an uninitialized member, it is the epoch of its last removal, or 0.
+   */
   readonly epoch: number;
   readonly start: StartNumbers;
-  /** Own description; `boot` and the three flags are set here. */
+  /** This member's profile. The constructor overwrites `boot` and the three flags. */
   readonly profile: Profile;
   readonly options: SwimOptions;
   readonly random: Random;
   readonly crypto: Crypto;
-  /** Shared by all simulated members to save memory; each daemon has its own. */
+  /** Lets simulated members share one ID table to save memory. */
   readonly ids?: IdTable;
   readonly planted?: ReadonlySet<PlantedBug>;
-  /** Asks the simulator whether to misbehave within what is allowed, at a named point; in production it never does. */
+  /**
+   * Lets the simulator trigger rare but valid behaviour at named points. Never set in production.
+   */
   readonly mischief?: (name: MischiefPoint) => boolean;
 }
 
-/** Where the core may do the unusual but legal thing. */
+/** Points at which the simulator can trigger rare but valid behaviour. */
 export type MischiefPoint =
-  /** Use the smallest packet. */
+  /** Use the minimum packet size. */
   | "smallest-packet"
-  /** Write the state at once, though nothing is urgent. */
+  /** Persist the state immediately, even if it is not urgent. */
   | "early-write"
-  /** Probe whoever was probed before once more. */
+  /** Probe the previous target again. */
   | "same-target";
 
 const encoder = new TextEncoder();
@@ -91,14 +92,17 @@ export class Core {
   clusterTag: Uint8Array;
   initialized: boolean;
   boot: bigint;
-  /** On disk: no incarnation above it was ever announced. */
+  /** The incarnation reserved on disk. No higher incarnation has ever been announced. */
   reserved: number;
   self: Entry;
   leaving = false;
-  /** Left for good or a duplicate: receives and sends nothing. */
+  /** True after leaving or detecting a duplicate ID. A halted member neither sends nor receives. */
   halted = false;
   viewChanged = false;
-  /** Counts changes of cluster: what was being read when it changed belongs to the former one. */
+  /**
+   * Incremented when the cluster changes, so that loops can stop processing input from the previous
+   * cluster.
+   */
   life = 0;
   readonly #planted: ReadonlySet<PlantedBug> | undefined;
   readonly #mischief: ((name: MischiefPoint) => boolean) | undefined;
@@ -108,11 +112,11 @@ export class Core {
   #ticket = 0;
   #outstanding: number | undefined;
   #dirty = false;
-  /** Somebody waits for a part of what is to be written. */
+  /** True if a caller is waiting for the pending write. */
   #urgent = false;
   #persistedAt = Number.NEGATIVE_INFINITY;
   #persistArmed = false;
-  /** Sends over the kept connection of a tcp-only pair; set by `Links`. */
+  /** Sends to a TCP-only peer over its persistent connection. Set by `GossipConnections`. */
   tcpSend: (entry: Entry, first: readonly GossipRecord[]) => void = () => {};
 
   constructor(setup: CoreSetup) {
@@ -166,13 +170,13 @@ export class Core {
     this.out.push({ kind: "log", level, message, fields });
   }
 
-  /** Notes a change of an entry's rank for the trace and the view. */
+  /** Emits a rank change and marks the view as changed. */
   changed(entry: Entry, from: Rank | undefined): void {
     this.viewChanged = true;
     this.out.push({ kind: "change", id: entry.id, from, to: entry.rank, reason: entry.reason });
   }
 
-  /** Alone under another cluster ID: everybody else forgotten, own profile first in line. */
+  /** Switches to another cluster ID and forgets all other members. */
   becomeAlone(clusterId: string, initialized: boolean, epoch: number): void {
     const { incarnation } = this.self;
     const profile = { ...this.profile, joined: 1, leaving: false, tcpOnly: false };
@@ -191,16 +195,19 @@ export class Core {
     this.#identify();
   }
 
-  /** A later boot number for the running process. */
+  /** Raises the boot number of the running process. */
   setBoot(boot: bigint): void {
     this.boot = boot;
     this.#counter = 0;
     this.#identify();
   }
 
-  /** Raises the own incarnation (a liar's huge numbers stop at the largest); what the disk reserves is raised before it is exceeded. */
+  /**
+   * Raises this member's incarnation, capped at the maximum in case a peer sent a bogus value.
+   * Extends the reservation on disk when it is used up.
+   */
   setIncarnation(incarnation: number): void {
-    // Never lower, whatever number another epoch had.
+    // The incarnation never decreases, even across epochs.
     const capped = Math.min(Math.max(incarnation, this.self.incarnation), INCARNATION_MAX - 1);
     const { epoch, profile } = this.self;
     this.table.set(
@@ -222,7 +229,7 @@ export class Core {
     );
   }
 
-  /** Largest packet towards a member, bytes. */
+  /** Returns the maximum packet size for a member, in bytes. */
   packetMax(entry: Entry): number {
     if (this.mischief("smallest-packet")) return PACKET_MIN;
     return Math.min(entry.path?.packetMax ?? this.options.packetMax, this.options.packetMax);
@@ -232,14 +239,17 @@ export class Core {
     return pathOf(entry, this.options.packetMax);
   }
 
-  /** One packet to a member: `first`, then as much news as fits. */
+  /** Sends one packet with the records in `first`, and piggybacks as many broadcasts as fit. */
   send(entry: Entry, first: readonly GossipRecord[]): void {
     if (entry.profile === undefined) return;
     if (entry.path?.tcpOnly === true) this.tcpSend(entry, first);
     else this.sendUdp(entry.profile.gossip, first, this.packetMax(entry));
   }
 
-  /** The same to an address, always as a datagram. Returns how many facts rode along. */
+  /**
+   * Like `send`, but to an address and always over UDP. Returns the number of piggybacked
+   * broadcasts.
+   */
   sendUdp(
     to: Address,
     first: readonly GossipRecord[],
@@ -258,7 +268,10 @@ export class Core {
     return rode;
   }
 
-  /** A frame for a gossip connection: length, then a packet of the connection's own counter; plain without channel. */
+  /**
+   * Builds a length-prefixed frame for a gossip connection, using that connection's counter. It is
+   * encrypted if `channel` is set.
+   */
   frame(
     records: readonly GossipRecord[],
     counter: number,
@@ -279,7 +292,7 @@ export class Core {
     return out;
   }
 
-  /** Queues a fact about a subject for gossip. */
+  /** Queues a broadcast, replacing any earlier one about the same subject. */
   enqueue(subject: string, record: GossipRecord, kind: NewsKind): void {
     const writer = this.#recordWriter;
     writer.at = 0;
@@ -292,7 +305,7 @@ export class Core {
     return sendLimit(this.table.liveCount);
   }
 
-  /** Asks for a state write: at once when urgent, else at most once a second. */
+  /** Requests a write of the state: immediately if urgent, otherwise at most once a second. */
   persist(urgent: boolean): void {
     this.#dirty = true;
     this.#urgent ||= urgent;
@@ -302,7 +315,7 @@ export class Core {
     else this.#armPersist(due);
   }
 
-  /** The last write ended. A failed one is tried again a second later, loudly. */
+  /** Called when a write has finished. A failure is logged and retried after one second. */
   stored(ticket: number, ok: boolean): void {
     if (ticket !== this.#outstanding) return;
     this.#outstanding = undefined;
@@ -324,7 +337,7 @@ export class Core {
     });
   }
 
-  /** After `timers.clear()`: what was armed is gone. */
+  /** Must be called after `timers.clear()`, which also cancels the persist timer. */
   timersCleared(): void {
     this.#persistArmed = false;
   }

@@ -1,8 +1,8 @@
 /**
- * Inputs and actions of the membership core.
+ * Inputs and actions of the SWIM core.
  *
- * Inputs are everything that happens to a member; actions are everything it wants done. The daemon performs actions on sockets
- * and files, the simulator on virtual ones; the core does not know the difference.
+ * The core consumes inputs and returns actions. The daemon performs the actions on real sockets and
+ * files, and the simulator on virtual ones.
  */
 
 import type { LogFields, LogLevel } from "#lib/log.ts";
@@ -11,13 +11,15 @@ import type { SyncEntry } from "../messages/sync.ts";
 import type { Address, MemberId, MonoMs } from "../ports.ts";
 import type { SwimOptions } from "./options.ts";
 
-/** The reason why a datagram could not be handed to the network. It is evidence about that destination alone. */
+/** Why a datagram could not be sent. The failure applies only to that destination. */
 export type SendFailure = "no-route" | "not-permitted" | "too-large" | "full" | "refused";
 
-/** The reason why a connection ended or could not be made. `refused`: the host answered, the process is gone. */
+/**
+ * Why a connection failed or ended. `refused` means that the host is up but the process is gone.
+ */
 export type EndReason = "refused" | "timeout" | "unresolved" | "no-route" | "closed" | "reset";
 
-/** The part of its profile that a member may change while it runs. */
+/** The profile fields that can change at run time. */
 export type ProfileChange = Partial<
   Pick<Profile, "gossip" | "gossipText" | "rpc" | "api" | "roles" | "redundancy">
 >;
@@ -27,22 +29,22 @@ export type Input =
   | { readonly kind: "wake" }
   | { readonly kind: "datagram"; readonly from: Address; readonly bytes: Uint8Array }
   | { readonly kind: "send-failed"; readonly to: Address; readonly why: SendFailure }
-  /** A dial asked for by `open` succeeded. */
+  /** A dial requested by an `open` action has succeeded. */
   | { readonly kind: "opened"; readonly connection: number }
-  /** Somebody connected; the shell numbers these downwards from −1. */
+  /** An inbound connection was accepted. The driver numbers these downwards from −1. */
   | { readonly kind: "accepted"; readonly connection: number; readonly from: Address }
   | { readonly kind: "data"; readonly connection: number; readonly bytes: Uint8Array }
   | { readonly kind: "ended"; readonly connection: number; readonly why: EndReason }
   | { readonly kind: "stored"; readonly ticket: number; readonly ok: boolean }
-  /** We are the target of a `member add` and have persisted it. */
+  /** This member is the target of a `member add` and has accepted the offer. */
   | { readonly kind: "adopt"; readonly offer: Adoption }
-  /** The target of our `member add` has persisted it, and so have we. */
+  /** The target of our `member add` has accepted and persisted the offer. */
   | { readonly kind: "admit"; readonly version: Version; readonly profile: Profile }
   | { readonly kind: "remove"; readonly id: MemberId }
-  /** We learned outside of gossip (by RPC) that we are removed. */
+  /** An RPC call, rather than gossip, has confirmed this member's removal. */
   | { readonly kind: "removed"; readonly epoch: number }
   | { readonly kind: "leave" }
-  /** Work is handed over: announce LEFT; `gone` follows. */
+  /** The handoff is complete, so announce LEFT. The core then emits `gone`. */
   | { readonly kind: "depart" }
   | { readonly kind: "note"; readonly noteKind: number; readonly bytes: Uint8Array }
   | { readonly kind: "profile"; readonly change: ProfileChange }
@@ -53,41 +55,48 @@ export type Input =
       readonly acceptPlain: boolean;
     }
   | { readonly kind: "sync"; readonly with: MemberId }
-  /** Find out whether datagrams and connections pass to a member; answered by `checked`. */
+  /** Tests UDP and TCP connectivity to a member. The core emits the result as `checked`. */
   | { readonly kind: "check"; readonly with: MemberId; readonly check: number };
 
-/** The result when an operator checks the way to a member. */
+/** The result of a connectivity check. */
 export interface PathOutcome {
-  /** Answered datagrams, of the `CHECK_PINGS` that were sent, and after how many ms the first answer came. */
+  /**
+   * How many of the `CHECK_PINGS` UDP pings were acknowledged. `udpMs` is the time until the first
+   * ack.
+   */
   readonly answered: number;
   readonly udpMs: number;
-  /** The literal address that datagrams went to. */
+  /** The IP address and port that the pings were sent to. */
   readonly udpAddress: string;
-  /** The result of the gossip connection. */
+  /** The result of the TCP ping. */
   readonly tcp: "ok" | EndReason | "not-the-member" | "protocol" | "full" | "unknown-member";
 }
 
-/** Membership as offered to the target of `member add`. */
+/** The membership that `member add` offers to its target. */
 export interface Adoption {
   readonly clusterId: string;
   readonly adder: MemberId;
-  /** The target's epoch and place in join order. */
+  /** The target's new epoch and its position in join order. */
   readonly epoch: number;
   readonly joined: number;
-  /** The adder's whole table. */
+  /** The full member table of the adding member. */
   readonly entries: readonly SyncEntry[];
 }
 
 export type Action =
   | { readonly kind: "datagram"; readonly to: Address; readonly bytes: Uint8Array }
-  /** Dial `host:port` (perhaps a name). Answered by `opened` or `ended`. */
+  /**
+   * Dial `host:port`, where the host may be a name. The driver replies with `opened` or `ended`.
+   */
   | { readonly kind: "open"; readonly connection: number; readonly to: string }
   | { readonly kind: "write"; readonly connection: number; readonly bytes: Uint8Array }
-  /** `finish` sends what was written first. No input for this connection follows. */
+  /** `finish` flushes pending writes first. No further input is delivered for this connection. */
   | { readonly kind: "close"; readonly connection: number; readonly how: "finish" | "reset" }
-  /** Call `step` with `wake` at this time; replaces the earlier wish. `undefined`: no need. */
+  /**
+   * Deliver a `wake` input at this time. Replaces the previous request, and `undefined` cancels it.
+   */
   | { readonly kind: "wake"; readonly at: MonoMs | undefined }
-  /** Write `swim.image()` durably, then input `stored`. At most one is outstanding. */
+  /** Write `swim.snapshot()` durably, then deliver `stored`. At most one write is outstanding. */
   | { readonly kind: "persist"; readonly ticket: number }
   | {
       readonly kind: "change";
@@ -96,7 +105,7 @@ export type Action =
       readonly to: Rank;
       readonly reason: Reason;
     }
-  /** The view differs from the one before this step; at most once per step, after its changes. */
+  /** The view has changed. Emitted at most once per step, after the `change` actions. */
   | { readonly kind: "view" }
   | {
       readonly kind: "note";
@@ -104,14 +113,20 @@ export type Action =
       readonly origin: MemberId;
       readonly bytes: Uint8Array;
     }
-  /** This member was removed; it is alone again under a new cluster ID. `othersGoOn`: somebody lives in the former one. */
+  /**
+   * This member was removed and is standalone with a new cluster ID. `othersGoOn` is true if the
+   * old cluster still has live members.
+   */
   | { readonly kind: "reset"; readonly clusterId: string; readonly othersGoOn: boolean }
-  /** Another live process owns our identity: clustering stopped. */
+  /** Another live process has this member's ID, so clustering has stopped. */
   | { readonly kind: "duplicate" }
-  /** The process did not run for `ms`; alert sending holds until it has asked around. */
+  /**
+   * The process was paused for `ms`. Notifications are held back until it has caught up with its
+   * peers.
+   */
   | { readonly kind: "stalled"; readonly ms: number }
   | { readonly kind: "checked"; readonly check: number; readonly outcome: PathOutcome }
-  /** LEFT went to everybody alive, or its second is over: sockets may close. */
+  /** LEFT was sent to all live members, or the time limit has passed. The sockets can be closed. */
   | { readonly kind: "gone" }
   | {
       readonly kind: "log";

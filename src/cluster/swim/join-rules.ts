@@ -1,8 +1,9 @@
 /**
- * Decides which member may join which cluster: `member add` without any of its waiting.
+ * The rules that decide whether a member may join a cluster. `cluster/join.ts` performs the I/O.
  *
- * The adder offers its cluster and table, the target decides. The target must be alone and uninitialized, or already in that
- * cluster. Two clusters with members are never merged. Two that add each other at once agree on the smaller cluster ID.
+ * The adding member offers its cluster ID and member table, and the target decides. The target must
+ * be uninitialized or already in that cluster, so two existing clusters are never merged. If two
+ * members add each other concurrently, the smaller cluster ID wins.
  */
 
 import { formatHostPort, isLoopback, isWildcard } from "../messages/ip.ts";
@@ -13,30 +14,33 @@ import { PROTOCOL_MAX, PROTOCOL_MIN, parseMemberId } from "../transport/hello.ts
 import type { Adoption } from "./io.ts";
 import { type EntryJson, entryFromJson, entryToJson } from "./snapshot.ts";
 
-/** The offer of the adder, JSON-able. */
+/** The JSON payload of a join offer. */
 export interface JoinOffer {
   readonly clusterId: string;
   readonly adder: MemberId;
   readonly protocol: readonly [number, number];
   readonly members: readonly EntryJson[];
-  /** Issued by the target, where it follows nobody without. */
+  /** A join token issued by the target, if it requires one. */
   readonly token?: string;
 }
 
-/** The answer of the target. `yields`: the target is adding the adder itself, under the smaller cluster ID. */
+/**
+ * The target's response. `yields` means that the target is concurrently adding the caller, and has
+ * the smaller cluster ID.
+ */
 export type JoinAnswer =
   | { readonly ok: true; readonly member: EntryJson }
   | { readonly ok: true; readonly yields: true; readonly id: string }
   | { readonly ok: false; readonly error: string };
 
-/** The target, as far as the decision needs it. */
+/** The state of the target that the decision depends on. */
 export interface JoinTarget {
   readonly id: MemberId;
   readonly clusterId: string;
   readonly initialized: boolean;
-  /** While uninitialized: the last epoch it was removed in, 0 if never. */
+  /** For an uninitialized target, the epoch of its last removal, or 0. */
   readonly epoch: number;
-  /** The target runs a `member add` of its own. */
+  /** True if the target is running a `member add` itself. */
   readonly adding: boolean;
   /** The address that the target advertises for gossip. */
   readonly gossip: Address;
@@ -63,7 +67,7 @@ export function makeOffer(
   };
 }
 
-/** Throws `Error` when the payload is no offer. */
+/** Throws if the payload is not a valid offer. */
 export function parseOffer(payload: unknown): { offer: JoinOffer; entries: SyncEntry[] } {
   const offer = payload as Partial<JoinOffer> | null;
   if (
@@ -110,7 +114,8 @@ export function decideJoin(
   if (target.initialized && target.clusterId !== offer.clusterId) {
     return refuse(`member ${target.id} already belongs to cluster ${target.clusterId}`);
   }
-  // Removed there, and has not learned of it yet: the operator wants it back, in a new epoch.
+  // The target has not yet learned of its removal. The operator is re-adding it, which starts a new
+  // epoch.
   const unaware = own?.rank === REMOVED && own.epoch >= target.epoch;
   if (target.initialized && !unaware) return { kind: "already" };
   const address = addressProblem(target, entries);
@@ -123,7 +128,10 @@ export function idOf(entry: SyncEntry): MemberId {
   return entry.rank === REMOVED ? entry.id : entry.profile.id;
 }
 
-/** An address that only its own machine understands would make a member that everybody declares dead. */
+/**
+ * Returns an error message if a wildcard or loopback address would make a member unreachable for
+ * the others.
+ */
 export function addressProblem(
   own: { readonly id: MemberId; readonly gossip: Address },
   others: readonly SyncEntry[],

@@ -1,6 +1,6 @@
 /**
- * Leaving gracefully: say *leaving*, let work be handed over, say LEFT to everybody alive, be gone. The other members keep one
- * that has left in the cluster, and do not wait for it.
+ * Graceful leave: announce `leaving`, wait for the handoff, send LEFT to all live members, and
+ * halt. A member that has left remains in the cluster, but the others do not wait for it.
  */
 
 import { shuffle } from "#lib/random.ts";
@@ -9,9 +9,12 @@ import type { Core } from "./core.ts";
 import type { Facts } from "./merge-rules.ts";
 import type { Entry } from "./table.ts";
 
-/** LEFT is sent for at most this long, milliseconds. */
+/** Time limit for sending LEFT. */
 const DEPART_MS = 1_000;
-/** Between two batches of LEFT; with 6 packets each, 120 members get it in a second. */
+/**
+ * Interval between batches of LEFT messages. With 6 packets per batch, 120 members are reached in
+ * one second.
+ */
 const BATCH_MS = 50;
 
 export class Departure {

@@ -1,9 +1,9 @@
 /**
- * The rules by which a member merges the facts that it receives (`docs/protocol.md`).
+ * Merges received membership updates into the member table. See `docs/protocol.md`.
  *
- * Versions (epoch, incarnation, rank) only grow, whatever the order of arrival, so loss, duplication and reordering cannot make
- * two members disagree for good. Accusations against oneself are answered by raising the own incarnation; nobody else may raise
- * it.
+ * A member's (epoch, incarnation, rank) only increases, so members converge despite lost,
+ * duplicated or reordered messages. A member refutes an accusation by raising its incarnation,
+ * which no other member may do.
  */
 
 import { MEMBERS_MAX } from "../limits.ts";
@@ -29,19 +29,22 @@ import type { Spreader } from "./dissemination/gossip.ts";
 import { refusedTimeoutMs, suspicionTimeoutMs, suspicionTimes } from "./probing/suspicion.ts";
 import { type Entry, INCARNATION_MAX } from "./table.ts";
 
-/** Other parts that follow accepted facts. */
+/** Callbacks for accepted updates. */
 export interface FactListeners {
-  /** A member was seen for the first time, or is alive after being dead or left. */
+  /** A member is new, or is alive again after being dead or having left. */
   turnedAlive(entry: Entry, isNew: boolean): void;
   /** A member died or left. */
   turnedGone(entry: Entry): void;
   /** This member was removed. */
   selfRemoved(): void;
-  /** Another live process owns our identity. */
+  /** Another live process has this member's ID. */
   duplicate(): void;
 }
 
-/** Where an ALIVE stood. `before-worse`: a worse fact about the same version follows, so nothing is announced yet. */
+/**
+ * Where an ALIVE update came from. `before-worse` is a synced entry whose actual rank is applied
+ * next, so the ALIVE is not gossiped.
+ */
 type AliveSource = "gossip" | "table" | "before-worse";
 
 export class Facts {
@@ -55,14 +58,14 @@ export class Facts {
     this.#listeners = listeners;
   }
 
-  /** Says to everybody what we are now. */
+  /** Broadcasts this member's current ALIVE record. */
   announceSelf(): void {
     const { self, profile } = this.#core;
     const version = { epoch: self.epoch, incarnation: self.incarnation };
     this.#spreader.spread({ kind: "alive", version, profile }, self.id, true);
   }
 
-  /** Own description changed: a new incarnation carries it. */
+  /** Changes this member's profile and announces it with a new incarnation. */
   updateSelf(profile: Profile): void {
     this.#core.setProfile(profile);
     this.#core.setIncarnation(this.#core.self.incarnation + 1);
@@ -103,7 +106,7 @@ export class Facts {
     else core.count("stale-facts");
   }
 
-  /** Our own evidence against a member. */
+  /** Suspects a member because our own probe has failed. */
   accuse(entry: Entry, reason: Reason): void {
     const { epoch, incarnation, id } = entry;
     const version = { epoch, incarnation };
@@ -165,7 +168,10 @@ export class Facts {
     this.#takeOut(entry, record);
   }
 
-  /** Merges one entry of somebody's table. `from` stands as accuser for what it believes dead. */
+  /**
+   * Merges one entry from a full sync. The sender, `from`, is recorded as the accuser of suspect
+   * and dead entries.
+   */
   merge(entry: SyncEntry, from: MemberId): void {
     const core = this.#core;
     if (entry.rank === REMOVED) {
@@ -179,7 +185,7 @@ export class Facts {
     this.alive(version, profile, entry.rank === ALIVE ? "table" : "before-worse");
     if (entry.rank === ALIVE) return;
     if (entry.rank === LEFT) this.left({ kind: "left", version, id });
-    // The other side may be the confused one, so its dead are our suspects.
+    // The peer's view may be wrong, so a member that we consider alive only becomes suspect.
     else if (entry.rank === DEAD && (id === core.id || !believedAlive)) {
       this.dead({ kind: "dead", version, id, accuser: from, reason });
     } else {
@@ -188,7 +194,10 @@ export class Facts {
     }
   }
 
-  /** Fact to put first into a packet for, or about, somebody whom we do not hold for alive. */
+  /**
+   * Returns the record that tells a member that we consider it suspect, dead or left (Lifeguard's
+   * buddy system).
+   */
   buddyFact(entry: Entry): Suspect | Dead | Left | undefined {
     const { id, epoch, incarnation, reason } = entry;
     const version = { epoch, incarnation };
@@ -206,7 +215,10 @@ export class Facts {
     }
   }
 
-  /** The entry an accusation is about, if it can be applied at all. */
+  /**
+   * Returns the entry that an accusation refers to, or `undefined` if the member is unknown or the
+   * epoch differs.
+   */
   #subject(id: MemberId, version: Version): Entry | undefined {
     const entry = this.#core.table.get(id);
     if (entry?.profile === undefined || version.epoch !== entry.epoch) {
@@ -233,7 +245,7 @@ export class Facts {
     const { epoch, incarnation } = version;
     const state = { epoch, incarnation, rank: ALIVE, profile, reason: "silent" } as const;
     const entry = core.table.add(profile.id, state, core.now);
-    // A member of our own cluster: news of it repairs an add that a crash cut short.
+    // Learning of another member completes a `member add` that was interrupted by a crash.
     core.initialized = true;
     core.changed(entry, undefined);
     core.persist(false);
@@ -290,7 +302,10 @@ export class Facts {
     this.#spreader.spread({ ...record }, entry.id, false);
   }
 
-  /** Another accuser shortens the wait; refused connects shorten it most. */
+  /**
+   * Confirms a suspicion. Each independent accuser shortens the timeout, and a refused connection
+   * shortens it most.
+   */
   #confirm(entry: Entry, accuser: MemberId, reason: Reason): void {
     const core = this.#core;
     const suspicion = entry.suspicion;
@@ -345,7 +360,7 @@ export class Facts {
     this.#listeners.turnedGone(entry);
   }
 
-  /** Somebody knows that the dead one's process refused connects. */
+  /** Upgrades the reason for a member's death from `silent` to `refused`. */
   #learnReason(entry: Entry, reason: Reason): void {
     if (reason === "silent" || entry.reason === "refused") {
       this.#core.count("stale-facts");
@@ -397,7 +412,7 @@ export class Facts {
     entry.suspicion = undefined;
   }
 
-  /** Somebody holds us for suspect, dead or left. */
+  /** Refutes a claim that this member is suspect, dead or has left. */
   #accused(version: Version, what: "suspect" | "dead" | "left"): void {
     const core = this.#core;
     if (version.epoch !== core.self.epoch || core.planted("no-refute")) {
@@ -405,7 +420,7 @@ export class Facts {
       return;
     }
     if (version.incarnation < core.self.incarnation) {
-      // Refuted before; the accuser may have missed it.
+      // Already refuted, but the accuser may have missed the refutation.
       core.count("stale-facts");
       if (!core.queue.has(core.id)) this.announceSelf();
       return;
@@ -416,23 +431,27 @@ export class Facts {
     this.announceSelf();
   }
 
-  /** Our own ALIVE comes back: an echo, an older life of ours, or a clone. */
+  /**
+   * Handles an ALIVE with our own ID, which is an echo, a record from before a restart, or a
+   * clone's announcement.
+   */
   #hearSelf(version: Version, profile: Profile, source: AliveSource): void {
     const core = this.#core;
     const { self } = core;
     if (version.epoch > self.epoch) {
-      // Our disk is older than our last re-admission.
+      // Our saved state predates the last time that this member was re-added.
       core.table.set(self, { ...self, epoch: version.epoch, rank: ALIVE }, core.now);
     } else if (version.epoch < self.epoch || version.incarnation < self.incarnation) return;
     else if (version.incarnation === self.incarnation && profile.boot === core.boot) return;
-    // A member that takes this one for dead knows the profile of an earlier life.
+    // A profile attached to a suspect or dead entry is from an earlier run, so it does not prove a
+    // live duplicate.
     if (profile.boot > core.boot && profile.reclaimed && source !== "before-worse") {
       core.count("duplicate-identity");
       this.#listeners.duplicate();
       return;
     }
     if (profile.boot > core.boot) {
-      // A younger process uses our ID while we live: the older one keeps it.
+      // A newer process is using our ID while we are running. The older process keeps the ID.
       core.count("identity-reclaimed");
       core.log("warn", "another process claims to be this member; keeping the identity", {
         member: core.id,

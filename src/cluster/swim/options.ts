@@ -1,26 +1,37 @@
 /**
- * Numbers the membership core runs with. Defaults are values for local networks; the `[cluster]`
- * section (`config/cluster-settings.ts`) turns zero and empty into them.
+ * Tuning options of the SWIM core. The defaults suit a LAN, and apply to every `[cluster]` setting
+ * that is zero or empty.
  */
 
 export interface SwimOptions {
-  /** Targets per gossip round and eager send, ≥ 1. */
+  /** Fanout: the number of targets per gossip round. At least 1. */
   readonly gossipMembers: number;
   readonly gossipIntervalMs: number;
-  /** Full sync with one random member; stretched above 32 members, ± 20 %. */
+  /**
+   * Interval of the full sync with a random member. It grows above 32 members and has ±20% jitter.
+   */
   readonly syncIntervalMs: number;
   readonly probeIntervalMs: number;
-  /** Direct ping until helpers and TCP are tried; below half of the probe interval. */
+  /**
+   * Timeout of a direct ping, after which indirect and TCP pings are tried. At most half of the
+   * probe interval.
+   */
   readonly probeTimeoutMs: number;
-  /** Probes begin at multiples of this, core time, if their interval is one; 0: at any time. */
+  /**
+   * Probes are aligned to multiples of this time if the probe interval is such a multiple. 0
+   * disables alignment.
+   */
   readonly probeStepMs: number;
   readonly indirectChecks: number;
   readonly suspicionMult: number;
-  /** Eager packets; beyond, facts wait for the gossip tick. 0: everything waits. */
+  /** Rate limit for eager gossip packets. With 0, all broadcasts wait for the gossip tick. */
   readonly eagerPerSecond: number;
-  /** The time for which members that died or left are dialled at the usual pace; afterwards they are dialled seldom. */
+  /**
+   * How long dead and left members are redialled with the normal backoff. Afterwards they are
+   * dialled rarely.
+   */
   readonly deadTimeMs: number;
-  /** UDP payload produced, 508 … 9,000 bytes. */
+  /** Maximum UDP payload to send, from 508 to 9,000 bytes. */
   readonly packetMax: number;
 }
 
@@ -38,7 +49,10 @@ export const LAN: SwimOptions = {
   packetMax: 1_400,
 };
 
-/** Makes the relations between options hold; `raised`: the probe interval had to grow. */
+/**
+ * Raises the probe interval to twice the probe timeout if necessary. `raised` reports whether it
+ * did.
+ */
 export function soundOptions(options: SwimOptions): { options: SwimOptions; raised: boolean } {
   if (options.probeTimeoutMs * 2 <= options.probeIntervalMs) return { options, raised: false };
   return { options: { ...options, probeIntervalMs: options.probeTimeoutMs * 2 }, raised: true };

@@ -1,9 +1,9 @@
 /**
- * The image that a member keeps on disk: its identity in the cluster and everybody it knows.
+ * The membership snapshot on disk: this member's cluster identity and all members that it knows.
  *
- * One JSON text, replaced whole: a few hundred bytes per member, readable by an operator, and never half written. `nextStart`
- * makes the numbers of a new process: a boot number above every earlier one and an incarnation above everything that may have
- * been announced before a crash (`incarnation` on disk is a reservation).
+ * The snapshot is one human-readable JSON file that is replaced atomically. `nextStart` derives a
+ * boot number and an incarnation that exceed anything that the previous process may have announced
+ * before a crash.
  */
 
 import type { Random } from "#lib/random.ts";
@@ -19,14 +19,14 @@ export interface Image {
   readonly initialized: boolean;
   readonly epoch: number;
   readonly joined: number;
-  /** No incarnation above this was ever announced. */
+  /** A reservation: no higher incarnation has ever been announced. */
   readonly incarnation: number;
   readonly boot: bigint;
-  /** Everybody but self. */
+  /** All members except the local one. */
   readonly entries: readonly SyncEntry[];
 }
 
-/** An entry as JSON, also the form in which `member add` carries the table over RPC. */
+/** A table entry as JSON. Join offers use the same format. */
 export interface EntryJson {
   readonly id: string;
   readonly rank: number;
@@ -57,7 +57,7 @@ export function encodeImage(image: Image): Uint8Array {
   );
 }
 
-/** Throws `Error` naming what is wrong: a file we do not understand stops the start. */
+/** Throws if the file is invalid, which aborts startup. */
 export function decodeImage(bytes: Uint8Array): Image {
   const json: unknown = JSON.parse(new TextDecoder().decode(bytes));
   const fields = record(json, "membership file");
@@ -99,7 +99,7 @@ export function entryToJson(entry: SyncEntry): EntryJson {
   };
 }
 
-/** Throws `Error` for anything that is not an entry. */
+/** Throws if the input is not a valid entry. */
 export function entryFromJson(input: unknown): SyncEntry {
   const json = record(input, "member");
   const id = memberId(json, "id");
@@ -142,15 +142,21 @@ function profileFromJson(id: MemberId, json: Record<string, unknown>): Profile {
   };
 }
 
-/** Numbers a new process runs with; they must be on disk before its first packet. */
+/**
+ * The boot number and incarnation of a new process. They must be on disk before the first packet is
+ * sent.
+ */
 export interface StartNumbers {
   readonly boot: bigint;
   readonly incarnation: number;
-  /** To be written as `Image.incarnation`. */
+  /** The value to store as `Snapshot.incarnation`. */
   readonly reserved: number;
 }
 
-/** `last` is what the disk says, if anything; the wall clock may have stepped back. */
+/**
+ * `last` holds the values from disk, if any. The result exceeds them even if the wall clock has
+ * moved back.
+ */
 export function nextStart(
   last: { readonly boot: bigint; readonly incarnation: number } | undefined,
   wallMs: number,
@@ -158,7 +164,8 @@ export function nextStart(
 ): StartNumbers {
   const dice = BigInt(random.below(65536));
   const fresh = (BigInt(Math.max(0, Math.floor(wallMs))) << 16n) | dice;
-  // Not simply the next one: of an old copy of the disk there may be several starts, and sealed packets must differ.
+  // Add a random offset: several processes may start from copies of one disk, and must not derive
+  // the same encryption key.
   const boot = last !== undefined && fresh <= last.boot ? last.boot + 1n + dice : fresh;
   const incarnation = (last?.incarnation ?? 0) + 1;
   return { boot, incarnation, reserved: incarnation + INCARNATION_RESERVE };
@@ -171,7 +178,7 @@ function record(input: unknown, what: string): Record<string, unknown> {
   return input as Record<string, unknown>;
 }
 
-/** Longest text of a field: `host:port` and role names on the wire have a length byte. */
+/** Maximum string length, because the wire format has a one-byte length prefix. */
 const TEXT_MAX = 255;
 
 function string(json: Record<string, unknown>, field: string): string {

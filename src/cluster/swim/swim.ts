@@ -1,11 +1,12 @@
 /**
- * One member's membership as a synchronous state machine: an input and the time in, actions out.
+ * One member's SWIM protocol as a synchronous state machine: each step takes an input and the time,
+ * and returns actions.
  *
- * The machine never waits, reads no clock, rolls no dice of its own and calls nobody, so the daemon runs it on sockets and the
- * simulator on virtual ones, byte for byte the same. The machine is total: any bytes, in any order, at any time give actions
- * and counters, never an exception. Parts: `reception` (what comes in), `facts` (what is believed), `spreader` (when news
- * leaves), `prober` (who answers), `links` (TCP), `syncer` (whole tables), `affiliation` (which cluster), `timer-loop` (what is
- * due), on one `core`. Source: SWIM (2002); Lifeguard (2017).
+ * The machine performs no I/O and has no clock or randomness of its own, so it behaves identically
+ * in the daemon and in the simulator. No input makes it throw: invalid data is counted and dropped.
+ * Its components share one `Core`.
+ *
+ * Based on SWIM (2002) and Lifeguard (2017).
  */
 
 import type { IdTable } from "../messages/member-id.ts";
@@ -72,7 +73,7 @@ export class Swim {
     core.viewChanged = false;
   }
 
-  // —— what others may look at ——
+  // Read-only accessors
 
   get id(): MemberId {
     return this.#core.id;
@@ -107,12 +108,12 @@ export class Swim {
     return this.#core.profile;
   }
 
-  /** Is there news to send to the others? */
+  /** True if broadcasts are queued. */
   get hasNews(): boolean {
     return this.#core.queue.size > 0;
   }
 
-  /** Local health, 0 … 7, and the worst it has been. */
+  /** The local health score from 0 to 7, and its peak. */
   get health(): { readonly score: number; readonly peak: number } {
     return this.#core.awareness;
   }
@@ -126,14 +127,14 @@ export class Swim {
     return this.#core.codec.ring.report(now);
   }
 
-  /** Current sizes of everything bounded. */
+  /** Current sizes of all bounded collections. */
   get sizes(): {
     readonly members: number;
     readonly queue: number;
     readonly timers: number;
     readonly links: number;
     readonly relays: number;
-    /** Replay windows of senders that are no members. */
+    /** Replay windows of unknown senders. */
     readonly windows: number;
   } {
     return {
@@ -150,7 +151,10 @@ export class Swim {
     return this.#core.ids;
   }
 
-  /** All entries, self and tombstones included. Borrowed: not to be changed or kept. */
+  /**
+   * Returns all entries, including the local member and tombstones. Callers must not modify or
+   * retain them.
+   */
   entries(): Iterable<Entry> {
     return this.#core.table.all();
   }
@@ -159,7 +163,7 @@ export class Swim {
     return this.#core.table.get(id);
   }
 
-  /** When a ping of this member last came by datagram. */
+  /** Returns when the last UDP ping from the member arrived. */
   pingHeardAt(id: MemberId): MonoMs | undefined {
     const at = this.#core.table.get(id)?.pingedAt ?? Number.NEGATIVE_INFINITY;
     return at === Number.NEGATIVE_INFINITY ? undefined : at;
@@ -169,7 +173,7 @@ export class Swim {
     return { high: this.#core.table.hashHigh, low: this.#core.table.hashLow };
   }
 
-  /** The image that the disk must hold now. */
+  /** Returns the state to persist. */
   image(): Image {
     const core = this.#core;
     const entries: SyncEntry[] = [];
@@ -185,16 +189,18 @@ export class Swim {
     };
   }
 
-  /** The table as `member add` offers it, self included. */
+  /** Returns the member table for a join offer, including the local member. */
   table(): SyncEntry[] {
     const entries: SyncEntry[] = [];
     for (const entry of this.#core.table.all()) entries.push(syncEntry(entry));
     return entries;
   }
 
-  // —— the machine ——
+  // State machine
 
-  /** One step. `now` must not run backwards; if it does, the step happens at the last time seen. */
+  /**
+   * Processes one input. If `now` is earlier than in the previous step, the previous time is used.
+   */
   step(input: Input, now: MonoMs): readonly Action[] {
     const core = this.#core;
     core.now = Math.max(core.now, now);
@@ -316,14 +322,14 @@ export class Swim {
     this.#syncer.greetAll();
   }
 
-  /** A member that is alone has no timers. */
+  /** Starts probing, gossip and sync. They do not run on a standalone member. */
   #resume(): void {
     this.#spreader.start();
     this.#prober.start();
     this.#syncer.start();
   }
 
-  /** All work under way ends: the cluster is another one now, or none. */
+  /** Cancels all work in progress, when this member leaves or switches its cluster. */
   #stop(): void {
     this.#core.timers.clear();
     this.#core.timersCleared();

@@ -1,12 +1,12 @@
 /**
- * The member table: what this member believes about everybody, itself included.
+ * The member table: this member's view of all members, including itself.
  *
- * Entries are only changed through `set`, which keeps three things in step: the list of live others
- * (for random choice), the view hash, and the count of members that are not removed. The view hash
- * is the XOR of one 64-bit mix per entry, with suspects counted as alive, so equal views have equal hashes in
- * whatever order they came about.
- * Entries are found by the slot of their learned ID, and descriptions are shared by whoever shares the `IdTable`, so
- * that a thousand simulated tables of a thousand members fit into memory.
+ * All changes go through `set`, which maintains the list of live members, the view hash and the
+ * member count. The view hash is the XOR of a 64-bit hash per entry, with suspects counted as
+ * alive, so it does not depend on the order of updates.
+ *
+ * Entries are indexed by the slot of their interned ID, and profiles are shared through the
+ * `IdTable`. This lets the simulator hold a thousand tables of a thousand members each.
  */
 
 import type { Random } from "#lib/random.ts";
@@ -24,24 +24,27 @@ import type { ReplayWindow } from "./packets/replay-window.ts";
 import type { Suspicion } from "./probing/suspicion.ts";
 import type { Timer } from "./timers.ts";
 
-/** Highest incarnation; a removed entry has it, because removal beats every incarnation of its epoch. */
+/**
+ * The maximum incarnation. Removed entries use it, because a removal overrides every incarnation of
+ * its epoch.
+ */
 export const INCARNATION_MAX = 0xffffffff;
 
-/** Knowledge about the way to a member, made when first needed. */
+/** State of the network path to a member, created lazily. */
 export interface Path {
-  /** Successive probes that succeeded by TCP only. */
+  /** Consecutive probes that succeeded only over TCP. */
   tcpSuccesses: number;
   tcpOnly: boolean;
   udpRetryAt: MonoMs;
-  /** Largest packet that seems to pass, bytes. */
+  /** Estimated maximum packet size in bytes. */
   packetMax: number;
   padsLost: number;
-  /** Successive pings or acks whose view hash differed from ours while nothing was queued. */
+  /** Consecutive pings or acks with a different view hash while our broadcast queue was empty. */
   hashDifferences: number;
-  /** Last REMOVED or superseded-boot answer. */
+  /** When we last replied to this member as a removed or superseded sender. */
   answeredAt: MonoMs;
   loggedAt: MonoMs;
-  /** Heal: dials so far and the next one. */
+  /** Number of redials since the member went down, and the timer for the next one. */
   dials: number;
   dialTimer: Timer | undefined;
 }
@@ -52,25 +55,25 @@ export interface Entry {
   epoch: number;
   incarnation: number;
   rank: Rank;
-  /** Removed members have none. */
+  /** `undefined` for removed members. */
   profile: Profile | undefined;
   reason: Reason;
   remover: MemberId | undefined;
-  /** When the rank last changed here. */
+  /** When the rank last changed in this table. */
   changedAt: MonoMs;
-  /** When a packet of its own last came, by any way; −∞ if never in this life. */
+  /** When the last packet from the member arrived over UDP or TCP, or −∞ if none has. */
   heardAt: MonoMs;
-  /** When a ping of its own last came by datagram; −∞ if never in this life. */
+  /** When the last UDP ping from the member arrived, or −∞ if none has. */
   pingedAt: MonoMs;
-  /** When our table and its were last compared; −∞ if never in this life. */
+  /** When the last full sync with the member finished, or −∞ if none has. */
   syncedAt: MonoMs;
-  /** The datagrams of this member that were seen, so that repeated ones are dropped. */
+  /** Replay window for the member's datagrams. */
   window: ReplayWindow | undefined;
   suspicion: Suspicion | undefined;
   path: Path | undefined;
   hashHigh: number;
   hashLow: number;
-  /** Index in the live list, −1 when not live or self. */
+  /** Index in `live`, or −1 for the local member and members that are not live. */
   liveAt: number;
 }
 
@@ -84,12 +87,12 @@ export interface EntryState {
 
 export class MemberTable {
   readonly #ids: IdTable;
-  /** By the slot of the ID. */
+  /** Indexed by `KnownId.slot`. */
   #bySlot: (Entry | undefined)[] = [];
-  /** In order of first sight. */
+  /** In insertion order. */
   #all: Entry[] = [];
   #self: MemberId;
-  /** Other members that are alive or suspect, in no meaningful order. */
+  /** Other members that are alive or suspect, in arbitrary order. */
   readonly live: Entry[] = [];
   hashHigh = 0;
   hashLow = 0;
@@ -105,7 +108,7 @@ export class MemberTable {
     return known === undefined ? undefined : this.#bySlot[known.slot];
   }
 
-  /** All entries, tombstones included, in order of first sight. */
+  /** Returns all entries in insertion order, including tombstones. */
   all(): readonly Entry[] {
     return this.#all;
   }
@@ -114,12 +117,15 @@ export class MemberTable {
     return this.#all.length;
   }
 
-  /** Members that are not removed, self included. */
+  /** Number of members that are not removed, including the local member. */
   get members(): number {
     return this.#all.length - this.#removed;
   }
 
-  /** Alive or suspect ones with self: the n of the formulas. */
+  /**
+   * Number of alive and suspect members, including the local member. This is the `n` in the SWIM
+   * formulas.
+   */
   get liveCount(): number {
     return this.live.length + 1;
   }
@@ -165,7 +171,6 @@ export class MemberTable {
     this.#rehash(entry);
   }
 
-  /** Forgets everybody. */
   clear(): void {
     this.#bySlot = [];
     this.#all = [];
@@ -175,11 +180,11 @@ export class MemberTable {
     this.#removed = 0;
   }
 
-  /** Up to `count` different live others that pass, at random. */
+  /** Picks up to `count` distinct random live members that satisfy `passes`. */
   pick(random: Random, count: number, passes: (entry: Entry) => boolean = () => true): Entry[] {
     const live = this.live;
     const picked: Entry[] = [];
-    // A partial Fisher–Yates shuffle of the list itself: its order means nothing.
+    // Partial Fisher–Yates shuffle, in place because the order of the list does not matter.
     for (let left = live.length; left > 0 && picked.length < count; left--) {
       const at = random.below(left);
       const entry = live[at] as Entry;
@@ -193,7 +198,10 @@ export class MemberTable {
     return picked;
   }
 
-  /** True when self is among the `first` live members, in a hash order that all members share; each `turn` has another order. */
+  /**
+   * True if this member is among the `first` live members in the rendezvous hash order for
+   * `target`. Each `turn` gives a different order.
+   */
   amongFirst(target: Entry, first: number, turn = 0): boolean {
     const hash = target.known.hash ^ Math.imul(turn, 0x9e3779b1);
     const own = orderOf(hash, this.#ids.learn(this.#self).hash);
@@ -234,7 +242,7 @@ export class MemberTable {
   }
 }
 
-/** Place of a member in the order of those that care for a target; both are hashes of IDs. */
+/** Rendezvous hash of a member for a target. Both arguments are ID hashes. */
 function orderOf(target: number, member: number): number {
   return mix(Math.imul(target, 0x01000193) ^ mix(member)) >>> 0;
 }
@@ -260,7 +268,7 @@ function mix(value: number): number {
   return x ^ (x >>> 16);
 }
 
-/** The path facts of an entry, made when first asked for. */
+/** Returns the entry's path state, creating it on first use. */
 export function pathOf(entry: Entry, packetMax: number): Path {
   entry.path ??= {
     tcpSuccesses: 0,

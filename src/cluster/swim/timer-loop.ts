@@ -1,33 +1,33 @@
 /**
- * Runs what is due, asks the shell for the next wake-up, and makes up for a process that did not run.
+ * Runs due timers, requests the next wake-up from the driver, and compensates for process stalls.
  *
- * After such a stall nothing is due before what came meanwhile was read: else answers that wait in the sockets would
- * count as missing.
+ * After a stall, timers are paused until buffered input has been read. Otherwise acks that are
+ * waiting in the socket would count as lost.
  */
 
 import { STALL_READ_MS } from "../limits.ts";
 import type { MonoMs } from "../ports.ts";
 import type { Core } from "./core.ts";
 
-/** A stall is lateness beyond this, or beyond a probe interval if that is longer, milliseconds. */
+/** A timer that is late by more than this, and by more than a probe interval, indicates a stall. */
 const STALL_MS_MIN = 500;
 
 export class TimerLoop {
   readonly #core: Core;
   #holdUntil: MonoMs = 0;
-  /** The wake-up that the shell was asked for. */
+  /** The wake-up time last requested from the driver. */
   #wakeAt: MonoMs | undefined;
 
   constructor(core: Core) {
     this.#core = core;
   }
 
-  /** The wake-up came. */
+  /** Called when the requested wake-up arrives. */
   woke(): void {
     this.#wakeAt = undefined;
   }
 
-  /** Timers wait as long as the process did, and what came meanwhile is read before they run. */
+  /** Detects a stall, shifts all timers by its duration, and pauses them briefly. */
   noticeStall(): void {
     const core = this.#core;
     const due = core.timers.next();
@@ -58,7 +58,7 @@ export class TimerLoop {
     core.timers.clear();
   }
 
-  /** Asks for a wake-up when the next timer is due, if that has changed. */
+  /** Requests a wake-up for the next timer if its due time has changed. */
   askForWake(): void {
     const core = this.#core;
     const next = core.timers.next();

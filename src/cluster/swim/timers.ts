@@ -1,9 +1,10 @@
 /**
- * The core's own timers: a binary heap ordered by time, then by creation, so that runs repeat exactly.
+ * The core's own timers: a binary heap ordered by time, then by creation, so that runs repeat
+ * exactly.
  *
- * The core asks the shell for one wake-up at the earliest due time. Keeping the heap inside lets the
- * stall rule move every timer at once. Cancelled timers stay in the heap until their
- * time and are then skipped; they are counted so that the heap is rebuilt when most are dead.
+ * The core asks the shell for one wake-up at the earliest due time. Keeping the heap inside lets
+ * the stall rule move every timer at once. Cancelled timers stay in the heap until their time and
+ * are then skipped; they are counted so that the heap is rebuilt when most are dead.
  */
 
 import type { MonoMs } from "../ports.ts";

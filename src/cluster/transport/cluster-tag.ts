@@ -1,7 +1,7 @@
 /**
- * The cluster tag: 8 bytes that distinguish clusters in every packet and HELLO.
+ * The cluster tag: 8 bytes that identify the cluster in every packet and HELLO.
  *
- * A hash, not the ID itself, because the ID is also mixed into keys.
+ * It is a hash of the cluster ID, because the ID itself is an input to key derivation.
  */
 
 import { createHash } from "node:crypto";

@@ -1,6 +1,6 @@
 /**
- * The real cryptography of the gossip core: `node:crypto`, synchronous, 6–8 µs for seal and open of a
- * packet (web crypto's promises cost 155 µs).
+ * Implements the `Crypto` port with the synchronous `node:crypto`. Encrypting and decrypting a
+ * packet takes 6–8 µs, compared with 155 µs for Web Crypto.
  */
 
 import { createCipheriv, createDecipheriv, createHash, hkdfSync } from "node:crypto";

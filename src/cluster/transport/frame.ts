@@ -1,23 +1,21 @@
 /**
- * Frames on a byte stream: `length u32 (big-endian) · body`.
+ * Length-prefixed framing for byte streams: `length u32 (big-endian) · body`.
  *
- * The cutter is fed whatever chunks the socket delivers and hands out whole bodies. Complete frames are views
- * into the chunk (socket chunks are stable memory); only an unfinished tail is copied, into a buffer that grows
- * with the bytes that really arrived, so that a peer announcing 32 MiB and sending nothing costs nothing.
- * Lengths are checked before anything is kept. Pure: no socket, no clock.
+ * The splitter takes arbitrary chunks and emits complete bodies. Complete frames are views into the
+ * chunk, which the socket does not reuse. Only an incomplete frame is copied, into a buffer that
+ * grows as bytes arrive, so a peer cannot force a large allocation just by announcing a large
+ * frame.
  */
 
 import { WireError } from "../ports.ts";
 
-/** Largest body accepted, in bytes: of the first frames (before the peer is trusted) and of the rest. */
+/** Maximum body size in bytes, during the handshake (`firstMax`) and after it (`max`). */
 export interface FrameLimits {
   readonly firstMax: number;
   readonly max: number;
 }
 
-/** Gossip TCP: HELLO ≤ 4 KiB, then ≤ 8 MiB. */
 export const GOSSIP_FRAMES: FrameLimits = { firstMax: 4096, max: 8 * 1024 * 1024 };
-/** RPC: HELLO ≤ 4 KiB, then ≤ 32 MiB. */
 export const RPC_FRAMES: FrameLimits = { firstMax: 4096, max: 32 * 1024 * 1024 };
 
 /** Bytes of the length prefix. */
@@ -25,7 +23,7 @@ export const FRAME_PREFIX = 4;
 
 const FIRST_BUFFER = 4096;
 
-/** A body with its length in front, in one new buffer. */
+/** Returns a new buffer with the length prefix and the body. */
 export function encodeFrame(body: Uint8Array): Uint8Array {
   const out = new Uint8Array(FRAME_PREFIX + body.length);
   writeFrameLength(out, 0, body.length);
@@ -33,7 +31,7 @@ export function encodeFrame(body: Uint8Array): Uint8Array {
   return out;
 }
 
-/** Writes a body length (≤ 2^32−1) at an offset of a buffer the caller fills itself. */
+/** Writes a u32 length prefix at the given offset. */
 export function writeFrameLength(target: Uint8Array, at: number, length: number): void {
   target[at] = length >>> 24;
   target[at + 1] = (length >>> 16) & 0xff;
@@ -42,15 +40,17 @@ export function writeFrameLength(target: Uint8Array, at: number, length: number)
 }
 
 /**
- * Cuts one direction of one connection into frames.
+ * Splits one direction of a connection into frames.
  *
- * `push` throws `WireError` for an empty or oversized frame; the stream is then out of step for good and
- * every later `push` throws the same error. Frames given out before the error are valid.
+ * `push` throws `WireError` for an empty or oversized frame. The stream cannot recover from that,
+ * so every later `push` throws the same error. Frames emitted before the error are valid.
  */
 export class FrameCutter {
   readonly #limits: FrameLimits;
   #trusted = false;
-  /** Unfinished frame, prefix included; `#held` bytes of it are filled. */
+  /**
+   * Buffer for an incomplete frame, including its prefix. The first `#buffered` bytes are valid.
+   */
   #tail: Uint8Array = new Uint8Array(0);
   #held = 0;
   #broken: WireError | undefined;
@@ -59,17 +59,17 @@ export class FrameCutter {
     this.#limits = limits;
   }
 
-  /** The peer has said, and where keys are set proven, who it is: from the next frame on the larger bound holds. */
+  /** Switches to the larger size limit. Call it when the handshake is complete. */
   trust(): void {
     this.#trusted = true;
   }
 
-  /** Bytes of the unfinished frame kept so far. */
+  /** Number of buffered bytes of an incomplete frame. */
   get pendingBytes(): number {
     return this.#held;
   }
 
-  /** Bodies stay valid after the call; they must not be written to. */
+  /** Emitted bodies remain valid after the call, but must not be modified. */
   push(chunk: Uint8Array, onFrame: (body: Uint8Array) => void): void {
     if (this.#broken !== undefined) throw this.#broken;
     let at = this.#held > 0 ? this.#finishTail(chunk, onFrame) : 0;
@@ -85,7 +85,7 @@ export class FrameCutter {
     }
   }
 
-  /** Completes the frame begun in earlier chunks; returns how many bytes of the chunk it took. */
+  /** Continues the buffered frame, and returns the number of bytes consumed from the chunk. */
   #finishTail(chunk: Uint8Array, onFrame: (body: Uint8Array) => void): number {
     let at = 0;
     if (this.#held < FRAME_PREFIX) {

@@ -1,35 +1,35 @@
 /**
- * Encrypts a connection between members: HELLO both ways, a proof both ways, then a key for each direction.
+ * The authenticated handshake of gossip and RPC connections:
+ * 1. The dialler sends HELLO.
+ * 2. The acceptor sends HELLO and its proof.
+ * 3. The dialler sends its proof, followed by data.
  *
- *     dialler → HELLO      acceptor → HELLO + proof      dialler → proof, then anything
- *
- * A proof is an HMAC over both HELLOs (so over both nonces) under a key of the cluster; the HELLO says by a hint
- * which one. The direction's keys are made from the same digest, so nothing of one connection fits into another.
- * Members may change to another configured key while the connection is open; each frame carries the hint of its key.
- * Without keys on either side there is no proof, and HELLO alone opens the connection. Pure: no socket, no clock.
+ * A proof is an HMAC over both HELLOs, including their nonces, with the cluster key that the
+ * HELLO's hint identifies. The session key of each direction is derived from the same digest, so
+ * frames cannot be replayed on another connection. Every frame carries a key hint, which allows key
+ * rotation on an open connection. Without encryption, the HELLOs alone complete the handshake.
  */
 
 import type { Crypto } from "../swim/packets/crypto.ts";
 import { type KeyRing, type RingKey, sameBytes } from "../swim/packets/key-ring.ts";
 import { encodeHello, HELLO_BYTES, type Hello, type HelloKeys } from "./hello.ts";
 
-/** The reason why a peer's connection is refused, named as in the `DropReason` of packets. */
+/** Why a handshake was rejected. The values match those of `DropReason`. */
 export type GreetingRefusal =
   | "sealed-without-keys"
   | "plain-with-keys"
   | "unknown-key"
   | "bad-seal";
 
-/** The two kinds of connections; part of every derived key. */
+/** Distinguishes gossip from RPC connections in key derivation. */
 export type ChannelLabel = "tcp 1" | "rpc 1";
 
-/** Bytes of a proof. */
 export const PROOF_BYTES = 32;
 /** First two bytes of the dialler's proof frame: magic and layout. */
 const PROOF_MAGIC = 0xc9;
 const PROOF_LAYOUT = 1;
 
-/** Roles in derivations: what the dialler sends, what the acceptor sends. */
+/** The direction of a derived key or proof, identified by the sending side. */
 const DIALLER = 0;
 const ACCEPTOR = 1;
 type Role = typeof DIALLER | typeof ACCEPTOR;
@@ -47,7 +47,7 @@ export class Channel {
     this.#info = info;
   }
 
-  /** 32 bytes, made once per configured key. */
+  /** Returns the 32-byte session key derived from a configured key. The result is cached. */
   keyOf(key: RingKey): Uint8Array {
     const known = this.#keys.get(key);
     if (known !== undefined) return known;
@@ -63,10 +63,10 @@ export interface Channels {
   readonly opening: Channel;
 }
 
-/** The connection may be used; without channels everything on it is plain. */
+/** The result of a successful handshake. `channels` is `undefined` on an unencrypted connection. */
 export interface Greeted {
   readonly channels: Channels | undefined;
-  /** The key of the peer's proof. */
+  /** The key that verified the peer's proof. */
   readonly key: RingKey | undefined;
 }
 
@@ -74,11 +74,11 @@ export interface GreetingOptions {
   readonly crypto: Crypto;
   readonly ring: KeyRing;
   readonly label: ChannelLabel;
-  /** The cluster's ID; empty for joining, where there is none in common. */
+  /** The cluster ID. Empty on join connections, where the two sides do not share one yet. */
   readonly clusterId: string;
 }
 
-/** The dialler's end. */
+/** The dialling side of the handshake. */
 export class DialledGreeting {
   readonly #options: GreetingOptions;
   readonly #keys: HelloKeys | undefined;
@@ -97,7 +97,10 @@ export class DialledGreeting {
     return this.#own;
   }
 
-  /** The acceptor's HELLO: refused, or greeted with the proof to send first. */
+  /**
+   * Handles the acceptor's HELLO. Returns a rejection reason, or the result together with the proof
+   * to send.
+   */
   meet(
     peer: Hello,
     bytes: Uint8Array,
@@ -109,7 +112,7 @@ export class DialledGreeting {
     const theirs = bytes.subarray(HELLO_BYTES, HELLO_BYTES + PROOF_BYTES);
     const key = shared.proved(theirs, peer.keys?.hint ?? 0, ACCEPTOR);
     if (typeof key === "string") return key;
-    // The key may have been deleted since our HELLO named it.
+    // Prove with the key that our HELLO named, even if it has been removed from the ring since.
     const own = this.#proofKey ?? key;
     const proof = new Uint8Array(2 + PROOF_BYTES);
     proof.set([PROOF_MAGIC, PROOF_LAYOUT]);
@@ -118,17 +121,17 @@ export class DialledGreeting {
   }
 }
 
-/** The acceptor's end. */
+/** The accepting side of the handshake. */
 export class AcceptedGreeting {
   readonly #options: GreetingOptions;
   readonly #peerHint: number;
   readonly #shared: Shared | undefined;
-  /** Our HELLO, with the proof when there is one. */
+  /** The reply to send: our HELLO, followed by our proof if the connection is encrypted. */
   readonly answer: Uint8Array;
-  /** Set: the peer is turned away. */
+  /** Set if the peer is rejected. */
   readonly refusal: GreetingRefusal | undefined;
 
-  /** `hello`: ours; `bytes`: the peer's as it came. */
+  /** `hello` is our HELLO, and `bytes` is the peer's HELLO as received. */
   constructor(options: GreetingOptions, hello: Hello, peer: Hello, bytes: Uint8Array) {
     this.#options = options;
     this.#peerHint = peer.keys?.hint ?? 0;
@@ -151,12 +154,12 @@ export class AcceptedGreeting {
     this.answer.set(this.#shared.proof(first, ACCEPTOR), HELLO_BYTES);
   }
 
-  /** A proof must come before anything else. */
+  /** True if the next frame must be the dialler's proof. */
   get awaitsProof(): boolean {
     return this.#shared !== undefined;
   }
 
-  /** The dialler's proof frame. */
+  /** Verifies the dialler's proof frame. */
   check(body: Uint8Array): GreetingRefusal | Greeted {
     const shared = this.#shared;
     const framed = body[0] === PROOF_MAGIC && body[1] === PROOF_LAYOUT;
@@ -166,13 +169,13 @@ export class AcceptedGreeting {
   }
 }
 
-/** Values that both sides know after both HELLOs. */
+/** Derives proofs and session keys from the digest of both HELLOs. */
 class Shared {
   readonly #options: GreetingOptions;
   readonly #salt: Uint8Array;
   readonly #digest: Uint8Array;
 
-  /** The dialler's HELLO and the acceptor's, as sent; a proof behind them is not part of the digest. */
+  /** Takes both HELLOs as sent. A trailing proof is excluded from the digest. */
   constructor(options: GreetingOptions, dialler: Uint8Array, acceptor: Uint8Array) {
     this.#options = options;
     this.#salt = encoder.encode(options.clusterId);
@@ -192,13 +195,13 @@ class Shared {
     };
   }
 
-  /** HKDF's one block is an HMAC-SHA-256 over the digest, under a key made from the cluster's. */
+  /** One HKDF block is an HMAC-SHA-256 of the digest, with a key derived from the cluster key. */
   proof(key: RingKey, role: Role): Uint8Array {
     const info = this.#info(`${this.#options.label} proof`, role);
     return this.#options.crypto.hkdf(key.bytes, this.#salt, info, PROOF_BYTES);
   }
 
-  /** Finds the key of ours that made the proof. */
+  /** Returns the configured key that verifies the proof. */
   proved(proof: Uint8Array, hint: number, role: Role): RingKey | "unknown-key" | "bad-seal" {
     const hinted = this.#options.ring.keys.filter((key) => key.hint === hint);
     const key = hinted.find((candidate) => sameBytes(this.proof(candidate, role), proof));
@@ -226,7 +229,7 @@ function withKeys(hello: Hello, keys: HelloKeys | undefined): Hello {
   return keys === undefined ? hello : { ...hello, keys };
 }
 
-/** Both sides come to the same answer, as each sees only what both have said. */
+/** Negotiates encryption. The result depends only on the two HELLOs, so both sides agree. */
 function agree(
   own: HelloKeys | undefined,
   peer: HelloKeys | undefined,

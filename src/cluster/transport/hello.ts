@@ -1,52 +1,65 @@
 /**
- * HELLO: the first frame of every TCP connection between members, sent by both sides.
+ * HELLO: the first frame that each side sends on a TCP connection between members. This file also
+ * converts UUIDs between text and bytes.
  *
- * HELLO says who is calling and from which cluster, in a fixed layout, so that a stranger is turned away before
- * anything of its choice is parsed. Layout (big-endian), 56 bytes; longer ones are accepted and the rest ignored
- * here (an acceptor with keys appends its proof, see `handshake.ts`; later versions can add fields):
+ * HELLO identifies the sender and its cluster. Its layout is fixed, so foreign peers are rejected
+ * before any variable-length data is parsed. It has 56 bytes, big-endian. Trailing bytes are
+ * ignored here, which leaves room for the acceptor's proof (`handshake.ts`) and for future fields.
  *
- *     0  1  magic 0xC8        4  1  purpose             8  16  member ID     32  16  nonce
- *     1  1  layout (1)        5  1  flags               24  8  boot number   48   8  cluster tag
- *     2  1  version, lowest   6  1  key hint, or 0
- *     3  1  version, highest  7  1  zero
- *
- * Flags: bit 0 removed, bit 1 the sender has keys, bit 2 it talks plainly too.
- * The file also holds the text ↔ 16 bytes form of UUIDs. Pure.
+ * Fields by offset:
+ * - 0: magic 0xC8
+ * - 1: layout version 1
+ * - 2, 3: lowest and highest protocol version
+ * - 4: purpose
+ * - 5: flags (bit 0: removed, bit 1: sender has keys, bit 2: sender accepts plaintext)
+ * - 6: key hint, or 0
+ * - 7: zero
+ * - 8: member ID, 16 bytes
+ * - 24: boot number, 8 bytes
+ * - 32: nonce, 16 bytes
+ * - 48: cluster tag, 8 bytes
  */
 
 import { type MemberId, WireError } from "../ports.ts";
 
-/** The purposes of a connection; the number is the wire's, the order never changes. */
+/** The index of a purpose is its wire number, so the order must not change. */
 export const HELLO_PURPOSES = ["sync", "ping", "big", "join", "rpc"] as const;
 export type HelloPurpose = (typeof HELLO_PURPOSES)[number];
 
 export interface Hello {
-  /** Lowest and highest protocol version spoken, 1 … 255. */
+  /** The range of supported protocol versions, from 1 to 255. */
   readonly versionMin: number;
   readonly versionMax: number;
   readonly purpose: HelloPurpose;
-  /** Answer to a member that was removed from this cluster: it must not come back by itself. */
+  /** Set in the reply to a member that was removed from this cluster. */
   readonly removed: boolean;
   readonly memberId: MemberId;
-  /** 48 bits of wall-clock milliseconds, 16 random bits; a larger one is a later start of that member. */
+  /**
+   * 48 bits of wall-clock milliseconds and 16 random bits. It increases with every start of the
+   * member.
+   */
   readonly boot: bigint;
   /** 16 random bytes, new for every connection. */
   readonly nonce: Uint8Array;
-  /** 8 bytes; all zero means "no cluster", accepted only for joining. */
+  /** 8 bytes. All zeros means no cluster, which is valid only on join connections. */
   readonly clusterTag: Uint8Array;
-  /** Absent: the sender has no keys. */
+  /** Absent if the sender has no keys. */
   readonly keys?: HelloKeys;
 }
 
-/** A member's word on its keys. */
+/** The sender's encryption settings. */
 export interface HelloKeys {
-  /** First byte of the hash of the key it proves and seals with. */
+  /** First byte of the hash of the sender's primary key. */
   readonly hint: number;
-  /** The member would talk plainly to a peer without keys (`accept-plain`). */
+  /**
+   * True if the sender accepts unencrypted connections from peers without keys (`accept-plain`).
+   */
   readonly plainToo: boolean;
 }
 
-/** Protocol versions this build speaks. Version 2: `done` frames between members (`rpc/codec.ts`). */
+/**
+ * The protocol versions that this build supports. Version 2 adds `done` frames (`rpc/codec.ts`).
+ */
 export const PROTOCOL_MIN = 1;
 export const PROTOCOL_MAX = 2;
 
@@ -81,7 +94,10 @@ function flagsOf({ removed, keys }: Hello): number {
   return sealing | (removed ? FLAG_REMOVED : 0);
 }
 
-/** Throws `WireError` when the bytes are no HELLO we understand. The result does not refer to the input. */
+/**
+ * Throws `WireError` if the bytes are not a valid HELLO. The result shares no memory with the
+ * input.
+ */
 export function decodeHello(bytes: Uint8Array): Hello {
   if (bytes.length < HELLO_BYTES) throw new WireError(`hello of ${bytes.length} bytes`);
   if (bytes[0] !== MAGIC) throw new WireError("not a hello: wrong magic");
@@ -108,7 +124,7 @@ export function decodeHello(bytes: Uint8Array): Hello {
   };
 }
 
-/** The version both sides speak, or `undefined` when the ranges do not meet. */
+/** Returns the highest version that both sides support, or `undefined` if there is none. */
 export function commonVersion(
   a: Pick<Hello, "versionMin" | "versionMax">,
   b: Pick<Hello, "versionMin" | "versionMax">,
@@ -126,18 +142,18 @@ const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 const HEX = Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(2, "0"));
 const DASH_BEFORE = new Set([4, 6, 8, 10]);
 
-/** Is this the lower-case text form of a UUID? */
+/** True for a UUID in lower case. */
 export function isUuid(text: string): boolean {
   return UUID.test(text);
 }
 
-/** The one way from text to a member ID: any letter case in, lower case out; `undefined` when it is no UUID. */
+/** Parses a UUID case-insensitively. Returns `undefined` if the text is not a UUID. */
 export function parseMemberId(text: string): MemberId | undefined {
   const lower = text.toLowerCase();
   return isUuid(lower) ? (lower as MemberId) : undefined;
 }
 
-/** 16 bytes of a UUID's text. Throws `WireError` for anything else. */
+/** Converts a UUID to 16 bytes. Throws `WireError` if the text is not a UUID. */
 export function uuidToBytes(uuid: string): Uint8Array {
   if (!UUID.test(uuid)) throw new WireError(`not a UUID: ${uuid.slice(0, 64)}`);
   const digits = uuid.replaceAll("-", "");
@@ -146,7 +162,7 @@ export function uuidToBytes(uuid: string): Uint8Array {
   return out;
 }
 
-/** Text of the 16 bytes at an offset; the caller has checked that they are there. */
+/** Formats the 16 bytes at an offset as a UUID. The caller must check the bounds. */
 export function bytesToUuid(bytes: Uint8Array, at = 0): string {
   let text = "";
   for (let i = 0; i < 16; i++) {

@@ -1,9 +1,9 @@
 /**
- * Gossip connections on Bun's sockets: accepts, dials, and turns what happens into inputs for the core.
+ * Runs gossip connections on Bun's TCP sockets and converts socket events to inputs for the core.
  *
- * The runtime keeps nothing of a write that the kernel did not take, so unsent bytes wait here until
- * `drain`, up to a bound. Names are resolved at every dial and all answers are tried; a dial counts as
- * refused only when every address refused.
+ * Bun does not buffer partial writes, so unsent bytes are queued here until `drain`. Names are
+ * resolved on every dial and all addresses are tried. A dial counts as refused only if every
+ * address refused.
  */
 
 import { lookup } from "node:dns/promises";
@@ -12,7 +12,10 @@ import { isWildcard, splitHostPort } from "../messages/ip.ts";
 import type { Address } from "../ports.ts";
 import type { EndReason, Input } from "../swim/io.ts";
 
-/** Bytes waiting for a slow peer before its connection is reset: two of the largest tables. */
+/**
+ * A connection is reset if more than this is queued for a slow peer. It fits two member tables of
+ * maximum size.
+ */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
 interface RawSocket {
@@ -35,7 +38,7 @@ interface Connection {
 }
 
 export interface TcpOptions {
-  /** Literal address and port; the port of the datagram socket. */
+  /** The IP address and port. The port is the same as that of the UDP socket. */
   readonly bind: Address;
   readonly input: (input: Input) => void;
   readonly count: (reason: string) => void;
@@ -109,7 +112,7 @@ export class TcpHost {
     else state.socket?.terminate();
   }
 
-  /** Closes everything at once. */
+  /** Closes the listener and all connections immediately. */
   stop(): void {
     this.#closed = true;
     this.#server?.stop(true);
@@ -205,7 +208,7 @@ function connectionOf(socket: RawSocket): Connection {
   return { socket, waiting: [], waitingBytes: 0, finishing: false };
 }
 
-/** All literal addresses behind `host:port`; none when it does not resolve. */
+/** Resolves `host:port` to all its IP addresses. Returns an empty array on failure. */
 export async function resolveAll(text: string): Promise<readonly Address[]> {
   const address = splitHostPort(text);
   if (address === undefined) return [];
@@ -218,7 +221,10 @@ export async function resolveAll(text: string): Promise<readonly Address[]> {
   }
 }
 
-/** Chooses among the addresses of a name: the one that we listen on, else one of its family, else IPv4. */
+/**
+ * Picks one of a name's addresses, preferring the bound address, then the same IP family, then
+ * IPv4.
+ */
 export function nearestAddress(found: readonly Address[], bound: string): Address | undefined {
   const isV6 = (host: string): boolean => host.includes(":");
   return (

@@ -1,23 +1,24 @@
 /**
- * The gossip datagram socket on Bun.
+ * The gossip UDP socket.
  *
- * Two facts of the runtime shape it (each has a test): a datagram to a closed port makes the
- * *next* send, to whomever, fail with ECONNREFUSED without sending; and the `error` callback must exist and names no
- * peer. So a refused send is repeated at once, and the callback is only counted.
+ * It works around two behaviours of Bun, both covered by tests. First, a datagram to a closed port
+ * makes the next send fail with ECONNREFUSED, whatever its destination, so such a send is retried
+ * immediately. Second, the `error` callback is required but does not identify the peer, so its
+ * errors are only counted.
  *
- * A socket reaches addresses of its own family alone. Members of one cluster may listen on either, so a second socket of the
- * other family, on whatever port, talks to those; they answer to where a datagram came from.
+ * A socket can reach only its own IP family, but a cluster may mix IPv4 and IPv6. A second socket
+ * on an ephemeral port serves the other family. Peers reply to the source address.
  */
 
 import { isLoopback } from "../messages/ip.ts";
 import type { Address } from "../ports.ts";
 import type { SendFailure } from "../swim/io.ts";
 
-/** The number of times that a send is repeated because an earlier datagram was refused. */
+/** Maximum retries of a send that fails because an earlier datagram was refused. */
 const REFUSED_REPEATS = 4;
 
 export interface UdpOptions {
-  /** Literal address and port; port 0 picks one. */
+  /** The IP address and port. Port 0 picks a free port. */
   readonly bind: Address;
   readonly onDatagram: (from: Address, bytes: Uint8Array) => void;
   readonly count: (reason: string) => void;
@@ -25,7 +26,7 @@ export interface UdpOptions {
 
 export interface UdpSocket {
   readonly port: number;
-  /** Undefined when the kernel took it. */
+  /** Returns `undefined` on success. */
   send(to: Address, bytes: Uint8Array): SendFailure | undefined;
   close(): void;
 }
@@ -34,7 +35,7 @@ export interface UdpSocket {
 export async function openUdp(options: UdpOptions): Promise<UdpSocket> {
   const { bind } = options;
   const own = await openOne(options, bind);
-  // A machine without the other family has nobody to talk to there.
+  // The host may not support the other IP family.
   const other = await openOne(options, { host: otherFamily(bind.host), port: 0 }).catch(() => {
     options.count("udp-one-family");
     return undefined;
@@ -74,7 +75,10 @@ function openOne({ onDatagram, count }: UdpOptions, { host, port }: Address) {
 
 const isV6 = (host: string): boolean => host.includes(":");
 
-/** The same reach: who listens on this machine alone does so there, too. */
+/**
+ * Returns the equivalent bind address in the other IP family: loopback for loopback, otherwise the
+ * wildcard.
+ */
 function otherFamily(host: string): string {
   if (isV6(host)) return isLoopback(host) ? "127.0.0.1" : "0.0.0.0";
   return isLoopback(host) ? "::1" : "::";

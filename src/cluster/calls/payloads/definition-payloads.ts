@@ -1,7 +1,7 @@
 /**
- * The part that all replicated definitions share on the wire: everything but the value, and sync.
+ * Wire format shared by all replicated definitions: key, version, and the push and sync calls.
  *
- * The owner of a kind reads its values.
+ * Values are opaque here. The module that owns a kind of definition parses them.
  */
 
 import { WireError } from "../../ports.ts";
@@ -18,39 +18,42 @@ import {
 } from "../../rpc/define-call.ts";
 import { readMember } from "./alert-payloads.ts";
 
-/** Definitions in one call; further ones are the sender's fault. */
+/** Maximum number of definitions in one call. Larger payloads are rejected. */
 export const DEFINITIONS_MAX = 10_000;
 
-/** Longest key: a kind, and an ID of at most 1,024 characters. */
+/** Maximum key length: a kind prefix plus an ID of up to 1,024 characters. */
 const KEY_LENGTH_MAX = 1_100;
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface SyncRequest {
-  /** Digest of the asker's table. */
+  /** Checksum of the caller's table. */
   readonly digest: string;
-  /** Key of the last definition already received; empty at first. */
+  /** Cursor: the key of the last definition received, or empty for the first page. */
   readonly after: string;
-  /** The asker was away for longer than deletions are remembered. */
+  /** True if the caller was offline for longer than tombstones are retained. */
   readonly stale?: boolean;
 }
 
 export interface SyncAnswer<V> {
-  /** The whole tables are equal; nothing follows. */
+  /** True if both tables are equal. The response then has no definitions. */
   readonly same: boolean;
   readonly definitions: readonly Definition<V>[];
-  /** To be given as `after` next; empty when this was the last page. */
+  /** Cursor for the next page. Empty on the last page. */
   readonly next: string;
-  /** The answering member was away for that long, too; members of earlier releases do not say so. */
+  /**
+   * Set if the callee was also offline for longer than tombstones are retained. Older releases omit
+   * it.
+   */
   readonly stale?: true;
 }
 
-/** The whole of one whose key is written as it is: `[key, value or null, counter, member, edited at]`. */
+/** Encodes a definition as `[key, value or null, counter, member, edit time]`. */
 export function encodeDefinition<V>(definition: Definition<V>): readonly unknown[] {
   return [definition.key, definition.value, ...encodeEdit(definition)];
 }
 
-/** `isKey`: what keys of its kind look like. Values only have to be records: their owner reads them. */
+/** The key must match `keyPattern`. The value is only checked to be an object. */
 export function readDefinition(input: unknown, isKey: RegExp): Definition<Fields> {
   const [text, fields, counter, member, at] = wireList(input, "definition", 5);
   const key = wireText(text, "key");
@@ -62,7 +65,7 @@ export function readDefinition(input: unknown, isKey: RegExp): Definition<Fields
   };
 }
 
-/** `counter, member, edited at`, the tail of every definition. */
+/** Encodes `counter, member, edit time`, the last three items of every definition. */
 export function encodeEdit<V>({ version, at }: Definition<V>): readonly unknown[] {
   return [version.counter, version.member, at];
 }
@@ -76,7 +79,7 @@ export function readEdit(counter: unknown, member: unknown, at: unknown) {
 
 type Read<V> = (input: unknown) => Definition<V>;
 
-/** Answered when the definitions are on the receiver's disk. */
+/** Defines a push call. The callee responds once the definitions are on its disk. */
 export function pushDefinitions<V>(
   number: number,
   name: string,

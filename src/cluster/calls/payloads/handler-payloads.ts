@@ -1,8 +1,9 @@
 /**
- * The wire and disk form of a replicated handler: `[topic, id, spec or null, counter, member, edited at]`.
+ * Wire and disk format of a replicated handler: `[topic, id, spec or null, counter, member, edit
+ * time]`.
  *
- * Specs keep every field, known to this release or not, so that mixed versions do not lose any. An empty ID without a
- * spec is a deleted topic.
+ * Unknown fields of a spec are preserved, so a cluster with mixed versions loses none. An empty ID
+ * with a null spec is the tombstone of a deleted topic.
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
@@ -13,12 +14,12 @@ import { encodeEdit, readEdit } from "./definition-payloads.ts";
 
 export type HandlerDefinition = Definition<HandlerSpec>;
 
-/** Key of a handler in its table. */
+/** Returns the key of a handler in the definition table. */
 export function handlerKey(topic: string, id: string): string {
   return JSON.stringify([topic, id]);
 }
 
-/** The topic and ID of such a key. */
+/** The inverse of `handlerKey`. */
 export function handlerOfKey(key: string): { readonly topic: string; readonly id: string } {
   const [topic, id] = JSON.parse(key) as readonly [string, string];
   return { topic, id };

@@ -1,7 +1,7 @@
 /**
- * Records that travel whole, as silences and marks do: pushed, and synced a page at a time, nothing where both sides are equal.
+ * Push and paginated sync calls for records that are replicated whole, such as silences and marks.
  *
- * On the wire a record is the text that is stored; it is read with the same checks.
+ * A record is sent as its stored row and is validated by the same decoder.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -18,30 +18,30 @@ import {
   wireText,
 } from "../../rpc/define-call.ts";
 
-/** Records that are new to the sender. */
+/** Records that the sender has created or changed. */
 export interface RecordPush<Change> {
   readonly records: readonly Change[];
-  /** The sender's clock, wall-clock ms; absent from members of an earlier release. */
+  /** The sender's wall clock in ms. Older releases omit it. */
   readonly now: number | undefined;
 }
 
 export interface RecordSyncRequest {
-  /** Digest of the asker's records. */
+  /** Checksum of the caller's records. */
   readonly digest: string;
-  /** ID of the last record already received; empty at first. */
+  /** Cursor: the ID of the last record received, or empty for the first page. */
   readonly after: string;
 }
 
 export interface RecordSyncAnswer<Change> extends RecordPush<Change> {
   readonly same: boolean;
-  /** To be given as `after` next; empty when this was the last page. */
+  /** Cursor for the next page. Empty on the last page. */
   readonly next: string;
 }
 
-/** Records of one kind in payloads, under the name of their table. */
+/** Codec for one kind of record. Payloads hold the records under the name of their table. */
 export interface WireRecords<Change> {
   readonly kind: RecordKind<Change>;
-  /** Records in one call. */
+  /** Maximum number of records in one call. */
   readonly pageMax: number;
   encode(changes: readonly Change[]): Readonly<Record<string, readonly string[]>>;
   /** Throws `WireError`. */
@@ -75,7 +75,7 @@ export function wireRecords<Change>({
   };
 }
 
-/** Answered when the records are on the receiver's disk. */
+/** Defines a push call. The callee responds once the records are on its disk. */
 export function pushRecords<Change>(
   number: number,
   name: string,
@@ -116,7 +116,7 @@ export function syncRecords<Change>(
   });
 }
 
-/** The sender's clock, in a payload that has times of it. */
+/** Reads the sender's wall clock, which is needed to correct the payload's times for clock skew. */
 export function readNow(raw: Readonly<Record<string, unknown>>): number | undefined {
   return raw["now"] === undefined ? undefined : wireNumber(raw["now"], "now");
 }

@@ -1,4 +1,7 @@
-/** The wire and disk form of a shared record, under the key `KIND/ID`. Its fields are read where its kind is declared. */
+/**
+ * Wire and disk format of a shared record, keyed by `KIND/ID`. The module that declares the kind
+ * parses the fields.
+ */
 
 import type { Definition } from "../../replication/definitions/definition-table.ts";
 import { type Fields, readDefinition } from "./definition-payloads.ts";

@@ -1,4 +1,4 @@
-/** Silences between members. */
+/** Wire format of silences. */
 
 import { SILENCE_MATCHERS_MAX, SILENCE_TEXT_MAX } from "#alert/limits.ts";
 import { silences } from "#storage/kinds/silences.ts";
@@ -6,7 +6,7 @@ import { wireRecords } from "./record-payloads.ts";
 
 export const silenceRecords = wireRecords({
   kind: silences,
-  // Each has at most 64 matchers of 1,000 characters.
+  // A silence has up to 64 matchers of 1,000 characters each.
   pageMax: 200,
   isTooLarge({ silence: { id, matchers, author, comment } }) {
     const texts = [id, author, comment, ...matchers.map(({ name, value }) => name + value)];

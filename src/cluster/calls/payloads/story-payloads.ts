@@ -1,4 +1,7 @@
-/** The wire form of what became of alerts: `[event ID, [[time in ns, level]…], [[handler, outcome, reason, time in ns]…]]`. */
+/**
+ * Wire format of alert timelines: `[event ID, [[time in ns, level]…], [[handler, outcome, reason,
+ * time in ns]…]]`.
+ */
 
 import type { AlertStory, StoryOutcome } from "#alert/history/timeline.ts";
 import type { PlannedStep } from "#delivery/escalation/escalator.ts";
@@ -6,7 +9,7 @@ import { type Time, timeFromNanos, timeToNanos } from "#lib/time.ts";
 import { wireList, wireText } from "../../rpc/define-call.ts";
 import { readLevel } from "./alert-payloads.ts";
 
-/** A member remembers sixteen evaluations of an alert; topics have some handlers. */
+/** Sanity limit. A real timeline has up to 16 evaluations and a few handlers. */
 const PARTS_MAX = 10_000;
 
 const nanos = ({ ms, ns }: Time): string => String(timeToNanos(ms, ns));
@@ -20,12 +23,12 @@ export function encodeStory([id, { changes, handlers }]: readonly [string, Alert
   ];
 }
 
-/** Notifications to come. */
+/** The timeline properties that list planned notifications. */
 const STEPS = ["next", "spared"] as const;
 
 /**
- * Notifications that are planned for alerts, by event ID. They stand beside the stories, because members of an earlier release
- * expect three parts.
+ * Encodes planned notifications by event ID. They are sent in separate properties because older
+ * releases expect a timeline to have exactly three items.
  */
 export function encodePlanned(stories: ReadonlyMap<string, AlertStory> | undefined): object {
   const planned = STEPS.map((name) => {
@@ -73,7 +76,7 @@ function readStory(input: unknown): readonly [id: string, story: AlertStory] {
         const [handler, outcome, reason, at] = wireList(item, "end", 4);
         return {
           handler: wireText(handler, "handler"),
-          // A word of a later release is shown as it is.
+          // An unknown outcome from a newer release is passed through unchanged.
           outcome: wireText(outcome, "outcome") as StoryOutcome,
           reason: wireText(reason, "reason"),
           at: readTime(at),

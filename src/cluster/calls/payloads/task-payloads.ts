@@ -1,8 +1,8 @@
 /**
- * The wire and disk form of a cluster task or template, under the key `task/ID` or `template/ID`.
+ * Wire and disk format of a cluster task or template, keyed by `task/ID` or `template/ID`.
  *
- * Fields are read where tasks are made; here they only have to be a record, so that members of mixed versions do not lose
- * what they do not know.
+ * The task service parses the fields. They are opaque here, so a cluster with mixed versions
+ * preserves unknown fields.
  */
 
 import type { Definition } from "../../replication/definitions/definition-table.ts";

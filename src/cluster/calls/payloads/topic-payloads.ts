@@ -1,4 +1,7 @@
-/** The wire form of what topics remember: `[id, message, details, time in ns, duration in ns, level]`, numbers as text. */
+/**
+ * Wire format of a topic's event states: `[id, message, details, time in ns, duration in ns,
+ * level]`. Nanosecond values are sent as strings.
+ */
 
 import type { EventState } from "#alert/event.ts";
 import type { TopicInfo } from "#alert/ports.ts";
@@ -27,7 +30,7 @@ export function readState(input: unknown): EventState {
   };
 }
 
-/** The member that raised the event, and when by its clock: `[stamp, member]`, or 0 when that is not known. */
+/** Encodes when and where the event was raised as `[timestamp, member]`, or 0 if unknown. */
 function encodeRaised({ raisedAt, raisedBy }: EventState): unknown {
   return raisedAt === undefined || raisedBy === undefined ? 0 : [raisedAt, raisedBy];
 }
@@ -39,8 +42,8 @@ function readRaised(input: unknown): Pick<EventState, "raisedAt" | "raisedBy"> {
 }
 
 /**
- * Tags, tasks, names, topics that show them, incidents, own times and stamps of states, in their order; beside them, because
- * members of an earlier release neither send nor expect them.
+ * Encodes the optional properties of states as parallel arrays. They are kept outside the state
+ * tuples because older releases neither send nor accept them there.
  */
 export function encodeBeside(states: readonly EventState[]): {
   readonly tags?: unknown;
@@ -135,7 +138,7 @@ export function readTopic(input: unknown): TopicInfo {
   };
 }
 
-/** Far longer than any int64; what is longer is not a number of nanoseconds. */
+/** Sanity limit, longer than any int64. */
 const DIGITS_MAX = 24;
 
 function readNanos(input: unknown): bigint {

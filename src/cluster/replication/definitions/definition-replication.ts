@@ -1,8 +1,9 @@
 /**
- * Definitions on every member, whatever they define: pushed when they are made, repaired by sync.
+ * Replicates a table of definitions to every member. Edits are pushed immediately, and a periodic
+ * sync (`definition-sync.ts`) repairs missed pushes.
  *
- * A sync finds what a push missed (definition-sync.ts). On joining a cluster the cluster's definitions win over those brought
- * along. The owner of the table decides who may edit, and what a definition does.
+ * When a member joins a cluster, the cluster's definitions win over its own. The module that owns
+ * the table validates edits and applies the definitions.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -21,15 +22,21 @@ import type { ReplicatedKind, ReplicationBase } from "./replicated-kind.ts";
 export interface ReplicationOptions {
   /** `[alert] full-sync-interval`, ms. */
   readonly fullSyncMs: number;
-  /** Absent: versions count edits. */
+  /** Source of version counters. Defaults to a Lamport counter. */
   readonly versions?: VersionClock;
 }
 
-/** The owner of the table learns here of changes that it did not make. */
+/** Callbacks that notify the table's owner of changes that it did not make. */
 export interface DefinitionEffects<V> {
-  /** Definitions of other members took effect. The sender is answered when the returned promise resolves. */
+  /**
+   * Called after definitions from another member were merged. The RPC response waits for the
+   * returned promise.
+   */
   merged(changes: readonly Merged<V>[]): Promise<void> | void;
-  /** These are gone without a tombstone: this member was away for too long, or was removed from its cluster. */
+  /**
+   * Called when definitions are dropped without a tombstone, because this member was offline for
+   * too long or was removed from its cluster.
+   */
   dropped(definitions: readonly Definition<V>[], why: "away" | "removed"): void;
 }
 
@@ -38,7 +45,7 @@ export interface Merged<V> {
   readonly before: Definition<V> | undefined;
 }
 
-/** `null` deletes. `at`: when, if the editor has its own idea of that, ms. */
+/** A `null` value deletes the key. `at` overrides the edit time, in wall-clock ms. */
 export interface Edit<V> {
   readonly key: string;
   readonly value: V | null;
@@ -54,17 +61,20 @@ export class DefinitionReplication<V> {
   readonly #sync: DefinitionSync<V>;
   readonly #synced: ((member: MemberId) => void)[] = [];
   #clusterId: string;
-  /** Does anybody else belong to the cluster? */
+  /** True if the cluster has other members. */
   #isShared: boolean;
   #contactAt: number;
   #contactStoredAt: number;
-  /** Away for longer than tombstones live: the first sync replaces the table. */
+  /**
+   * True if this member was offline for longer than tombstones are retained. The first sync then
+   * replaces the table.
+   */
   #isStale: boolean;
   #closed = false;
-  /** Keys of definitions whose rows the disk refused. */
+  /** Keys whose last write to disk failed. */
   readonly #unwritten = new Set<string>();
   #isStateUnwritten = false;
-  /** Counts the writes of rows from the table, so that an edit notices those that ran while it was being stored. */
+  /** Incremented on every write, so that `save` can detect concurrent writes. */
   #writes = 0;
   #cancelRetry: Cancel | undefined;
 
@@ -92,7 +102,7 @@ export class DefinitionReplication<V> {
     this.#sync = new DefinitionSync(base, kind, options.fullSyncMs, {
       table: this.#table,
       isStale: () => this.#isStale,
-      // Two members that were both away do not know what was deleted: each keeps what it has.
+      // If both members are stale, neither knows what was deleted, so merge instead of replacing.
       take: ({ definitions, isStale }, from) =>
         this.#isStale && !isStale
           ? this.#replaceAll(definitions, from)
@@ -108,7 +118,10 @@ export class DefinitionReplication<V> {
     });
   }
 
-  /** Starts answering and repairing. Call it before RPC accepts connections. */
+  /**
+   * Registers the RPC handlers and starts the periodic sync. Call it before RPC accepts
+   * connections.
+   */
   open(): void {
     const { membership, rpc } = this.#base;
     serve(rpc, this.#kind.push, async (from, definitions) => {
@@ -132,7 +145,7 @@ export class DefinitionReplication<V> {
     return this.#table.get(key);
   }
 
-  /** Tombstones too. */
+  /** Includes tombstones. */
   all(): IterableIterator<Definition<V>> {
     return this.#table.all();
   }
@@ -141,14 +154,14 @@ export class DefinitionReplication<V> {
     return this.#table.size;
   }
 
-  /** Equal on members whose tables are equal. */
+  /** Checksum of the table, for comparison with other members. */
   get digest(): string {
     return this.#table.digest;
   }
 
   /**
-   * Edits made here: put on disk, together with `more`, and then in force. Rejects with `StorageError`; nothing has changed
-   * then.
+   * Commits local edits in one transaction with `more`, and then applies them. Rejects with
+   * `StorageError`, in which case nothing has changed.
    */
   async save(edits: readonly Edit<V>[], more: readonly Write[] = []): Promise<Definition<V>[]> {
     const made = edits.map(({ key, value, at = this.wallMs() }) =>
@@ -158,12 +171,15 @@ export class DefinitionReplication<V> {
     const before = this.#writes;
     await this.#base.store.commit([...writes, ...more]);
     for (const one of made) this.#table.take(one);
-    // Rows written meanwhile are as the table was.
+    // A concurrent write may have overwritten these rows with the table's older values.
     if (this.#writes !== before) await this.#write(made);
     return made;
   }
 
-  /** True when the member has them on disk; tried this often. */
+  /**
+   * Pushes definitions to a member, with up to `tries` attempts. Returns true once they are on its
+   * disk.
+   */
   async push(member: MemberId, made: readonly Definition<V>[], tries: number): Promise<boolean> {
     const payload = { definitions: made.map(this.#kind.encode) };
     for (let i = 0; i < tries && !this.#closed; i++) {
@@ -180,21 +196,23 @@ export class DefinitionReplication<V> {
     return false;
   }
 
-  /** The other members, well or not. */
+  /** Returns all other members, regardless of status. */
   others(): readonly MemberId[] {
     const view = this.#base.membership.view();
     return view.members.map(({ id }) => id).filter((id) => id !== view.localId);
   }
 
   /**
-   * Called after every sync that went through: this member and that one hold the same definitions and have both carried
-   * out the deletions that the other knew of.
+   * Registers a listener for successful syncs. After a sync, both members have the same definitions
+   * and have applied each other's deletions.
    */
   onSynced(listener: (member: MemberId) => void): void {
     this.#synced.push(listener);
   }
 
-  /** Syncs until the member's table equals this one's; false when that took longer than `boundMs`. */
+  /**
+   * Syncs until the member's table equals ours. Returns false if that takes longer than `boundMs`.
+   */
   untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
     return this.#sync.untilEqual(member, boundMs);
   }
@@ -226,11 +244,12 @@ export class DefinitionReplication<V> {
   async #mergeAll(definitions: readonly Definition<V>[], from: MemberId): Promise<void> {
     const merged: Merged<V>[] = [];
     const revived: Definition<V>[] = [];
-    // The answer promises that these definitions are on disk, so those that the disk refused before are written, too.
+    // The response guarantees durability, so also retry any of these keys whose earlier write
+    // failed.
     const unwritten = definitions.filter(({ key }) => this.#unwritten.has(key));
     for (const sent of definitions) {
       const definition = this.#carriedOut(sent);
-      // An old tombstone is not kept for its own sake, but what it deleted must not come back by way of us.
+      // Ignore an expired tombstone, unless it deletes a definition that we still have.
       if (this.#isExpired(definition) && this.#table.get(definition.key)?.value == null) continue;
       const result = this.#table.merge(definition);
       if (result.kind === "kept") continue;
@@ -250,8 +269,8 @@ export class DefinitionReplication<V> {
   }
 
   /**
-   * A deletion that takes effect here is remembered from now on, whatever the clock says of the member that made it: what was
-   * deleted must not come back by one that was away.
+   * Restarts the retention period of a tombstone that deletes a local definition, regardless of the
+   * sender's clock. Otherwise an offline member could resurrect the definition.
    */
   #carriedOut(sent: Definition<V>): Definition<V> {
     const isDeleted = sent.value === null && this.#table.get(sent.key)?.value != null;
@@ -259,7 +278,9 @@ export class DefinitionReplication<V> {
     return isLate ? { ...sent, at: this.wallMs() } : sent;
   }
 
-  /** An edit that lost is shown in full, with both members, because nobody else remembers it. */
+  /**
+   * Logs an edit that lost a conflict in full, because the log is the only remaining record of it.
+   */
   #logReplaced(before: Definition<V> | undefined, after: Definition<V>): void {
     if (before?.value == null || Bun.deepEquals(before.value, after.value)) return;
     const wasOffered = before.version.counter === 0;
@@ -283,7 +304,10 @@ export class DefinitionReplication<V> {
     return value === null && this.wallMs() - at > TOMBSTONE_MS;
   }
 
-  /** A cluster ID that changed means that this member joined (members are there) or was removed (it is alone). */
+  /**
+   * Handles a view change. A new cluster ID means that this member has joined a cluster or, if it
+   * is now alone, was removed from one.
+   */
   #follow(view: ClusterView): void {
     const wasShared = this.#isShared;
     this.#isShared = view.members.length > 1;
@@ -307,13 +331,14 @@ export class DefinitionReplication<V> {
 
   #rewrite(changed: readonly Definition<V>[], gone: readonly Definition<V>[]): void {
     this.#isStateUnwritten = true;
-    // The failure is logged, and the write tried again.
+    // `#write` logs the failure and retries.
     this.#write([...changed, ...gone]).catch(() => {});
   }
 
   /**
-   * Brings the rows of these definitions in line with the table, and those that the disk refused before. Rejects with
-   * `StorageError`, and tries again until it succeeds: a definition that other members have must not be gone after a start.
+   * Writes the current values of these keys to disk, along with any whose earlier write failed.
+   * Rejects with `StorageError` but keeps retrying in the background, so that replicated
+   * definitions survive a restart.
    */
   async #write(changed: readonly Definition<V>[]): Promise<void> {
     this.#writes++;
@@ -361,7 +386,10 @@ export class DefinitionReplication<V> {
     this.#write(expired).catch(() => {});
   }
 
-  /** Away for longer than tombstones live: what the others do not have was deleted meanwhile. */
+  /**
+   * Replaces a stale table with a peer's. Any key that the peer lacks was deleted while this member
+   * was offline.
+   */
   async #replaceAll(theirs: readonly Definition<V>[], member: MemberId): Promise<void> {
     const known = new Set(theirs.map(({ key }) => key));
     const unknown = [...this.#table.all()].filter(({ key }) => !known.has(key));

@@ -1,8 +1,9 @@
 /**
- * Compares tables of definitions with other members, and passes on what either side lacks.
+ * Anti-entropy for definition tables: compares the table with a peer's and exchanges what either
+ * side lacks.
  *
- * It does so with every member that a connection comes up to, and every interval with a random one; only a digest travels while
- * tables are equal.
+ * A sync runs whenever a connection comes up, and periodically with a random peer. If the tables
+ * are equal, only a checksum is sent.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -23,21 +24,23 @@ import type { ReplicatedKind, ReplicationBase } from "./replicated-kind.ts";
 
 export interface WholeTable<V> {
   readonly definitions: readonly Definition<V>[];
-  /** The other member was itself away for longer than deletions are remembered. */
+  /** True if the peer was offline for longer than tombstones are retained. */
   readonly isStale: boolean;
 }
 
-/** The side that takes definitions in. */
 export interface SyncHost<V> {
   readonly table: DefinitionTable<V>;
-  /** Was this member away for longer than deletions are remembered? */
+  /** True if this member was offline for longer than tombstones are retained. */
   isStale(): boolean;
   take(theirs: WholeTable<V>, from: MemberId): Promise<void>;
-  /** Gives some to a member that lacks them; false when it did not take them. */
+  /** Sends definitions that the member lacks. Returns false on failure. */
   push(to: MemberId, definitions: readonly Definition<V>[]): Promise<boolean>;
-  /** Called when both members have all that the other one knows. */
+  /** Called after a successful sync. */
   synced(member: MemberId): Promise<void>;
-  /** Called before the table is compared: members forget deletions at different moments. */
+  /**
+   * Purges expired tombstones. Called before each comparison, because members would otherwise purge
+   * at different times.
+   */
   forgetExpired(): void;
   count(what: string): void;
   failed(member: MemberId, error: unknown): void;
@@ -66,7 +69,7 @@ export class DefinitionSync<V> {
     this.#host = host;
   }
 
-  /** Answers other members, and follows who is connected. */
+  /** Registers the RPC handler and tracks which peers are connected. */
   serve(): void {
     const { rpc } = this.#base;
     serve(rpc, this.#kind.sync, (_from, request) => this.#answer(request));
@@ -78,7 +81,7 @@ export class DefinitionSync<V> {
     });
   }
 
-  /** Begins to compare by itself. */
+  /** Starts the periodic sync. */
   start(): void {
     const wait = this.#intervalMs * (0.9 + 0.2 * this.#base.random.float());
     this.#cancelNext = this.#base.clock.after(wait, () => {
@@ -97,7 +100,9 @@ export class DefinitionSync<V> {
     this.#planned.clear();
   }
 
-  /** Syncs until the member's table equals this one's; false when that took longer than `boundMs`. */
+  /**
+   * Syncs until the member's table equals ours. Returns false if that takes longer than `boundMs`.
+   */
   async untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
     const { clock, rpc } = this.#base;
     const end = clock.monoMs() + boundMs;
@@ -106,7 +111,7 @@ export class DefinitionSync<V> {
       const timeoutMs = Math.min(SYNC_TIMEOUT_MS, Math.max(1, end - clock.monoMs()));
       const isSame = await ask(rpc, this.#kind.sync, member, { payload, timeoutMs }).then(
         ({ same }) => same,
-        // A member of an earlier release takes them over when it runs this one.
+        // An older release lacks this call. It will sync after its upgrade.
         isUnknownCall,
       );
       if (isSame) return true;
@@ -130,7 +135,7 @@ export class DefinitionSync<V> {
     this.#planned.set(member, cancel);
   }
 
-  /** Takes what the member has newer, and gives it what it lacks. Never rejects. */
+  /** Pulls the member's newer definitions and pushes those that it lacks. Never rejects. */
   async #sync(member: MemberId): Promise<void> {
     if (this.#syncing.has(member) || this.#closed) return;
     this.#syncing.add(member);
@@ -143,7 +148,8 @@ export class DefinitionSync<V> {
       await this.#host.synced(member);
     } catch (error) {
       if (isUnknownCall(error)) {
-        // A member without this call has no deletions that this one lacks. After its upgrade it connects anew.
+        // A member without this call cannot have deletions that we missed. It syncs when it
+        // reconnects after its upgrade.
         if (!this.#host.isStale()) await this.#host.synced(member);
         return;
       }
@@ -175,8 +181,8 @@ export class DefinitionSync<V> {
     const { table } = this.#host;
     const same = after === "" && digest === this.#digest();
     if (same) return { same, definitions: [], next: "" };
-    // The asker would take from us what was deleted while we were away. Two members that were both away have nobody better to
-    // ask.
+    // A stale table could resurrect deleted definitions on the caller. Serve it only if the caller
+    // is stale too.
     const isStale = this.#host.isStale();
     if (isStale && !stale) {
       throw new RpcError("busy", "away for too long, must hear from others first");
@@ -192,7 +198,7 @@ export class DefinitionSync<V> {
     } satisfies Record<Exclude<keyof SyncAnswer<V>, "stale">, unknown>;
   }
 
-  /** From a position as many as fit in one call; at least one. */
+  /** Returns as many definitions from index `from` as fit in one call, but at least one. */
   #portion(definitions: readonly Definition<V>[], from: number): readonly Definition<V>[] {
     let bytes = 0;
     let to = from;

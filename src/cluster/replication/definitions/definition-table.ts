@@ -1,8 +1,8 @@
 /**
- * A table of definitions that every member holds: a last-writer-wins register per key.
+ * An in-memory table of replicated definitions, with a last-writer-wins register per key.
  *
- * Versions are (counter, member ID), so every member resolves concurrent edits alike. Deleting leaves a tombstone. The owner of
- * a table knows what its definitions mean. Pure; nothing here carries out or stores.
+ * A version is a (counter, member ID) pair, so all members resolve concurrent edits in the same
+ * way. A deletion leaves a tombstone. The table performs no I/O and does not interpret values.
  */
 
 import { digestOf } from "#delivery/ownership/owners/ranking.ts";
@@ -10,38 +10,44 @@ import { compareBytes } from "#lib/formats/json.ts";
 import type { MemberId } from "../../ports.ts";
 
 export interface Version {
-  /** 0 = offered to a cluster that was joined: every edit made there wins. */
+  /**
+   * 0 marks a definition that a joining member brought along, which loses to any edit made in the
+   * cluster.
+   */
   readonly counter: number;
   readonly member: MemberId;
 }
 
 export interface Definition<V> {
-  /** In memory, on disk and in pages. */
+  /** The same key is used in memory, on disk and as the pagination cursor. */
   readonly key: string;
-  /** `null` = deleted. */
+  /** `null` marks a tombstone. */
   readonly value: V | null;
   readonly version: Version;
-  /** When it was edited, wall-clock ms; only decides when a tombstone is forgotten. */
+  /** Edit time in wall-clock ms. Used for tombstone expiry, not for conflict resolution. */
   readonly at: number;
 }
 
 export type MergeResult<V> =
-  /** Taken; `before` is what it replaced. */
+  /** The incoming definition replaced `before`. */
   | { readonly kind: "taken"; readonly before: Definition<V> | undefined }
-  /** Ours is the same or newer. */
+  /** The local definition is at least as new. */
   | { readonly kind: "kept" }
-  /** A tombstone of the cluster met a definition that this member brought along: it lives, with a new version. */
+  /**
+   * The cluster has a tombstone for a definition that this member brought along when it joined. The
+   * definition survives with a new version.
+   */
   | { readonly kind: "revived"; readonly now: Definition<V> };
 
-/** Where the counters of versions come from. */
+/** Source of version counters. */
 export interface VersionClock {
-  /** Larger than all it gave before. */
+  /** Returns a counter greater than all earlier ones. */
   next(): number;
-  /** Another member or an earlier start gave this one. */
+  /** Records a counter issued by another member or before a restart. */
   heard(counter: number): void;
 }
 
-/** Counts edits: of two, the one that was made with more of them in sight wins. */
+/** A Lamport clock: an edit wins over all edits that its author had seen. */
 class EditCounter implements VersionClock {
   #last = 0;
 
@@ -59,7 +65,7 @@ export class DefinitionTable<V> {
   readonly #clock: VersionClock;
   readonly #definitions = new Map<string, Definition<V>>();
   #digest = 0n;
-  /** All keys in their order; made when a page is asked for. */
+  /** Sorted keys, computed lazily for pagination. */
   #keys: readonly string[] | undefined;
 
   constructor(self: () => MemberId, clock: VersionClock = new EditCounter()) {
@@ -67,7 +73,7 @@ export class DefinitionTable<V> {
     this.#clock = clock;
   }
 
-  /** Equal for equal tables. */
+  /** Order-independent checksum of all keys and versions. */
   get digest(): string {
     return this.#digest.toString(16);
   }
@@ -84,20 +90,23 @@ export class DefinitionTable<V> {
     return this.#definitions.values();
   }
 
-  /** An edit made here, newer than what it replaces; `take` puts it in force. */
+  /**
+   * Creates a local edit with a newer version than the current one. Call `apply` to put it into
+   * effect.
+   */
   edit(key: string, value: V | null, at: number): Definition<V> {
     const replaced = this.get(key)?.version.counter ?? 0;
     const counter = Math.max(this.#clock.next(), replaced + 1);
     return { key, value, version: { counter, member: this.#self() }, at };
   }
 
-  /** Something newer may have come since the edit was made. */
+  /** Applies a local edit, unless a newer version has arrived since it was created. */
   take(edited: Definition<V>): void {
     const known = this.get(edited.key);
     if (known === undefined || compareVersions(known.version, edited.version) < 0) this.put(edited);
   }
 
-  /** Takes a definition of another member if it is newer. */
+  /** Applies a definition from another member if it is newer. */
   merge(other: Definition<V>): MergeResult<V> {
     this.#clock.heard(other.version.counter);
     const mine = this.get(other.key);
@@ -113,7 +122,7 @@ export class DefinitionTable<V> {
     return { kind: "taken", before: mine };
   }
 
-  /** Sets without asking; for what is on disk. */
+  /** Stores a definition without comparing versions. */
   put(definition: Definition<V>): void {
     const before = this.#definitions.get(definition.key);
     if (before !== undefined) this.#digest ^= hashOf(before);
@@ -130,8 +139,8 @@ export class DefinitionTable<V> {
   }
 
   /**
-   * This member joined a cluster: what it brings along yields to everything the cluster says, and what it had deleted is
-   * none of the cluster's business. Returns the rewritten and the dropped definitions.
+   * Prepares the table for joining a cluster: resets all versions to 0, so that the cluster's
+   * definitions win, and drops local tombstones. Returns the changed and the dropped definitions.
    */
   demote(): { readonly changed: readonly Definition<V>[]; readonly dropped: Definition<V>[] } {
     const changed: Definition<V>[] = [];
@@ -149,7 +158,10 @@ export class DefinitionTable<V> {
     return { changed, dropped };
   }
 
-  /** Up to `max` definitions after a key, in the order of keys; `more`: others follow. */
+  /**
+   * Returns up to `max` definitions after the given key, sorted by key. `more` is true if others
+   * follow.
+   */
   page(
     after: string,
     max: number,
@@ -166,7 +178,7 @@ export function compareVersions(a: Version, b: Version): number {
   return a.counter - b.counter || (a.member === b.member ? 0 : a.member < b.member ? -1 : 1);
 }
 
-/** Where the first key is that comes after this one. */
+/** Binary search for the index of the first key greater than `after`. */
 function firstAfter(sorted: readonly string[], after: string): number {
   let [low, high] = [0, sorted.length];
   while (low < high) {

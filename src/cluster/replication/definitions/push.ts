@@ -1,4 +1,4 @@
-/** Sends an edit to the members that are there, and waits for them within bounds. */
+/** Pushes an edit to all live members and waits for their confirmation, with a timeout. */
 
 import type { MemberView } from "../../ports.ts";
 import { SPREAD_MS } from "../limits.ts";
@@ -7,13 +7,13 @@ import type { Definition } from "./definition-table.ts";
 import type { ReplicationBase } from "./replicated-kind.ts";
 
 export interface Heard {
-  /** Other members that are there. */
+  /** Number of other live members. */
   readonly live: number;
-  /** Members that have not confirmed it in time. */
+  /** Members that did not confirm the edit in time. */
   readonly missing: readonly MemberView[];
 }
 
-/** Never rejects. A member that is away learns the change by sync. */
+/** Never rejects. Members that are down receive the edit with the next sync. */
 export async function spread<V>(
   { membership, clock }: ReplicationBase,
   replication: DefinitionReplication<V>,

@@ -1,4 +1,4 @@
-/** The surroundings of replication, and the description of one kind of definitions. */
+/** Dependencies of replication, and the descriptor for one kind of replicated definition. */
 
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
@@ -10,7 +10,7 @@ import type { Call } from "../../rpc/define-call.ts";
 import type { ReplicationState } from "../kinds.ts";
 import type { Definition } from "./definition-table.ts";
 
-/** The surroundings that all kinds have in common. */
+/** Dependencies shared by all kinds of definitions. */
 export interface ReplicationBase {
   readonly clock: Clock;
   readonly random: Random;
@@ -23,17 +23,17 @@ export interface ReplicationBase {
   };
 }
 
-/** One kind of definitions: its name, where it is kept, and how it travels. */
+/** Describes one kind of definition: its name, its tables and its RPC calls. */
 export interface ReplicatedKind<V> {
-  /** Singular, for log lines and counters. */
+  /** Singular name, used in log messages and counter names. */
   readonly noun: string;
   readonly definitions: Kind<Definition<V>>;
   readonly state: Kind<ReplicationState>;
   readonly push: Call<readonly Definition<V>[], null>;
   readonly sync: Call<SyncRequest, SyncAnswer<V>>;
   readonly encode: (definition: Definition<V>) => unknown;
-  /** The name of a key in log lines. */
+  /** Returns the log fields that identify a key. */
   readonly named: (key: string) => Readonly<Record<string, string>>;
-  /** Does a member that was removed from its cluster keep them as its own? Else they are dropped. */
+  /** Whether a member keeps these definitions after it is removed from its cluster. */
   readonly staysWhenRemoved: boolean;
 }

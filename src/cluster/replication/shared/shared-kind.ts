@@ -1,4 +1,7 @@
-/** The records of one kind as their owner sees them: read once, kept in memory, with word of every change. */
+/**
+ * A typed view of one kind of shared record. It caches decoded records and notifies listeners of
+ * changes.
+ */
 
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
@@ -13,13 +16,13 @@ import {
 } from "#lib/shared-records.ts";
 import { encodePayload } from "../../rpc/codec.ts";
 
-/** IDs have at most so many characters, as keys between members are bounded. */
+/** Maximum ID length, which keeps keys within the wire protocol's limit. */
 const ID_LENGTH_MAX = 1_000;
 
-/** The table of all kinds, as one of them sees it. */
+/** Access to the underlying table, which holds the records of all kinds. */
 export interface SharedHost {
   readonly log: Log;
-  /** The fields of a record; nothing when it was deleted. */
+  /** Returns a record's fields, or `undefined` if it is missing or deleted. */
   fields(id: string): Fields | undefined;
   save(id: string, decide: () => Fields | null): Promise<Saved>;
 }
@@ -30,7 +33,7 @@ export class SharedKind<T extends object> implements SharedTable<T> {
   readonly #values = new Map<string, T>();
   readonly #listeners: ((changes: readonly SharedChange<T>[]) => Promise<void> | void)[] = [];
 
-  /** `ids`: of what is there. */
+  /** `ids` lists the records that already exist. */
   constructor(kind: SharedRecord<T>, host: SharedHost, ids: Iterable<string>) {
     this.#kind = kind;
     this.#host = host;
@@ -63,7 +66,7 @@ export class SharedKind<T extends object> implements SharedTable<T> {
     this.#listeners.push(listener);
   }
 
-  /** These have changed, here or elsewhere. Never rejects. */
+  /** Reloads records after a local or remote change and notifies the listeners. Never rejects. */
   async follow(ids: readonly string[]): Promise<void> {
     const changes = ids.flatMap((id) => {
       const before = this.#values.get(id);
@@ -83,7 +86,7 @@ export class SharedKind<T extends object> implements SharedTable<T> {
     return { kind: this.#kind.name };
   }
 
-  /** A record that this release cannot read stays for others, and is not there for its owner. */
+  /** Decodes and caches a record. An undecodable record is hidden locally but still replicated. */
   #read(id: string): T | undefined {
     const fields = this.#host.fields(id);
     const value = fields === undefined ? undefined : this.#decoded(id, fields);
@@ -122,7 +125,7 @@ export class SharedKind<T extends object> implements SharedTable<T> {
     return fields;
   }
 
-  /** Fields that a member of a later release wrote and this one does not know. */
+  /** Returns the fields written by a newer release, so that an edit preserves them. */
   #unknownFields(id: string): Fields {
     const known = this.#values.get(id);
     if (known === undefined) return {};

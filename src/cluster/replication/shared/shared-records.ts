@@ -1,9 +1,10 @@
 /**
- * Records of all kinds that members share, in one table: see `lib/shared-records.ts` for how a kind is made.
+ * Replicates shared records of all kinds in one table. `lib/shared-records.ts` explains how to
+ * declare a kind.
  *
- * Members exchange and store records without knowing what they say, so a member whose release lacks a kind keeps it for the
- * others, and a kind needs no call and no table of its own. Versions are stamps of a hybrid clock: of two edits the later
- * one wins, and always the one that was made in sight of the other.
+ * Records are opaque to replication. A new kind therefore needs no RPC call or table of its own,
+ * and older releases store and forward kinds that they do not know. Versions are hybrid clock
+ * timestamps, so the later edit wins, and an edit always wins over those that its author had seen.
  */
 
 import { HybridClock } from "#delivery/ownership/hybrid-clock.ts";
@@ -56,7 +57,10 @@ export class SharedRecords {
     });
   }
 
-  /** Starts answering and repairing. Call it before RPC accepts connections. */
+  /**
+   * Registers the RPC handlers and starts the periodic sync. Call it before RPC accepts
+   * connections.
+   */
   open(): void {
     this.#replication.open();
   }
@@ -66,7 +70,7 @@ export class SharedRecords {
     await this.#edits;
   }
 
-  /** The table of a kind; once for each. */
+  /** Opens the table for a kind. Each kind can be opened only once. */
   of<T extends object>(kind: SharedRecord<T>): SharedTable<T> {
     const { name } = kind;
     if (this.#kinds.has(name)) throw new Error(`the shared records ${name} are open already`);
@@ -83,12 +87,14 @@ export class SharedRecords {
     return table;
   }
 
-  /** Syncs until the member's records equal this one's; false when that took longer than `boundMs`. */
+  /**
+   * Syncs until the member's records equal ours. Returns false if that takes longer than `boundMs`.
+   */
   untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
     return this.#replication.untilEqual(member, boundMs);
   }
 
-  /** Equal on members whose records are equal. */
+  /** Checksum of the records, for comparison with other members. */
   get digest(): string {
     return this.#replication.digest;
   }
@@ -98,8 +104,8 @@ export class SharedRecords {
   }
 
   /**
-   * Edits are decided and written one after the other. They go to the other members outside of that order, so that members do
-   * not wait for each other in a circle.
+   * Validates and stores edits sequentially. The push to other members happens outside that
+   * sequence, to avoid a distributed deadlock.
    */
   async #save(key: string, decide: () => Fields | null): Promise<Saved> {
     const saving = this.#edits.then(() => {
@@ -134,7 +140,10 @@ export class SharedRecords {
   }
 }
 
-/** Stamps that other members are believed up to a bound, so that one wrong clock does not become everybody's. */
+/**
+ * Returns a hybrid clock that clamps remote timestamps, so that one wrong clock cannot advance all
+ * others.
+ */
 function versionsOf({ clock }: ReplicationBase): VersionClock {
   const stamps = new HybridClock();
   const wallMs = (): number => Math.max(0, clock.now().ms);

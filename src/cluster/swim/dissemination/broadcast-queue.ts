@@ -1,35 +1,39 @@
 /**
- * Facts waiting to ride on packets. One entry per subject; a newer fact replaces the older one.
+ * Broadcasts waiting to be piggybacked on packets. A newer broadcast about a subject replaces the
+ * older one.
  *
- * A packet is filled from the fewest-sent entries, newest first among equals. Entries live in one list
- * per send count, so filling needs no sorting: an entry sent once moves to the next list. Replaced
- * entries stay in their list until met, or until they are more than those that wait. An entry sent `limit` times is
- * done: the limit makes it likely (1 − 0.001 / n) that everybody knows.
+ * Packets are filled with the least-sent entries, newest first. There is one list per send count,
+ * so no sorting is needed: a sent entry moves to the next list. Replaced entries are deleted
+ * lazily. An entry is dropped after `limit` sends, by which time all members have it with
+ * probability 1 − 0.001 / n.
  */
 
 import { QUEUE_EXTRA } from "../../limits.ts";
 import type { ByteWriter } from "../../messages/bytes.ts";
 
-/** Sends after which a fact is left to syncs, for `members` members with self. */
+/** Returns the retransmit limit for a cluster of this size, including the local member. */
 export function sendLimit(members: number): number {
   return members < 5 ? 6 : Math.ceil(Math.log(members) + 7);
 }
 
 /**
- * The kind of news: a membership fact, a hint that may be dropped, or a fact read in somebody's whole table, which others
- * therefore know and spread already.
+ * `fact` is a membership update, and `note` is a user event that may be dropped. `from-table` is an
+ * update learned in a full sync, which other members are probably spreading already.
  */
 export type NewsKind = "fact" | "note" | "from-table";
 
-/** A fact from a table gets one round of gossip: enough to start an epidemic where it is news. */
+/**
+ * Updates learned in a full sync get one gossip round, which is enough to start their spread if
+ * they are new.
+ */
 const FROM_TABLE_SENDS = 3;
 
-/** Gone entries beyond the waiting ones that may stay in the lists. */
+/** The lists are compacted when deleted entries outnumber live entries by this many. */
 const SWEEP_EXTRA = 64;
 
 interface Item {
   readonly subject: string;
-  /** The whole framed record. */
+  /** The encoded record, including its type and length. */
   readonly bytes: Uint8Array;
   readonly kind: NewsKind;
   sends: number;
@@ -38,23 +42,23 @@ interface Item {
 
 export class BroadcastQueue {
   readonly #items = new Map<string, Item>();
-  /** By number of sends; items that are gone or have moved on are skipped and dropped. */
+  /** Indexed by send count. Deleted items are removed lazily. */
   readonly #lists: Item[][] = [];
   #notes = 0;
-  /** No more entries than this in the lists do not wait any more; those met since the last sweep are counted, too. */
+  /** Upper bound on the number of deleted items still in the lists. */
   #gone = 0;
-  /** No waiting record is shorter than this, so fuller packets are not searched further. */
+  /** Lower bound on the size of queued records, used to stop filling a nearly full packet. */
   #smallest = Number.POSITIVE_INFINITY;
-  /** No waiting record is longer than this. */
+  /** Upper bound on the size of queued records. */
   #largest = 0;
-  /** Taken by the fill that is running. */
+  /** Scratch list of the items taken by the current `fill`. */
   readonly #moved: Item[] = [];
 
   get size(): number {
     return this.#items.size;
   }
 
-  /** Entries kept: those that wait and replaced ones that were not dropped yet; at most twice the former and a few. */
+  /** Number of list entries, including deleted ones. It stays below about twice `size`. */
   get kept(): number {
     return this.#lists.reduce((sum, list) => sum + list.length, 0);
   }
@@ -64,8 +68,8 @@ export class BroadcastQueue {
   }
 
   /**
-   * Queues a fact. Beyond 4 × members + 1,024 entries the most-sent note is dropped; membership facts
-   * never are. Returns how many notes were dropped (0 or 1).
+   * Queues a broadcast. If the queue is over its limit, the most-sent user event is dropped.
+   * Membership updates are never dropped. Returns the number of dropped events (0 or 1).
    */
   put(subject: string, bytes: Uint8Array, kind: NewsKind, members: number): number {
     this.remove(subject);
@@ -99,10 +103,10 @@ export class BroadcastQueue {
     this.#gone = 0;
   }
 
-  /** Appends records while they fit below `end`; returns how many. */
+  /** Appends as many records as fit before offset `end`, and returns their count. */
   fill(to: ByteWriter, end: number, limit: number): number {
     for (let sends = this.#lists.length - 1; sends >= limit; sends--) this.#finish(sends);
-    // From the fewest-sent list up; items that are sent move up, so the bound is read once.
+    // Start with the least-sent list. Sent items move up afterwards, so none is taken twice.
     const lists = Math.min(limit, this.#lists.length);
     const moved = this.#moved;
     for (let sends = 0; sends < lists && end - to.at >= this.#smallest; sends++) {
@@ -114,7 +118,7 @@ export class BroadcastQueue {
     return filled;
   }
 
-  /** Moves what fits from the end of a list, the newest, into the packet; touches no more of it than needed. */
+  /** Copies items that fit into the packet, newest first, and removes them from the list. */
   #take(list: Item[], to: ByteWriter, end: number): void {
     let from = list.length;
     while (from > 0 && end - to.at >= this.#smallest) {
@@ -132,7 +136,7 @@ export class BroadcastQueue {
     list.length = kept;
   }
 
-  /** Facts too large for a datagram of `room` bytes; each is counted as sent once. */
+  /** Returns the records that are larger than `room` bytes, and counts one send for each. */
   takeLarge(room: number, limit: number): Uint8Array[] {
     const out: Uint8Array[] = [];
     if (this.#largest <= room) return out;
@@ -152,7 +156,7 @@ export class BroadcastQueue {
     else this.#list(item.sends).push(item);
   }
 
-  /** Everything sent that often is done; happens when the limit shrinks with the cluster. */
+  /** Drops all items with this send count. Needed when the cluster shrinks and the limit drops. */
   #finish(sends: number): void {
     for (const item of this.#lists[sends] ?? []) {
       if (!item.gone && item.sends === sends) this.remove(item.subject);
@@ -160,7 +164,7 @@ export class BroadcastQueue {
     this.#lists.length = sends;
   }
 
-  /** Drops what is gone from all lists, whose order stays: a fact that changes often must not pile up. */
+  /** Compacts the lists, so that frequently replaced broadcasts do not accumulate. */
   #sweep(): void {
     this.#gone = 0;
     for (const list of this.#lists) {

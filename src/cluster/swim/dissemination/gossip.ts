@@ -1,8 +1,8 @@
 /**
- * When news leaves: on the gossip tick, and for urgent facts within 20 ms.
+ * Schedules gossip: on a periodic tick, and within 20 ms for urgent ("eager") broadcasts.
  *
- * The tick is always armed while there are others, also with nothing to say: a late tick is how a
- * stall is noticed. Eager sends have a budget per second; beyond it facts wait for the tick.
+ * The tick runs even when the queue is empty, because a late tick is how a stall is detected. Eager
+ * sends are rate-limited. Beyond the limit, broadcasts wait for the tick.
  */
 
 import { GOSSIP_TO_DEAD_MS } from "../../limits.ts";
@@ -13,12 +13,17 @@ import type { Links } from "../connections.ts";
 import type { Core } from "../core.ts";
 import type { Entry } from "../table.ts";
 
-/** Longest wait of an eager send, milliseconds. */
+/** Maximum delay of an eager send. */
 const EAGER_WAIT_MS = 20;
-/** Members that eager rounds may leave without a fact on average; they get it on a tick. */
+/**
+ * Expected number of members that the eager rounds may miss. They get the update on a later tick.
+ */
 const EAGER_MISSED = 0.3;
 
-/** With more facts waiting than this, about three packets, news is no single event and eager sends only add load. */
+/**
+ * Eager sends are skipped above this queue length (about three packets), where they would only add
+ * load.
+ */
 const EAGER_QUEUE_MAX = 64;
 
 export class Spreader {
@@ -26,7 +31,7 @@ export class Spreader {
   readonly #links: Links;
   #ticking = false;
   #eagerArmed = false;
-  /** Eager rounds still to come. */
+  /** Number of eager rounds remaining. */
   #eagerRounds = 0;
   #eagerTokens = 0;
   #tokensAt: MonoMs | undefined;
@@ -39,7 +44,7 @@ export class Spreader {
     this.#links = links;
   }
 
-  /** Starts the tick; does nothing when it runs. */
+  /** Starts the gossip tick. Idempotent. */
   start(): void {
     if (this.#ticking) return;
     this.#ticking = true;
@@ -47,7 +52,7 @@ export class Spreader {
     this.#arm(random.float() * options.gossipIntervalMs);
   }
 
-  /** Timers were cleared. */
+  /** Called after all timers have been cleared. */
   reset(): void {
     this.#ticking = false;
     this.#eagerArmed = false;
@@ -58,21 +63,21 @@ export class Spreader {
     this.#recentlyDead.push(entry);
   }
 
-  /** A fact about a member. Eager ones do not wait for the tick. */
+  /** Queues a broadcast. An eager one is sent without waiting for the tick. */
   spread(record: GossipRecord, subject: string, eager: boolean): void {
     this.#core.enqueue(subject, record, record.kind === "note" ? "note" : "fact");
     if (eager) this.eager();
   }
 
-  /** A fact that stood in somebody's table. */
+  /** Queues an update that was learned in a full sync. */
   spreadFromTable(record: GossipRecord, subject: string): void {
     this.#core.enqueue(subject, record, "from-table");
     this.eager();
   }
 
   /**
-   * Sends news soon to a few random members, within a budget of packets a second. One such round at each member
-   * leaves e^−fan-out of the members out: the round is repeated until hardly anybody is left.
+   * Schedules eager gossip to a few random members. One round at every member misses a fraction
+   * e^−fanout of the cluster, so rounds are repeated until almost no member is missed.
    */
   eager(): void {
     const { live } = this.#core.table;
@@ -127,12 +132,13 @@ export class Spreader {
     this.#large();
   }
 
-  /** Packets to `count` random members that may still listen; returns how many were sent. */
+  /** Gossips to `count` random members and returns the number of packets sent. */
   #gossip(count: number, counter: string): number {
     const core = this.#core;
     const targets = core.table.pick(core.random, count);
     const recent = this.#pickRecentlyDead();
-    // A dead one takes its share of the targets, so that it can refute without costing packets.
+    // Occasionally replace a target with a recently dead member, so that it can refute at no extra
+    // cost.
     if (recent !== undefined && core.random.below(core.table.live.length + 1) < count) {
       targets[core.random.below(count)] = recent;
     }
@@ -155,7 +161,7 @@ export class Spreader {
     return this.#recentlyDead[random.below(Math.max(1, this.#recentlyDead.length))];
   }
 
-  /** Records no datagram holds go to one random member per tick by TCP. */
+  /** Sends records that are too large for a datagram over TCP, to one random member per tick. */
   #large(): void {
     const core = this.#core;
     const room = core.options.packetMax - core.codec.overhead;

@@ -1,13 +1,13 @@
 /**
- * Full syncs: two members compare their whole tables over TCP.
+ * Push-pull sync: two members exchange their full member tables over TCP, which repairs lost
+ * gossip.
  *
- * Gossip is fast and may lose; a sync is slow and complete. Members sync now and then with a random other one, when view hashes
- * differ, with members that turn alive, and, for ever, with members that are not alive, so that a healed network joins again by
- * itself. Where many could dial one, only three do.
+ * A sync runs periodically with a random member, when view hashes differ, and when a member becomes
+ * alive. Dead and left members are retried indefinitely, so that a partition heals by itself. Only
+ * three members dial any given member.
  *
- * The dialler says its view hash. When the other side has the same one, it says so and both are done. Otherwise the dialled one
- * sends its table, and the dialler sends back what the other does not hold already: both then know what both knew, as if each
- * had sent its whole table.
+ * The dialler sends its view hash. If the hashes are equal, the sync is complete. Otherwise the
+ * acceptor sends its table, and the dialler replies with the entries that the acceptor lacks.
  */
 
 import { shuffle } from "#lib/random.ts";
@@ -25,34 +25,37 @@ import type { Entry } from "../table.ts";
 
 export type SyncCause = "periodic" | "hash" | "alive" | "heal" | "start" | "join";
 
-/** Members beyond which the periodic sync is stretched. */
+/** Above this cluster size, the periodic sync interval grows logarithmically. */
 const STRETCH_ABOVE = 32;
-/** Successive differing hashes before a sync. */
+/** Number of consecutive view hash mismatches that trigger a sync. */
 const HASH_DIFFERENCES = 3;
 const HASH_SYNC_EVERY_MS = 2_000;
-/** The number of members that dial one that came or went. */
+/** Number of members that dial a member whose status has changed. */
 const DIALLERS = 3;
 const DIAL_FIRST_MS = 500;
 const DIAL_MAX_MS = 30_000;
-/** Between dials of a member that is gone for longer than `dead-time`. */
+/** Redial interval for a member that has been down for longer than `dead-time`. */
 const DIAL_SELDOM_MS = 600_000;
-/** Successful syncs after a start; then the usual rules take over. */
+/** Number of successful syncs to perform at startup. */
 const START_SYNCS = 3;
 
-/** Syncs at once because a member turned alive: in a storm of joins most of them become needless. */
+/**
+ * Maximum concurrent syncs with members that became alive. During a burst of joins, most queued
+ * ones become unnecessary.
+ */
 const ALIVE_AT_ONCE = 2;
 
-/** One connection's comparison. */
+/** The state of one sync. */
 interface Exchange {
   readonly entry: Entry | undefined;
   readonly join: boolean;
-  /** Entries that the other side sent and we hold just so. */
+  /** Entries that the peer sent and that equal ours. */
   readonly same: Set<Entry>;
-  /** We sent what we had to send. */
+  /** True once our first message has been sent. */
   answered: boolean;
 }
 
-/** The table entry of a member as others get it. */
+/** Converts a table entry to its wire format. */
 export function syncEntry(entry: Entry): SyncEntry {
   const { id, epoch, incarnation, rank, profile, reason } = entry;
   if (rank === REMOVED || profile === undefined) {
@@ -69,10 +72,10 @@ export class Syncer {
   readonly #running = new Map<Entry, SyncCause>();
   readonly #exchanges = new Map<Link, Exchange>();
   #hashSyncAt: MonoMs = Number.NEGATIVE_INFINITY;
-  /** Successive differing view hashes, whoever sent them. */
+  /** Consecutive view hash mismatches, across all senders. */
   #differences = 0;
   #ticking = false;
-  /** Members to greet after the start, and greetings that worked. */
+  /** Members still to try for the startup syncs, and the number of successful syncs. */
   #greet: Entry[] = [];
   #greeted = 0;
 
@@ -98,7 +101,10 @@ export class Syncer {
     this.#greeted = 0;
   }
 
-  /** After a start: dials those we remember, until three answered; the dead ones are healed for ever. */
+  /**
+   * At startup, syncs with known members until three syncs succeed, and starts redialling dead and
+   * left members.
+   */
   greetAll(): void {
     const core = this.#core;
     this.#greet = [...core.table.live];
@@ -111,7 +117,7 @@ export class Syncer {
     }
   }
 
-  /** Asks for a sync; the same member waits only once. */
+  /** Starts or queues a sync. At most one sync per member is running or queued. */
   request(entry: Entry, cause: SyncCause): void {
     if (this.#running.has(entry) || this.#waiting.has(entry)) return;
     if (this.#mayRun(cause)) this.#run(entry, cause);
@@ -119,7 +125,7 @@ export class Syncer {
     else this.#core.count("syncs-dropped-full");
   }
 
-  /** Somebody turned alive: three of us compare tables with it. */
+  /** Called when a member becomes alive. Three members then sync with it. */
   turnedAlive(entry: Entry): void {
     const path = entry.path;
     if (path !== undefined) {
@@ -130,7 +136,7 @@ export class Syncer {
     if (this.#core.table.amongFirst(entry, DIALLERS)) this.request(entry, "alive");
   }
 
-  /** Keeps dialling a member that is not alive, ever slower, until it answers. */
+  /** Redials a dead or left member with exponential backoff until it responds. */
   heal(entry: Entry): void {
     const core = this.#core;
     const path = core.path(entry);
@@ -142,7 +148,8 @@ export class Syncer {
       path.dialTimer = undefined;
       if (core.table.get(entry.id) !== entry) return;
       if (entry.rank !== DEAD && entry.rank !== LEFT) return;
-      // Where a cut has healed in part, the three may all be on the wrong side: every other time it is others' turn.
+      // After a partition has partly healed, all three diallers may still be cut off, so use
+      // different ones on every other attempt.
       const turn = path.dials % 2 === 0 ? path.dials : 0;
       if (core.table.amongFirst(entry, DIALLERS, turn)) this.request(entry, "heal");
       this.heal(entry);
@@ -157,7 +164,7 @@ export class Syncer {
       return Math.min(DIAL_MAX_MS, DIAL_FIRST_MS * 2 ** Math.min(dials, 10));
     }
     core.count("dials-seldom");
-    // Said once: the dial before this one was within the time.
+    // Log only on the first dial after `dead-time` has passed.
     if (goneFor - DIAL_SELDOM_MS / 2 <= deadTimeMs) {
       core.log(
         "warn",
@@ -171,8 +178,10 @@ export class Syncer {
   }
 
   /**
-   * A ping or ack carried nothing but its own view hash. Three differing ones in a row from one member, or from anybody,
-   * mean a sync: in a large cluster a pair meets rarely, and who differs from three that come by chance is the odd one.
+   * Compares the view hash of a ping or ack that carried no broadcasts. Three consecutive
+   * mismatches trigger a sync. Mismatches from different members count too, because in a large
+   * cluster the same pair rarely meets, and differing from three random members suggests that our
+   * view is outdated.
    */
   compareHash(entry: Entry, high: number, low: number): void {
     const core = this.#core;
@@ -192,7 +201,7 @@ export class Syncer {
     this.request(entry, "hash");
   }
 
-  /** A view hash, or a part of somebody's table. */
+  /** Handles a SYNC record, which holds a view hash or a chunk of the peer's table. */
   onSync(record: Sync, origin: Origin): void {
     const link = origin.link;
     if (link === undefined) {
@@ -203,7 +212,7 @@ export class Syncer {
     const { life } = this.#core;
     for (const entry of record.entries) {
       this.#facts.merge(entry, origin.sender);
-      // The table said that we are removed; the rest of it is of no concern to us.
+      // That entry removed this member from the cluster, so ignore the rest.
       if (this.#core.life !== life) return;
       if (!link.inbound) this.#compare(entry, exchange);
     }
@@ -227,7 +236,10 @@ export class Syncer {
     if (ours !== undefined && holds(ours, theirs)) exchange.same.add(ours);
   }
 
-  /** We were dialled. Entries that come after our answer are those that we did not have. */
+  /**
+   * Acceptor side: replies with our table. Entries that arrive after the reply are those that we
+   * lacked.
+   */
   #answer(record: Sync, link: Link, exchange: Exchange): void {
     const { table } = this.#core;
     const asks = record.entries.length === 0;
@@ -239,7 +251,7 @@ export class Syncer {
     this.#send(link, record.join, isEqual ? [] : table.all());
   }
 
-  /** We dialled: the other side's table is complete, or it says that there is no difference. */
+  /** Dialler side: called when the peer's table is complete or the peer reports equal hashes. */
   #complete(record: Sync, link: Link, exchange: Exchange): void {
     const isEqual = record.entries.length === 0 && exchange.same.size === 0;
     const missing = isEqual
@@ -318,7 +330,7 @@ export class Syncer {
     }
   }
 
-  /** True when a sync that has waited is still needed, and still this member's task: the table may have grown since. */
+  /** True if a queued sync is still needed and this member is still one of the three diallers. */
   #isWorthwhile(entry: Entry): boolean {
     const isLive = entry.rank === ALIVE || entry.rank === SUSPECT;
     return (
@@ -338,7 +350,7 @@ export class Syncer {
   }
 }
 
-/** True when our entry says the same as the other side's. */
+/** True if our entry equals the peer's. */
 function holds(ours: Entry, theirs: SyncEntry): boolean {
   if (ours.rank !== theirs.rank) return false;
   if (theirs.rank === REMOVED) return ours.epoch === theirs.epoch;
@@ -352,7 +364,7 @@ function holds(ours: Entry, theirs: SyncEntry): boolean {
   );
 }
 
-/** A name is dialled as a name, so that it is resolved anew each time. */
+/** Prefers the advertised host name, so that it is resolved on every dial. */
 function dialText(profile: Profile): string {
   return profile.gossipText === "" ? formatHostPort(profile.gossip) : profile.gossipText;
 }

@@ -1,8 +1,9 @@
 /**
- * Notes: hints that other parts of the daemon give to everybody, carried by gossip and delivered once.
+ * User events (NOTE records): best-effort messages from other modules that are broadcast by gossip
+ * and deduplicated.
  *
- * Counters start at the seconds of the origin's boot number, so a new process starts above its former
- * self; the worst that a wrong clock does is a hint that is lost.
+ * The sequence number starts at the boot time in seconds, so a restarted process continues above
+ * its earlier numbers. A wrong clock can at worst cause an event to be lost.
  */
 
 import { NOTE_BYTES_MAX, type Note } from "../../messages/note.ts";
@@ -11,13 +12,16 @@ import type { Core } from "../core.ts";
 import { ReplayWindow } from "../packets/replay-window.ts";
 import type { Spreader } from "./gossip.ts";
 
-/** Origins remembered; beyond, everything is forgotten and a note may be delivered twice. */
+/**
+ * Maximum number of origins tracked for deduplication. Beyond it the state is reset, so an event
+ * may be delivered twice.
+ */
 const ORIGINS_MAX = 10_000;
 
 export class Notes {
   readonly #core: Core;
   readonly #spreader: Spreader;
-  /** Counters received, by origin. */
+  /** Sequence numbers received, by origin. */
   readonly #heard = new Map<MemberId, ReplayWindow>();
   #counter: number;
 
@@ -33,7 +37,7 @@ export class Notes {
       core.count("notes-too-large");
       return;
     }
-    // Nobody is there to receive it, and it is not meant for members that join later.
+    // Drop the event if there are no peers. It must not be delivered to members that join later.
     if (core.table.live.length === 0) {
       core.count("notes-alone");
       return;

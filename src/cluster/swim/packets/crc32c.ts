@@ -1,4 +1,7 @@
-/** CRC-32C (Castagnoli), table-driven: finds damage in plain packets. RFC 3720 appendix B.4 has test values. */
+/**
+ * Table-driven CRC-32C (Castagnoli), which detects corruption in unencrypted packets. RFC 3720
+ * appendix B.4 has test vectors.
+ */
 
 const TABLE = new Int32Array(256);
 for (let i = 0; i < 256; i++) {

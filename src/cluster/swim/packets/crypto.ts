@@ -1,6 +1,6 @@
 /**
- * Cryptography as the core needs it: synchronous, given from outside (`transport/crypto.ts` has the
- * real one), because a promise inside the core would make its order depend on the runtime.
+ * The cryptography port of the SWIM core, implemented in `transport/crypto.ts`. It is synchronous
+ * because promises would make the core nondeterministic.
  */
 
 export interface Crypto {
@@ -9,7 +9,7 @@ export interface Crypto {
   hkdf(key: Uint8Array, salt: Uint8Array, info: Uint8Array, length: number): Uint8Array;
   /** AES-256-GCM: ciphertext and 16-byte tag. `nonce` has 12 bytes. */
   seal(key: Uint8Array, nonce: Uint8Array, aad: Uint8Array, plain: Uint8Array): Uint8Array;
-  /** `undefined` when the tag is wrong. */
+  /** Decrypts. Returns `undefined` if authentication fails. */
   open(
     key: Uint8Array,
     nonce: Uint8Array,
@@ -18,5 +18,5 @@ export interface Crypto {
   ): Uint8Array | undefined;
 }
 
-/** Bytes a seal adds. */
+/** Size of the authentication tag. */
 export const SEAL_BYTES = 16;

@@ -1,33 +1,36 @@
 /**
- * The cluster's keys: the first seals, all open; and which of them others were seen to use.
+ * The cluster's encryption keys. The first key encrypts, and all keys decrypt. The ring also tracks
+ * which keys peers use.
  *
- * A key keeps its object while it is in the list, wherever it stands there, so what was derived from it and when it
- * was last used survive each step of a rotation. A key that was deleted is found by nobody and opens nothing.
- * The first byte of a key's hash travels as a hint; keys whose hints are equal are tried one after the other.
+ * A key's object is reused when the list is reordered, so its derived keys and usage statistics
+ * survive a rotation. Packets carry the first byte of the key's hash as a hint. Keys with the same
+ * hint are tried in order.
  */
 
 import type { MonoMs } from "../../ports.ts";
 import type { Crypto } from "./crypto.ts";
 
-/** One key as long as it is configured. */
+/** A configured key and its usage statistics. */
 export interface RingKey {
   readonly bytes: Uint8Array;
   /** First byte of SHA-256(key). */
   readonly hint: number;
-  /** First four bytes of SHA-256("key fingerprint" ‖ key) in hex: names the key in reports. */
+  /**
+   * Identifies the key in reports: the first four bytes of SHA-256("key fingerprint" ‖ key) in hex.
+   */
   readonly fingerprint: string;
-  /** When somebody else's packet or frame was last opened with it. */
+  /** When the key last decrypted a packet or frame. */
   seenAt: MonoMs;
-  /** Packets and frames opened with it. */
+  /** Number of packets and frames decrypted with the key. */
   opened: number;
 }
 
-/** A member's report on one key. */
+/** Usage report for one key. */
 export interface KeyUse {
   readonly fingerprint: string;
-  /** The key is first in the list: this member seals with it. */
+  /** True for the primary key, which this member encrypts with. */
   readonly seals: boolean;
-  /** Another member sealed with it during the last minute. */
+  /** True if another member has encrypted with the key in the last minute. */
   readonly seenLastMinute: boolean;
   readonly opened: number;
 }
@@ -35,11 +38,11 @@ export interface KeyUse {
 export interface KeyReport {
   readonly acceptPlain: boolean;
   readonly keys: readonly KeyUse[];
-  /** With keys: plain packets were accepted during the last minute. */
+  /** True if keys are configured and unencrypted packets were accepted in the last minute. */
   readonly plainSeenLastMinute: boolean;
 }
 
-/** The period that a report covers, milliseconds. */
+/** The period that a key report covers. */
 export const KEY_USE_MS = 60_000;
 
 export class KeyRing {
@@ -52,7 +55,7 @@ export class KeyRing {
     this.#crypto = crypto;
   }
 
-  /** The first key seals, all open. 32 bytes each; a key given twice counts once. */
+  /** Replaces the keys, which are 32 bytes each. Duplicates are ignored. */
   set(keys: readonly Uint8Array[], acceptPlain: boolean): void {
     const next: RingKey[] = [];
     for (const bytes of keys) {
@@ -67,7 +70,7 @@ export class KeyRing {
     return this.#keys;
   }
 
-  /** The key that seals; undefined when everything is plain. */
+  /** The primary key, or `undefined` if encryption is off. */
   get first(): RingKey | undefined {
     return this.#keys[0];
   }
@@ -76,17 +79,23 @@ export class KeyRing {
     return this.#keys.length > 0;
   }
 
-  /** May others speak plainly? Without keys they must. */
+  /** True if unencrypted traffic is accepted, which is always the case without keys. */
   get takesPlain(): boolean {
     return this.#keys.length === 0 || this.#acceptPlain;
   }
 
-  /** Keys are set, and plain is still taken: a cluster is being switched over. */
+  /**
+   * True while a cluster migrates to encryption: keys are set, but unencrypted traffic is still
+   * accepted.
+   */
   get switching(): boolean {
     return this.#keys.length > 0 && this.#acceptPlain;
   }
 
-  /** Something was opened with the key, or, without one, taken as it came. */
+  /**
+   * Records that a message was decrypted with `key`, or accepted unencrypted if `key` is
+   * `undefined`.
+   */
   saw(key: RingKey | undefined, now: MonoMs): void {
     if (key === undefined) {
       this.#plainSeenAt = now;
@@ -128,7 +137,7 @@ export class KeyRing {
   }
 }
 
-/** Two reports of one member as one: seen by either is seen. The first names the keys. */
+/** Merges a member's gossip and RPC reports. The list of keys is taken from `a`. */
 export function joinReports(a: KeyReport, b: KeyReport): KeyReport {
   return {
     acceptPlain: a.acceptPlain,
@@ -142,7 +151,7 @@ export function joinReports(a: KeyReport, b: KeyReport): KeyReport {
   };
 }
 
-/** Compares in a time that does not depend on the place of the difference. */
+/** Constant-time comparison. */
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   let difference = 0;

@@ -1,17 +1,19 @@
 /**
- * Says that packets or connections were dropped for their keys: at once, then at most once a minute and reason.
+ * Logs packets and connections that are dropped because of an encryption key mismatch, at most once
+ * a minute per reason.
  *
- * An operator who forgot a member in a rotation sees it here; somebody who floods the port fills no log.
+ * The warning reveals a member that was missed in a key rotation. The rate limit keeps a flood of
+ * packets from filling the log.
  */
 
 import type { LogFields } from "#lib/log.ts";
 import { formatHostPort } from "../../messages/ip.ts";
 import type { Address, MonoMs } from "../../ports.ts";
 
-/** Between two lines of one reason, milliseconds. */
+/** Minimum interval between warnings with the same reason. */
 export const WARN_EVERY_MS = 60_000;
 
-/** Reasons that have to do with keys, and what may be wrong. */
+/** The likely cause of each key-related drop reason. */
 const HINTS: Readonly<Record<string, string>> = {
   "plain-with-keys": "the sender has no encryption-keys, this member has",
   "sealed-without-keys": "the sender has encryption-keys, this member has none",
@@ -21,7 +23,7 @@ const HINTS: Readonly<Record<string, string>> = {
 
 interface Told {
   at: MonoMs;
-  /** Drops since the last line. */
+  /** Drops since the last warning. */
   count: number;
 }
 
@@ -30,13 +32,13 @@ export class KeyWarnings {
   readonly #warn: (message: string, fields: LogFields) => void;
   readonly #told = new Map<string, Told>();
 
-  /** `what`: what is dropped, for the message. */
+  /** `what` names the dropped traffic in the log message. */
   constructor(what: string, warn: (message: string, fields: LogFields) => void) {
     this.#what = what;
     this.#warn = warn;
   }
 
-  /** Does nothing for reasons that have nothing to do with keys. `from` is for the log alone. */
+  /** Ignores reasons that are unrelated to keys. `from` is only logged. */
   dropped(reason: string, from: Address | string, now: MonoMs): void {
     const hint = HINTS[reason];
     if (hint === undefined) return;

@@ -1,4 +1,4 @@
-/** Where a packet came from and how to answer it: the datagram's source, or its connection. */
+/** The sender of a packet and its reply route: either a UDP address or a TCP connection. */
 
 import type { GossipRecord } from "../../messages/registry.ts";
 import type { Address, MemberId } from "../../ports.ts";
@@ -8,7 +8,7 @@ import type { Entry } from "../table.ts";
 
 export class Origin {
   readonly sender: MemberId;
-  /** As known when the packet arrived. */
+  /** The sender's table entry at the time the packet arrived. */
   readonly entry: Entry | undefined;
   readonly from: Address | undefined;
   readonly link: Link | undefined;
@@ -30,7 +30,10 @@ export class Origin {
     this.link = link;
   }
 
-  /** Answers on the way the packet came, with news. A connection that is gone loses the answer. */
+  /**
+   * Replies over the same transport and piggybacks broadcasts. The reply is dropped if the
+   * connection has closed.
+   */
   reply(records: readonly GossipRecord[]): void {
     if (this.link !== undefined) this.#links.send(this.link, records, true);
     else if (this.from !== undefined) {

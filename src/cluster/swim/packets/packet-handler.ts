@@ -1,7 +1,7 @@
 /**
- * Takes packets in: opens and judges them, and hands each of their records to the part that it is for.
+ * Decrypts and validates incoming packets, and dispatches their records by kind.
  *
- * A sender that is no member any more is informed of that, now and then.
+ * A sender that has been removed from the cluster gets a rate-limited REMOVED reply.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -16,7 +16,7 @@ import { Origin } from "./origin.ts";
 import type { Opened } from "./packet.ts";
 import { ReplayGuard } from "./replay-guard.ts";
 
-/** The receivers of records, by kind. */
+/** A handler for each kind of record. */
 export type RecordHandlers = {
   readonly [K in GossipRecord["kind"]]: (
     record: Extract<GossipRecord, { kind: K }>,
@@ -26,7 +26,7 @@ export type RecordHandlers = {
 
 export interface ReceptionOptions {
   readonly handlers: RecordHandlers;
-  /** A ping or ack said nothing but what its sender's table comes to. */
+  /** Called with the view hash of a packet that holds only a ping or an ack. */
   readonly compareHash: (sender: Entry, high: number, low: number) => void;
 }
 
@@ -43,7 +43,7 @@ export class Reception {
     this.#options = options;
   }
 
-  /** Replay windows of senders that are no members. */
+  /** Number of replay windows kept for unknown senders. */
   get strangers(): number {
     return this.#guard.strangers;
   }
@@ -72,7 +72,7 @@ export class Reception {
     this.#read(opened, new Origin(core, this.#links, opened.sender, from, undefined));
   }
 
-  /** A packet that came over a connection, which has judged it. */
+  /** Handles a packet from a TCP connection, which has already validated it. */
   frame(packet: Opened, link: Link): void {
     this.#read(packet, new Origin(this.#core, this.#links, packet.sender, undefined, link));
   }
@@ -89,7 +89,9 @@ export class Reception {
     return false;
   }
 
-  /** The sender's identity is in use by a younger process; if the sender lives, it must know. */
+  /**
+   * Notifies a sender that a newer process is using its member ID, so that it can reclaim the ID.
+   */
   #answerSuperseded(entry: Entry | undefined, from: Address): void {
     const core = this.#core;
     if (entry?.profile === undefined || !this.#mayAnswer(entry)) return;

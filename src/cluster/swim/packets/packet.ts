@@ -1,14 +1,20 @@
 /**
- * Packets: a 44-byte header, records, and a checksum or a seal. The same form is a
- * datagram and a frame of a gossip TCP connection.
+ * The gossip packet format, used both for datagrams and for TCP frames. A packet has a 44-byte
+ * header, records, and a CRC-32C or GCM tag.
  *
- *      0  1  magic 0xC7         3   1  key hint      28  8  sender's boot number
- *      1  1  version 1          4   8  cluster tag   36  8  counter
- *      2  1  flags             12  16  sender        44  …  records, then CRC-32C or GCM tag
+ * Header fields by offset:
+ * - 0: magic 0xC7
+ * - 1: version 1
+ * - 2: flags
+ * - 3: key hint
+ * - 4: cluster tag, 8 bytes
+ * - 12: sender ID, 16 bytes
+ * - 28: sender's boot number, 8 bytes
+ * - 36: counter, 8 bytes
  *
- * Flags: bit 0 sealed; bits 1–3 unknown ones refuse the packet; bit 4 of a plain one: its sender has keys.
- * Every reason for refusing a packet is a word of `DropReason` and is counted under it. Nothing is kept for a
- * sender before its packet was found whole.
+ * Flag bit 0 means encrypted. Bits 1–3 are reserved, and a packet that sets one is dropped. Bit 4
+ * on an unencrypted packet means that the sender has keys. Dropped packets are counted by
+ * `DropReason`. No state is stored for a sender until its packet has been verified.
  */
 
 import { ByteReader, type ByteWriter } from "../../messages/bytes.ts";
@@ -23,9 +29,9 @@ export const HEADER_BYTES = 44;
 const MAGIC = 0xc7;
 const PROTOCOL = 1;
 const SEALED = 1;
-/** Bits 1–3: a packet using one we do not know must not be half understood. */
+/** Reserved flags. A packet that sets one cannot be interpreted safely and is dropped. */
 const MUST_UNDERSTAND = 0b1110;
-/** In a plain packet: the sender could have sealed it, so it may be answered sealed. */
+/** Set on an unencrypted packet if the sender has keys and can read an encrypted reply. */
 const HOLDS_KEYS = 0b10000;
 const CRC_BYTES = 4;
 
@@ -42,19 +48,22 @@ export type DropReason =
   | "bad-seal"
   | "bad-crc";
 
-/** A whole packet: who sent it and where its records are. */
+/** A verified packet: its sender and a reader for its records. */
 export interface Opened {
   readonly sender: MemberId;
   readonly boot: bigint;
   readonly counter: number;
   readonly records: ByteReader;
-  /** The key that sealed it; undefined when it came plain. */
+  /** The key that decrypted the packet, or `undefined` if it was not encrypted. */
   readonly key: RingKey | undefined;
-  /** The packet came plain from a sender without keys. */
+  /** True if the sender has no encryption keys. */
   readonly keyless: boolean;
 }
 
-/** The key derived last for a sender: it seals with one key until a rotation, and there are many senders. */
+/**
+ * A sender's cached derived key. One entry per sender is enough, because its key changes only on
+ * rotation or restart.
+ */
 interface PeerKey {
   boot: bigint;
   ringKey: RingKey;
@@ -76,7 +85,7 @@ export class PacketCodec {
   readonly ring: KeyRing;
   readonly #own = new Map<RingKey, Uint8Array>();
   readonly #peers = new Map<MemberId, PeerKey>();
-  /** While a cluster is switched over: addresses whose members have no keys yet. */
+  /** Addresses of members that have no keys yet, tracked during a migration to encryption. */
   readonly #keyless = new Set<string>();
 
   constructor(crypto: Crypto, ids: IdTable, identity: PacketIdentity) {
@@ -87,7 +96,7 @@ export class PacketCodec {
     this.ring = new KeyRing(crypto);
   }
 
-  /** The first key seals, all open. 32 bytes each. */
+  /** Replaces the keys. The first key encrypts, and all keys decrypt. */
   setKeys(keys: readonly Uint8Array[], acceptPlain: boolean): void {
     this.ring.set(keys, acceptPlain);
     if (!this.ring.switching) this.#keyless.clear();
@@ -104,17 +113,20 @@ export class PacketCodec {
     return this.ring.sealing;
   }
 
-  /** Bytes a packet has beyond its records. */
+  /** Size of the header plus the checksum or authentication tag. */
   get overhead(): number {
     return HEADER_BYTES + (this.sealing ? SEAL_BYTES : CRC_BYTES);
   }
 
-  /** While switching over: does the member at this address have no keys yet, so that it must get plain packets? */
+  /** True if the member at this address has no keys yet and must be sent unencrypted packets. */
   isKeyless(to: Address): boolean {
     return this.ring.switching && this.#keyless.has(`${to.host} ${to.port}`);
   }
 
-  /** While switching over: notes whether the member at this address has keys. */
+  /**
+   * Records whether the member at this address has keys. Only tracked during a migration to
+   * encryption.
+   */
   heard(from: Address, keyless: boolean): void {
     if (!this.ring.switching) return;
     const address = `${from.host} ${from.port}`;
@@ -125,7 +137,7 @@ export class PacketCodec {
     }
   }
 
-  /** Writes the header; records follow. `plain`: to somebody without keys. */
+  /** Starts a packet by writing its header. Set `plain` for a recipient without keys. */
   begin(to: ByteWriter, counter: number, plain = false): void {
     const key = plain ? undefined : this.ring.first;
     to.at = 0;
@@ -140,7 +152,10 @@ export class PacketCodec {
     to.u32(counter >>> 0);
   }
 
-  /** Ends the packet; returns a copy ready to send. `channel` for frames of a sealed TCP connection. */
+  /**
+   * Checksums or encrypts the packet and returns a copy to send. Pass `channel` for an encrypted
+   * TCP connection.
+   */
   finish(to: ByteWriter, channel?: Channel): Uint8Array {
     const first = this.ring.first;
     if (first === undefined || to.bytes[2] !== SEALED) {
@@ -161,14 +176,16 @@ export class PacketCodec {
     return out;
   }
 
-  /** Checks a datagram as far as its seal; replay is the caller's. */
+  /** Verifies and decrypts a datagram. The caller must check for replays. */
   open(bytes: Uint8Array, max: number): Opened | DropReason {
     const flags = this.#flagsOf(bytes, max);
     if (typeof flags === "string") return flags;
     return (flags & SEALED) === 0 ? this.#openPlain(bytes) : this.#openSealed(bytes, undefined);
   }
 
-  /** The same for a frame of a TCP connection, which is sealed or plain as its HELLOs agreed. */
+  /**
+   * Like `open`, for a TCP frame, which must be encrypted exactly if the handshake negotiated it.
+   */
   openFrame(bytes: Uint8Array, max: number, channel: Channel | undefined): Opened | DropReason {
     const flags = this.#flagsOf(bytes, max);
     if (typeof flags === "string") return flags;
@@ -257,7 +274,7 @@ export class PacketCodec {
     return cached ?? this.#derive(key, bytes.subarray(12, 28), boot);
   }
 
-  /** Only senders that proved to hold a key are remembered, and no more than the table can have. */
+  /** Caches the derived key of an authenticated sender. The cache is bounded. */
   #keepPeerKey(opened: Opened, ringKey: RingKey, key: Uint8Array): void {
     const known = this.#peers.get(opened.sender);
     const { boot, sender } = opened;
@@ -284,7 +301,7 @@ export class PacketCodec {
 
 const PEER_KEYS_MAX = 12_000;
 
-/** 4 zero bytes and the packet's counter: no key sees a nonce twice, because a counter is used once. */
+/** The nonce is four zero bytes plus the packet counter, which never repeats for a derived key. */
 function nonceOf(header: Uint8Array): Uint8Array {
   const nonce = new Uint8Array(12);
   nonce.set(header.subarray(36, 44), 4);

@@ -1,8 +1,9 @@
 /**
- * Takes each datagram once: no packet of an earlier boot, none seen before.
+ * Replay protection for datagrams: rejects duplicates and packets from an earlier boot of the
+ * sender.
  *
- * Members keep their window in their table entry. Senders that are not in the table have one too, since their packets
- * may be what makes them members, but only so many: the bound matters only to whoever makes up IDs.
+ * A member's replay window is stored in its table entry. Unknown senders get a window too, because
+ * their packet may introduce them. The number of those windows is bounded, in case IDs are forged.
  */
 
 import { STRANGERS_MAX } from "../../limits.ts";
@@ -20,12 +21,12 @@ export class ReplayGuard {
     this.#core = core;
   }
 
-  /** Windows kept for senders that are no members. */
+  /** Number of replay windows kept for unknown senders. */
   get strangers(): number {
     return this.#strangers.size;
   }
 
-  /** Judges a packet that was found whole, and remembers it. */
+  /** Checks a verified packet for replay and records its counter. */
   judge(packet: Opened, entry: Entry | undefined): "fresh" | "old-boot" | "replay" {
     const known = entry?.profile?.boot ?? 0n;
     if (packet.boot < known) return "old-boot";

@@ -1,16 +1,16 @@
 /**
- * Remembers which counters of one sender and boot were seen: the highest and 1,024 below it.
+ * A sliding window over the last 1,024 packet counters of one sender and boot, as in RFC 4303
+ * §3.4.3, but wider because gossip reorders more. A counter that is older than the window or
+ * already seen is a replay.
  *
- * A packet older than the window or seen before is a replay. Counters are u64 on the wire; senders
- * start at 1, so a float holds every counter that can occur (2^53 packets of one boot). In a large cluster
- * a member sees one packet in hundreds of each sender's: a few counters are kept as a list, and only
- * a list that grows becomes a bit field.
- * Source: the sliding window of RFC 4303 §3.4.3, wider because gossip reorders more.
+ * Counters are u64 on the wire but start at 1, so they fit in a double. In a large cluster, a
+ * member receives only a small fraction of each sender's packets. The window therefore starts as a
+ * short list and becomes a bitmap only when needed.
  */
 
 const WINDOW = 1_024;
 const WORDS = WINDOW / 32;
-/** Counters kept as a list, of those within the window. */
+/** Maximum length of the list before it is converted to a bitmap. */
 const FEW = 8;
 
 export class ReplayWindow {
@@ -23,7 +23,7 @@ export class ReplayWindow {
     this.boot = boot;
   }
 
-  /** Starts over for a newer boot. */
+  /** Resets the window for a newer boot. */
   restart(boot: bigint): void {
     this.boot = boot;
     this.#highest = 0;
@@ -31,7 +31,7 @@ export class ReplayWindow {
     this.#field = undefined;
   }
 
-  /** True and remembered when the counter is new. */
+  /** Records the counter and returns true if it is new. */
   accept(counter: number): boolean {
     if (!(counter >= 1) || counter + WINDOW <= this.#highest) return false;
     if (this.#field !== undefined) return this.#acceptIn(this.#field, counter);
@@ -76,7 +76,7 @@ export class ReplayWindow {
   }
 }
 
-/** Sets the counter's bit; says whether it was clear. */
+/** Sets the counter's bit and returns true if it was clear. */
 function mark(field: Uint32Array, counter: number): boolean {
   const slot = counter % WINDOW;
   const bit = 1 << (slot & 31);

@@ -1,14 +1,14 @@
 /**
- * Local health: how much this member doubts itself, 0 (well) … 7.
+ * The local health score from Lifeguard (2017), from 0 (healthy) to 7.
  *
- * Doubt stretches the probe interval and nothing else. Source: Lifeguard (2017), self-awareness.
+ * A higher score lengthens the probe interval and has no other effect.
  */
 
 export const HEALTH_MAX = 7;
 
 export class Awareness {
   #score = 0;
-  /** Highest score seen; coverage for the simulator. */
+  /** The highest score so far. The simulator uses it to measure coverage. */
   peak = 0;
 
   get score(): number {

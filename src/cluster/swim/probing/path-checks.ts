@@ -1,8 +1,8 @@
 /**
- * Answers "do datagrams and connections pass between us and this member?" when an operator asks (doctor).
+ * Tests UDP and TCP connectivity to a member for `kapacitorctl doctor`.
  *
- * Real pings from the real socket, so that what a packet filter does to gossip is what is seen. A check concludes nothing about
- * the member: it neither accuses nor clears anybody.
+ * The check sends real pings from the gossip socket, so it is subject to the same firewall rules as
+ * gossip. Its result does not affect the member's status.
  */
 
 import { formatHostPort } from "../../messages/ip.ts";
@@ -14,12 +14,15 @@ import type { PathOutcome } from "../io.ts";
 import type { Origin } from "../packets/origin.ts";
 import type { Entry } from "../table.ts";
 
-/** Datagrams sent per check, and milliseconds between them: one lost packet is no fault of the path. */
+/**
+ * Number of UDP pings per check, and their interval. Several are sent so that one lost packet does
+ * not fail the check.
+ */
 export const CHECK_PINGS = 4;
 const PING_EVERY_MS = 150;
-/** A check ends after this, milliseconds. */
+/** Timeout of a check. */
 const CHECK_MS = 1_200;
-/** Checks under way at once; more are answered as failed. */
+/** Maximum concurrent checks. Further checks fail immediately. */
 const CHECKS_MAX = 1_024;
 
 interface Check {
@@ -51,18 +54,18 @@ export class PathChecks {
     this.#pings = pings;
   }
 
-  /** Timers and connections were cleared. */
+  /** Called after all timers and connections have been cleared. */
   reset(): void {
     this.#checks.clear();
   }
 
-  /** A ping came; `link` pings say nothing about datagrams. */
+  /** Records the time of a UDP ping. TCP pings are ignored. */
   onPing(origin: Origin): void {
     if (origin.link !== undefined || origin.entry === undefined) return;
     origin.entry.pingedAt = this.#core.now;
   }
 
-  /** The outcome comes as action `checked` with the same number. */
+  /** Starts a check. The result is emitted as a `checked` action with the same number. */
   begin(id: MemberId, number: number): void {
     const core = this.#core;
     const target = core.table.get(id);

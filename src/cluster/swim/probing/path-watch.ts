@@ -1,9 +1,9 @@
 /**
- * Finds out what kind of network lies between us and a member: one without UDP, or one that loses large packets.
+ * Detects network paths that block UDP or drop large packets.
  *
- * Five successive probes answered by TCP only make the pair *tcp-only*; a UDP ping a minute finds out when that ends. A padded
- * ping a minute finds out whether large packets pass; three lost in a row, while small ones pass, halve the packet size towards
- * that member.
+ * After five consecutive probes that succeed only over TCP, a peer is marked TCP-only, and UDP is
+ * retried once a minute. A padded ping once a minute tests the path MTU. If three padded pings in a
+ * row are lost while small pings succeed, the packet size for that peer is halved.
  */
 
 import { PACKET_MIN } from "../../limits.ts";
@@ -36,7 +36,7 @@ export class PathWatch {
     this.#padAt = core.now + PAD_EVERY_MS;
   }
 
-  /** At the start of a probe: sends the pings that explore the way to its target. */
+  /** Sends any UDP retry or padded ping that is due. Called at the start of a probe. */
   extraPings(target: Entry, send: (padding: number) => number): void {
     const core = this.#core;
     if (target.path?.tcpOnly === true) {
@@ -56,7 +56,7 @@ export class PathWatch {
     };
   }
 
-  /** True when the ack belongs to an exploring ping. */
+  /** Returns true if the ack belongs to a UDP retry or a padded ping. */
   onAck(seq: number, origin: Origin): boolean {
     if (this.#padded?.seq === seq && this.#padded.entry.id === origin.sender) {
       this.#padded.answered = true;
@@ -67,12 +67,12 @@ export class PathWatch {
     return true;
   }
 
-  /** A probe of this member succeeded. */
+  /** Called when a probe of the member has succeeded. */
   probed(target: Entry, how: "udp" | "tcp"): void {
     const padded = this.#padded?.entry === target ? this.#padded : undefined;
     if (padded !== undefined && how === "udp" && !padded.judging) {
       padded.judging = true;
-      // The padded ping is judged one interval later, when its answer had its time.
+      // Give the padded ping one more probe interval before counting it as lost.
       const { timers, now, options } = this.#core;
       timers.add(now + options.probeIntervalMs, () => this.#judge(padded));
     }

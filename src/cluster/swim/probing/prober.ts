@@ -1,10 +1,10 @@
 /**
- * The failure detector: one probe per interval, helpers and TCP when it stays unanswered, suspicion
- * only with evidence.
+ * The SWIM failure detector. It pings one member per interval, falls back to indirect and TCP
+ * pings, and suspects the member if all of them fail.
  *
- * A process that died refuses connects, a slow or cut off one does not; refused connects therefore
- * shorten everything. A failed probe also counts against ourselves unless the helpers we asked say that
- * they are well and could not reach the target either.
+ * The host of a crashed process refuses connections, while a slow or partitioned member does not,
+ * so a refused connection speeds up detection. A failed probe also worsens the local health score,
+ * unless the relays confirm with a NACK that they could not reach the target either.
  */
 
 import { shuffle } from "#lib/random.ts";
@@ -27,14 +27,14 @@ import type { Timer } from "../timers.ts";
 import { PathChecks } from "./path-checks.ts";
 import { PathWatch } from "./path-watch.ts";
 
-/** Share of the time left to a helper after which it says that it got no answer. */
+/** A relay sends its NACK after this fraction of the remaining probe interval. */
 const NACK_SHARE = 0.8;
 
 interface Probe {
   readonly seq: number;
   readonly target: Entry;
   readonly helpers: Set<MemberId>;
-  /** Members that could help, whether asked or not. */
+  /** Number of members that could act as relays, whether or not they were chosen. */
   helpersPossible: number;
   nacks: number;
   refusedByHelper: boolean;
@@ -46,7 +46,7 @@ interface Probe {
   link: Link | undefined;
 }
 
-/** A ping made for somebody else. */
+/** An indirect ping on behalf of another member. */
 interface Relay {
   readonly seq: number;
   readonly askerSeq: number;
@@ -61,7 +61,7 @@ export class Prober {
   readonly #facts: Facts;
   readonly #links: Links;
   readonly #paths: PathWatch;
-  /** On behalf of operators; beside the probes and without influence on them. */
+  /** Connectivity checks for operators. They do not affect failure detection. */
   readonly checks: PathChecks;
   #list: Entry[] = [];
   #at = 0;
@@ -69,7 +69,7 @@ export class Prober {
   #probe: Probe | undefined;
   readonly #relays = new Map<number, Relay>();
   #ticking = false;
-  /** Members to whom a send failed locally in this interval. */
+  /** Addresses for which a send has failed locally in this interval. */
   readonly #localErrors = new Set<string>();
 
   constructor(core: Core, facts: Facts, links: Links) {
@@ -86,12 +86,12 @@ export class Prober {
   start(): void {
     if (this.#ticking) return;
     this.#ticking = true;
-    // Whom we know by now is in the list from the beginning; who comes later is inserted.
+    // Start with all known members. Members that join later are inserted individually.
     this.#refill();
     this.#arm(this.#core.random.float() * this.#core.options.probeIntervalMs);
   }
 
-  /** Timers and connections were cleared. */
+  /** Called after all timers and connections have been cleared. */
   reset(): void {
     this.#ticking = false;
     this.#probe = undefined;
@@ -105,7 +105,7 @@ export class Prober {
     return this.#relays.size;
   }
 
-  /** A new member enters the list at a random place. */
+  /** Inserts a new member at a random position in the probe order. */
   inserted(entry: Entry): void {
     this.#list.splice(this.#core.random.below(this.#list.length + 1), 0, entry);
   }
@@ -119,7 +119,8 @@ export class Prober {
     this.checks.onPing(origin);
     const first: GossipRecord[] = [];
     const fact = origin.entry === undefined ? undefined : this.#facts.buddyFact(origin.entry);
-    // This fact goes first, so that the member refutes before anything else (Lifeguard's buddy rule).
+    // Send the accusation first, so that the member refutes it right away (Lifeguard's buddy
+    // system).
     if (fact !== undefined) first.push(fact);
     first.push(this.#ack(record.seq));
     origin.reply(first);
@@ -155,11 +156,11 @@ export class Prober {
     this.#core.count(`nacks-${record.reason}`);
     if (record.reason === "refused") probe.refusedByHelper = true;
     this.#weighRefusals(probe);
-    // The helper may still relay an answer that comes late.
+    // The relay may still forward a late ack.
     probe.helpers.add(origin.sender);
   }
 
-  /** Somebody asks us to ping for it. */
+  /** Pings a target on behalf of another member. */
   onPingReq(record: PingReq, origin: Origin): void {
     const core = this.#core;
     if (record.target === core.id) {
@@ -193,7 +194,7 @@ export class Prober {
     });
   }
 
-  /** A datagram could not be handed over: a failed direct ping, never a reason to stop. */
+  /** Treats a local send error like a failed direct ping, and continues with the fallback pings. */
   onSendFailed(to: Address, why: SendFailure): void {
     const core = this.#core;
     core.count(`send-failed-${why}`);
@@ -219,7 +220,7 @@ export class Prober {
     });
   }
 
-  /** The nearest time at which probes begin: what came late once is not late for ever. */
+  /** Rounds to the nearest probe step, so that timer delays do not accumulate. */
   #inStep(at: MonoMs): MonoMs {
     const { probeIntervalMs, probeStepMs } = this.#core.options;
     if (probeStepMs === 0 || probeIntervalMs % probeStepMs !== 0) return at;
@@ -253,7 +254,7 @@ export class Prober {
     );
   }
 
-  /** One more UDP ping beside the probe; returns its number. */
+  /** Sends an additional UDP ping outside the probe, and returns its sequence number. */
   #extraPing(target: Entry, padding: number): number {
     const core = this.#core;
     const seq = this.#nextSeq();
@@ -267,7 +268,7 @@ export class Prober {
     return seq;
   }
 
-  /** No answer in time: helpers and TCP, at once. */
+  /** Sends indirect pings and a TCP ping in parallel after the direct ping has failed. */
   #escalate(probe: Probe): void {
     if (probe.escalated || probe.settled || this.#probe !== probe) return;
     probe.escalated = true;
@@ -308,7 +309,7 @@ export class Prober {
       this.#settle(probe);
       this.#succeeded(probe);
     } else if (probe.answered === "no") {
-      // A datagram's answer may still come and shows that UDP works: wait for the interval's end.
+      // Wait until the end of the interval, because a late UDP ack would show that UDP works.
       probe.answered = "tcp";
       if (probe.target.path?.tcpOnly === true) {
         this.#settle(probe);
@@ -317,7 +318,10 @@ export class Prober {
     }
   }
 
-  /** Refused here and by a helper, or no two helpers exist: the process is gone. */
+  /**
+   * Accuses the target early if our connection was refused and either a relay confirms it or fewer
+   * than two relays exist.
+   */
   #weighRefusals(probe: Probe): void {
     if (probe.settled || probe.answered !== "no" || !probe.refusedByTcp) return;
     if (!probe.refusedByHelper && probe.helpersPossible >= 2) return;
@@ -326,7 +330,7 @@ export class Prober {
     if (isProbed(probe.target)) this.#facts.accuse(probe.target, "refused");
   }
 
-  /** The interval is over. */
+  /** Finishes the current probe at the end of the interval. */
   #conclude(): void {
     const probe = this.#probe;
     this.#probe = undefined;

@@ -1,10 +1,10 @@
 /**
- * Computes the time that a suspect has to refute before it is declared dead.
+ * Computes the suspicion timeout: the time that a suspect has to refute before it is declared dead.
  *
- * The wait starts at `max` and shrinks towards `min` with every independent accuser, fast at first
- * (logarithmic): one confused member cannot kill another, a real crash seen by many is settled
- * quickly. Refused connects are proof enough and make it short at once.
- * Source: Lifeguard (2017), local health aware suspicion; the constants are ours.
+ * The timeout starts at `maxMs` and falls logarithmically to `minMs` as independent members confirm
+ * the suspicion. One faulty member thus cannot quickly declare another dead, while a real crash is
+ * detected fast. A refused connection shortens the timeout immediately. The algorithm is from
+ * Lifeguard (2017), with our own constants.
  */
 
 import type { Reason } from "../../messages/message.ts";
@@ -12,20 +12,20 @@ import type { MemberId, MonoMs } from "../../ports.ts";
 import type { SwimOptions } from "../options.ts";
 import type { Timer } from "../timers.ts";
 
-/** A refused process gets this long at least, milliseconds. */
+/** Minimum suspicion timeout after a refused connection. */
 const REFUSED_MS_MIN = 1_000;
 
-/** Longest wait as a multiple of the shortest. */
+/** Ratio of the maximum timeout to the minimum. */
 const MAX_FACTOR = 6;
 
 export interface SuspicionTimes {
   readonly minMs: number;
   readonly maxMs: number;
-  /** Independent confirmations after which the wait is `minMs`. */
+  /** Number of independent confirmations that reduce the timeout to `minMs`. */
   readonly wanted: number;
 }
 
-/** Bounds for a cluster of `members` (self included). */
+/** Returns the timeout bounds for a cluster of this size, including the local member. */
 export function suspicionTimes(options: SwimOptions, members: number): SuspicionTimes {
   const scale = Math.max(1, Math.log10(members));
   const minMs = options.suspicionMult * scale * options.probeIntervalMs;
@@ -33,24 +33,26 @@ export function suspicionTimes(options: SwimOptions, members: number): Suspicion
   return { minMs, maxMs: MAX_FACTOR * minMs, wanted: members - 2 < wanted ? 0 : wanted };
 }
 
-/** Total wait in milliseconds, within [minMs, maxMs], after `confirmations` further accusers. */
+/** Returns the total timeout after the given number of confirmations. */
 export function suspicionTimeoutMs(times: SuspicionTimes, confirmations: number): number {
   if (times.wanted === 0) return times.minMs;
   const share = Math.log(confirmations + 1) / Math.log(times.wanted + 1);
   return Math.max(times.minMs, times.maxMs - (times.maxMs - times.minMs) * share);
 }
 
-/** Total wait after the process was found gone. */
+/** Returns the timeout after a refused connection. */
 export function refusedTimeoutMs(options: SwimOptions): number {
   return Math.max(2 * options.probeIntervalMs, REFUSED_MS_MIN);
 }
 
-/** One running suspicion. The first accuser is not a confirmation. */
+/** An active suspicion. The first accuser does not count as a confirmation. */
 export interface Suspicion {
-  /** Moved on by stalls. */
+  /** Shifted forward when the process stalls. */
   startedAt: MonoMs;
   readonly times: SuspicionTimes;
-  /** Different ones, the first first; no more than are wanted and few more. A list: a Set of three takes 250 bytes. */
+  /**
+   * Distinct accusers in order of arrival. An array is used because a Set of three takes 250 bytes.
+   */
   readonly accusers: MemberId[];
   reason: Reason;
   deadline: MonoMs;
