@@ -241,6 +241,14 @@ export class HandlerQueue {
     }
     const { error, kind } = outcome;
     this.#counters.lastError = error;
+    if (outcome.kind === "failed") {
+      this.#failures = 0;
+      this.#counters.failed++;
+      this.health.failed(event, error);
+      // Recorded as sent, so that neither a retry nor another owner repeats it.
+      this.#end(job, { kind: "sent", note: error }, "failed");
+      return;
+    }
     if (this.#isPutOff(job, outcome)) {
       this.#counters.slowed++;
       if (kind === "slower") this.health.slowed(error, this.#jobs.size);
@@ -258,7 +266,7 @@ export class HandlerQueue {
 
   /** Does the receiver say when it takes more? One that has taken nothing for long is not well. */
   #isPutOff({ cameAt }: Job, outcome: Exclude<Outcome, { kind: "sent" }>): boolean {
-    if (outcome.kind === "rejected") return false;
+    if (outcome.kind === "rejected" || outcome.kind === "failed") return false;
     if (outcome.kind === "retry" && (outcome.afterMs ?? 0) <= 0) return false;
     const { clock, limits } = this.#parts;
     return Math.min(clock.monoMs() - cameAt, this.line.refusingMs()) < limits.ageMaxMs;

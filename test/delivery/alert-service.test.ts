@@ -218,6 +218,21 @@ describe("delivery", () => {
     expect(ownership.outcomes).toEqual([{ ticket: 7, outcome: { kind: "rejected", error } }]);
   });
 
+  test("a permanent failure is traced as a failure, and is not left to a retry", async () => {
+    const fake = new FakeKind();
+    fake.answer = async () => ({ kind: "failed", error: "exit status 1" });
+    const { service, ownership } = bench([fake.kind()]);
+    service.handlers.set(spec());
+    service.publish(event(), "cluster");
+    await quiet();
+    expect(ownership.outcomes.map(({ outcome }) => outcome.kind)).toEqual(["sent"]);
+    const [evaluation] = service.reports.trace("t", "cpu:host=h1");
+    expect(evaluation?.steps.at(-1)).toMatchObject({
+      verdict: "failed",
+      reason: "failed: exit status 1",
+    });
+  });
+
   test("a cancelled send is aborted and not told", async () => {
     const fake = new FakeKind();
     fake.answer = () => new Promise<Outcome>(() => {});

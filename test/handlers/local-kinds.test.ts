@@ -203,13 +203,23 @@ describe("exec", () => {
     expect(names).not.toContain("HOME");
   });
 
-  test("a failing program is repeated, and what it printed is shown", async () => {
+  test("a failing program is a permanent failure, and what it printed is shown", async () => {
     const prog = script("echo out; echo err >&2; exit 3");
     const outcome = await send(open("exec", { prog }, services()));
     expect(outcome).toEqual({
-      kind: "retry",
+      kind: "failed",
       error: "exec command failed: exit status 3, output: out\nerr",
     });
+  });
+
+  test.each([
+    ["exit 75", {}, "retry"],
+    ["exit 1", { retry: true }, "retry"],
+    ["exit 0", { retry: true }, "sent"],
+    ["kill -9 $$", {}, "failed"],
+  ] as const)("%s with the options %j is %s", async (text, options, kind) => {
+    const outcome = await send(open("exec", { prog: script(text), ...options }, services()));
+    expect(outcome.kind).toBe(kind);
   });
 
   test("endless output is cut, not kept", async () => {

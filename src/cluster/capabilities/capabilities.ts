@@ -54,6 +54,8 @@ export const NEW_WORDS: readonly string[] = [
   "hours in a named time zone",
   "room after late notifications",
   "ends at former receivers",
+  "handler exec retry",
+  "node alert.exec.retry",
 ];
 
 /**

@@ -52,7 +52,8 @@ export function sendOnce(
   return new Promise<string>((done) => {
     const notification = notificationOf({ event, previousLevel: OK }, (outcome, why) => {
       cancelLimit();
-      done(outcome.kind === "sent" ? "" : outcome.error || why);
+      if (outcome.kind !== "sent") done(outcome.error || why);
+      else done(why === "failed" ? (outcome.note ?? why) : "");
     });
     const cancelLimit = clock.after(HANDLER_TEST_MS, () => {
       handler.cancel(notification);

@@ -2,8 +2,11 @@
  * `exec`: a new process per event with the event's JSON on its standard input. What it prints is shown only
  * when it fails.
  *
- * Programs may take long: they restart services and wait for them. A program that was started is not stopped half-way, nor run
- * again because it is slow: after a while its event counts as sent. The next program begins when it has ended.
+ * A program that ran is not run again for the same event, because it may have done its work before
+ * it failed. Exit code 75 or the `retry` option requests another run.
+ *
+ * A slow program is not interrupted: after a while its event counts as sent. The next program
+ * starts when the slow one has exited.
  */
 
 import type { Static } from "@sinclair/typebox";
@@ -13,9 +16,10 @@ import {
   type Handler,
   type HandlerServices,
 } from "#alert/handler.ts";
-import { optionsSchema, textOption, textsOption } from "#alert/options.ts";
+import { flagOption, optionsSchema, textOption, textsOption } from "#alert/options.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import { strings } from "#engine/calls.ts";
+import { Calls, strings } from "#engine/calls.ts";
+import { flag } from "#engine/properties.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { eventJson } from "../event-json.ts";
 import { EXEC_MS_MAX, EXEC_OUTPUT_MAX, EXEC_WAIT_MS } from "../limits.ts";
@@ -25,7 +29,11 @@ import { noteProgram } from "../programs.ts";
 const options = optionsSchema({
   prog: textOption("Path of the program, or its name if it is on the PATH."),
   args: textsOption("Arguments for the program."),
+  retry: flagOption("Run the program again after any non-zero exit code, not only after 75."),
 });
+
+/** `EX_TEMPFAIL` of sysexits.h: a temporary failure, try again later. */
+const EXIT_TEMPORARY_FAILURE = 75;
 
 export const exec = defineHandler<Static<typeof options>>({
   kind: "exec",
@@ -40,25 +48,32 @@ export const exec = defineHandler<Static<typeof options>>({
       params: ["string"],
       rest: "string",
       doc: "Runs a program for each event.",
-      opens: { goType: "*pipeline.ExecHandler", properties: [] },
+      opens: {
+        goType: "*pipeline.ExecHandler",
+        properties: [flag("retry", "Run the program again after any non-zero exit code.")],
+      },
     },
     optionsOf(call) {
       const [prog, ...args] = strings(call.args);
-      return defined({ prog, args: args.length === 0 ? undefined : args });
+      const retry = new Calls(call.calls).flag("retry") || undefined;
+      return defined({ prog, args: args.length === 0 ? undefined : args, retry });
     },
   },
   check: ({ prog = "" }) => (prog === "" ? "exec handler needs a prog" : undefined),
-  open: ({ prog = "", args = [] }, services) => new Program([prog, ...args], services),
+  open: ({ prog = "", args = [], retry = false }, services) =>
+    new Program([prog, ...args], retry, services),
 });
 
 class Program implements Handler {
   readonly #command: readonly string[];
+  readonly #retriesAll: boolean;
   readonly #services: HandlerServices;
   /** Resolves when the last one has ended, which may be long after its send. */
   #ended: Promise<unknown> = Promise.resolve();
 
-  constructor(command: readonly string[], services: HandlerServices) {
+  constructor(command: readonly string[], retriesAll: boolean, services: HandlerServices) {
     this.#command = command;
+    this.#retriesAll = retriesAll;
     this.#services = services;
   }
 
@@ -104,9 +119,9 @@ class Program implements Handler {
       if (code === 0) return SENT;
       const texts = (await said).map((one) => (one.status === "fulfilled" ? one.value : ""));
       const output = texts.join("").trim();
-      // The program said that it failed; it may be luckier later.
       const error = `exec command failed: exit status ${code}, output: ${output}`;
-      return { kind: "retry", error };
+      const isRetried = this.#retriesAll || code === EXIT_TEMPORARY_FAILURE;
+      return { kind: isRetried ? "retry" : "failed", error };
     } catch (error) {
       return { kind: "rejected", error: `exec command failed: ${errorMessage(error)}` };
     }
