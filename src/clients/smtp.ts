@@ -36,6 +36,8 @@ export interface Mail {
   readonly only?: readonly string[];
   readonly subject: string;
   readonly html: string;
+  /** Attached as a second part, `alert.json`. */
+  readonly json?: string;
   /** The left part of the Message-ID. Equal for repetitions of one mail, so that receivers recognize them. */
   readonly id: string;
 }
@@ -59,6 +61,8 @@ const QUIT_TIMEOUT_MS = 2_000;
 
 /** The longest answer read, bytes. */
 const ANSWER_BYTES_MAX = 65_536;
+
+const HTML_TYPE = "text/html; charset=UTF-8";
 
 export class SmtpClient {
   readonly #settings: SmtpSettings;
@@ -146,7 +150,7 @@ export class SmtpClient {
   async #compose(mail: Mail): Promise<Buffer> {
     const { default: MimeNode } = await import("nodemailer/lib/mime-node");
     const domain = /@([^\s<>@]+)>?\s*$/.exec(mail.from)?.[1] ?? "localhost";
-    const node = new MimeNode("text/html; charset=UTF-8", {
+    const node = new MimeNode(mail.json === undefined ? HTML_TYPE : "multipart/mixed", {
       disableFileAccess: true,
       disableUrlAccess: true,
       newline: "\r\n",
@@ -159,9 +163,12 @@ export class SmtpClient {
       { key: "To", value: [...mail.to] },
       { key: "Subject", value: mail.subject },
       { key: "Message-ID", value: `<${mail.id}@${domain}>` },
-      { key: "Content-Transfer-Encoding", value: "quoted-printable" },
     ]);
-    node.setContent(mail.html);
+    const body = mail.json === undefined ? node : node.createChild(HTML_TYPE);
+    body.setHeader("Content-Transfer-Encoding", "quoted-printable").setContent(mail.html);
+    if (mail.json !== undefined) {
+      node.createChild("application/json", { filename: "alert.json" }).setContent(mail.json);
+    }
     return node.build();
   }
 

@@ -126,6 +126,30 @@ describe("the mail", () => {
     expect(text).not.toContain("TaskName");
   });
 
+  test("has the default details as a JSON part after the table", async () => {
+    const server = await sink();
+    const json = `{"Name":"cpu","Tags":{"host":"it's 1+1 &lt; é"}}\n`;
+    const details = Bun.escapeHTML(json)
+      .replaceAll("&quot;", "&#34;")
+      .replaceAll("&#x27;", "&#39;")
+      .replaceAll("+", "&#43;");
+    await send(mailer(server.port).handler, { details });
+    const { text = "" } = server.mails[0] ?? {};
+    expect([...text.matchAll(/^Content-Type: ([\w/]+)/gm)].map(([, type]) => type)).toEqual([
+      "multipart/mixed",
+      "text/html",
+      "application/json",
+    ]);
+    const [, encoded = ""] = /application\/json.*?\r\n\r\n(.*?)\r\n--/s.exec(text) ?? [];
+    expect(Buffer.from(encoded, "base64").toString()).toBe(json);
+  });
+
+  test("has a subject when the message is empty", async () => {
+    const server = await sink();
+    await send(mailer(server.port).handler, { id: "disk", message: " ", level: OK });
+    expect(server.mails[0]?.text).toContain("Subject: disk is OK\r\n");
+  });
+
   test("has an empty body when there are no details", async () => {
     const server = await sink();
     const { handler } = mailer(server.port);

@@ -33,6 +33,7 @@ import { sendsEvent } from "../self-test.ts";
 import { SharedClients } from "../shared-clients.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
 import { mailBody } from "../text/mail-body.ts";
+import { messageOf } from "../text/message.ts";
 import { MailProgress } from "./smtp-progress.ts";
 
 const options = optionsSchema({
@@ -229,12 +230,15 @@ function mailOf({ event }: Delivery, section: SectionReader, to: readonly string
   const id = createHash("sha256")
     .update(JSON.stringify([eventKey(event), to]))
     .digest("hex");
+  const body = mailBody(event);
+  const message = messageOf(event);
   return {
+    ...body,
     from: section.text("from"),
     to,
     // A digest's first line sums up the others, which are in its details.
-    subject: event.parts === undefined ? event.message : event.message.split("\n", 1).join(""),
-    html: mailBody(event) + buttonOf(event),
+    subject: event.parts === undefined ? message : message.split("\n", 1).join(""),
+    html: body.html + buttonOf(event),
     id: id.slice(0, 32),
   };
 }

@@ -1,15 +1,42 @@
-/** The body of a mail where a script gives no details: what happened, where, and with which values. */
+/** The parts of an email: the HTML body and, with the default details, the event as JSON. */
 
 import type { AlertEvent } from "#alert/event.ts";
 import { levelName } from "#alert/level.ts";
 import { formatTime } from "#lib/time.ts";
 
-/** Of `{{ json . }}`. */
+/** The start of the default details, `{{ json . }}` escaped for HTML. */
 const DEFAULT_START = "{&#34;Name&#34;:";
 
-/** Own details stay as they are; the default ones are the event as JSON, which people do not read. */
-export function mailBody(event: AlertEvent): string {
-  if (!event.details.startsWith(DEFAULT_START)) return event.details;
+export interface MailBody {
+  readonly html: string;
+  readonly json?: string;
+}
+
+/**
+ * Custom details are the body, unchanged. The default details become a table for people, and a
+ * JSON part for ticket systems.
+ */
+export function mailBody(event: AlertEvent): MailBody {
+  const { details } = event;
+  if (!details.startsWith(DEFAULT_START)) return { html: details };
+  return { html: tableOf(event), json: unescapeHtml(details) };
+}
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  "&#34;": '"',
+  "&#39;": "'",
+  "&#43;": "+",
+  "&amp;": "&",
+  "&lt;": "<",
+  "&gt;": ">",
+};
+
+/** Reverses the escaping of HTML templates. */
+function unescapeHtml(html: string): string {
+  return html.replace(/&#?\w+;/g, (entity) => ENTITIES[entity] ?? entity);
+}
+
+function tableOf(event: AlertEvent): string {
   const { fields, level, message, tags, time } = event;
   const rows = [
     ["Level", levelName(level)],
