@@ -5,7 +5,6 @@
  */
 
 import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
-import { levelName } from "#alert/level.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import type { AnswerRules } from "./http/http-outcome.ts";
@@ -20,6 +19,7 @@ import {
   sectionElements,
 } from "./options/section-reader.ts";
 import { tlsSettings } from "./options/tls-settings.ts";
+import { messageOf } from "./text/message.ts";
 import { cutText } from "./text/truncate.ts";
 
 export { cutBytes } from "./text/truncate.ts";
@@ -85,12 +85,11 @@ export function serviceHandler(
   };
 }
 
-/** Services refuse an empty message, which a template may come to; this is what says nothing of its own. */
+/** Services reject an empty message. */
 function withMessage(delivery: Delivery): Delivery {
   const { event } = delivery;
-  if (/\S/.test(event.message)) return delivery;
-  const message = `${event.id} is ${levelName(event.level)}`;
-  return { ...delivery, event: { ...event, message } };
+  const message = messageOf(event);
+  return message === event.message ? delivery : { ...delivery, event: { ...event, message } };
 }
 
 /** A receiver that refuses a request for its size, by a limit that no contract knows, gets shorter texts. */
@@ -120,7 +119,7 @@ function requestOf(contract: Contract, section: SectionReader, built: ServiceReq
   const whole = (next: ServiceRequest | undefined): HttpRequest | undefined =>
     next && requestOf(contract, section, next);
   return {
-    refusesPages: true,
+    checksBody: true,
     ...contract,
     ...plain,
     headers: built.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...built.headers },

@@ -68,8 +68,16 @@ for (const one of HTTP_KINDS) {
       expect(checked.ok && kinds.flaws(checked.handler)).toEqual([]);
     });
 
-    test.each(one.accepts.map((status) => [status]))("status %d is sent", async (status) => {
+    test.each([200, 201, 202, 204, 299])("status %d is sent", async (status) => {
       receiver.answer = () => new Response(null, { status });
+      expect((await send(handler(), CRITICAL_EVENT)).kind).toBe("sent");
+    });
+
+    test("a 2xx with an error in its body is rejected, except by an arbitrary webhook", async () => {
+      receiver.answer = () => Response.json({ error: "quota exceeded" });
+      const outcome = await send(handler(), CRITICAL_EVENT);
+      expect(outcome.kind).toBe(one.kind === "post" ? "sent" : "rejected");
+      receiver.answer = () => Response.json({ error: null, errors: [] });
       expect((await send(handler(), CRITICAL_EVENT)).kind).toBe("sent");
     });
 

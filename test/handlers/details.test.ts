@@ -226,10 +226,7 @@ describe("post", () => {
       expect(flawsOf({ "alert-template": "{{ .Id }}" })).toEqual([
         expect.stringContaining("[[httppost]] e alert-template:1:3: executing"),
       ]);
-      // Templates in files lack it, as those of the original do.
-      expect(flawsOf({ "alert-template-file": file })).toEqual([
-        `template: ${file}:1: function "json" not defined`,
-      ]);
+      expect(flawsOf({ "alert-template-file": file })).toEqual([]);
       expect(flawsOf({ url: "http://x/{{ .Id }}" })).toEqual([
         expect.stringContaining("[[httppost]] e url:1:"),
       ]);
@@ -579,7 +576,7 @@ describe("TICKscript properties become the options of topic handlers", () => {
 });
 
 describe("outcomes of statuses", () => {
-  const rules = { service: "X", accepts: [] };
+  const rules = { service: "X" };
   const answer = (status: number, body = "") => ({
     said: saidBy(status, body, "http://x/"),
     retryAfter: null,

@@ -116,7 +116,7 @@ test("a request asks once for its place, also when it has to wait", async () => 
     await release.promise;
     return new Response(null, { status: 204 });
   };
-  const request = { service: "x", accepts: [], url: receiver.url, body: "{}" };
+  const request = { service: "x", url: receiver.url, body: "{}" };
   try {
     const filling = Array.from({ length: ORIGIN_REQUESTS_MAX }, () =>
       sendHttp(services(), request, open),

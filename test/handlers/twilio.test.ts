@@ -166,3 +166,15 @@ test("whatever a message is, a voice gets short words without addresses and mark
     ),
   );
 });
+
+test.each([
+  [{ call: NUMBER }, "", "twilio: a call needs a number that calls: [twilio] from"],
+  [{ call: NUMBER }, "+4930123456", undefined],
+  [{ text: NUMBER }, "", undefined],
+])(
+  "the options %j with the sender %p are checked when they are defined",
+  (options, from, error) => {
+    const section = { enabled: true, from, "messaging-service-sid": "MG1" };
+    expect(twilio.checkHere?.(options, services({ twilio: section }))).toBe(error);
+  },
+);

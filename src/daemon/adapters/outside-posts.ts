@@ -57,7 +57,7 @@ export class OutsidePosts implements HttpPoster {
     );
     const both = AbortSignal.any([signal, late.signal]);
     try {
-      const sent = { service: "httpPost", accepts: [], url, headers, body };
+      const sent = { service: "httpPost", url, headers, body };
       const answer = await fetchGuarded(this.#options.guard, sent, both);
       return { status: answer.status, body: await beginning(answer) };
     } catch (error) {
@@ -79,7 +79,7 @@ function endpointOf(element: HttppostConfig): PostEndpoint {
   };
 }
 
-function readTemplate(path: string): string {
+export function readTemplate(path: string): string {
   if (path === "") return "";
   if (statSync(path).size > ROW_TEMPLATE_BYTES_MAX) {
     throw new Error(`template file ${path} is too large`);

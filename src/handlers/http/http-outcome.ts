@@ -1,9 +1,8 @@
 /**
  * Converts HTTP answers to outcomes of the delivery; no other file does so.
  *
- * The kind lists the statuses that mean success (none = any 2xx), and the body must not contradict them. 429 asks for a
- * slower pace. 408, 425 and 5xx may pass and are repeated, after the time that the receiver asks for. Everything else
- * will not get better by repeating.
+ * Any 2xx without an error in its body is a success. 429 asks for a lower rate. 408, 425 and 5xx
+ * are retried, after the delay that the receiver asks for. Every other status is a rejection.
  */
 
 import { type Outcome, SENT } from "#alert/outcome.ts";
@@ -32,23 +31,23 @@ export interface Refusal {
 export interface AnswerRules {
   /** The receiver's name in error texts: `Slack`. */
   readonly service: string;
-  /** Statuses that mean yes; empty = any 2xx. */
-  readonly accepts: readonly number[];
   /** Statuses besides 429 by which this receiver asks for a slower pace. */
   readonly slower?: readonly number[];
   /** Kind-specific texts by status. */
   readonly texts?: Readonly<Record<number, string>>;
   /** The part of a refusing answer that error texts show; default all that fits. */
   readonly shows?: "all" | "start" | "nothing";
-  /** The receiver never answers with an HTML page: one is a login or a proxy speaking in its place. */
-  readonly refusesPages?: boolean;
+  /**
+   * The receiver is a known API, so a 2xx fails if its body is an HTML page (a login page of a
+   * proxy) or JSON that reports an error. The body of an arbitrary webhook means nothing.
+   */
+  readonly checksBody?: boolean;
   /** Reads a refusal out of an answer, whatever its status; `undefined` leaves the answer to its status. */
   refusal?(said: Said): Refusal | undefined;
 }
 
-/** Does this status mean yes? */
-export function isAccepted(status: number, { accepts }: AnswerRules): boolean {
-  return accepts.length === 0 ? status >= 200 && status < 300 : accepts.includes(status);
+export function isSuccess(status: number): boolean {
+  return status >= 200 && status < 300;
 }
 
 /** `nowMs` is wall time, for `Retry-After` dates. */
@@ -65,11 +64,14 @@ export function httpOutcome(answer: HttpAnswer, rules: AnswerRules, nowMs: numbe
     const { kind } = refusal;
     return kind === "rejected" ? { kind, error } : { kind, error, ...waits() };
   }
-  if (rules.refusesPages === true && status >= 200 && status < 300 && isPage(body)) {
-    const error = `${rules.service} answered with a web page (a login?) instead of its own answer`;
-    return { kind: "rejected", error };
+  if (isSuccess(status)) {
+    if (rules.checksBody !== true) return SENT;
+    if (isPage(body)) {
+      const error = `${rules.service} answered with a web page (a login?) instead of its own answer`;
+      return { kind: "rejected", error };
+    }
+    if (!reportsError(answer.said.value)) return SENT;
   }
-  if (isAccepted(status, rules)) return SENT;
   const error = rules.texts?.[status] ?? errorText(answer, rules);
   const kind = meaningOf(status, rules);
   return kind === "rejected" ? { kind, error } : { kind, error, ...waits() };
@@ -78,6 +80,12 @@ export function httpOutcome(answer: HttpAnswer, rules: AnswerRules, nowMs: numbe
 function meaningOf(status: number, { slower = [] }: AnswerRules): "slower" | "retry" | "rejected" {
   if (status === 429 || slower.includes(status)) return "slower";
   return status === 408 || status === 425 || status >= 500 ? "retry" : "rejected";
+}
+
+/** The usual ways in which a JSON API reports an error. Empty members report none. */
+function reportsError(value: unknown): boolean {
+  if (/^(error|failure|failed)$/i.test(textAt(value, "status"))) return true;
+  return ["error", "errors"].some((key) => reasonsIn(valueAt(value, key)) !== "");
 }
 
 function isPage(body: string): boolean {

@@ -21,7 +21,7 @@ import {
   isRestricted,
 } from "./allowed-address.ts";
 import { add } from "./follow-ups.ts";
-import { type AnswerRules, httpOutcome, isAccepted } from "./http-outcome.ts";
+import { type AnswerRules, httpOutcome, isSuccess } from "./http-outcome.ts";
 import { RequestGate } from "./request-gate.ts";
 import { type Said, saidBy } from "./response.ts";
 
@@ -89,9 +89,9 @@ export async function sendHttp(
     const { status } = answer;
     // A 204 has no body, and looking for one costs a stream.
     const body = status === 204 ? "" : await readStart(answer);
-    const isPlain = request.refusal === undefined && request.refusesPages !== true;
+    const isPlain = request.refusal === undefined && request.checksBody !== true;
     // Headers are made when somebody asks for them.
-    if (isPlain && request.after === undefined && isAccepted(status, request)) return SENT;
+    if (isPlain && request.after === undefined && isSuccess(status)) return SENT;
     const said = saidBy(status, body, url);
     const outcome = httpOutcome(
       {

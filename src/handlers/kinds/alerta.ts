@@ -45,7 +45,6 @@ import {
 /** Alerta, `POST /alert`: 202 means that it took the alert and keeps it quiet (a blackout, a flapping one). */
 const CONTRACT: Contract = {
   service: "Alerta",
-  accepts: [200, 201, 202],
   account: ["url", "token"],
 };
 

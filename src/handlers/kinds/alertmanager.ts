@@ -22,7 +22,7 @@ export const alertmanager = textKind({
     alertName: ["alert-name", "Value of the alertname label."],
     generatorURL: ["generator-url", "URL of the alert's source link."],
   },
-  contract: { service: "Alertmanager", accepts: [200], account: ["username"], place: ["urls"] },
+  contract: { service: "Alertmanager", account: ["username"], place: ["urls"] },
   groupsItself: true,
   remindMs: (section) => Math.min(REMIND_MS, holdsMs(section) / REMINDERS_WHILE_IT_HOLDS),
   build(ask, delivery, section, nowMs) {

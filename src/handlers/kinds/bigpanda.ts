@@ -23,7 +23,6 @@ import { plainDetails } from "../text/plain-details.ts";
 /** BigPanda, alerts API v2. */
 const CONTRACT: Contract = {
   service: "BigPanda",
-  accepts: [200, 201, 202],
   account: ["url", "token"],
   place: ["app-key"],
 };

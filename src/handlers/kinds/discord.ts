@@ -27,12 +27,10 @@ import { escapeValues, MARKDOWN, mentionsIn } from "../text/markup.ts";
 import { cutText } from "../text/truncate.ts";
 
 /**
- * Discord, webhooks: empty texts are refused, absent ones are not; all texts of the embeds together may have 6,000 characters;
- * 204, or 200 with `?wait=true`.
+ * Discord, webhooks: empty texts are refused, absent ones are not; all texts of the embeds together may have 6,000 characters.
  */
 const CONTRACT = {
   service: "Discord",
-  accepts: [200, 204],
   account: ["url"],
   longest: { content: 2_000, description: 4_096, title: 256, username: 80 },
   refusal({ status, value, url }) {
@@ -153,14 +151,17 @@ export const discord = defineHandler<Static<typeof options>>({
           ...(username === "" ? {} : { username: cutText(username, longest.username) }),
         }),
         // Some names are not allowed; the alert matters more.
-        again: ({ value }) =>
-          valueAt(value, "username") === undefined && valueAt(value, "avatar_url") === undefined
-            ? undefined
-            : request({}),
+        again: ({ value }) => (rejectsSender(value) ? request({}) : undefined),
       };
     });
   },
 });
+
+/** The API lists invalid fields under `errors` since version 8, and at the top level before. */
+function rejectsSender(response: unknown): boolean {
+  const fields = valueAt(response, "errors") ?? response;
+  return ["username", "avatar_url"].some((name) => valueAt(fields, name) !== undefined);
+}
 
 /** Characters; with a longer one the whole message is refused. */
 const BUTTON_URL_MAX = 512;

@@ -27,7 +27,6 @@ export const googlechat = textKind({
   },
   contract: {
     service: "Google Chat",
-    accepts: [200],
     account: ["url"],
     longest: { body: BODY_MAX, threadKey: THREAD_KEY_MAX },
   },

@@ -25,7 +25,6 @@ import { cutText } from "../text/truncate.ts";
 /** HipChat, room notifications: the message is HTML. */
 const CONTRACT = {
   service: "HipChat",
-  accepts: [200, 204],
   account: ["url", "token"],
   place: ["room"],
   longest: { message: 10_000 },

@@ -23,7 +23,6 @@ export const mattermost = textKind({
   },
   contract: {
     service: "Mattermost",
-    accepts: [200],
     account: ["url"],
     longest: { text: TEXT_MAX, message: MESSAGE_MAX },
   },

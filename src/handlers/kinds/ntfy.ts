@@ -24,7 +24,6 @@ export const ntfy = textKind({
   },
   contract: {
     service: "ntfy",
-    accepts: [200],
     account: ["url", "token", "username"],
     place: ["topic"],
     longest: { message: MESSAGE_MAX, title: TITLE_MAX },

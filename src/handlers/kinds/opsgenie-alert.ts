@@ -66,7 +66,6 @@ export function alertApiKind(what: {
   const { kind, service, doc, property } = what;
   const contract: Contract = {
     service,
-    accepts: [202],
     account: ["url", "api-key"],
     longest: ALERT_LIMITS,
     place: ["teams", "recipients"],

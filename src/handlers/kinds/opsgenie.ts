@@ -19,10 +19,8 @@ import { cutText, shortKey } from "../text/truncate.ts";
 import { ALERT_LIMITS, alertRequest, withMessage } from "./opsgenie-alert.ts";
 import { OPSGENIE_PROPERTIES, opsgenieOptions, opsgenieTestOptions } from "./opsgenie-options.ts";
 
-/** Version 1 says 200, version 2 202. */
 const CONTRACT: Contract = {
   service: "OpsGenie",
-  accepts: [200, 202],
   account: ["url", "api-key"],
   place: ["teams", "recipients"],
   longest: ALERT_LIMITS,

@@ -24,7 +24,6 @@ import { cutText, cutToBytes, shortKey } from "../text/truncate.ts";
 /** PagerDuty, events API v1: 403 is its way of saying "rate limited". */
 const CONTRACT = {
   service: "PagerDuty",
-  accepts: [200],
   slower: [403],
   account: ["url", "service-key"],
   longest: { description: 1_024, incident_key: 255 },

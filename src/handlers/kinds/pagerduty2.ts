@@ -26,7 +26,6 @@ import { cutText, shortKey } from "../text/truncate.ts";
 /** PagerDuty, events API v2: 429 or 403 when it is asked too often; an event may have 512 KB. */
 const CONTRACT = {
   service: "PagerDuty2",
-  accepts: [200, 202],
   slower: [403],
   account: ["url", "routing-key"],
   longest: { summary: 1_024, dedup_key: 255, body: 512_000 },

@@ -131,7 +131,7 @@ function templatesOf({ url }: PostOptions, endpoint: SectionReader | undefined):
   return {
     [`${name} url`]: { text: endpoint.text("url"), sees: BODY_SAMPLE, functions },
     [`${name} alert-template`]: inline,
-    [file]: { text: file === "" ? "" : textOf(file), sees: BODY_SAMPLE },
+    [file]: { text: file === "" ? "" : textOf(file), sees: BODY_SAMPLE, functions },
   };
 }
 
@@ -212,10 +212,8 @@ class PostHandler implements Handler {
   /** Renders the endpoint's template for the event; `undefined` where there is none, or it does not fit. */
   async #ownBody(endpoint: SectionReader, delivery: Delivery): Promise<OwnBody | undefined> {
     try {
-      const template = await bodyTemplate(endpoint);
-      if (template === undefined) return undefined;
-      const { source, hasJson } = template;
-      return { body: this.#render(source, hasJson, delivery), source };
+      const source = await bodyTemplate(endpoint);
+      return source === undefined ? undefined : { body: this.#render(source, delivery), source };
     } catch (error) {
       delivery.misfit?.(errorMessage(error));
       return undefined;
@@ -251,8 +249,7 @@ class PostHandler implements Handler {
     const key = endpoint?.text("signing-key") ?? "";
     const plain: HttpRequest = {
       service: "post",
-      accepts: [],
-      url: this.#render(address, true, delivery, "url"),
+      url: this.#render(address, delivery, "url"),
       body,
       headers:
         key === "" ? headers : { ...headers, ...signatureOf(body, key, services.clock.now().ms) },
@@ -282,13 +279,12 @@ class PostHandler implements Handler {
     return mergeHeaders(basicAuth(endpoint), endpoint.textMap("headers"), own, json);
   }
 
-  #render(source: string, hasJson: boolean, delivery: Delivery, name = "body"): string {
+  #render(source: string, delivery: Delivery, name = "body"): string {
     if (!source.includes("{{")) return source;
-    const key = `${name}${hasJson}${source}`;
+    const key = `${name}${source}`;
     let template = this.#templates.get(key);
     if (template === undefined) {
-      const functions = hasJson ? JSON_FUNCTIONS : {};
-      template = parseTextTemplate(source, { name, functions });
+      template = parseTextTemplate(source, { name, functions: JSON_FUNCTIONS });
       // One body and one URL are in use at a time; older ones belong to an earlier configuration.
       if (this.#templates.size >= 4) this.#templates.clear();
       this.#templates.set(key, template);
@@ -312,16 +308,14 @@ function signatureOf(body: string, key: string, nowMs: number): Readonly<Record<
 }
 
 /** The endpoint's body template; a file is read anew for each event, so an edit counts at once. */
-async function bodyTemplate(
-  endpoint: SectionReader,
-): Promise<{ readonly source: string; readonly hasJson: boolean } | undefined> {
+async function bodyTemplate(endpoint: SectionReader): Promise<string | undefined> {
   const inline = endpoint.text("alert-template");
-  if (inline !== "") return { source: inline, hasJson: true };
+  if (inline !== "") return inline;
   const path = endpoint.text("alert-template-file");
   if (path === "") return undefined;
   const file = Bun.file(path);
   if (file.size > TEMPLATE_FILE_MAX) throw new Error(`template file ${path} is too large`);
-  return { source: readUserText(await file.bytes(), path), hasJson: false };
+  return readUserText(await file.bytes(), path);
 }
 
 /** Of all endpoints: a receiver may know another's. */

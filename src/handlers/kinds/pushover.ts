@@ -4,6 +4,7 @@ import type { Static } from "@sinclair/typebox";
 import { defineHandler } from "#alert/handler.ts";
 import type { Level } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
+import { isSuccess } from "../http/http-outcome.ts";
 import { valueAt } from "../http/response.ts";
 import {
   handlerProperty,
@@ -18,11 +19,10 @@ import { cutText } from "../text/truncate.ts";
 /** Pushover: what is too long is refused; the answer's `status` is 1 for a message that was taken. */
 const CONTRACT = {
   service: "Pushover",
-  accepts: [200],
   account: ["url", "token"],
   longest: { message: 1_024, title: 250, url: 512, url_title: 100 },
   refusal: ({ status, value }) =>
-    status === 200 && valueAt(value, "status") === 0
+    isSuccess(status) && valueAt(value, "status") === 0
       ? { kind: "rejected", reason: String(valueAt(value, "errors")) }
       : undefined,
 } as const satisfies Contract;

@@ -19,7 +19,6 @@ export const sensugo = textKind({
   },
   contract: {
     service: "Sensu Go",
-    accepts: [200, 201, 202],
     account: ["url", "api-key"],
     place: ["namespace", "handlers"],
   },

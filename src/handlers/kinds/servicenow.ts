@@ -30,7 +30,6 @@ import { cutToBytes } from "../text/truncate.ts";
  */
 const CONTRACT = {
   service: "ServiceNow",
-  accepts: [200, 201],
   account: ["url", "username"],
   longest: { column: 100, message_key: 1_024, description: 4_000 },
   refusal: ({ status, value }) => {

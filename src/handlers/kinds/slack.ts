@@ -38,7 +38,6 @@ const SLOWER = /^(ratelimited|rate_limited|message_limit_exceeded)$/;
 /** Slack: a section block takes 3,000 characters, all blocks of a message somewhat more than 13,000. */
 const CONTRACT = {
   service: "Slack",
-  accepts: [200],
   account: ["url", "token"],
   // A webhook posts to its own channel, whatever a message says.
   place: (section) => (section.text("token") === "" ? [] : ["channel"]),

@@ -38,7 +38,6 @@ export const sns = textKind({
   },
   contract: {
     service: "SNS",
-    accepts: [200],
     account: ["url", "access-key-id", "topic-arn"],
     longest: { message: MESSAGE_MAX, subject: SUBJECT_MAX },
     refusal(said) {

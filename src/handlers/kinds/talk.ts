@@ -6,7 +6,7 @@ import { handlerProperty } from "../options/tick-options.ts";
 import { sendsEvent } from "../self-test.ts";
 import { type Contract, serviceHandler, sortedJsonBody } from "../service-handler.ts";
 
-const CONTRACT: Contract = { service: "Talk", accepts: [200], account: ["url"] };
+const CONTRACT: Contract = { service: "Talk", account: ["url"] };
 
 export const talk = defineHandler<unknown>({
   kind: "talk",

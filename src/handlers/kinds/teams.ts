@@ -6,6 +6,7 @@ import { defineHandler } from "#alert/handler.ts";
 import { CRITICAL, type Level, levelName, WARNING } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { isSuccess } from "../http/http-outcome.ts";
 import {
   handlerProperty,
   type TextProperties,
@@ -23,12 +24,12 @@ import { cutBytes, cutText, fittingBody } from "../text/truncate.ts";
  */
 const CONTRACT = {
   service: "Teams",
-  accepts: [200, 202, 204],
   account: ["channel-url"],
   longest: { body: 28_000 },
   refusal: ({ status, body }) => {
     const inner = /returned HTTP error (\d{3})/.exec(body)?.[1];
-    if (status !== 200 || (inner === undefined && !/delivery failed/i.test(body))) return undefined;
+    if (!isSuccess(status) || (inner === undefined && !/delivery failed/i.test(body)))
+      return undefined;
     const code = Number(inner ?? 500);
     const kind = code === 429 ? "slower" : code >= 500 ? "retry" : "rejected";
     return { kind, reason: body.trim() };

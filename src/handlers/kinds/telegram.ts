@@ -36,7 +36,6 @@ import { cutText } from "../text/truncate.ts";
 /** Telegram, Bot API: the text's length counts without its marks; how long to wait is said in the body. */
 const CONTRACT = {
   service: "Telegram",
-  accepts: [200],
   account: ["url", "token", "chat-id"],
   place: ["message-thread-id"],
   longest: { text: 4_096 },

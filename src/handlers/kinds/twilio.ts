@@ -33,7 +33,6 @@ import { cutText, fittingBody } from "../text/truncate.ts";
 /** Twilio queues what it accepts. A full queue, of a number or of calls, is a 400 with a code of its own. */
 const CONTRACT = {
   service: "Twilio",
-  accepts: [201],
   account: ["account-sid"],
   longest: { Body: 1_600, Twiml: CALL_LENGTH_MAX },
   refusal({ value }) {

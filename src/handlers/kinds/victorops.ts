@@ -22,19 +22,20 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
+import { cutText } from "../text/truncate.ts";
 
 /** Splunk On-Call, REST endpoint: a refusal may come with status 200 as `"result": "failure"`. */
-const CONTRACT: Contract = {
+const CONTRACT = {
   service: "VictorOps",
-  accepts: [200],
   account: ["url", "api-key"],
   place: ["routing-key"],
+  longest: { state_message: 20_480 },
   texts: { 404: "URL or API key not found: 404" },
   refusal: ({ value }) =>
     textAt(value, "result") === "failure"
       ? { kind: "rejected", reason: textAt(value, "message") || "failure" }
       : undefined,
-};
+} as const satisfies Contract;
 
 const options = optionsSchema({
   "routing-key": textOption("Routing key. Default: from the configuration."),
@@ -91,7 +92,7 @@ export const victorops = defineHandler<Static<typeof options>>({
             entity_id: event.id,
             message_type: event.level === OK ? "RECOVERY" : levelName(event.level),
             monitoring_tool: "kapacitor",
-            state_message: event.message,
+            state_message: cutText(event.message, CONTRACT.longest.state_message),
             timestamp: Math.floor(event.time.ms / 1000),
           }),
           secrets: [apiKey],

@@ -18,7 +18,6 @@ export const webex = textKind({
   },
   contract: {
     service: "Webex",
-    accepts: [200],
     account: ["url", "token"],
     place: ["room-id", "to-person-email"],
     longest: { text: TEXT_MAX },

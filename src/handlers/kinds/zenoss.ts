@@ -26,7 +26,6 @@ import { cutToBytes } from "../text/truncate.ts";
 /** Zenoss, events router: `longest` in bytes. What went wrong comes with status 200, as does the login page. */
 const CONTRACT = {
   service: "Zenoss",
-  accepts: [200],
   account: ["url", "username"],
   longest: { summary: 256, message: 4_096 },
   refusal: ({ value }) =>
