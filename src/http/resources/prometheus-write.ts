@@ -15,6 +15,9 @@ import { takeWrite } from "../middleware/write-handler.ts";
 import { answerNothing } from "../response.ts";
 import { type Answerer, defineResource, type Route } from "../route.ts";
 
+const V1_MESSAGE = "prometheus.WriteRequest";
+const V2_MESSAGE = "io.prometheus.write.v2.Request";
+
 const answer: Answerer = async (call, services) => {
   const { query } = call;
   const { headers } = call.request;
@@ -58,8 +61,13 @@ const answer: Answerer = async (call, services) => {
   return answered;
 };
 
+/** Throws 415 for an unknown message type, as remote write 2.0 requires. */
 function versionOf(type: string | null): 1 | 2 {
-  return type?.includes("io.prometheus.write.v2.Request") === true ? 2 : 1;
+  const proto = /;\s*proto="?([^\s";]*)/i.exec(type ?? "")?.[1] ?? V1_MESSAGE;
+  if (proto === V1_MESSAGE) return 1;
+  if (proto === V2_MESSAGE) return 2;
+  const error = `unknown message type ${proto}; send ${V1_MESSAGE} or ${V2_MESSAGE}`;
+  throw new ApiError(415, error, "text");
 }
 
 /** Throws 400 for histograms and exemplars, which nothing here stores: senders of 2.0 must not take them for written. */
@@ -104,7 +112,7 @@ const route = (path: string): Route => ({
     400: "text: why the message, or a part of it, cannot be taken; all other samples were written",
     401: "text: the user may not write to this database",
     413: "text: the message is too large",
-    415: "text: the message is not packed by Snappy",
+    415: "text: the message is not compressed with Snappy, or its type is unknown",
     503: "text: too much is waiting; nothing was written",
   },
   answer,

@@ -87,3 +87,13 @@ test("a user writes to his databases only", async () => {
   };
   expect([await write("telegraf"), await write("other")]).toEqual([204, 401]);
 });
+
+test.each([
+  ["prometheus.WriteRequest", 204],
+  ["io.prometheus.write.v3.Request", 415],
+  ["io.prometheus.write.v2.RequestBatch", 415],
+])("the message type %s gets status %d", async (proto, status) => {
+  const type = `application/x-protobuf; proto=${proto}`;
+  const response = await sent("?db=d&rp=r", request1([[LABELS, SAMPLES]]), type);
+  expect([response.status, response.taken.length]).toEqual([status, status === 204 ? 1 : 0]);
+});
