@@ -1,10 +1,10 @@
 /**
- * Keeps out web pages whose own name was pointed at this machine after the browser had loaded them: for the browser, such a
- * page and this server are one site.
+ * Protects against DNS rebinding: a web page whose name is pointed at this server after it has
+ * loaded is same-origin for the browser.
  *
- * Without authentication, a browser's request must therefore be for a name that is known to be this server's. Programs may use
- * any name. Names without a dot pass as well: they are of the local network (`kapacitor` among containers, to which Chronograf
- * passes browsers' requests on), and no site on the internet has one.
+ * Without authentication, a browser must therefore use a name that is known to be this server's.
+ * Programs may use any name, and so may applications such as Chronograf that proxy the requests of
+ * their own pages. Names without a dot always pass, because no site on the internet has one.
  */
 
 import { isIP } from "node:net";
@@ -13,6 +13,7 @@ import { ApiError } from "../errors.ts";
 import { FOREIGN_ORIGINS_LOGGED_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
 import type { ForeignPages } from "./csrf.ts";
+import { hasForwardingHeader } from "./local-request.ts";
 
 /** In `allowed-hosts`: all. */
 const ANY_HOST = "*";
@@ -41,7 +42,7 @@ export class OwnHosts {
 
   /** Throws 403 for a page of a name that is not this server's, and names the line that lets it in. */
   check(request: Request): void {
-    if (!isOfBrowser(request) || this.#knowsUsers()) return;
+    if (!isOfBrowser(request) || isProxiedForOtherSite(request) || this.#knowsUsers()) return;
     if (this.#pages.isAllowed(request.headers.get("origin"))) return;
     const host = hostOf(request.url);
     if (host === undefined || this.#isOwn(host)) return;
@@ -71,9 +72,28 @@ export class OwnHosts {
 
 function isOfBrowser({ headers }: Request): boolean {
   if (headers.has("origin") || headers.has("referer")) return true;
-  if (headers.get("user-agent")?.startsWith("Mozilla/") === true) return true;
-  // Browsers send all of these headers or none.
-  return headers.has("sec-fetch-site") || headers.has("sec-fetch-mode");
+  // Not `Sec-Fetch-Mode`, which the fetch function of Node.js sends too.
+  if (headers.has("sec-fetch-site")) return true;
+  const agent = headers.get("user-agent") ?? "";
+  return agent.startsWith("Mozilla/") && !PROGRAM_AGENT.test(agent);
+}
+
+/** Programs whose user agent starts with `Mozilla/`, like that of a browser. */
+const PROGRAM_AGENT = /PowerShell\/|\(compatible;(?! MSIE)/;
+
+/**
+ * True when an application passes on a request of its own page. A rebinding page cannot imitate
+ * this: its scripts can add a forwarding header but cannot name another site as their origin, and a
+ * frame that another site navigates here asks for HTML.
+ */
+function isProxiedForOtherSite({ headers, url }: Request): boolean {
+  if (!hasForwardingHeader(headers) || headers.get("accept")?.includes("text/html")) return false;
+  const page = URL.parse(headers.get("origin") ?? headers.get("referer") ?? "");
+  const target = URL.parse(url);
+  if (page === null || target === null) return false;
+  if (hostOf(page.href) !== hostOf(url)) return true;
+  // A proxy may drop the port from `Host`, so only two explicit ports can be compared.
+  return page.port !== "" && target.port !== "" && page.port !== target.port;
 }
 
 /** In small letters, without port, and without the dot that ends a whole name; IPv6 in brackets. */

@@ -101,3 +101,30 @@ test("with an administrator, passwords decide; before, a foreign page could make
   await users.create("root", { password: "p", type: "admin" });
   expect(await make("eve")).toBe(401);
 });
+
+const SERVICE = "kapacitor.monitoring.svc";
+const PROXIED = { ...FIREFOX, "X-Forwarded-For": "192.0.2.7" };
+
+test.each([
+  ["PowerShell 7", { "User-Agent": "Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.4.1" }],
+  ["PowerShell 5", { "User-Agent": "Mozilla/5.0 (Windows NT; en-US) WindowsPowerShell/5.1" }],
+  ["a monitor", { "User-Agent": "Mozilla/5.0 (compatible; Monitor/2.0)" }],
+  ["Node.js", { "User-Agent": "node", "Sec-Fetch-Mode": "cors" }],
+  ["Chronograf", { ...PROXIED, Referer: "http://chronograf.example:8888/sources/1" }],
+  ["Chronograf with an origin", { ...PROXIED, Origin: "https://chronograf.example" }],
+  ["Chronograf on the same host", { ...PROXIED, Referer: `http://${SERVICE}:8888/` }],
+])("%s may use a full DNS name", async (_, headers) => {
+  expect((await ask(SERVICE, { headers })).status).toBe(200);
+});
+
+test.each([
+  ["hides its referrer", PROXIED],
+  ["has an opaque origin", { ...PROXIED, Origin: "null" }],
+  ["adds a forwarding header", { ...PROXIED, Referer: "http://evil.example:9092/" }],
+  ["is behind a TLS proxy", { ...PROXIED, Referer: "https://evil.example/" }],
+  ["is linked from another site", { ...FIREFOX, Referer: "http://other.example/" }],
+  ["is framed through a proxy", { ...PROXIED, Referer: "http://b.example/", Accept: "text/html" }],
+  ["poses as PowerShell", { "User-Agent": "PowerShell/7", Origin: "http://evil.example:9092" }],
+])("a page on a foreign name that %s is rejected", async (_, headers) => {
+  expect((await ask("evil.example", { headers })).status).toBe(403);
+});

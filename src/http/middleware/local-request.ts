@@ -1,0 +1,21 @@
+/**
+ * Tells a client on this machine from a reverse proxy on this machine. Both connect from a loopback
+ * address, so only the headers differ. A proxy that sends no forwarding header and a loopback `Host`
+ * cannot be detected.
+ */
+
+const FORWARDING_HEADER =
+  /^(?:forwarded(?:-for)?|via|x-(?:forwarded|original|envoy)(?:-.*)?|x-real-ip|.*-(?:client|connecting)-ip)$/;
+
+/** `URL` has normalized the host, so `127.1` and `[0:0:0:0:0:0:0:1]` match too. */
+const LOOPBACK_HOST = /^(?:localhost\.?|127(?:\.\d+){3}|\[::1\])$/;
+
+export function hasForwardingHeader(headers: Headers): boolean {
+  for (const name of headers.keys()) if (FORWARDING_HEADER.test(name)) return true;
+  return false;
+}
+
+/** True when the request is addressed to a loopback host and shows no sign of a proxy. */
+export function isDirectToLoopback({ headers, url }: Request): boolean {
+  return LOOPBACK_HOST.test(URL.parse(url)?.hostname ?? "") && !hasForwardingHeader(headers);
+}
