@@ -63,6 +63,13 @@ export const userKind = jsonKind<StoredUser>("users", (input) => {
   return input;
 });
 
+export function hasAdministrator(store: Store): boolean {
+  return store
+    .table(userKind)
+    .entries()
+    .some(([, user]) => user.isAdmin);
+}
+
 /**
  * A refused request about users; nothing was changed. `missing`: no such user; `invalid`: the request's fault;
  * `busy`: too much at once, try again.
@@ -122,7 +129,7 @@ export class UserService {
 
   /** False until the first administrator was created. */
   hasAdmin(): boolean {
-    return this.#admins().length > 0;
+    return hasAdministrator(this.#services.store);
   }
 
   get(name: string): Principal | undefined {

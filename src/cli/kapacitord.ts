@@ -257,9 +257,11 @@ async function config(flags: Flags, shell: DaemonShell): Promise<number> {
 /** Says everything that a start would refuse, and what it would say of it in its log. */
 async function check(path: string, flags: Flags, shell: DaemonShell): Promise<number> {
   const { startMistakes } = await import("#daemon/preflight.ts");
+  const { endpointTemplateWarnings } = await import("#daemon/endpoint-templates.ts");
   try {
-    const { notes } = load(flags, path, { shell, rooted: false, judge: startMistakes });
-    for (const note of notes) shell.err(`note: ${note}\n`);
+    const { config, notes } = load(flags, path, { shell, rooted: false, judge: startMistakes });
+    for (const note of [...notes, ...endpointTemplateWarnings(config.httppost)])
+      shell.err(`note: ${note}\n`);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     for (const { brief } of error.mistakes) shell.err(`${brief}\n`);

@@ -1,26 +1,54 @@
-/** Judges from the settings and the listening port who may use the API, for the log at the start. */
+/** Finds settings that leave the API open, for the startup log and for `doctor`. */
 
+import { hasAdministrator, userKind } from "#auth/user-service.ts";
 import { isLoopback } from "#cluster/messages/ip.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { splitAddress } from "#config/sections/shared.ts";
+import type { Store } from "#storage/store.ts";
 
-/** Warnings for the log; none when only this machine, or people with credentials, get an answer. */
+/** `off`: the daemon keeps no users. `no-admin`: it does, and none of them is an administrator. */
+export type UsersState = "off" | "no-admin" | "ready";
+
+export function usersState({ auth, http }: DaemonConfig, store: Store): UsersState {
+  const keepsUsers = auth.enabled || (http["auth-enabled"] && store.table(userKind).count() > 0);
+  if (!keepsUsers) return "off";
+  return hasAdministrator(store) ? "ready" : "no-admin";
+}
+
+/**
+ * True while a local request gets an administrator's rights without valid credentials. A proxy on
+ * this machine that cannot be detected gives these rights to its clients.
+ */
+export function trustsLocalRequests({ http }: DaemonConfig, users: UsersState): boolean {
+  if (!http["auth-enabled"]) return false;
+  return users === "no-admin" || (users === "off" && http["shared-secret"] === "");
+}
+
+/** Warnings for the log. There are none when every remote client needs credentials. */
 export function apiWarnings(
-  { http }: DaemonConfig,
+  config: DaemonConfig,
   port: number,
-  hasUsers: boolean,
+  users: UsersState,
 ): readonly string[] {
+  const { http } = config;
   if (!http["auth-enabled"]) {
     if (isLoopback(splitAddress(http["bind-address"]).host)) return [];
     return [
-      // Names no address to write: the port in a file that several instances share is another one.
+      // No full address is suggested: instances that share a file listen on different ports.
       `everybody who reaches port ${port} may change everything: ` +
         "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address",
     ];
   }
-  if (hasUsers) return [];
   return [
-    "[http] auth-enabled is on and there are no users: names are not checked when points are written, and other " +
-      "requests need a token or come from this machine; set [auth] enabled = true and add users with kapacitor user add",
+    ...(users === "off" ? [NO_USERS] : []),
+    ...(trustsLocalRequests(config, users) ? [NO_ADMINISTRATOR] : []),
   ];
 }
+
+const NO_USERS =
+  "[http] auth-enabled is on and there are no users: names are not checked when points are written, and other " +
+  "requests need a token or come from this machine; set [auth] enabled = true and add users with kapacitor user add";
+
+const NO_ADMINISTRATOR =
+  "authentication is on and there is no administrator: any client on this machine, or behind a local proxy that " +
+  "sends no forwarding header, can act as one; create one with kapacitor user add NAME -admin";

@@ -17,9 +17,11 @@ import type { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { LoadDirectory } from "#tasks/load/load-directory.ts";
+import { trustsLocalRequests, usersState } from "./api-exposure.ts";
 import { holdingsOf, sharedDefinitions } from "./cluster/local-inventory.ts";
 import { type OpenCluster, openCluster } from "./cluster/open-cluster.ts";
 import { changeOwnSettings } from "./cluster/own-settings.ts";
+import { logEndpointTemplates } from "./endpoint-templates.ts";
 import { openPointInputs, type PointInputs } from "./inputs/point-inputs.ts";
 import { openUdpInputs } from "./inputs/udp-inputs.ts";
 import { openReplays } from "./open-replays.ts";
@@ -86,6 +88,7 @@ export async function wire(
         waiting,
         mistakes,
         silent: subscribing.subscriptions.silent,
+        lacksAdmin: trustsLocalRequests(config, usersState(config, base.store)),
         isAside: cluster.aside.isSo,
         contested: subscribing.subscriptions.contested,
         behind: inputs?.behind?.() ?? [],
@@ -96,6 +99,7 @@ export async function wire(
     defined: () => sharedDefinitions(cluster.handlers, tasks.shared),
   });
   closers.push(() => cluster.close());
+  logEndpointTemplates(base.overrides, base.log);
   closers.push(() => alerting.alerts.ending());
   const taskFailed = (task: string, error: string): void =>
     void tasks.tasks.recordFailure(task, error);

@@ -18,6 +18,7 @@ import { httpCounters } from "./metrics/http-counters.ts";
 import { authenticate, authorize, basicOfToken, isSecret } from "./middleware/authenticate.ts";
 import { ForeignPages } from "./middleware/csrf.ts";
 import { OwnHosts } from "./middleware/host-check.ts";
+import { isDirectToLoopback } from "./middleware/local-request.ts";
 import { pageUser } from "./middleware/page-session.ts";
 import {
   cleanPath,
@@ -259,18 +260,13 @@ async function admit(
     },
     {
       address: peer.address,
-      isLocal: peer.isLocal && !isPassedOn(request),
+      isLocal: () => peer.isLocal && isDirectToLoopback(request),
       isWrite: DATA_WRITES.has(path),
     },
     services,
   );
   authorize(user, request.method, DATA_WRITES.has(path) ? "/write" : path, target.query);
   return user;
-}
-
-/** By a proxy on this machine, for somebody who may be anywhere. */
-function isPassedOn({ headers }: Request): boolean {
-  return headers.has("x-forwarded-for") || headers.has("forwarded") || headers.has("via");
 }
 
 function belowRoot(path: string): string {

@@ -22,6 +22,8 @@ test.each([
   ],
   ["https://alert.victorops.com/integrations/generic/20131114/alert", "same"],
   ["https://api.pushover.net/1/messages.json", "same"],
+  ["http://h/api/v10/webhooks/1/short/slack", "http://h/api/v10/webhooks/1/REDACTED/slack"],
+  ["http://h/services/T01/B02/short", "http://h/services/T01/B02/REDACTED"],
   ["ops@example.org", "same"],
 ])("%s is shown as %s", (text, shown) => {
   expect(maskedAddress(text)).toBe(shown === "same" ? text : shown);

@@ -73,6 +73,7 @@ function readHoldings(input: unknown): Holdings {
     ...(raw["behind"] === undefined ? {} : { behind: texts("behind") }),
     ...(raw["aside"] === true ? { aside: true as const } : {}),
     ...(raw["oneReceiver"] === true ? { oneReceiver: true as const } : {}),
+    ...(raw["lacksAdmin"] === true ? { lacksAdmin: true as const } : {}),
     ...(raw["isOpen"] === true ? { isOpen: true as const } : {}),
     ...(raw["keyless"] === undefined ? {} : { keyless: wireText(raw["keyless"], "keyless") }),
     ...(raw["contested"] === undefined ? {} : { contested: texts("contested") }),

@@ -84,7 +84,9 @@ export const http = defineSection({
     }),
     "log-enabled": flag(true, { doc: "Log every request." }),
     "write-tracing": flag(false, { doc: "Log the body of every write request." }),
-    "pprof-enabled": flag(false, { doc: "Serve the debug endpoints without authentication." }),
+    "pprof-enabled": flag(false, {
+      doc: "Serve the debug endpoints without authentication, except heap snapshots and pprof/cmdline.",
+    }),
     "ui-enabled": flag(true, { doc: "Serve the web UI." }),
     "https-enabled": flag(false),
     "https-certificate": text("/etc/ssl/kapacitor.pem", {

@@ -28,6 +28,8 @@ export interface HoldingParts {
   readonly mistakes: readonly string[];
   /** InfluxDBs that were to send their writes here, and cannot. */
   readonly silent: readonly string[];
+  /** Authentication is on, and there is no administrator yet. */
+  readonly lacksAdmin: boolean;
   /** It was removed from its cluster and sends no alerts. */
   readonly isAside: boolean;
   /** InfluxDBs whose one subscription several members point to themselves. */
@@ -49,6 +51,7 @@ export function holdingsOf({
   waiting,
   mistakes,
   silent,
+  lacksAdmin,
   isAside,
   contested,
   behind,
@@ -71,6 +74,7 @@ export function holdingsOf({
     waiting: waiting.slice(0, HOLDINGS_MAX),
     ...(mistakes.length === 0 ? {} : { mistakes: mistakes.slice(0, HOLDINGS_MAX) }),
     ...(silent.length === 0 ? {} : { silent: silent.slice(0, HOLDINGS_MAX) }),
+    ...(lacksAdmin ? { lacksAdmin: true as const } : {}),
     ...(isAside ? { aside: true as const } : {}),
     ...(contested.length === 0 ? {} : { contested: contested.slice(0, HOLDINGS_MAX) }),
     ...(receivers === 1 ? { oneReceiver: true as const } : {}),

@@ -1,6 +1,6 @@
 /** The API: what it needs of the daemon's parts, its listener, and the statistics that tasks can watch. */
 
-import { UserService, userKind } from "#auth/user-service.ts";
+import { UserService } from "#auth/user-service.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { splitAddress } from "#config/sections/shared.ts";
 import type { EdgeCount } from "#engine/runtime/stats.ts";
@@ -22,7 +22,7 @@ import { doubtAdvice } from "#tasks/lint/warning-hints.ts";
 import type { RecordingService } from "#tasks/recordings/recording-service.ts";
 import type { ReplayService } from "#tasks/replays/replay-service.ts";
 import { pingInflux } from "../adapters/ping-influx.ts";
-import { apiWarnings } from "../api-exposure.ts";
+import { apiWarnings, usersState } from "../api-exposure.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import { kafkaAdvice } from "../inputs/kafka-hints.ts";
 import type { PointInputs } from "../inputs/point-inputs.ts";
@@ -77,7 +77,7 @@ export async function openApi(
     addr: `${address.host}:${listening.port}`,
     protocol: tls === undefined ? "http" : "https",
   });
-  for (const warning of apiWarnings(config, listening.port, services.users !== undefined))
+  for (const warning of apiWarnings(config, listening.port, usersState(config, parts.base.store)))
     log.warn(warning, { service: "http" });
 }
 
@@ -152,7 +152,7 @@ function apiServices(parts: Parts): HttpServices {
     config: overrides,
     settingsChanges: cluster.settingsChanges,
     users:
-      config.auth.enabled || (config.http["auth-enabled"] && store.table(userKind).count() > 0)
+      usersState(config, store) !== "off"
         ? new UserService({ store, clock, random }, config.auth["bcrypt-cost"])
         : undefined,
     subscriptions: {

@@ -30,6 +30,8 @@ export interface Holdings {
   readonly oneReceiver?: true;
   /** People reach it by a public address, and it asks nobody for a password; absent otherwise. */
   readonly isOpen?: true;
+  /** Authentication is on, and there is no administrator yet; absent otherwise. */
+  readonly lacksAdmin?: true;
   /** The missing setting without which calls take no key; absent otherwise. */
   readonly keyless?: string;
 }
@@ -107,6 +109,9 @@ export function holdingProblems(members: readonly Member[]): readonly Problem[] 
             advice: OPEN_ADVICE,
           },
     ),
+    ...members
+      .filter(({ holdings }) => holdings.lacksAdmin)
+      .map(({ name }) => noAdministrator(name)),
     ...members.flatMap(({ name, holdings: { keyless } }) =>
       keyless === undefined
         ? []
@@ -141,6 +146,17 @@ export function holdingProblems(members: readonly Member[]): readonly Problem[] 
           },
     ),
   ];
+}
+
+function noAdministrator(member: string): Problem {
+  return {
+    from: member,
+    to: member,
+    check: "login",
+    problem:
+      "authentication is on and there is no administrator: any client on its machine, or behind a proxy there, may act as one",
+    advice: "set [auth] enabled = true, then run on that machine: kapacitor user add NAME -admin",
+  };
 }
 
 const ONE_RECEIVER: Problem = {

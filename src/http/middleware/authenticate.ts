@@ -26,7 +26,7 @@ import { requestPath } from "./request-path.ts";
 export interface Asker {
   readonly address: string;
   /** From this machine, and not passed on by a proxy. */
-  readonly isLocal: boolean;
+  isLocal(): boolean;
   readonly isWrite: boolean;
 }
 
@@ -78,11 +78,11 @@ export function authorize(user: Principal, method: string, path: string, query: 
 }
 
 /**
- * True for answers that contain every secret of the daemon: a heap snapshot and a backup. Only an administrator gets them, even
- * when `pprof-enabled` opens the rest of `debug/`.
+ * True for responses that may contain secrets of the daemon: a backup, a heap snapshot and the
+ * command line. Only an administrator gets them, even when `pprof-enabled` opens the rest of `debug/`.
  */
 export function isSecret(path: string, query: string): boolean {
-  if (path === "/storage/backup") return true;
+  if (path === "/storage/backup" || path === "/debug/pprof/cmdline") return true;
   return (
     path === "/debug/pprof/heap" && new URLSearchParams(query).get("format") === "heapsnapshot"
   );
@@ -101,7 +101,7 @@ function isFirstUser(request: Request, asker: Asker, { users }: HttpServices): b
   if (users === undefined || method !== "POST") return false;
   const isUsers = /^\/kapacitor\/v1(preview)?\/users$/.test(requestPath(url).path);
   if (!isUsers || users.hasAdmin()) return false;
-  if (!asker.isLocal)
+  if (!asker.isLocal())
     throw unauthorized(
       "there is no administrator yet; the first is made on the daemon's machine: kapacitor user add NAME -admin",
     );
@@ -145,7 +145,7 @@ function unproven(name: string, asker: Asker, services: HttpServices): Principal
   const { settings, subscriptions } = services;
   if (settings.sharedSecret !== "" || subscriptions.hasTokens())
     throw unauthorized("authorization failed");
-  if (asker.isLocal) return administrator(name);
+  if (asker.isLocal()) return administrator(name);
   throw unauthorized(
     "there are no users, so only the daemon's machine is answered: set [auth] enabled = true and add users",
   );

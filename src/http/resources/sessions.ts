@@ -64,7 +64,7 @@ async function openSession(call: Call, services: HttpServices): Promise<Response
   if (!body.ok) throw badRequest(`invalid json: ${body.error}`);
   if (!Value.Check(SessionBody, body.value)) throw badRequest("must specify name and password");
   const { name } = body.value;
-  const asker = { address: call.sender(), isLocal: false, isWrite: false };
+  const asker = { address: call.sender(), isLocal: () => false, isWrite: false };
   const user = await login(body.value, asker, services);
   const response = answerJson(sessionJson(user, true));
   const token = users.openSession(name);

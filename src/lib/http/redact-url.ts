@@ -49,8 +49,13 @@ function maskedUser(authority: string): string {
   return `${shown}${password.length === 0 ? "" : `:${MASK}`}${authority.slice(at)}`;
 }
 
+/** The token in a webhook path of Discord, Slack or Teams, which is a secret whatever it looks like. */
+const WEBHOOK_TOKEN =
+  /(\/api\/(?:v\d+\/)?webhooks\/\d+\/|\/services\/T\w+\/B\w+\/|\/IncomingWebhook\/)[^/{]+/;
+
 function maskedPath(path: string): string {
   return path
+    .replace(WEBHOOK_TOKEN, `$1${MASK}`)
     .split("/")
     .map((word) => (isToken(word) ? MASK : word))
     .join("/");

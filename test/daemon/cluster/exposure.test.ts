@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
 import { clusterSettings } from "#config/cluster-settings.ts";
 import { loadConfig } from "#config/load.ts";
-import { apiWarnings } from "#daemon/api-exposure.ts";
+import { apiWarnings, type UsersState } from "#daemon/api-exposure.ts";
 import { exposureWarnings, rpcAddressProblem } from "#daemon/cluster/exposure.ts";
 
 function settings(toml: string) {
@@ -46,9 +46,9 @@ describe("warnings", () => {
 });
 
 describe("the API", () => {
-  const warnings = (toml: string, port: number, hasUsers = false): readonly string[] => {
+  const warnings = (toml: string, port: number, users: UsersState = "off"): readonly string[] => {
     const text = `data_dir = "/d"\n[http]\n${toml}`;
-    return apiWarnings(loadConfig({ file: { path: "k.conf", text } }).config, port, hasUsers);
+    return apiWarnings(loadConfig({ file: { path: "k.conf", text } }).config, port, users);
   };
 
   test.each([":9095", "0.0.0.0:0", "[::]:9095"])(
@@ -63,8 +63,21 @@ describe("the API", () => {
 
   test("on loopback, or for users alone, is no matter", () => {
     expect(warnings('bind-address = "127.0.0.1:9095"', 9095)).toEqual([]);
-    expect(warnings("auth-enabled = true", 9092, true)).toEqual([]);
+    expect(warnings("auth-enabled = true", 9092, "ready")).toEqual([]);
   });
+
+  test.each([
+    ["", "no-admin", true],
+    ["", "off", true],
+    ['shared-secret = "s"', "no-admin", true],
+    ['shared-secret = "s"', "off", false],
+  ] as const)(
+    "with authentication, %p and users %p warns of a local proxy: %p",
+    (toml, users, warns) => {
+      const logged = warnings(`auth-enabled = true\n${toml}`, 9092, users).join();
+      expect(logged.includes("there is no administrator")).toBe(warns);
+    },
+  );
 });
 
 describe("the RPC address that others are told", () => {

@@ -83,6 +83,12 @@ test("a public address of a member that asks nobody for a password", () => {
   ]);
 });
 
+test("a member with authentication and without an administrator is reported", () => {
+  expect(told({ lacksAdmin: true }, {})).toEqual([
+    expect.stringContaining("a→a login: authentication is on and there is no administrator"),
+  ]);
+});
+
 test("calls in which nobody can press a key", () => {
   expect(told({ keyless: "[http] public-url" }, {})).toEqual([
     "a→a calls: nobody can take an alert by a key in a call: [http] public-url is not set",

@@ -1,0 +1,48 @@
+/** Checks the templates of `[[httppost]]` endpoints, so that an error shows before the first alert. */
+
+import { BODY_SAMPLE, templateFlaws } from "#alert/handler-templates.ts";
+import type { ConfigService } from "#config/overrides/overrides.ts";
+import type { HttppostConfig } from "#config/sections/transports.ts";
+import { rowTemplateFlaws } from "#engine/nodes/http-post.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import { JSON_FUNCTIONS } from "#template/functions.ts";
+import { readTemplate } from "./adapters/outside-posts.ts";
+
+const CHECKS = {
+  "alert-template": (name: string, text: string): readonly string[] =>
+    templateFlaws({ [name]: { text, sees: BODY_SAMPLE, functions: JSON_FUNCTIONS } }),
+  "row-template": rowTemplateFlaws,
+} as const;
+
+/** These are warnings: a broken template must not keep the other alerts from being sent. */
+export function endpointTemplateWarnings(endpoints: readonly HttppostConfig[]): readonly string[] {
+  return endpoints.flatMap((endpoint) => [
+    ...warningsOf(endpoint, "alert-template"),
+    ...warningsOf(endpoint, "row-template"),
+  ]);
+}
+
+/** Logs the warnings now, and whenever an endpoint changes. */
+export function logEndpointTemplates(config: ConfigService, log: Log): void {
+  const check = (): void => {
+    for (const err of endpointTemplateWarnings(config.current().httppost)) {
+      log.warn("a template of an endpoint does not work", { service: "httppost", err });
+    }
+  };
+  check();
+  config.onCurrent((sections) => {
+    if (sections.includes("httppost")) check();
+  });
+}
+
+function warningsOf(endpoint: HttppostConfig, key: keyof typeof CHECKS): readonly string[] {
+  const file = endpoint[`${key}-file`];
+  const name = `[[httppost]] ${endpoint.endpoint} ${file === "" ? key : `${key}-file`}`;
+  try {
+    const text = endpoint[key] || readTemplate(file);
+    return text === "" ? [] : CHECKS[key](name, text);
+  } catch (error) {
+    return [`${name} cannot be read: ${errorMessage(error)}`];
+  }
+}
