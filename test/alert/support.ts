@@ -169,7 +169,13 @@ export class LocalOwnership implements Ownership {
     if (outcome.kind === "sent") {
       this.told.set(JSON.stringify([topic, id, send.handler]), { time, level });
     }
-    const end = { sent: "told", rejected: "refused", retry: "failed", slower: "failed" } as const;
+    const end = {
+      sent: "told",
+      rejected: "refused",
+      failed: "told",
+      retry: "failed",
+      slower: "failed",
+    } as const;
     this.#service.ended(send.event, send.handler, end[outcome.kind]);
   }
 

@@ -38,7 +38,8 @@ async function attempt(
 ): Promise<void> {
   const { clock, log } = services;
   const outcome = await withinLimit(services, send);
-  const isOver = outcome.kind === "sent" || outcome.kind === "rejected";
+  const isOver =
+    outcome.kind === "sent" || outcome.kind === "rejected" || outcome.kind === "failed";
   if (!isOver && tries < ADDITION_TRIES_MAX) {
     const pauseMs = outcome.afterMs ?? ADDITION_PAUSE_MS * 2 ** (tries - 1);
     clock.after(Math.min(pauseMs, ADDITION_PAUSE_MAX_MS), () => {
