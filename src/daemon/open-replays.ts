@@ -25,7 +25,7 @@ export interface ReplayParts {
   readonly tasks: Tasks;
 }
 
-/** Ends the alerts that a replay leaves open. */
+/** Restores the live alerts whose state a replay has replaced. */
 class ReplayingEngine extends InProcessEngine {
   readonly #alerts: ReplayedAlerts;
 
@@ -36,7 +36,7 @@ class ReplayingEngine extends InProcessEngine {
 
   override async close(): Promise<void> {
     await super.close();
-    this.#alerts.end();
+    this.#alerts.restoreLiveAlerts();
   }
 }
 
@@ -56,7 +56,11 @@ export async function openReplays(parts: ReplayParts, closers: Closers) {
     topics,
     recordings,
     replayEngine: (name, taskFailed) => {
-      const alerts = new ReplayedAlerts(services.alerts, name, clock);
+      const alerts = new ReplayedAlerts(
+        services.alerts,
+        name,
+        (task) => tasks.get(task)?.status === "disabled",
+      );
       return new ReplayingEngine(
         alerts,
         {

@@ -1,5 +1,5 @@
 /**
- * `.limit()`: an answer that would raise more alerts than that raises none, and ends those that there are.
+ * `.limit()`: an answer that would raise more alerts than that raises none and resolves none.
  *
  * So batches wait until their answer is whole. Those of an answer that never was are let go by the next one.
  */

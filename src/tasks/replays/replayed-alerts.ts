@@ -1,14 +1,11 @@
 /**
- * Topics as a replay knows them. Handlers notify of its alerts, but it begins with nothing and leaves nothing behind: it does not
- * end alerts that are open, and what it leaves open ends with it. The task itself would do neither, because it never had these
- * alerts, or still has them.
+ * Topics as a replay sees them. It starts without state, and handlers get the events in its data.
+ * It never resolves an alert that was firing before the replay: that alert gets its state back.
  */
 
 import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
-import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import type { AlertPort } from "#engine/ports.ts";
-import type { Clock } from "#lib/clock.ts";
 
 interface Raised {
   /** The newest that the replay raised. */
@@ -20,14 +17,14 @@ interface Raised {
 export class ReplayedAlerts implements AlertPort {
   readonly #alerts: AlertPort;
   readonly #replay: string;
-  readonly #clock: Clock;
+  readonly #isDisabled: (task: string) => boolean;
   /** By topic and event ID. */
   readonly #raised = new Map<string, Map<string, Raised>>();
 
-  constructor(alerts: AlertPort, replay: string, clock: Clock) {
+  constructor(alerts: AlertPort, replay: string, isDisabled: (task: string) => boolean) {
     this.#alerts = alerts;
     this.#replay = replay;
-    this.#clock = clock;
+    this.#isDisabled = isDisabled;
   }
 
   publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
@@ -62,9 +59,7 @@ export class ReplayedAlerts implements AlertPort {
     return this.#alerts.globals(...handlers);
   }
 
-  /** Its handlers still send what was raised before. */
   closeInline(topic: string): void {
-    this.#end(topic);
     this.#alerts.closeInline(topic);
   }
 
@@ -72,22 +67,17 @@ export class ReplayedAlerts implements AlertPort {
     return this.#alerts.settled();
   }
 
-  /** The replay is over. */
-  end(): void {
-    for (const topic of [...this.#raised.keys()]) this.#end(topic);
-  }
-
-  #end(topic: string): void {
-    const raised = this.#raised.get(topic) ?? new Map<string, Raised>();
-    this.#raised.delete(topic);
-    const why = `The replay ${this.#replay} is over.`;
-    for (const { state, before } of raised.values()) {
-      if (before !== undefined) {
-        if (!this.#isOwn(topic)) this.#alerts.remember(topic, before);
-      } else if (state.level !== OK) {
-        this.#alerts.publish(recoveryOf(topic, state, { at: this.#clock.now(), why }), "local");
+  /** Called when the replay is over. Alerts that only the replay raised stay as they are. */
+  restoreLiveAlerts(): void {
+    for (const [topic, raised] of this.#raised) {
+      if (this.#isOwn(topic)) continue;
+      for (const { state, before } of raised.values()) {
+        // The live task may have resolved the alert meanwhile.
+        const now = this.#alerts.lastState(topic, state.id);
+        if (before !== undefined && now?.level !== OK) this.#alerts.remember(topic, before);
       }
     }
+    this.#raised.clear();
   }
 
   #know(topic: string, raised: Raised): void {
@@ -99,7 +89,9 @@ export class ReplayedAlerts implements AlertPort {
   #openBefore(topic: string, id: string): EventState | undefined {
     const live = this.#isOwn(topic) ? `main${topic.slice(this.#replay.length)}` : topic;
     const state = this.#alerts.lastState(live, id);
-    return state === undefined || state.level === OK ? undefined : state;
+    if (state === undefined || state.level === OK) return undefined;
+    // An earlier replay of a disabled task leaves alerts that are not live.
+    return this.#isDisabled(state.task ?? "") ? undefined : state;
   }
 
   #isOwn(topic: string): boolean {
