@@ -86,12 +86,19 @@ export interface EventState {
   readonly name?: string;
   /** As in the event; absent as the tags are. */
   readonly shownIn?: string;
+  /** Set when the alert node has `.noRecoveries()`; absent in states of earlier releases. */
+  readonly noRecoveries?: true;
   /** The last one of the ID; absent where there was none, where it begins with this event, and as above. */
   readonly incident?: Incident;
 }
 
 /** Stamps of the hybrid clock in a millisecond. */
 export const STAMPS_PER_MS = 1024;
+
+/** True for events of an alert node with `.noRecoveries()`. Aggregates have no task. */
+export function hasNoRecoveries({ recoverable, taskName }: AlertEvent): boolean {
+  return !recoverable && taskName !== "";
+}
 
 export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   const { id, message, details, time, duration, level, raisedAt, raisedBy } = event;
@@ -110,6 +117,7 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   };
   if (shownIn !== undefined) state.shownIn = shownIn;
   if (toldTime !== undefined) state.toldTime = toldTime;
+  if (hasNoRecoveries(event)) state.noRecoveries = true;
   if (raisedAt !== undefined && raisedBy !== undefined) {
     state.raisedAt = raisedAt;
     state.raisedBy = raisedBy;

@@ -7,7 +7,7 @@
 import { eventOf } from "#delivery/escalation/escalator.ts";
 import { add } from "#lib/int64.ts";
 import { compareTime, formatTime, type Time, timeDifference } from "#lib/time.ts";
-import type { AlertEvent, EventState } from "./event.ts";
+import { type AlertEvent, type EventState, hasNoRecoveries } from "./event.ts";
 import { type Level, levelName, OK } from "./level.ts";
 
 export interface Ending {
@@ -21,11 +21,12 @@ export function recoveryOf(topic: string, state: EventState, { at, why }: Ending
   // Of two events of an ID the later one counts, and a sender's clock may run ahead.
   const isLater = compareTime(at.ms, at.ns, last.ms, last.ns) > 0;
   const time = isLater ? at : { ms: last.ms + 1, ns: last.ns };
-  const { raisedAt: _, raisedBy: _by, toldTime: _told, ...event } = eventOf(topic, state);
+  const { noRecoveries, raisedAt: _, raisedBy: _by, toldTime: _told, ...known } = state;
   const columns = ["time"];
   return {
-    ...event,
+    ...eventOf(topic, known),
     level: OK,
+    recoverable: noRecoveries !== true,
     time,
     message: retold(state, OK),
     details: why,
@@ -38,6 +39,11 @@ export function recoveryOf(topic: string, state: EventState, { at, why }: Ending
 export function sharedRecoveryOf(topic: string, state: EventState, ending: Ending): AlertEvent {
   const event = recoveryOf(topic, state, ending);
   return { ...event, time: { ms: state.time.ms + 1, ns: state.time.ns }, toldTime: event.time };
+}
+
+/** True for a synthetic recovery that changes the topic's state but that no receiver may get. */
+export function isSilentRecovery(event: AlertEvent): boolean {
+  return event.level === OK && hasNoRecoveries(event);
 }
 
 /** An earlier message with another level. */

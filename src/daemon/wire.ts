@@ -115,6 +115,7 @@ export async function wire(
   cluster.recover();
   recallAlerts(base, alerting);
   tasks.goneRules.open();
+  tasks.deletedTasks.open();
 
   const write = (chunk: WriteChunk) => engine.engine.write(chunk);
   const defaultRetentionPolicy = config["default-retention-policy"];

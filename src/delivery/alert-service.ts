@@ -31,6 +31,7 @@ import type {
 } from "#alert/ports.ts";
 import { RecoveredEvents } from "#alert/recovered-events.ts";
 import { Silences } from "#alert/silences/silence.ts";
+import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { isOwnTopic, TopicTable } from "#alert/topic-table.ts";
 import { Trace, type TracedEvent } from "#alert/trace.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -412,7 +413,7 @@ export class AlertService implements EventReceiver, TopicStates {
     only?: readonly string[],
   ): readonly string[] {
     if (event.endedOf !== undefined) this.#ended(event.endedOf, event.id);
-    return this.#intake.accept(event, order, isShared, only);
+    return this.#intake.accept(event, order, isShared, isSilentRecovery(event) ? [] : only);
   }
 
   levelBefore(event: AlertEvent): Level {

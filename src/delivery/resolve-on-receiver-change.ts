@@ -88,7 +88,7 @@ export class FormerReceivers {
       if (now !== undefined && isReached(like, [now], standing)) return;
       const isOver = state.level === OK;
       const end = isOver ? standing : recoveryOf(topic, state, { at: clock.now(), why });
-      const knows = isReached(like, others, standing);
+      const knows = state.noRecoveries === true || isReached(like, others, standing);
       if (!knows && !(await this.#end(handler, end, standing, accepted))) missed.push(state.id);
       if (now !== undefined && !isOver && !isReached(now, others, standing)) {
         this.#begin(now, state);

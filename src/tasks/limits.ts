@@ -25,19 +25,28 @@ export const KEYS_AT_ONCE = 1_000;
  */
 export const SLICE_LENGTH_MAX = 256 * 1024;
 
+/** A deletion is lasting after this time. Deployment tools delete a task and define it again. */
+export const DELETION_WAIT_MS = 10 * 60_000;
+/** After a start, members connect and tasks are loaded before an overdue deletion takes effect. */
+export const DELETION_START_MS = 3_000;
+/** Members resolve the alerts of one deleted task this far apart, so that only the first sends. */
+export const DELETION_TURN_MS = 250;
+/** A member remembers this long what it has resolved, for members that were down at the time. */
+export const DELETION_KEPT_MS = 7 * 24 * 60 * 60_000;
+
 /** Pause between looks at the alerts of deleted rules that are still open. */
 export const GONE_LOOK_MS = 15_000;
 /** Members that delete the same rule at one time end its alerts one after the other: the next one finds nothing to end. */
 export const GONE_TURN_MS = 2_000;
-/** A deleted task goes on for so long while its own handlers send recoveries: a failed one is tried again after 1 and 3 s. */
-export const GONE_TELL_MAX_MS = 4_000;
-/** … with a look at them in such steps. */
+/** The handlers of a deleted task retry its recoveries for this long. */
+export const GONE_TELL_MAX_MS = 60 * 60_000;
+/** Interval at which a deletion checks whether pending notifications were sent. */
 export const GONE_POLL_MS = 50;
 /** So many alerts are named in the log whose end was not accepted. */
 export const GONE_NAMED_MAX = 20;
-/** Members that open the handlers of a disabled task to end its alerts know of each other after this time. */
+/** Members that open the handlers of a deleted task know of each other after this time. */
 export const GONE_MEET_MS = 1_000;
-/** An alert of a deleted rule waits so long for another rule that may go on with it but gets no answer. */
+/** After `DELETION_WAIT_MS`, an alert waits this long for a similar rule whose query still fails. */
 export const GONE_WAIT_MAX_MS = 10 * 60_000;
 
 /** A deleted handler stays for so long at most while it sends the ends of alerts that no task will end. */

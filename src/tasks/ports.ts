@@ -14,6 +14,7 @@ import type { Store, Write } from "#storage/store.ts";
 import type { ScriptResult, TaskType, Var } from "#tick/environment.ts";
 import type { SharedTasks } from "./cluster/shared-tasks.ts";
 import type { GoneRules } from "./orphans/deleted-rules.ts";
+import type { DeletedTasks } from "./orphans/deleted-tasks.ts";
 import type { ScriptWords, VettedScript } from "./vetted-script.ts";
 
 /** Vars as the API shows them: `{"type","value","description"}` by name. */
@@ -58,8 +59,10 @@ export interface TaskServices {
   readonly topics: Pick<Topics, "list" | "delete">;
   /** Saved states of tasks, to drop those of deleted ones; absent: there are none. */
   readonly snapshots?: { delete(task: string): Promise<void> };
-  /** Called before and after a task is deleted; absent: the alerts of deleted rules stay open. */
-  readonly gone?: Pick<GoneRules, "expect" | "stops" | "left">;
+  /** Called before a task is deleted; absent: the alerts of deleted rules stay open. */
+  readonly gone?: Pick<GoneRules, "expect">;
+  /** Absent: the inline topics of a task are deleted with it, and its handlers get no recovery. */
+  readonly deleted?: Pick<DeletedTasks, "record" | "retire">;
   /** Brings copies of topic states up to date before a task reads its levels; bounded; absent: they always are. */
   readonly freshStates?: () => Promise<void>;
   /**
@@ -121,9 +124,12 @@ export interface LocalTasks {
   endpoint(task: string, endpoint: string): string | undefined;
   /** The state and counters of the named tasks on this member; with no names, of those that belong to this member alone. */
   runsOf?(tasks: readonly string[]): string;
+  /** See `DeletedTasks`. */
+  resolvedOf?(task: string): string | undefined;
 }
 
 export type TaskQuestion =
+  | { readonly what: "resolved"; readonly task: string }
   | { readonly what: "runs"; readonly tasks: readonly string[] }
   | { readonly what: "show"; readonly task: string; readonly view: "attributes" | "labels" }
   | { readonly what: "endpoint"; readonly task: string; readonly endpoint: string };

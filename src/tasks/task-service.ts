@@ -369,7 +369,6 @@ export class TaskService {
 
   /** A task of this member alone is gone that may have hidden the cluster's. */
   async #uncover(id: string): Promise<void> {
-    await this.#services.gone?.left(id);
     const { shared } = this.#services;
     if (shared?.task(id) === undefined || this.get(id) !== undefined) return;
     // The others learn first that it may run here.
@@ -431,21 +430,23 @@ export class TaskService {
   }
 
   async #forget(id: string): Promise<void> {
-    const { shared, store } = this.#services;
+    const { deleted, shared, store } = this.#services;
     const task = this.get(id);
     if (task === undefined) return this.#rows.stop(id);
-    await store.commit([remove(taskKind, id)]);
     // A member that leaves its cluster loses tasks that go on there.
-    await this.#leave(task, task.cluster === undefined || shared?.isDeleted(id) === true);
+    const isOver = task.cluster === undefined || shared?.isDeleted(id) === true;
+    const record = isOver ? (deleted?.record(task) ?? []) : [];
+    await store.commit([remove(taskKind, id), ...record]);
+    await this.#leave(task, isOver);
   }
 
   /** Stops a task for good. `isOver`: on all members. */
   async #leave(task: StoredTask, isOver: boolean): Promise<void> {
-    const { gone, snapshots, topics } = this.#services;
-    const isRule = isOver && (await gone?.stops(task)) === true;
+    const { deleted, snapshots, topics } = this.#services;
     await this.#rows.stop(task.id);
     await snapshots?.delete(task.id);
-    if (!isRule) await deleteOwnTopics(topics, { engine: "main", task: task.id });
+    if (isOver && deleted !== undefined) await deleted.retire(task);
+    else await deleteOwnTopics(topics, { engine: "main", task: task.id });
   }
 
   /**

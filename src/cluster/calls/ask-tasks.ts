@@ -37,6 +37,8 @@ export interface TaskReport {
 export type TaskQuestion =
   /** Asks whether the member has a local task with this ID. */
   | { readonly what: "own"; readonly task: string }
+  /** Asks which alerts of a deleted task the member has resolved. Older releases reject this. */
+  | { readonly what: "resolved"; readonly task: string }
   /** Asks for the state, statistics and graph of a running task. */
   | { readonly what: "show"; readonly task: string; readonly view: "attributes" | "labels" }
   /** Asks for the data of one of the task's httpOut endpoints. */
@@ -63,6 +65,7 @@ export const askTasks = defineCall<TaskRequest, TaskAnswer>({
       case "report":
         return { what, report: readReport(report) };
       case "own":
+      case "resolved":
         return { what, task: wireText(task, "task") };
       case "show":
         return { what, task: wireText(task, "task"), view: readView(view) };

@@ -51,6 +51,7 @@ export interface LocalTasks {
   endpoint(task: string, endpoint: string): string | undefined;
   /** Returns the run state of the given tasks, or of all local tasks if the list is empty. */
   runsOf?(tasks: readonly string[]): string;
+  resolvedOf?(task: string): string | undefined;
 }
 
 export interface TaskRunnersParts {
@@ -340,6 +341,8 @@ export class TaskRunners {
         return { kind: "text", text: local.show(request.task, request.view) };
       case "endpoint":
         return { kind: "text", text: local.endpoint(request.task, request.endpoint) };
+      case "resolved":
+        return { kind: "text", text: local.resolvedOf?.(request.task) };
       case "runs":
         return { kind: "text", text: local.runsOf?.(request.tasks) };
     }

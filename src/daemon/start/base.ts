@@ -21,6 +21,7 @@ import { SqliteStore } from "#storage/sqlite.ts";
 import type { AnyKind } from "#storage/store.ts";
 import { loadKind } from "#tasks/load/load-directory.ts";
 import { goneRuleKind } from "#tasks/orphans/deleted-rules.ts";
+import { deletedTaskKind } from "#tasks/orphans/deleted-tasks.ts";
 import { RECORDING_KINDS } from "#tasks/recordings/recording-store.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { readOriginal } from "../bolt-import.ts";
@@ -33,6 +34,7 @@ import type { RunOptions } from "../run-options.ts";
 /** The kinds of rows that hold definitions of users; `KINDS` and `CLUSTER_KINDS` are those of lower rooms. */
 const DEFINITION_KINDS: readonly AnyKind[] = [
   configOverrides,
+  deletedTaskKind,
   goneRuleKind,
   loadKind,
   ...RECORDING_KINDS,

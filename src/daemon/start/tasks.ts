@@ -7,7 +7,7 @@ import type { Closers } from "#lib/closers.ts";
 import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import { GoneRules } from "#tasks/orphans/deleted-rules.ts";
-import { openOwnHandlers } from "#tasks/orphans/inline-handlers.ts";
+import { DeletedTasks } from "#tasks/orphans/deleted-tasks.ts";
 import { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
 import { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
 import { withFarewells } from "#tasks/orphans/resolve-on-handler-delete.ts";
@@ -29,6 +29,7 @@ export interface Tasks {
   readonly openAlerts: OpenAlerts;
   /** Not opened yet. */
   readonly goneRules: GoneRules;
+  readonly deletedTasks: DeletedTasks;
   readonly stuck: StuckAlerts;
   readonly receivedAlerts: ReceivedAlerts;
   /** For edits by people and files. */
@@ -58,8 +59,10 @@ export function openTasks(
         stuck.deleted(task);
         return goneRules.expect(task);
       },
-      stops: (task) => goneRules.stops(task),
-      left: (id) => goneRules.left(id),
+    },
+    deleted: {
+      record: (task) => deletedTasks.record(task),
+      retire: (task) => deletedTasks.retire(task),
     },
     freshStates: () => cluster.freshStates(),
     holdSources: async ({ nodes }) => {
@@ -91,6 +94,7 @@ export function openTasks(
     templates,
     engine,
     isDivided: (task) => engine.isDivided(task),
+    resolvedOf: (task) => deletedTasks.resolvedOf(task),
   });
   closers.push(() => clusterTasks.close());
   const openAlerts = new OpenAlerts({
@@ -98,7 +102,7 @@ export function openTasks(
     reads: cluster.topicReads,
     local: cluster.topics,
     settled: () => alerts.settled(),
-    pending: (topic) => cluster.ownership.pending(topic) + alerts.owedIn(topic),
+    isDeleted: (task) => tasks.get(task) === undefined,
     publish: (event, scope) => alerts.publish(event, scope),
   });
   const goneRules = new GoneRules({
@@ -111,11 +115,21 @@ export function openTasks(
     engine,
     clusterTasks,
     alerts: openAlerts,
-    topics: cluster.topics,
-    openHandlers: (task) =>
-      engine.isRunning(task.id) ? () => {} : openOwnHandlers(task, { alerts, language }),
   });
   closers.push(() => goneRules.close());
+  const deletedTasks: DeletedTasks = new DeletedTasks({
+    store,
+    tasks,
+    engine,
+    alerts,
+    language,
+    clock,
+    log,
+    runners: shared.runners,
+    topics: cluster.topics,
+    pending: (topic) => cluster.ownership.pending(topic) + alerts.owedIn(topic),
+  });
+  closers.push(() => deletedTasks.close());
   const receivedAlerts = new ReceivedAlerts({
     clock,
     reads: cluster.topicReads,
@@ -150,6 +164,7 @@ export function openTasks(
     shared,
     openAlerts,
     goneRules,
+    deletedTasks,
     stuck,
     receivedAlerts,
     handlers,

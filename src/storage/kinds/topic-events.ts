@@ -37,6 +37,7 @@ export const topicEvents: Kind<TopicEvent> = {
       task: state.task,
       name: state.name,
       shownIn: state.shownIn,
+      noRecoveries: state.noRecoveries,
       incident: state.incident && encodeIncident(state.incident),
     }),
   decode: (text) => {
@@ -61,6 +62,7 @@ export const topicEvents: Kind<TopicEvent> = {
         ...textOf(row, "task"),
         ...textOf(row, "name"),
         ...textOf(row, "shownIn"),
+        ...(row["noRecoveries"] === true ? { noRecoveries: true } : {}),
         ...incidentOf(row),
       },
     };

@@ -27,6 +27,7 @@ export interface ClusterTasksParts {
   readonly isDivided?: (task: Pick<StoredTask, "dbrps">) => boolean;
   readonly clock: Clock;
   readonly log: Log;
+  readonly resolvedOf?: (task: string) => string | undefined;
 }
 
 /** A running task as the member that runs it sees it. */
@@ -107,6 +108,10 @@ export class ClusterTasks implements LocalTasks {
 
   runsOf(tasks: readonly string[]): string {
     return this.#runs.answer(tasks);
+  }
+
+  resolvedOf(task: string): string | undefined {
+    return this.#parts.resolvedOf?.(task);
   }
 
   /** The named tasks on each member, this one first; with no names, those that belong to one member alone. */

@@ -1,6 +1,6 @@
 /**
- * Ends the alerts of rules that are gone, as Prometheus does: of deleted tasks that asked in PromQL. Of other tasks only the
- * alerts end that handlers of the script have sent: these go with the task.
+ * Resolves the alerts that a deleted PromQL task left in named topics, once the deletion has lasted
+ * for `DELETION_WAIT_MS`. `deleted-tasks.ts` does the same for the handlers in any script.
  *
  * A rule that moves to another file or group is a new task with the same alerts, which go on there. So an alert stays open while
  * another rule has it, or may have it but was not answered yet. That a rule is to go is on disk before its task is deleted: a
@@ -9,7 +9,6 @@
 
 import { Type } from "@sinclair/typebox";
 import { OK } from "#alert/level.ts";
-import type { Topics } from "#alert/ports.ts";
 import type { RuleReport } from "#engine/prometheus/rule-report.ts";
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -19,18 +18,15 @@ import type { Log } from "#lib/log.ts";
 import { put, remove, type Store } from "#storage/store.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
 import {
+  DELETION_START_MS,
+  DELETION_WAIT_MS,
   GONE_LOOK_MS,
-  GONE_MEET_MS,
-  GONE_NAMED_MAX,
-  GONE_POLL_MS,
-  GONE_TELL_MAX_MS,
   GONE_TURN_MS,
   GONE_WAIT_MAX_MS,
 } from "../limits.ts";
 import type { Language } from "../ports.ts";
 import type { TaskService } from "../task-service.ts";
 import { exactJsonKind, type StoredTask } from "../task-store.ts";
-import { deleteOwnTopics } from "./inline-topics.ts";
 import type { OpenAlert, OpenAlerts } from "./open-alerts.ts";
 import { asksPrometheus, type RuleReportsParts, ruleReportOf } from "./rule-reports.ts";
 
@@ -42,10 +38,7 @@ export interface GoneRulesParts extends RuleReportsParts {
   readonly store: Store;
   readonly tasks: Pick<TaskService, "get" | "slices">;
   readonly shared: Pick<SharedTasks, "task" | "runners">;
-  readonly alerts: Pick<OpenAlerts, "of" | "own" | "end" | "endOwn" | "isTelling">;
-  readonly topics: Pick<Topics, "list" | "delete">;
-  /** Opens the handlers of a script whose task does not run, until the answer is called. */
-  readonly openHandlers: (task: StoredTask) => () => void;
+  readonly alerts: Pick<OpenAlerts, "of" | "end">;
   readonly language: Pick<Language, "evaluate" | "parseVars">;
   readonly clock: Clock;
   readonly log: Log;
@@ -65,7 +58,7 @@ export class GoneRules {
 
   /** Goes on with what an earlier start left. */
   open(): void {
-    if (this.#parts.store.table(goneRuleKind).count() > 0) this.#plan(GONE_LOOK_MS);
+    if (this.#parts.store.table(goneRuleKind).count() > 0) this.#plan(DELETION_START_MS);
   }
 
   async close(): Promise<void> {
@@ -79,56 +72,9 @@ export class GoneRules {
     if (!asksPrometheus(task)) return;
     const { clock, store } = this.#parts;
     const gone = { at: clock.now().ms, isShared: task.cluster !== undefined };
+    const isFirst = store.table(goneRuleKind).count() === 0;
     await store.commit([put(goneRuleKind, task.id, gone)]);
-  }
-
-  /**
-   * Called when the task is deleted and about to stop: its own handlers can still send the ends of its alerts, on all members
-   * that run it. True for rules: their own topics are deleted later, when all members have notified.
-   */
-  async stops(task: StoredTask): Promise<boolean> {
-    const isRule = asksPrometheus(task);
-    const { alerts, shared } = this.#parts;
-    if (alerts.own(task.id).length === 0) return isRule;
-    // Another member has it as a task of its own, and goes on.
-    const isElsewhere =
-      task.cluster === undefined && (await shared.runners.owners(task.id)).length > 0;
-    if (!isElsewhere) await this.#endOwn(task, isRule);
-    return isRule;
-  }
-
-  async #endOwn(task: StoredTask, isRule: boolean): Promise<void> {
-    const { alerts, clock, log, openHandlers, shared } = this.#parts;
-    const others = isRule ? this.#rulesLike(alerts.own(task.id)) : [];
-    const isOver = (alert: OpenAlert): boolean => !others.some(({ rule }) => isLike(rule, alert));
-    const close = openHandlers(task);
-    // Members that open them at one time have to know of each other, so that only one of them sends.
-    const hasOthers = task.cluster !== undefined && shared.runners.present().others.length > 0;
-    if (task.status === "disabled" && hasOthers) {
-      await new Promise<void>((resolve) => void clock.after(GONE_MEET_MS, resolve));
-    }
-    const end = clock.monoMs() + GONE_TELL_MAX_MS;
-    const ended = new Set<string>();
-    for (;;) {
-      // Until it stops, the task may raise them again.
-      const own = alerts.own(task.id).filter(isOver);
-      for (const { state } of own) ended.add(state.id);
-      alerts.endOwn(own, isRule ? WHY : `The task ${task.id} was deleted.`);
-      if (!alerts.isTelling(task.id) || clock.monoMs() >= end) break;
-      await new Promise<void>((resolve) => void clock.after(GONE_POLL_MS, resolve));
-    }
-    if (alerts.isTelling(task.id)) {
-      const events = [...ended].slice(0, GONE_NAMED_MAX);
-      const what =
-        "a receiver may show alerts of a deleted task for ever: it did not accept their end";
-      log.warn(what, { task: task.id, events, count: ended.size });
-    }
-    close();
-  }
-
-  /** It is gone. Resolves when its alerts are over that can end at once: handlers may be deleted next. */
-  async left(id: string): Promise<void> {
-    if (this.isExpected(id)) await this.#lookSoon();
+    if (isFirst) this.#plan(GONE_LOOK_MS);
   }
 
   /** Will the alerts of this task end by themselves? */
@@ -158,7 +104,7 @@ export class GoneRules {
   }
 
   async #look(): Promise<void> {
-    const { alerts, log, store, topics } = this.#parts;
+    const { alerts, log, store } = this.#parts;
     const { ages, nextMs } = await this.#goneFor();
     const open = ages.size === 0 ? [] : await alerts.of(new Set(ages.keys()));
     const others = await Promise.all(
@@ -175,14 +121,11 @@ export class GoneRules {
       log.info("alerts of deleted rules ended", { count: over.length });
     }
     const isOpen = new Set(open.map(({ state }) => state.task));
-    // Events that were on their way when the task was deleted have arrived by the next look.
-    const done = [...ages].filter(([id, ageMs]) => !isOpen.has(id) && ageMs >= GONE_LOOK_MS);
-    for (const [task] of done) await deleteOwnTopics(topics, { engine: "main", task });
-    await this.#forget(done.map(([id]) => id));
+    await this.#forget([...ages.keys()].filter((id) => !isOpen.has(id)));
     if (store.table(goneRuleKind).count() > 0) this.#plan(nextMs);
   }
 
-  /** Rules whose alerts this member is to end now, how long they have been gone, ms, and when to look again. */
+  /** Rules whose alerts this member is to end now, how long they have been due, ms, and when to look again. */
   async #goneFor(): Promise<{
     readonly ages: ReadonlyMap<string, number>;
     readonly nextMs: number;
@@ -198,7 +141,7 @@ export class GoneRules {
     const looks: Promise<void>[] = [];
     for (const [id, { at, isShared }] of store.table(goneRuleKind).entries()) {
       // The clock may have been set back.
-      const ageMs = Math.abs(clock.now().ms - at);
+      const ageMs = Math.abs(clock.now().ms - at) - DELETION_WAIT_MS;
       const waitMs = (isShared ? 0 : this.#turnMs()) - ageMs;
       if (waitMs <= 0) looks.push(look(id, ageMs));
       else nextMs = Math.min(nextMs, waitMs);

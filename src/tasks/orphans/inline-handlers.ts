@@ -1,35 +1,46 @@
-/** The handlers of a script while its task does not run: they still have to send the ends of its alerts. */
+/** The alert nodes of a stored script and their handlers, for a task that may not be running. */
 
 import type { AlertService } from "#delivery/alert-service.ts";
-import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
+import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
+import type { PropertyCall } from "#tick/environment.ts";
 import type { Language } from "../ports.ts";
 import type { StoredTask } from "../task-store.ts";
 
-export interface OwnHandlersParts {
-  readonly alerts: Pick<AlertService, "closeInline" | "globals" | "handlers" | "openInline">;
+export interface InlineHandlersDeps {
+  readonly alerts: Pick<AlertService, "globals">;
   readonly language: Pick<Language, "evaluate" | "parseVars">;
 }
 
-/** Opens those that can be opened. The answer lets them go. */
-export function openOwnHandlers(
-  { id, script, vars }: StoredTask,
-  { alerts, language }: OwnHandlersParts,
-): () => void {
-  const topics: string[] = [];
+export interface InlineNode {
+  readonly options: AlertOptions;
+  /** One string for each handler, including global ones. Equal strings mean one receiver. */
+  readonly receivers: readonly string[];
+}
+
+/** By inline topic. `undefined` for a script that this version rejects. */
+export function inlineNodesOf(
+  { id, script, vars }: Pick<StoredTask, "id" | "script" | "vars">,
+  { alerts, language }: InlineHandlersDeps,
+): ReadonlyMap<string, InlineNode> | undefined {
   try {
-    const { nodes } = language.evaluate(script, language.parseVars(vars));
-    for (const node of nodes) {
+    const found = new Map<string, InlineNode>();
+    for (const node of language.evaluate(script, language.parseVars(vars)).nodes) {
       if (node.type.method !== "alert") continue;
-      const { handlers, topic } = readAlertOptions(node);
-      if (handlers.length === 0 && alerts.globals(handlers).kinds.length === 0) continue;
-      const own = `main:${id}:${node.name}`;
-      alerts.handlers.leniently(() => alerts.openInline(own, handlers, topic));
-      topics.push(own);
+      const options = readAlertOptions(node);
+      const { handlers } = options;
+      const receivers = [...handlers.map(describe), ...alerts.globals(handlers).kinds];
+      found.set(`main:${id}:${node.name}`, { options, receivers });
     }
+    return found;
   } catch {
-    // A script that this version refuses has no handlers either.
+    return undefined;
   }
-  return () => {
-    for (const topic of topics) alerts.closeInline(topic);
-  };
+}
+
+function describe(call: PropertyCall): string {
+  if (call.args.length + call.calls.length === 0) return call.name;
+  return JSON.stringify(call, (key, value: unknown) => {
+    if (key === "position" || key === "written") return undefined;
+    return typeof value === "bigint" ? String(value) : value;
+  });
 }

@@ -3,7 +3,7 @@
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { INFO } from "#alert/level.ts";
 import type { TopicReads, Topics } from "#alert/ports.ts";
-import { recoveryOf, sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
+import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import { isOwnTopic } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { ownTopics } from "./inline-topics.ts";
@@ -19,8 +19,8 @@ export interface OpenAlertsParts {
   readonly reads: Pick<TopicReads, "list" | "events">;
   /** … and what this member knows: owners of an earlier release do not say who raised an event. */
   readonly local: Pick<Topics, "list" | "events" | "event">;
-  /** The number of a topic's events for which handlers still have to send notifications. */
-  readonly pending: (topic: string) => number;
+  /** True while `DeletedTasks` has the recoveries for the handlers of this task. */
+  readonly isDeleted: (task: string) => boolean;
   /** See `AlertService`. */
   readonly settled: () => Promise<void>;
   readonly publish: (event: AlertEvent, scope: "cluster" | "local") => void;
@@ -75,30 +75,16 @@ export class OpenAlerts {
 
   /** The same alert in topics of the task's own handlers. */
   #inNodes({ topic, state: { id, task = "" } }: OpenAlert): readonly OpenAlert[] {
-    if (task === "" || isOwnTopic(topic)) return [];
-    return this.own(task).filter(({ state }) => state.id === id && state.shownIn === topic);
+    if (task === "" || isOwnTopic(topic) || this.#parts.isDeleted(task)) return [];
+    return this.#own(task).filter(({ state }) => state.id === id && state.shownIn === topic);
   }
 
   /** Those in the topics of a task's own handlers, as this member knows them. */
-  own(task: string): readonly OpenAlert[] {
+  #own(task: string): readonly OpenAlert[] {
     const { local } = this.#parts;
     return ownTopics(local, { engine: "main", task }).flatMap((topic) =>
       (local.events(topic, INFO) ?? []).map((state) => ({ topic, state })),
     );
-  }
-
-  /** Do the task's own handlers still have events to send? */
-  isTelling(task: string): boolean {
-    const { local, pending } = this.#parts;
-    return ownTopics(local, { engine: "main", task }).some((topic) => pending(topic) > 0);
-  }
-
-  /** The same by every member that runs the task, in the topics of its own handlers. */
-  endOwn(alerts: readonly OpenAlert[], why: string): void {
-    const { clock, publish } = this.#parts;
-    for (const { topic, state } of alerts) {
-      publish(sharedRecoveryOf(topic, state, { at: clock.now(), why }), "local");
-    }
   }
 }
 

@@ -82,7 +82,12 @@ export class StuckAlerts {
     const silent = this.#parts.received.silentSender(alert);
     if (silent !== undefined) return `${silent} sends no alerts any more`;
     const reason = this.#reason(alert);
-    if (reason === undefined) return "";
+    const willEnd = reason?.kind === "gone" && this.#parts.gone.isExpected(task);
+    return reason === undefined || willEnd ? "" : this.#confirmed(task, reason);
+  }
+
+  /** The text of the reason, once it is known that no other member continues the task. */
+  #confirmed(task: string, reason: Reason): string {
     const known = this.#elsewhere.get(task);
     if (known === undefined || this.#isOld(known)) void this.#ask(task);
     return this.#elsewhere.get(task)?.has === false ? reason.text : "";
@@ -92,7 +97,7 @@ export class StuckAlerts {
   whyLeft(alert: OpenAlert): string {
     const reason = this.#reason(alert);
     if (reason?.kind === "moved") return reason.text;
-    return reason?.kind === "gone" ? this.why(alert) : "";
+    return reason?.kind === "gone" ? this.#confirmed(alert.state.task ?? "", reason) : "";
   }
 
   /** Asks other members what `why` has to know of these alerts. */
@@ -138,11 +143,11 @@ export class StuckAlerts {
 
   /** As far as this member knows. */
   #reason({ topic, state }: OpenAlert): Reason | undefined {
-    const { gone, tasks } = this.#parts;
+    const { tasks } = this.#parts;
     const { task: id = "" } = state;
     // The program itself raises and ends alerts about alerting.
     const isTrouble = topic === TROUBLE_TOPIC && id === TROUBLE_TOPIC;
-    if (id === "" || isTrouble || isOwnTopic(topic) || gone.isExpected(id)) return undefined;
+    if (id === "" || isTrouble || isOwnTopic(topic)) return undefined;
     const task = tasks.get(id);
     if (task === undefined) return { kind: "gone", text: `task ${id} is gone` };
     if (!this.#sendsTo(task, topic)) {

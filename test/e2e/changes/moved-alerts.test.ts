@@ -1,6 +1,7 @@
 /** Operators move and delete tasks and handlers while alerts are open: whoever was notified is notified of the end, too. */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { backdateDeletions, deletionsResolved } from "#test/support/deletions.ts";
 import { ChangesLab, scriptFor, taskFor, write } from "./changes-lab.ts";
 
 const lab = new ChangesLab();
@@ -68,32 +69,56 @@ test("a task that moves between two topics of one receiver, which hears last tha
   }
 });
 
-test.each([
-  ["deleted", [["DELETE", {}]]],
-  [
-    "disabled and deleted",
-    [
+test("a script's own handler gets no recovery while its task is deleted and defined again", async () => {
+  for (const cluster of lab.clusters) {
+    const path = `/${cluster.members.length}/again`;
+    const files = { "tasks/again.tick": scriptFor("again", `.post('${lab.addressOf(path)}')`) };
+    await lab.apply(cluster, files);
+    await write(cluster, "again", 3);
+    await lab.heard(path, ["again CRITICAL"]);
+    await lab.apply(cluster, {});
+    await lab.apply(cluster, files);
+    await write(cluster, "again", 3);
+    await write(cluster, "again", 0);
+    await lab.heard(path, ["again CRITICAL", "again OK"]);
+    expect(lab.details.get(path)).not.toContain("was deleted");
+  }
+});
+
+test("it gets one recovery when its task stays deleted or renamed", async () => {
+  const steps = {
+    deleted: [["DELETE", {}]],
+    disabled: [
       ["PATCH", { status: "disabled" }],
       ["DELETE", {}],
     ],
-  ],
-  ["renamed", [["PATCH", { id: "other" }]]],
-] as const)(
-  "a script's own handler tells the end of an alert whose task is %s",
-  async (_, steps) => {
-    for (const cluster of lab.clusters) {
-      const name = `own-${steps.length}-${steps[0][0]}`;
-      const path = `/${cluster.members.length}/${name}`;
-      const to = `.post('${lab.addressOf(path)}')`;
-      await lab.apply(cluster, { [`tasks/${name}.tick`]: scriptFor(name, to) });
+    renamed: [["PATCH", { id: "other" }]],
+  } as const;
+  const names = Object.keys(steps).map((name) => `own-${name}`);
+  const check = async (cluster: (typeof lab.clusters)[number]): Promise<void> => {
+    const pathOf = (name: string): string => `/${cluster.members.length}/${name}`;
+    const scriptOf = (name: string): string =>
+      scriptFor(name, `.post('${lab.addressOf(pathOf(name))}')`);
+    await lab.apply(
+      cluster,
+      Object.fromEntries(names.map((name) => [`tasks/${name}.tick`, scriptOf(name)])),
+    );
+    for (const [how, requests] of Object.entries(steps)) {
+      const name = `own-${how}`;
       await write(cluster, name, 3);
-      await lab.heard(path, [`${name} CRITICAL`]);
-      for (const [method, body] of steps) {
+      await lab.heard(pathOf(name), [`${name} CRITICAL`]);
+      for (const [method, body] of requests) {
         const url = `${cluster.at(0).process.url}/kapacitor/v1/tasks/${name}`;
         const asked = method === "DELETE" ? { method } : { method, body: JSON.stringify(body) };
         expect((await fetch(url, asked)).ok).toBe(true);
       }
-      await lab.heard(path, [`${name} CRITICAL`, `${name} OK`]);
     }
-  },
-);
+    const processes = cluster.members.map(({ process }) => process);
+    await Promise.all(processes.map((process) => process.kill()));
+    for (const { directory } of processes) backdateDeletions(directory);
+    await Promise.all(processes.map((process) => process.start()));
+    await deletionsResolved(processes, names.length);
+    for (const name of names) await lab.heard(pathOf(name), [`${name} CRITICAL`, `${name} OK`]);
+  };
+  await Promise.all(lab.clusters.map(check));
+});

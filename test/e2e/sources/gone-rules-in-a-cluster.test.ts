@@ -1,6 +1,7 @@
 /** A rule is deleted on a member of a cluster: each handler that sent its alert sends the end once, also those of the script. */
 
 import { afterEach, expect, test } from "bun:test";
+import { backdateDeletions, deletionsResolved } from "#test/support/deletions.ts";
 import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 import { sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
@@ -36,8 +37,16 @@ test("a member deletes rules with open alerts", async () => {
   await until("the alerts", () => received.length >= 6);
   await allTold();
   mustRun("kapacitor", "-url", process.url, "delete", "tasks", "named", "own");
+  await Promise.all(cluster.members.map((member) => member.process.kill()));
+  expect(received).toHaveLength(6);
+  for (const member of cluster.members) backdateDeletions(member.process.directory);
+  await Promise.all(cluster.members.map((member) => member.process.start()));
   await until("the recoveries", () => received.length >= 12);
-  await allTold();
+  await cluster.allTold("down");
+  await deletionsResolved(
+    cluster.members.map((member) => member.process),
+    1,
+  );
   const levels = received.map(({ id, level }) => `${id} ${level}`).toSorted();
   expect(
     levels,

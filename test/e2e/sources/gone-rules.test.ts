@@ -46,13 +46,14 @@ test("who was notified of an alert hears that it is over when its rule is gone, 
   const site = await siteOf(fileOf(rule("Stays"), rule("Goes")));
   await until("both alerts", () => told(site).length === 2);
   await changed(site, { "rules/test.yml": fileOf(rule("Stays")) });
+  expect(told(site)).toHaveLength(2);
+  await site.outwaitDeletions();
   await until("the recovery", () => told(site).length === 3);
   expect(site.events().at(-1)).toMatchObject({
     level: "OK",
     message: "OK: Goes of node",
     data: { series: [{ name: "up", tags: { alertname: "Goes", job: "node", team: "infra" } }] },
   });
-  await site.daemon.restart();
   // The other rule's alert was left alone, over the restart, too. Its handler goes with it.
   site.change({ "rules/test.yml": undefined, "handlers/all.yaml": undefined });
   await until("the other recovery", () => told(site).length === 4);

@@ -3,12 +3,15 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { backdateDeletions } from "#test/support/deletions.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 export interface RuleSite {
   readonly daemon: LoneDaemon;
   /** Writes a file of the load directory, or removes it, and lets the daemon read them. */
   change(files: Readonly<Record<string, string | undefined>>): void;
+  /** Restarts the daemon as if the deletions so far were ten minutes old. */
+  outwaitDeletions(): Promise<void>;
   /** The events of the handler of all rules, in order. */
   events(): readonly ToldEvent[];
 }
@@ -64,5 +67,10 @@ export async function ruleSite({ url, rules, undo }: RuleSiteOptions): Promise<R
     write(changed);
     daemon.hangUp();
   };
-  return { daemon, change, events };
+  const outwaitDeletions = async (): Promise<void> => {
+    const start = await daemon.stop();
+    backdateDeletions(directory);
+    await start();
+  };
+  return { daemon, change, events, outwaitDeletions };
 }

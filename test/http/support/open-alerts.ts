@@ -25,7 +25,7 @@ export function openAlertsOf(
       local: topics,
       publish,
       settled: async () => {},
-      pending: () => 0,
+      isDeleted: () => false,
     }),
     stuck: new StuckAlerts({
       tasks,

@@ -5,9 +5,9 @@ import { CRITICAL } from "#alert/level.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { type ActiveAlert, alertRow, evaluationRow } from "#engine/prometheus/rule-report.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { logTo } from "#lib/log.ts";
+import { silentLog } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";
-import { GONE_LOOK_MS, GONE_TELL_MAX_MS, GONE_TURN_MS, GONE_WAIT_MAX_MS } from "#tasks/limits.ts";
+import { DELETION_WAIT_MS, GONE_LOOK_MS, GONE_TURN_MS, GONE_WAIT_MAX_MS } from "#tasks/limits.ts";
 import { GoneRules, type GoneRulesParts } from "#tasks/orphans/deleted-rules.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import { ruleTasksOf } from "#tasks/prometheus-rules/rule-tasks.ts";
@@ -37,13 +37,6 @@ class Site {
   readonly owners: { readonly id: string; readonly address: string }[] = [];
   open: OpenAlert[] = [];
   ended: string[] = [];
-  /** Open alerts in a topic of the task's own. */
-  own: OpenAlert[] = [];
-  /** IDs of those alerts that were ended. */
-  told: string[] = [];
-  /** True while a receiver has not accepted the end of an alert. */
-  isTelling = false;
-  readonly logged: unknown[] = [];
   rules: GoneRules;
 
   constructor(others: readonly string[] = []) {
@@ -59,23 +52,15 @@ class Site {
     const parts = {
       store: this.store,
       clock: this.clock,
-      log: logTo(({ fields }) => this.logged.push(fields)),
+      log: silentLog,
       language,
       tasks: { get: (id: string) => this.tasks.get(id), slices: () => [[...this.tasks.values()]] },
       shared: { task: () => undefined, runners },
-      topics: { list: () => [] },
-      openHandlers: () => () => {},
       engine: { endpoint: (id: string) => ({ series: this.reports.get(id) ?? null }) },
       clusterTasks: { endpointOf: async () => undefined },
       alerts: {
         of: async (ids: ReadonlySet<string>) =>
           this.open.filter(({ state }) => ids.has(state.task ?? "")),
-        own: () => this.own,
-        endOwn: (alerts: readonly OpenAlert[]) => {
-          this.told.push(...alerts.map(({ state }) => state.id));
-          this.own = this.own.filter((alert) => !alerts.includes(alert));
-        },
-        isTelling: () => this.isTelling,
         end: (alerts: readonly OpenAlert[]) => {
           this.ended.push(...alerts.map(({ state }) => state.id));
           this.open = this.open.filter((alert) => !alerts.includes(alert));
@@ -88,12 +73,12 @@ class Site {
   }
 
   /** Deletes a rule with an open alert. */
-  async drop(task: StoredTask): Promise<void> {
+  async drop(task: StoredTask, waitMs = DELETION_WAIT_MS): Promise<void> {
     const event = { id: "Down node", message: "", details: "", duration: 0, level: CRITICAL };
     const state = { ...event, time: TIME, tags: TAGS, task: task.id };
     this.open.push({ topic: "prometheus", state });
     await this.rules.expect(task);
-    await this.rules.left(task.id);
+    await this.pass(waitMs);
   }
 
   async pass(ms: number): Promise<void> {
@@ -111,13 +96,13 @@ class Site {
   }
 }
 
-test("an alert ends at once, and what was on its way a little later", async () => {
+test("an alert ends when the deletion of its rule has lasted", async () => {
   const site = new Site();
   const task = taskOf("a");
-  await site.drop(task);
+  await site.drop(task, DELETION_WAIT_MS - 1);
+  expect(site.ended).toEqual([]);
+  await site.pass(1);
   expect(site.ended).toEqual(["Down node"]);
-  await site.drop(task);
-  expect(site.ended).toHaveLength(2);
   await site.pass(GONE_LOOK_MS);
   expect(site.rules.isExpected(task.id)).toBe(false);
 });
@@ -180,24 +165,6 @@ test("a rule that is back, or that another member has, keeps its alerts", async 
   }
 });
 
-test("handlers of the script are told, unless another rule or member goes on", async () => {
-  const told = async (prepare: (site: Site) => void, task = taskOf("a"), isRule = true) => {
-    const site = new Site(["z"]);
-    prepare(site);
-    const event = { id: "Down node", message: "", details: "", duration: 0, level: CRITICAL };
-    const topic = `main:${task.id}:alert2`;
-    site.own = [{ topic, state: { ...event, time: TIME, tags: TAGS, task: task.id } }];
-    expect(await site.rules.stops(task)).toBe(isRule);
-    return site.told;
-  };
-  expect(await told(() => {})).toEqual(["Down node"]);
-  expect(await told(({ tasks }) => tasks.set("b", taskOf("b")))).toEqual([]);
-  expect(await told(({ owners }) => owners.push({ id: "z", address: "" }))).toEqual([]);
-  const stream: StoredTask = { ...taskOf("a"), type: "stream", script: "stream|from()" };
-  expect(await told(() => {}, stream, false)).toEqual(["Down node"]);
-  expect(await new Site().rules.stops(stream)).toBe(false);
-});
-
 test("members that delete the same rule at one time take turns", async () => {
   const site = new Site(["a", "z"]);
   await site.drop(taskOf("a"));
@@ -211,16 +178,4 @@ test("what is no rule keeps its alerts", async () => {
   await site.drop({ ...taskOf("a"), type: "stream", script: "stream|from()" });
   await site.pass(GONE_LOOK_MS);
   expect(site.ended).toEqual([]);
-});
-
-test("the log names the alerts whose end a receiver did not accept", async () => {
-  const site = new Site();
-  const task = { ...taskOf("a"), script: "stream|from()|alert().post('http://x')" };
-  const event = { id: "web1", message: "", details: "", duration: 0, level: CRITICAL };
-  site.own = [{ topic: "main:a:alert2", state: { ...event, time: TIME, task: "a" } }];
-  site.isTelling = true;
-  const stopped = site.rules.stops(task);
-  for (let i = 0; i < 100; i++) await site.pass(GONE_TELL_MAX_MS / 20);
-  await stopped;
-  expect(site.logged).toEqual([{ task: task.id, events: ["web1"], count: 1 }]);
 });

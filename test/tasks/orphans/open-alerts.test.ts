@@ -7,15 +7,16 @@ import { bench, event, FakeKind, quiet } from "../../alert/support.ts";
 
 const OWN = "main:cpu_alert:alert2";
 
-async function site(shownIn?: string) {
+async function site(shownIn?: string, recoverable = true) {
   const fake = new FakeKind();
   const { service, clock } = bench([fake.kind()]);
   const call = { name: "fake", args: [], calls: [], position: { line: 1, char: 1 } };
   service.openInline(OWN, [call], shownIn);
   const time = clock.now();
   const twin = shownIn === undefined ? {} : { shownIn };
-  service.publish(event({ topic: OWN, time, ...twin }), "local");
-  if (shownIn !== undefined) service.publish(event({ topic: shownIn, time }), "cluster");
+  service.publish(event({ topic: OWN, time, recoverable, ...twin }), "local");
+  if (shownIn !== undefined)
+    service.publish(event({ topic: shownIn, time, recoverable }), "cluster");
   await quiet();
   const base = { topics: service, clock } as unknown as Parameters<typeof openAlertsOf>[0];
   const { openAlerts } = openAlertsOf(base, (raised, scope) => service.publish(raised, scope));
@@ -39,4 +40,10 @@ test("an alert that a script puts into a topic ends there and at the script's ha
 test("one that is at the script's handlers alone ends, too", async () => {
   const { end } = await site();
   expect(await end(OWN)).toEqual([CRITICAL, OK]);
+});
+
+test("an alert with noRecoveries ends in its topics, and no handler gets a recovery", async () => {
+  const { service, end } = await site("cpu", false);
+  expect(await end("cpu")).toEqual([CRITICAL]);
+  expect(["cpu", OWN].map((topic) => service.event(topic, event().id)?.level)).toEqual([OK, OK]);
 });

@@ -53,6 +53,7 @@ export function encodeBeside(states: readonly EventState[]): {
   readonly incidents?: unknown;
   readonly toldTimes?: unknown;
   readonly raised?: unknown;
+  readonly noRecoveries?: unknown;
 } {
   const hasTags = states.some(({ tags }) => tags !== undefined);
   const hasTasks = states.some(({ task }) => task !== undefined);
@@ -73,6 +74,9 @@ export function encodeBeside(states: readonly EventState[]): {
       ? { toldTimes: states.map(({ toldTime: at }) => at && String(timeToNanos(at.ms, at.ns))) }
       : {}),
     ...(isAnyRaised ? { raised: states.map(encodeRaised) } : {}),
+    ...(states.some(({ noRecoveries }) => noRecoveries)
+      ? { noRecoveries: states.map(({ noRecoveries }) => noRecoveries ?? 0) }
+      : {}),
   };
 }
 
@@ -85,7 +89,8 @@ export function withBeside(
   const [tags, tasks, names] = [beside("tags"), beside("tasks"), beside("names")];
   const [shownIn, incidents] = [beside("shownIn"), beside("incidents")];
   const [toldTimes, raised] = [beside("toldTimes"), beside("raised")];
-  const isPlain = [tags, tasks, names, shownIn, incidents, toldTimes, raised].every(
+  const noRecoveries = beside("noRecoveries");
+  const isPlain = [tags, tasks, names, shownIn, incidents, toldTimes, raised, noRecoveries].every(
     (values) => values === undefined,
   );
   if (isPlain) return states;
@@ -98,6 +103,7 @@ export function withBeside(
     ...incidentOf(incidents?.[i]),
     ...toldTimeIn(toldTimes?.[i]),
     ...readRaised(raised?.[i]),
+    ...(noRecoveries?.[i] === true ? { noRecoveries: true } : {}),
   }));
 }
 

@@ -1,0 +1,333 @@
+/**
+ * Sends the handlers in a deleted task's script the recoveries of its firing alerts, once the
+ * deletion has lasted for `DELETION_WAIT_MS`.
+ *
+ * Until then the script is on disk and the inline topics keep their state, so a task that is
+ * defined again continues its alerts. In a cluster, every member that ran the task keeps its own
+ * record. They take turns, and each asks the others what they have resolved already.
+ */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { Value } from "@sinclair/typebox/value";
+import { INFO, OK } from "#alert/level.ts";
+import type { Topics } from "#alert/ports.ts";
+import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
+import type { AlertService } from "#delivery/alert-service.ts";
+import { mayBeCalled } from "#engine/alert-node/alert-texts.ts";
+import type { EngineHost } from "#engine/ports.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { parseJson } from "#lib/formats/json.ts";
+import type { Log } from "#lib/log.ts";
+import { put, remove, type Store, type Write } from "#storage/store.ts";
+import type { SharedTasks } from "../cluster/shared-tasks.ts";
+import {
+  DELETION_KEPT_MS,
+  DELETION_START_MS,
+  DELETION_TURN_MS,
+  DELETION_WAIT_MS,
+  GONE_LOOK_MS,
+  GONE_MEET_MS,
+  GONE_NAMED_MAX,
+  GONE_POLL_MS,
+  GONE_TELL_MAX_MS,
+} from "../limits.ts";
+import type { TaskService } from "../task-service.ts";
+import { exactJsonKind, type StoredTask } from "../task-store.ts";
+import { type InlineHandlersDeps, type InlineNode, inlineNodesOf } from "./inline-handlers.ts";
+import { ownTopics } from "./inline-topics.ts";
+import type { OpenAlert } from "./open-alerts.ts";
+
+/** The data time of each alert's last event, ms, by inline topic and alert ID. */
+const Resolved = Type.Record(Type.String(), Type.Number());
+type Resolved = Static<typeof Resolved>;
+
+const Deletion = Type.Object({
+  /** Wall clock, ms. */
+  at: Type.Number(),
+  script: Type.String(),
+  vars: Type.Record(Type.String(), Type.Unknown()),
+  /** Present once the recoveries are sent. The script is empty from then on. */
+  resolved: Type.Optional(Resolved),
+});
+type Deletion = Static<typeof Deletion>;
+
+/** By task ID. */
+export const deletedTaskKind = exactJsonKind("deleted_tasks", Deletion);
+
+export interface DeletedTasksDeps extends InlineHandlersDeps {
+  readonly store: Store;
+  readonly tasks: Pick<TaskService, "get">;
+  readonly engine: Pick<EngineHost, "isRunning">;
+  readonly runners: Pick<SharedTasks["runners"], "ask" | "owners" | "present">;
+  readonly alerts: Pick<
+    AlertService,
+    "closeInline" | "globals" | "handlers" | "openInline" | "publish"
+  >;
+  readonly topics: Pick<Topics, "list" | "event" | "events" | "delete">;
+  /** The number of a topic's notifications that are not sent yet. */
+  readonly pending: (topic: string) => number;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** The work on one record. It stops when it is no longer the task's entry in `#jobs`. */
+interface Job {
+  readonly id: string;
+  readonly deletion: Deletion;
+  cancel: Cancel;
+  /** Inline topics whose handlers this job has opened. */
+  readonly opened: Set<string>;
+  resolved: Resolved | undefined;
+}
+
+export class DeletedTasks {
+  readonly #deps: DeletedTasksDeps;
+  readonly #jobs = new Map<string, Job>();
+  /** Evaluated scripts of existing tasks. A change of a task's row makes the entry outdated. */
+  readonly #nodes = new Map<string, { modified: string; nodes: Nodes | undefined }>();
+
+  constructor(deps: DeletedTasksDeps) {
+    this.#deps = deps;
+  }
+
+  /** Resumes the deletions of earlier starts. */
+  open(): void {
+    for (const [id, deletion] of this.#deps.store.table(deletedTaskKind).entries()) {
+      if (!this.#jobs.has(id)) this.#schedule(id, deletion);
+    }
+  }
+
+  close(): void {
+    for (const id of [...this.#jobs.keys()]) this.#cancel(id);
+  }
+
+  /** To be committed together with the deletion, so that a crash loses no recovery. */
+  record(task: StoredTask): readonly Write[] {
+    const isNeeded = this.#topicsOf(task.id).some((topic) => this.#isUnfinished(topic));
+    return isNeeded ? [put(deletedTaskKind, task.id, this.#deletionOf(task))] : [];
+  }
+
+  /** Called when a deleted task has stopped. Deletes the inline topics that need no recovery. */
+  async retire(task: StoredTask): Promise<void> {
+    const { runners, store, topics } = this.#deps;
+    const { id } = task;
+    this.#cancel(id);
+    const unfinished = this.#topicsOf(id).filter((topic) => this.#isUnfinished(topic));
+    const nodes = unfinished.length === 0 ? undefined : inlineNodesOf(task, this.#deps);
+    let kept = unfinished.filter((topic) => nodes?.get(topic)?.options.noRecoveries === false);
+    // Another member that has its own task of this ID continues the alerts.
+    if (kept.length > 0 && task.cluster === undefined && (await runners.owners(id)).length > 0) {
+      kept = [];
+    }
+    if (kept.length > 0) {
+      const deletion = this.#deletionOf(task);
+      await store.commit([put(deletedTaskKind, id, deletion)]);
+      this.#schedule(id, deletion);
+    }
+    for (const topic of this.#topicsOf(id)) if (!kept.includes(topic)) await topics.delete(topic);
+    if (kept.length === 0 && store.table(deletedTaskKind).has(id)) {
+      await store.commit([remove(deletedTaskKind, id)]);
+    }
+  }
+
+  /** For other members: the alerts that this member has resolved, as JSON. */
+  resolvedOf(id: string): string | undefined {
+    const resolved = this.#jobs.get(id)?.resolved;
+    return resolved && JSON.stringify(resolved);
+  }
+
+  #deletionOf({ script, vars }: StoredTask): Deletion {
+    return { at: this.#deps.clock.now().ms, script, vars };
+  }
+
+  #topicsOf(task: string): readonly string[] {
+    return ownTopics(this.#deps.topics, { engine: "main", task });
+  }
+
+  #isUnfinished(topic: string): boolean {
+    const { pending, topics } = this.#deps;
+    return (topics.events(topic, INFO)?.length ?? 0) > 0 || pending(topic) > 0;
+  }
+
+  #schedule(id: string, deletion: Deletion, atLeastMs = DELETION_START_MS): void {
+    const { clock, log } = this.#deps;
+    const { at, resolved } = deletion;
+    const waitMs = resolved === undefined ? DELETION_WAIT_MS : DELETION_KEPT_MS;
+    // A clock that was set back does not prolong the wait.
+    const leftMs = Math.min(waitMs, at + waitMs - clock.now().ms);
+    this.#cancel(id);
+    const job: Job = { id, deletion, resolved, opened: new Set(), cancel: () => {} };
+    job.cancel = clock.after(Math.max(atLeastMs, leftMs), () => {
+      const work = resolved === undefined ? this.#resolve(job) : this.#finish(job, undefined);
+      work.catch((error: unknown) => {
+        log.error("alerts of a deleted task not resolved", { task: id, err: errorMessage(error) });
+        if (this.#isCurrent(job)) this.#schedule(id, deletion, GONE_LOOK_MS);
+      });
+    });
+    this.#jobs.set(id, job);
+  }
+
+  #cancel(id: string): void {
+    const job = this.#jobs.get(id);
+    if (job === undefined) return;
+    this.#jobs.delete(id);
+    job.cancel();
+    this.#closeHandlers(job);
+  }
+
+  #isCurrent(job: Job): boolean {
+    return this.#jobs.get(job.id) === job;
+  }
+
+  /** Never resolves when the job is cancelled meanwhile, which ends its work. */
+  #pause(job: Job, ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#isCurrent(job)) job.cancel = this.#deps.clock.after(ms, resolve);
+    });
+  }
+
+  async #resolve(job: Job): Promise<void> {
+    const { alerts, clock, log, runners, tasks } = this.#deps;
+    const { id } = job;
+    const isElsewhere = tasks.get(id) === undefined && (await runners.owners(id)).length > 0;
+    if (!this.#isCurrent(job)) return;
+    if (isElsewhere) return this.#finish(job, undefined);
+    const nodes = inlineNodesOf({ id, ...job.deletion }, this.#deps) ?? new Map();
+    this.#openHandlers(job, nodes);
+    const { self, others } = runners.present();
+    if (others.length > 0) {
+      const turn = others.filter((other) => other.id < self.id).length;
+      await this.#pause(job, GONE_MEET_MS + turn * DELETION_TURN_MS);
+    }
+    const byOthers = await this.#resolvedByOthers(id);
+    if (!this.#isCurrent(job)) return;
+    const abandoned = this.#abandoned(id, nodes);
+    const ending = { at: clock.now(), why: `The task ${id} was deleted.` };
+    for (const alert of abandoned) {
+      // A much older event belongs to an earlier deletion of this task.
+      const isKnown = (resolved: Resolved): boolean =>
+        alert.state.time.ms - (resolved[keyOf(alert)] ?? -Infinity) < DELETION_WAIT_MS;
+      if (byOthers.some(isKnown)) continue;
+      alerts.publish(sharedRecoveryOf(alert.topic, alert.state, ending), "local");
+    }
+    job.resolved = Object.fromEntries(abandoned.map((one) => [keyOf(one), one.state.time.ms]));
+    // This member may be the one that sends the recoveries of the others.
+    if (others.length > 0) await this.#pause(job, GONE_MEET_MS + others.length * DELETION_TURN_MS);
+    await this.#awaitDelivery(job, abandoned);
+    const count = abandoned.length;
+    if (count > 0) log.info("alerts of a deleted task resolved", { task: id, count });
+    await this.#finish(job, count > 0 ? job.resolved : undefined);
+  }
+
+  #openHandlers(job: Job, nodes: Nodes): void {
+    const { alerts } = this.#deps;
+    const current = this.#currentNodes(job.id);
+    for (const topic of this.#topicsOf(job.id)) {
+      const options = nodes.get(topic)?.options;
+      if (options === undefined || current === undefined || current.has(topic)) continue;
+      alerts.handlers.leniently(() => alerts.openInline(topic, options.handlers, options.topic));
+      job.opened.add(topic);
+    }
+  }
+
+  /** A task that was defined again meanwhile has replaced the handlers of its topics. */
+  #closeHandlers({ id, opened }: Job): void {
+    const { alerts, engine } = this.#deps;
+    const taken = opened.size > 0 && engine.isRunning(id) ? this.#currentNodes(id) : undefined;
+    for (const topic of opened) if (taken?.has(topic) !== true) alerts.closeInline(topic);
+    opened.clear();
+  }
+
+  async #resolvedByOthers(task: string): Promise<readonly Resolved[]> {
+    const { runners } = this.#deps;
+    const answers = await Promise.all(
+      runners
+        .present()
+        .others.map(({ id }) => runners.ask(id, { what: "resolved", task }).catch(() => undefined)),
+    );
+    return answers.flatMap((text) => {
+      const parsed = parseJson(text ?? "{}");
+      return parsed.ok && Value.Check(Resolved, parsed.value) ? [parsed.value] : [];
+    });
+  }
+
+  /** The firing alerts of a deleted script that no task continues. */
+  #abandoned(task: string, nodes: Nodes): readonly OpenAlert[] {
+    const { engine, topics } = this.#deps;
+    const current = this.#currentNodes(task);
+    if (current === undefined) return [];
+    const inline = topics.list("main:*", OK).map(({ id }) => id);
+    return this.#topicsOf(task).flatMap((topic) => {
+      const node = nodes.get(topic);
+      const successor = current.get(topic)?.options;
+      if (node === undefined || node.options.noRecoveries) return [];
+      if (successor !== undefined && !engine.isRunning(task)) return [];
+      return (topics.events(topic, INFO) ?? [])
+        .filter(({ id, name, tags }) => {
+          if (successor === undefined) return true;
+          return name && tags && !mayBeCalled(successor.templates, { id, task, name, tags });
+        })
+        .map((state) => ({ topic, state }))
+        .filter((alert) => !inline.some((other) => this.#continuesIn(other, alert, node)));
+    });
+  }
+
+  /** True when another alert node reports the same alert to one of the same receivers. */
+  #continuesIn(other: string, { topic, state }: OpenAlert, { receivers }: InlineNode): boolean {
+    const theirs = other === topic ? undefined : this.#deps.topics.event(other, state.id);
+    if (theirs === undefined || (theirs.level === OK && theirs.time.ms < state.time.ms))
+      return false;
+    const [, task = ""] = other.split(":");
+    const node = this.#currentNodes(task)?.get(other);
+    return node?.receivers.some((receiver) => receivers.includes(receiver)) === true;
+  }
+
+  /** Empty when there is no such task; `undefined` when its script cannot be evaluated. */
+  #currentNodes(id: string): Nodes | undefined {
+    const task = this.#deps.tasks.get(id);
+    if (task === undefined) return new Map();
+    let known = this.#nodes.get(id);
+    if (known?.modified !== task.modified) {
+      known = { modified: task.modified, nodes: inlineNodesOf(task, this.#deps) };
+      this.#nodes.set(id, known);
+    }
+    return known.nodes;
+  }
+
+  async #awaitDelivery(job: Job, alerts: readonly OpenAlert[]): Promise<void> {
+    const { clock, log, pending } = this.#deps;
+    const isSending = (): boolean => [...job.opened].some((topic) => pending(topic) > 0);
+    const deadline = clock.monoMs() + GONE_TELL_MAX_MS;
+    do await this.#pause(job, GONE_POLL_MS);
+    while (isSending() && clock.monoMs() < deadline);
+    if (!isSending()) return;
+    const events = alerts.slice(0, GONE_NAMED_MAX).map(({ state }) => state.id);
+    const what = "a receiver did not accept the recoveries of a deleted task";
+    log.warn(what, { task: job.id, events, count: alerts.length });
+  }
+
+  /** Deletes the topics that no task uses. Of the record, only `resolved` is kept. */
+  async #finish(job: Job, resolved: Resolved | undefined): Promise<void> {
+    const { clock, store, topics } = this.#deps;
+    const { id } = job;
+    this.#closeHandlers(job);
+    for (const topic of this.#topicsOf(id)) {
+      const isUnused = this.#currentNodes(id)?.has(topic) === false;
+      if (isUnused && this.#isCurrent(job)) await topics.delete(topic);
+    }
+    this.#nodes.clear();
+    if (!this.#isCurrent(job)) return;
+    const done = resolved && { at: clock.now().ms, script: "", vars: {}, resolved };
+    await store.commit([done ? put(deletedTaskKind, id, done) : remove(deletedTaskKind, id)]);
+    if (!this.#isCurrent(job)) return;
+    if (done) this.#schedule(id, done);
+    else this.#cancel(id);
+  }
+}
+
+type Nodes = ReadonlyMap<string, InlineNode>;
+
+function keyOf({ topic, state }: OpenAlert): string {
+  return JSON.stringify([topic, state.id]);
+}

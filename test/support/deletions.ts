@@ -1,0 +1,25 @@
+/** Lets the wait after the deletion of a task pass, in the database of a stopped daemon. */
+
+import { Database } from "bun:sqlite";
+import { DELETION_WAIT_MS } from "#tasks/limits.ts";
+import { type Member, until } from "../../scripts/lab/lab.ts";
+
+export function backdateDeletions(directory: string): void {
+  const [path] = new Bun.Glob("**/kapacitor.db").scanSync({ cwd: directory, absolute: true });
+  const database = new Database(path, { readwrite: true, create: false });
+  for (const table of ["deleted_tasks", "gone_rules"]) {
+    database.run(`UPDATE ${table} SET value = json_set(value, '$.at', (value ->> 'at') - ?)`, [
+      DELETION_WAIT_MS,
+    ]);
+  }
+  database.close();
+}
+
+/** Waits until each member that ran one of so many deleted tasks is done. A task runs on two. */
+export async function deletionsResolved(members: readonly Member[], tasks: number): Promise<void> {
+  await until("the members have resolved the alerts", () => {
+    const logs = members.map((member) => member.logTail(10_000)).join("");
+    const count = logs.split("alerts of a deleted task resolved").length - 1;
+    return count >= tasks * Math.min(2, members.length) || count;
+  });
+}
