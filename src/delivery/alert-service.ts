@@ -354,7 +354,7 @@ export class AlertService implements EventReceiver, TopicStates {
     const reason = `an active alert inhibits category ${JSON.stringify(category)}`;
     const at = this.#options.clock.now();
     this.#trace.step(event, { stage: "inhibit", handler: "", verdict: "stopped", reason, at });
-    if (event.shownIn === undefined) this.#options.history?.inhibited(event, reason);
+    this.#options.history?.inhibited(event, reason);
   }
 
   isBlank(topic: string): boolean {

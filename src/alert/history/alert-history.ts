@@ -171,10 +171,9 @@ class Found {
         const key = historyKey(entry.holder);
         this.#holders.set(key, [...(this.#holders.get(key) ?? []), { who, comment, atMs }]);
       } else if (entry !== undefined) {
-        const key = historyKey(entry.end);
-        const known = this.#ends.get(key);
-        if (known === undefined) this.#ends.set(key, [entry.end]);
-        else known.push(entry.end);
+        const { end } = entry;
+        this.#takeEnd(end);
+        if (end.inlineTopic !== undefined) this.#takeEnd({ ...end, topic: end.inlineTopic });
       }
     }
     return hasAny;
@@ -214,6 +213,13 @@ class Found {
     if (known === undefined || isEarlier(event, known)) this.#events.set(key, event);
   }
 
+  #takeEnd(end: EndOf): void {
+    const key = historyKey(end);
+    const known = this.#ends.get(key);
+    if (known === undefined) this.#ends.set(key, [end]);
+    else known.push(end);
+  }
+
   #endsOf(key: string): HistoryEvent["ends"] {
     const ends = this.#ends.get(key) ?? [];
     return ends
@@ -246,7 +252,8 @@ function matcherOf(
   const expression = compileEventMatch(match, clock);
   const [ofTopics, ofIds, ofLevels] = [new Set(topics), new Set(ids), new Set(levels)];
   return (event) =>
-    (ofTopics.size === 0 || ofTopics.has(event.topic)) &&
+    // An event that is in two topics is listed once, unless the query names the inline topic.
+    (ofTopics.size === 0 ? event.shownIn === undefined : ofTopics.has(event.topic)) &&
     (ofIds.size === 0 || ofIds.has(event.id)) &&
     (ofLevels.size === 0 || ofLevels.has(event.level)) &&
     (match === "" || isMatch(expression, event));

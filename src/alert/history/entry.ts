@@ -23,6 +23,8 @@ export interface HistoryEnd extends Omit<TraceStep, "at" | "by"> {
 
 export interface HistoryEvent
   extends Pick<AlertEvent, "topic" | "id" | "level" | "message" | "tags" | "name" | "taskName"> {
+  /** Set in an inline topic whose script also names this topic, which has the same event. */
+  readonly shownIn?: string;
   /** Puts events in order: data time, or a moment later where a late point made news. */
   readonly time: Time;
   /** The data time that notifications contain. */
@@ -62,7 +64,10 @@ interface OfEvent {
   readonly time: Time;
 }
 
-export interface EndOf extends HistoryEnd, OfEvent {}
+export interface EndOf extends HistoryEnd, OfEvent {
+  /** The inline topic of the handler, when `topic` is the one that its script names. */
+  readonly inlineTopic?: string;
+}
 export interface HolderOf extends HistoryHolder, OfEvent {}
 
 export type HistoryEntry =
@@ -103,12 +108,14 @@ export function encodeEntry(entry: HistoryEntry): string {
     name,
     taskName,
     event.fields,
+    ...(event.shownIn === undefined ? [] : [event.shownIn]),
   ]);
 }
 
 function encodeEnd(end: EndOf): string {
   const { stage, handler, verdict, reason, by } = end;
-  return JSON.stringify([END, ...headOf(end), stage, handler, verdict, cut(reason), by]);
+  const inline = end.inlineTopic === undefined ? [] : [end.inlineTopic];
+  return JSON.stringify([END, ...headOf(end), stage, handler, verdict, cut(reason), by, ...inline]);
 }
 
 function encodeHolder(holder: HolderOf): string {
@@ -166,7 +173,8 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
   if (kind === END) {
     const [stage, verdict] = [textIn(row, 7) as StageName, textIn(row, 9) as HistoryEnd["verdict"]];
     const said = { handler: textIn(row, 8), reason: textIn(row, 10), by: textIn(row, 11) };
-    return { kind: "end", end: { ...of, stage, verdict, ...said } };
+    const inline = row[12] === undefined ? {} : { inlineTopic: textIn(row, 12) };
+    return { kind: "end", end: { ...of, stage, verdict, ...said, ...inline } };
   }
   if (kind === HOLDER) {
     return { kind: "holder", holder: { ...of, who: textIn(row, 7), comment: textIn(row, 8) } };
@@ -184,6 +192,7 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
       taskName: textIn(row, 12),
       fields: row[13] === undefined ? {} : recordIn(row, 13, FIELD_TYPES),
       ends: NO_ENDS,
+      ...(row[14] === undefined ? {} : { shownIn: textIn(row, 14) }),
     },
   };
 }

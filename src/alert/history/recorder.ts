@@ -6,7 +6,8 @@
  * ID is remembered, with the last outcome per handler; of IDs that recovered it is forgotten after a while. The person who takes
  * an alert belongs to that change, too.
  *
- * An event in a topic of its node is also in the one that the script names: that one has its outcomes.
+ * An event of an inline topic may also be in a topic that the script names. Its outcomes are
+ * recorded once, for both.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -78,7 +79,6 @@ export class HistoryRecorder {
     }
     const atMs = this.#parts.clock.now().ms;
     this.#remember(topic, id, { level, time, toldTime, atMs, ends: new Ends() });
-    if (event.shownIn !== undefined) return;
     const { message, tags, name, taskName, duration } = event;
     this.#parts.add({
       kind: "event",
@@ -96,6 +96,7 @@ export class HistoryRecorder {
         name,
         taskName,
         fields: fieldsOf(event.fields),
+        ...shownInOf(event),
         ends: [],
       },
     });
@@ -140,6 +141,7 @@ export class HistoryRecorder {
         name: "",
         taskName: "",
         fields: {},
+        ...shownInOf(event),
         ends: [],
       },
     });
@@ -184,6 +186,7 @@ export class HistoryRecorder {
       kind: "end",
       end: {
         topic: shownIn,
+        ...(shownIn === topic ? {} : { inlineTopic: topic }),
         id,
         level,
         time: change.time,
@@ -226,6 +229,10 @@ export class HistoryRecorder {
     }
     this.#sweepAt = Math.max(HISTORY_RECOVERED_MAX, 2 * this.#recovered);
   }
+}
+
+function shownInOf({ shownIn }: Pick<AlertEvent, "shownIn">): Pick<AlertEvent, "shownIn"> {
+  return shownIn === undefined ? {} : { shownIn };
 }
 
 /** As long as an event may be tried. */

@@ -312,3 +312,19 @@ test("places are in one order on all members", () => {
   const places = [place(2, "b", 3), place(1, "a", 0), place(1, "a", 3), place(1, "b", 0)];
   expect(places.toReversed().sort(comparePlaces)).toEqual(places);
 });
+
+test("an event in an inline and a named topic is found under both, and listed once", async () => {
+  const clock = clockAt();
+  const history = openHistory(clock, { store: new MemoryStore() });
+  const own = { topic: "main:disk:alert2", shownIn: "disk", id: "x" };
+  add(history, NOW_MS, own);
+  add(history, NOW_MS, { topic: "disk", id: "x" });
+  history.recorder.toldBy(event({ ...own, time: { ms: NOW_MS, ns: 0 } }), "post0", "member");
+  const found = async (...topics: string[]): Promise<string[]> => {
+    const { events } = await read(history, clock, { topics });
+    return events.map(({ topic, ends }) => `${topic} ${ends.map(({ handler }) => handler)}`);
+  };
+  expect(await found(own.topic)).toEqual(["main:disk:alert2 post0"]);
+  expect(await found("disk")).toEqual(["disk post0"]);
+  expect(await found()).toEqual(["disk post0"]);
+});
