@@ -29,7 +29,6 @@ import {
 import { isOff, type Section, sectionProblems } from "./section.ts";
 import { placeData, rootPaths } from "./sections/data-paths.ts";
 import { globals } from "./sections/globals.ts";
-import { keepSilentGroups } from "./sections/idle-groups.ts";
 import { moveForInstance } from "./sections/instance.ts";
 import { SECTIONS } from "./sections/registry.ts";
 import type { Place } from "./toml/locate.ts";
@@ -91,7 +90,6 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   }
   const refused = applyEnvironment(draft, environment, DECLARED);
   applyFlags(draft, options.flags ?? {});
-  keepSilentGroups(draft, isSaid);
   const moved = placeData(draft, { isSaid, exists: options.exists ?? (() => false) });
   const isOn = ({ section, index }: MistakeWhileOff): boolean =>
     !isOff(draftElements(draft, section)[index]);

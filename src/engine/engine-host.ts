@@ -18,12 +18,13 @@ import type { Result } from "#model/result.ts";
 import type { Series } from "#model/series.ts";
 import type { KnownMeasurement, SeriesTable } from "#model/series-table.ts";
 import type { ScriptResult } from "#tick/environment.ts";
-import { SilentGroups } from "./groups/idle-groups.ts";
+import { type Evictions, IdleGroups } from "./groups/idle-groups.ts";
 import { PartSeries } from "./groups/partition-series.ts";
 import { SeriesRenewal } from "./groups/series-renewal.ts";
 import {
   BACKLOG_BYTES_MAX,
   BACKLOG_WRITES_MAX,
+  EVICTION_REPORTED_MS,
   EXPIRED_SERIES_MIN,
   JOB_TURNS_MAX,
   LOOPBACK_ROUNDS_AWAITED,
@@ -53,7 +54,7 @@ import type { ForkTarget } from "./runtime/fork.ts";
 import { arrivalsOf, waitsInVain } from "./runtime/no-data-diagnosis.ts";
 import { UnsafeLines } from "./runtime/retried-writes.ts";
 import { type EdgeCount, edgeCountsOf, nodeErrorsOf, RateMeter, statsOf } from "./runtime/stats.ts";
-import type { TaskBatch } from "./runtime/task.ts";
+import type { Task, TaskBatch } from "./runtime/task.ts";
 import { TaskMaster, type TaskMasterOptions } from "./runtime/task-master.ts";
 
 export interface EngineOptions extends TaskMasterOptions {
@@ -62,8 +63,6 @@ export interface EngineOptions extends TaskMasterOptions {
   /** Bounds of what waits; the defaults are in limits.ts. */
   readonly backlogBytesMax?: number;
   readonly backlogWritesMax?: number;
-  /** The process may soon get no more memory: silent groups are then forgotten sooner. Default: never. */
-  readonly isMemoryShort?: () => boolean;
 }
 
 /** A write on its way. */
@@ -115,7 +114,8 @@ export class InProcessEngine implements EngineHost, DividedEngine {
   #closed = false;
   readonly #parts = new PartSeries();
   readonly #unsafe = new UnsafeLines();
-  readonly #silent: SilentGroups | undefined;
+  readonly #idleGroups: IdleGroups<Task> | undefined;
+  #evictions: Evictions | undefined;
   /** True when the points in hand were processed before: their alerts have been sent. */
   #isRepeated = false;
 
@@ -138,14 +138,16 @@ export class InProcessEngine implements EngineHost, DividedEngine {
       },
     );
     this.#table = table;
-    if (options.forgetsSilent === true) {
+    if (options.idleGroups !== undefined) {
       const renewal = new SeriesRenewal(table);
-      const { isMemoryShort: isShort = () => false } = options;
-      this.#silent = new SilentGroups({
+      const { forgetsSilent, isMemoryShort } = options.idleGroups;
+      this.#idleGroups = new IdleGroups({
         clock: services.clock,
+        forgetsSilent,
+        isMemoryShort,
         tasks: () => ((options.groupIdleMs ?? 0) > 0 ? [] : this.#master.tasks()),
-        isShort,
-        looked: () => renewal.isDue(isShort()) && this.#renewSeries(),
+        lostState: ({ definition }, groups) => this.#reportEviction(definition.id, groups),
+        swept: () => renewal.isDue(isMemoryShort()) && this.#renewSeries(),
       });
     }
     this.#reader = new LineProtocolReader(table);
@@ -356,7 +358,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    this.#silent?.close();
+    this.#idleGroups?.close();
     for (const job of this.#queue.splice(0)) job?.answer({ kind: "overloaded" });
     this.#head = 0;
     this.#bytes = 0;
@@ -378,6 +380,19 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     if (this.#expired < EXPIRED_SERIES_MIN || this.#expired * 2 < this.#table.keys) return;
     this.#expired = 0;
     this.#renewSeries();
+  }
+
+  /** The latest series of evictions under memory pressure; `undefined` when there was none lately. */
+  evictions(): Evictions | undefined {
+    const ageMs = this.#services.clock.monoMs() - (this.#evictions?.lastMs ?? 0);
+    return ageMs < EVICTION_REPORTED_MS ? this.#evictions : undefined;
+  }
+
+  #reportEviction(task: string, groups: number): void {
+    const { clock, log } = this.#services;
+    const total = groups + (this.evictions()?.groups ?? 0);
+    this.#evictions = { task, groups: total, lastMs: clock.monoMs() };
+    log.warn("memory is short: evicted the state of idle groups", { task, groups });
   }
 
   #renewSeries(): void {

@@ -104,6 +104,9 @@ export const SILENT_LOOKS_UNKNOWN = 15 * 24 * 60;
 export const SILENT_GROUPS_MAX = 100_000;
 export const SILENT_LOOKS_SOON = 3;
 
+/** The health alert about evictions under memory pressure fires this long after the last, ms. */
+export const EVICTION_REPORTED_MS = 15 * 60_000;
+
 /** The table of series starts anew when it has this many more than twice of those that live: they come in so many looks. */
 export const SERIES_SPARE = 20_000;
 export const SERIES_LOOKS = 5;

@@ -96,7 +96,9 @@ async function minute(number: number, begin: number): Promise<number> {
 
 if (FULL) {
   test("memory levels off, alerts are prompt, and no open alert is forgotten", async () => {
-    member = await Member.create({ name: "hosts", host: "127.0.0.1", directory });
+    // The windows hold state, so only memory pressure evicts their groups.
+    const launch = ["env", `KAPACITOR_TASK_MEMORY_LIMIT=${MEMORY_MIB_MAX / 2}m`];
+    member = await Member.create({ name: "hosts", host: "127.0.0.1", directory, launch });
     const dbrps = [{ db: "d", rp: "r" }];
     for (const [id, script] of Object.entries(TASKS)) {
       await post("tasks", { id, type: "stream", script, dbrps, status: "enabled" });

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeriesRenewal } from "#engine/groups/series-renewal.ts";
 import {
+  EVICTION_REPORTED_MS,
   LOOK_MS,
   SERIES_LOOKS,
   SERIES_SPARE,
@@ -10,6 +11,7 @@ import {
   SILENT_GROUPS_MAX,
   SILENT_LOOKS_MIN,
 } from "#engine/limits.ts";
+import { evictionIssues } from "#health/checks/evictions.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { TestEngine } from "#test/support/engine.ts";
 
@@ -19,8 +21,8 @@ const DAY_MS = 24 * 60 * 60_000;
 class Hosts {
   readonly t: TestEngine;
 
-  constructor(script: string, isMemoryShort = () => false) {
-    this.t = new TestEngine({ forgetsSilent: true, isMemoryShort });
+  constructor(script: string, isMemoryShort = () => false, forgetsSilent = true) {
+    this.t = new TestEngine({ idleGroups: { forgetsSilent, isMemoryShort } });
     expect(this.t.start("a", script)).toEqual({ kind: "started" });
   }
 
@@ -51,7 +53,7 @@ class Hosts {
 
 const COUNT = "stream|from().measurement('m').groupBy('h')|stateCount(lambda: TRUE)|httpOut('x')";
 
-describe("groups that are gone", () => {
+describe("with forget-silent, groups that are gone", () => {
   test("are forgotten when they were silent for many times their gap, and begin anew", async () => {
     const hosts = new Hosts(COUNT);
     await hosts.go(5, ["gone", "stays"]);
@@ -203,6 +205,63 @@ describe("groups that are gone", () => {
     }
     expect(Math.max(...most.slice(10))).toBe(Math.max(...most.slice(13)));
     expect(Math.max(...most)).toBeLessThan(2.5 * SILENT_GROUPS_MAX);
+  });
+});
+
+describe("by default, an idle group", () => {
+  const FROM = "stream|from().measurement('m').groupBy('h')";
+  const ALERT = `|alert().crit(lambda: "v" > 5).topic('t')`;
+  const groupsAfterPause = async (nodes: string): Promise<number> => {
+    const hosts = new Hosts(FROM + nodes, () => false, false);
+    await hosts.go(5, ["pauses", "stays"]);
+    await hosts.go(3 * SILENT_LOOKS_MIN, ["stays"]);
+    expect(hosts.t.engine.evictions()).toBeUndefined();
+    return hosts.groups;
+  };
+
+  test.each([
+    "|cumulativeSum('v')",
+    "|stateCount(lambda: TRUE)",
+    "|changeDetect('v')",
+    "|derivative('v')",
+    "|difference('v')",
+    "|sample(2)",
+    "|httpOut('x')",
+    "|window().period(1m).every(1m)|mean('v')",
+    "|eval(lambda: count()).as('n')",
+    `|where(lambda: sigma("v") < 3)`,
+    `${ALERT}.flapping(0.25, 0.5)`,
+    `${ALERT}.noRecoveries()`,
+    `${ALERT}.id('shared by all hosts')`,
+  ])("keeps its state in %s", async (nodes) => {
+    expect(await groupsAfterPause(nodes)).toBe(2);
+  });
+
+  test.each([
+    ALERT,
+    `${ALERT}.id('{{ index .Tags "h" }}')`,
+    `|where(lambda: "v" > 0)|eval(lambda: "v" * 2.0).as('v')${ALERT}`,
+  ])("is evicted where that changes no result: %s", async (nodes) => {
+    expect(await groupsAfterPause(nodes)).toBe(1);
+  });
+
+  test("is evicted under memory pressure, the longest idle first, with a health alert", async () => {
+    let isShort = false;
+    const hosts = new Hosts(COUNT, () => isShort, false);
+    const issues = () => evictionIssues(hosts.t.engine.evictions(), { id: "1", name: "a:9092" });
+    await hosts.go(5, ["older", "newer", "stays"]);
+    await hosts.go(5, ["newer", "stays"]);
+    await hosts.go(20, ["stays"]);
+    expect(issues()).toEqual([]);
+    isShort = true;
+    await hosts.go(1, ["stays"]);
+    isShort = false;
+    expect(Object.keys(hosts.shown).sort()).toEqual(["newer", "stays"]);
+    expect(issues().map(({ message }) => message)).toEqual([
+      expect.stringContaining("the state of 1 idle groups was evicted, most recently in task a"),
+    ]);
+    await hosts.go(EVICTION_REPORTED_MS / LOOK_MS, ["stays"]);
+    expect(issues()).toEqual([]);
   });
 });
 

@@ -49,8 +49,7 @@ export interface TestEngineOptions {
   readonly snapshotIntervalMs?: number;
   readonly limits?: TaskLimits;
   readonly groupIdleMs?: number;
-  readonly forgetsSilent?: boolean;
-  readonly isMemoryShort?: () => boolean;
+  readonly idleGroups?: { readonly forgetsSilent: boolean; isMemoryShort(): boolean };
   /** `main` when not given. */
   readonly name?: string;
   readonly takesBatches?: boolean;

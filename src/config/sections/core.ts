@@ -165,10 +165,14 @@ export const task = defineSection({
       doc: "Maximum number of points that a task may buffer. A task that exceeds it fails. 0 means no limit.",
     }),
     "group-idle": duration(0, {
-      doc: "Forget groups after this time without data. With `0s` no group is forgotten, unless the file also has `forget-silent`.",
+      doc: "Evict groups after this time without data. With `0s`, an idle group is evicted only if that cannot change a result, or under memory pressure.",
     }),
-    "forget-silent": flag(true, {
-      doc: "Forget groups that are silent for far longer than usual, unless their alert is open.",
+    "forget-silent": flag(false, {
+      doc: "Evict groups that are idle for far longer than usual, even if that changes a result. Groups with a firing alert stay.",
+    }),
+    "memory-limit": text("0", {
+      numbers: true,
+      doc: "Soft limit for the memory of the process. From 80% of it, the longest-idle groups are evicted. Give bytes, or a number with the suffix k, m or g. With 0, only the free memory of the host or container counts.",
     }),
     "batch-query-jitter": duration(0, {
       doc: "Maximum random delay added to batch queries, so that they do not all run at once.",
@@ -177,6 +181,11 @@ export const task = defineSection({
       min: 1,
       doc: "Maximum number of concurrent batch queries per database.",
     }),
+  },
+  validate([element]) {
+    const size = element?.["memory-limit"] ?? "";
+    if (byteSize(size) !== undefined) return undefined;
+    return `task: memory-limit: ${JSON.stringify(size)} is not a size; use a value such as 512m or 2g`;
   },
 });
 

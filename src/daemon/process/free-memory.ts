@@ -11,10 +11,10 @@ export function freeMemory(): number | undefined {
   return known.length === 0 ? undefined : Math.min(...known);
 }
 
-/** The process could grow by no more than a quarter. */
-export function isMemoryShort(): boolean {
-  const free = freeMemory();
-  return free !== undefined && free < process.memoryUsage.rss() / 4;
+/** True when the process can grow by less than a quarter, on its host or within `limitBytes`. */
+export function isMemoryShort(limitBytes: number): boolean {
+  const used = process.memoryUsage.rss();
+  return Math.min(freeMemory() ?? Infinity, limitBytes - used) < used / 4;
 }
 
 /** The memory that is left to the control group of this process; NaN without a limit. */

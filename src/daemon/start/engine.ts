@@ -2,6 +2,7 @@
 
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
+import { byteSize } from "#config/sections/shared.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
 import type { AnyNodeSpec } from "#engine/node.ts";
@@ -99,8 +100,10 @@ export function openEngine(
       ...options,
       name: "main",
       divided: dividedDatabases(config),
-      forgetsSilent: config.task["forget-silent"],
-      isMemoryShort,
+      idleGroups: {
+        forgetsSilent: config.task["forget-silent"],
+        isMemoryShort: () => isMemoryShort(byteSize(config.task["memory-limit"]) || Infinity),
+      },
       snapshotIntervalMs: milliseconds(config.task["snapshot-interval"]),
     },
   );

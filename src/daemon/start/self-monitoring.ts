@@ -5,6 +5,7 @@ import { INFO } from "#alert/level.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import type { AlertRates } from "#health/alert-rates.ts";
+import { evictionIssues } from "#health/checks/evictions.ts";
 import { InputTroubles } from "#health/checks/inputs.ts";
 import { MachineTroubles } from "#health/checks/machine.ts";
 import { memberTroubles } from "#health/checks/members.ts";
@@ -60,6 +61,7 @@ export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
     ],
     immediate: [
       () => machine.look(),
+      () => evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
       (nowMs) => rotas.look(nowMs),
       () => busyTasks(alerting.rates, alert["alerts-per-hour-max"]),
     ],

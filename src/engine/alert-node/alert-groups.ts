@@ -42,6 +42,7 @@ export interface GroupWatchers {
 }
 
 export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
+  readonly isDisposable: boolean;
   /** Levels that each group keeps, for flapping; 0 = only the last. */
   readonly #history: number;
   readonly #holds: boolean;
@@ -78,6 +79,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const { id } = options.templates;
     this.#measurement = id.includes(".Name") ? measurementOf(context.definition) : undefined;
     this.#groupedBy = id.includes(".Group") ? groupedBy(context.definition) : undefined;
+    // A new group takes its level from the topics. That level is wrong for a returning group when
+    // the topics never get its recovery, or when other groups use the same ID.
+    this.isDisposable =
+      options.flapping === undefined && !options.noRecoveries && hasIdPerGroup(id, context);
     this.#states = context.groupState(this);
     context.keeps(this);
     context.saved(this.#names(events.names));
@@ -207,11 +212,12 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return known;
   }
 
-  /** True while its alert is open, or its topics are owed a level. */
+  /** True while its alert is firing or pending, or its topics are owed a level. */
   needs(group: Group): boolean {
     const known = this.#states.get(group);
     if (known === undefined) return false;
-    return known.level !== OK || known.told !== undefined || known.isFlapping;
+    const isPending = known.hold?.isIdle === false;
+    return known.level !== OK || known.told !== undefined || known.isFlapping || isPending;
   }
 
   calls(group: Group, id: string): boolean {
@@ -282,6 +288,13 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
 function isLater({ level, time, toldTime }: EventState, known: AlertGroup): boolean {
   if (compareTime(time.ms, time.ns, known.lastMs, known.lastNs) <= 0) return false;
   return toldTime === undefined || level !== known.level;
+}
+
+function hasIdPerGroup(template: string, { definition }: NodeContext): boolean {
+  if (template.includes(".Group")) return true;
+  const isInId = (tag: string): boolean =>
+    template.includes(`.Tags "${tag}"`) || template.includes(`.Tags.${tag} `);
+  return groupedBy(definition)?.every(isInId) === true;
 }
 
 function isShared(known: AlertGroup): boolean {

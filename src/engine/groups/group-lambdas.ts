@@ -37,6 +37,7 @@ export class GroupLambdas {
     this.#roots = this.lambdas.map((lambda) => lambda.newState(services));
     this.#isStateful = this.lambdas.some((lambda) => lambda.isStateful);
     this.#states = context.groupState({
+      isDisposable: !this.#isStateful,
       save: (states) => (this.#isStateful ? states.map((state) => state.save()) : 0),
       load: (saved) => {
         const states = this.#fresh();
@@ -115,6 +116,7 @@ export class GroupLambda {
     if (this.lambda.isPure) this.#shared = context.filter(expression);
     this.#root = this.lambda.newState(lambdaServices(context.services));
     this.#states = context.groupState({
+      isDisposable: !this.lambda.isStateful,
       save: (state) => (this.lambda.isStateful ? state.save() : 0),
       load: (saved) => {
         const state = this.#fresh();

@@ -1,11 +1,13 @@
 /**
- * Forgets groups that are gone: hosts and containers that never come back would fill the memory.
+ * Evicts idle groups, so that hosts and containers that never return do not fill the memory.
  *
- * The groups of all tasks are looked at once a minute. For this, points only leave a mark in their group. A task ages only when
- * it gets messages: one that runs once a day ages by a minute a day, and when all senders are cut off, no group ages. A group is
- * over when it was silent for many times its own longest gap, and for longer than any time that the script names. The number of
- * silent groups that may still come back is limited: the longest silent ones go first, and none stays when memory is short.
- * Groups that a node needs (an open alert) stay.
+ * All groups are swept once a minute; a point only leaves a mark in its group. A task ages only
+ * while it gets messages, so no group ages when all senders are cut off. Groups that a node needs,
+ * such as those with a firing alert, always stay. The others are evicted:
+ *
+ * - after many times their own longest gap, or when there are too many idle ones, if that cannot
+ *   change a result or the user set `forget-silent`;
+ * - under memory pressure, the longest-idle half in each sweep. Lost state is reported.
  */
 
 import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
@@ -21,98 +23,142 @@ import {
 } from "../limits.ts";
 import type { TaskTicks } from "./group-expiry.ts";
 
-/** A task as seen from here. */
 export interface AgingTask {
   readonly ticks: TaskTicks;
-  /** Longest silence that its script speaks of, ms. */
+  /** The longest silence that its script provides for, ms. */
   readonly patienceMs: number;
   /** Number of its groups. */
   readonly groups: number;
   /** Points and batches that it was given. */
   readonly given: number;
-  /** Groups that may be forgotten. */
+  /** True when evicting a group that no node needs cannot change a result. */
+  readonly isEvictionLossless: boolean;
+  /** Groups that may be evicted. */
   mortal(): Iterable<Group>;
-  /** Forgets those that are still over when the message under way has passed, and that no node needs. */
+  isNeeded(group: Group): boolean;
+  /** Evicts those that are still idle after the current message, and that no node needs. */
   forget(groups: readonly Group[], isOver: (group: Group) => boolean): void;
 }
 
-export interface SilentGroupsOptions {
+export interface IdleGroupsDeps<T extends AgingTask> {
   readonly clock: Clock;
-  tasks(): Iterable<AgingTask>;
-  /** Is memory short? */
-  isShort(): boolean;
-  /** After each look. */
-  looked(): void;
+  /** `[task] forget-silent`. */
+  readonly forgetsSilent: boolean;
+  tasks(): Iterable<T>;
+  isMemoryShort(): boolean;
+  /** Memory pressure has evicted groups whose state may have mattered. */
+  lostState(task: T, groups: number): void;
+  /** Called after each sweep. */
+  swept(): void;
 }
 
-export class SilentGroups {
-  readonly #options: SilentGroupsOptions;
-  readonly #stop: Cancel;
-  /** The number of messages that each task had received at the last look. */
-  readonly #given = new WeakMap<AgingTask, number>();
-  #walk: Generator<undefined> | undefined;
-  /** Looks of silence that are too many, since there are too many silent groups. */
-  #cut = Number.POSITIVE_INFINITY;
+/** Groups that lost their state under memory pressure. */
+export interface Evictions {
+  readonly groups: number;
+  /** The task of the latest eviction, and its time on the monotonic clock. */
+  readonly task: string;
+  readonly lastMs: number;
+}
 
-  constructor(options: SilentGroupsOptions) {
-    this.#options = options;
-    this.#stop = everyInStep(options.clock, LOOK_MS, () => this.#look());
+/** The number of evictable groups by their idle time, in sweeps. */
+type Histogram = Map<number, number>;
+
+export class IdleGroups<T extends AgingTask> {
+  readonly #deps: IdleGroupsDeps<T>;
+  readonly #stop: Cancel;
+  /** The number of messages that each task had received at the last sweep. */
+  readonly #given = new WeakMap<T, number>();
+  #sweep: Generator<undefined> | undefined;
+  #steps = 0;
+
+  constructor(deps: IdleGroupsDeps<T>) {
+    this.#deps = deps;
+    this.#stop = everyInStep(deps.clock, LOOK_MS, () => this.#start());
   }
 
   close(): void {
     this.#stop();
-    this.#walk = undefined;
+    this.#sweep = undefined;
   }
 
-  #look(): void {
-    if (this.#walk !== undefined) return;
-    this.#walk = this.#walkAll();
-    this.#goOn();
+  #start(): void {
+    if (this.#sweep !== undefined) return;
+    this.#sweep = this.#sweepAll();
+    this.#resume();
   }
 
-  #goOn(): void {
-    if (this.#walk === undefined) return;
-    if (this.#walk.next().done === true) this.#walk = undefined;
-    else this.#options.clock.after(0, () => this.#goOn());
+  #resume(): void {
+    if (this.#sweep === undefined) return;
+    if (this.#sweep.next().done === true) this.#sweep = undefined;
+    else this.#deps.clock.after(0, () => this.#resume());
   }
 
-  /** Yields where others have a turn. */
-  *#walkAll(): Generator<undefined> {
-    /** Groups by looks of silence. */
-    const silent = new Map<number, number>();
-    let steps = 0;
-    const cut = this.#options.isShort() ? 0 : this.#cut;
-    for (const task of this.#options.tasks()) {
-      if (++steps % EXPIRY_SLICE_GROUPS === 0) yield undefined;
+  /** Yields to the event loop between slices. */
+  *#sweepAll(): Generator<undefined> {
+    const { forgetsSilent, isMemoryShort, lostState, swept, tasks } = this.#deps;
+    const isShort = isMemoryShort();
+    const active: T[] = [];
+    const expendable: Histogram = new Map();
+    const stateful: Histogram = new Map();
+    for (const task of tasks()) {
+      if (++this.#steps % EXPIRY_SLICE_GROUPS === 0) yield undefined;
       if (task.groups === 0 || !this.#hasWorked(task)) continue;
-      const { ticks } = task;
-      const patience = Math.ceil(task.patienceMs / LOOK_MS);
-      const isOver = (group: Group): boolean => {
-        const silence = ticks.now - group.seen - patience;
-        if (silence > longestOf(group)) return true;
-        return silence > cut && silence > soonestOf(group);
-      };
-      let over: Group[] = [];
-      for (const group of task.mortal()) {
-        if (++steps % EXPIRY_SLICE_GROUPS === 0) {
-          task.forget(over, isOver);
-          over = [];
-          yield undefined;
-        }
-        learn(group);
-        const silence = ticks.now - group.seen - patience;
-        if (silence <= SILENT_LOOKS_SOON) continue;
-        if (isOver(group)) over.push(group);
-        else if (silence > soonestOf(group)) silent.set(silence, (silent.get(silence) ?? 0) + 1);
-      }
-      task.forget(over, isOver);
-      ticks.now++;
+      active.push(task);
+      const isExpendable = forgetsSilent || task.isEvictionLossless;
+      yield* this.#age(task, isExpendable ? expendable : stateful, isExpendable);
     }
-    this.#cut = cutOf(silent);
-    this.#options.looked();
+    const expendableCut = cutOf(expendable, isShort ? 0 : SILENT_GROUPS_MAX);
+    const statefulCount = stateful.values().reduce((sum, count) => sum + count, 0);
+    const statefulCut = isShort ? cutOf(stateful, Math.floor(statefulCount / 2)) : Infinity;
+    for (const task of active) {
+      const isExpendable = forgetsSilent || task.isEvictionLossless;
+      const cut = isExpendable ? expendableCut : statefulCut;
+      if (cut < Infinity) {
+        const isOver = (group: Group): boolean =>
+          idleOf(task, group) >= cut && isEvictable(task, group);
+        const evicted = yield* this.#evict(task, isOver);
+        if (evicted > 0 && isShort && !task.isEvictionLossless) lostState(task, evicted);
+      }
+      task.ticks.now++;
+    }
+    swept();
   }
 
-  #hasWorked(task: AgingTask): boolean {
+  /** Learns the gaps of a task's groups, evicts expired ones, and counts the other idle ones. */
+  #age(task: T, idle: Histogram, expires: boolean): Generator<undefined, number> {
+    const isExpired = (group: Group): boolean => expires && idleOf(task, group) > longestOf(group);
+    return this.#evict(task, isExpired, (group) => {
+      learn(group);
+      if (isExpired(group) || !isEvictable(task, group)) return;
+      const sweeps = idleOf(task, group);
+      idle.set(sweeps, (idle.get(sweeps) ?? 0) + 1);
+    });
+  }
+
+  /** Returns the number of groups for which `isOver` held. */
+  *#evict(
+    task: T,
+    isOver: (group: Group) => boolean,
+    visit?: (group: Group) => void,
+  ): Generator<undefined, number> {
+    let over: Group[] = [];
+    let count = 0;
+    for (const group of task.mortal()) {
+      visit?.(group);
+      if (isOver(group)) {
+        over.push(group);
+        count++;
+      }
+      if (++this.#steps % EXPIRY_SLICE_GROUPS !== 0) continue;
+      task.forget(over, isOver);
+      over = [];
+      yield undefined;
+    }
+    task.forget(over, isOver);
+    return count;
+  }
+
+  #hasWorked(task: T): boolean {
     const { given } = task;
     if ((this.#given.get(task) ?? 0) === given) return false;
     this.#given.set(task, given);
@@ -120,7 +166,17 @@ export class SilentGroups {
   }
 }
 
-/** Keeps the longest gap between two messages in mind, and forgets it bit by bit. */
+/** Sweeps without a message, beyond those that the script provides for. */
+function idleOf({ ticks, patienceMs }: AgingTask, group: Group): number {
+  return ticks.now - group.seen - Math.ceil(patienceMs / LOOK_MS);
+}
+
+/** A group is never evicted before it has missed several of its usual gaps. */
+function isEvictable(task: AgingTask, group: Group): boolean {
+  return idleOf(task, group) > SILENT_LOOKS_SOON * Math.max(1, group.gap) && !task.isNeeded(group);
+}
+
+/** Tracks the longest gap between two messages, with a slow decay. */
 function learn(group: Group): void {
   const { seen, known, gap } = group;
   if (seen === known) return;
@@ -128,22 +184,17 @@ function learn(group: Group): void {
   if (known >= 0) group.gap = Math.max(seen - known, gap - Math.ceil(gap / 32));
 }
 
-/** Looks of silence after which a group is over in any case. */
+/** The idle sweeps after which a group expires. */
 function longestOf({ gap }: Group): number {
   return gap === 0 ? SILENT_LOOKS_UNKNOWN : Math.max(SILENT_LOOKS_MIN, gap * SILENT_GAPS);
 }
 
-/** The same where there are too many silent ones. */
-function soonestOf({ gap }: Group): number {
-  return SILENT_LOOKS_SOON * Math.max(1, gap);
-}
-
-/** The silence beyond which groups have to go so that `SILENT_GROUPS_MAX` are left. */
-function cutOf(silent: ReadonlyMap<number, number>): number {
+/** The idle time from which groups have to go so that at most `kept` are left. */
+function cutOf(idle: Histogram, kept: number): number {
   let left = 0;
-  for (const [silence, groups] of [...silent].sort(([a], [b]) => a - b)) {
+  for (const [sweeps, groups] of [...idle].sort(([a], [b]) => a - b)) {
     left += groups;
-    if (left > SILENT_GROUPS_MAX) return silence;
+    if (left > kept) return sweeps;
   }
-  return Number.POSITIVE_INFINITY;
+  return Infinity;
 }

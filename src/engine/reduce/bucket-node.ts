@@ -80,6 +80,7 @@ export abstract class BucketNode<R extends Reduction> extends Forwarding {
     this.#call = call;
     this.input = new FunctionInput(fn, call.field, context);
     this.#buckets = context.groupState({
+      isDisposable: context.input === "batch",
       save: (bucket, out) => (bucket === this.#forBatches ? 0 : this.#save(bucket, out)),
       load: (saved, _group, from) =>
         context.input === "batch" ? this.#forBatches : this.#load(saved, from),

@@ -39,8 +39,11 @@ export interface TaskMasterOptions {
   readonly limits?: TaskLimits;
   /** Groups without a message for this long are forgotten; 0 or absent = never. */
   readonly groupIdleMs?: number;
-  /** Groups that are silent for far longer than usual are forgotten, unless `groupIdleMs` says when. */
-  readonly forgetsSilent?: boolean;
+  /** Absent: only `groupIdleMs` evicts groups. Ignored when that is set. See `IdleGroups`. */
+  readonly idleGroups?: {
+    readonly forgetsSilent: boolean;
+    isMemoryShort(): boolean;
+  };
   /** The interval at which the states of tasks are saved, ms; 0 or absent = only when they stop. */
   readonly snapshotIntervalMs?: number;
   /** Databases fed by a source that members divide. After a start, their past is read again instead of saved states. */
@@ -96,7 +99,7 @@ export class TaskMaster {
       takesBatches: options.takesBatches === true,
       limits: options.limits ?? NO_LIMITS,
       groupIdleMs: options.groupIdleMs ?? 0,
-      forgetsSilent: options.forgetsSilent === true && (options.groupIdleMs ?? 0) === 0,
+      tracksIdleGroups: options.idleGroups !== undefined && (options.groupIdleMs ?? 0) === 0,
       expired: (groups) => events.expired(groups),
       saved: (task) => {
         if (!this.#isReadAgain(task)) return this.#keeper.load(task.id);

@@ -15,6 +15,7 @@ import type { NodeDefinition, ScriptResult } from "#tick/environment.ts";
 import { Calls } from "../calls.ts";
 import type { TaskTicks } from "../groups/group-expiry.ts";
 import type { AgingTask } from "../groups/idle-groups.ts";
+import { isEvictionLossless } from "../groups/lossless-eviction.ts";
 import { DRAIN_MS_MAX, SHARED_VALUES_MAX } from "../limits.ts";
 import { NodeError } from "../node-error.ts";
 import type { RunningTask, TaskDefinition } from "../ports.ts";
@@ -338,6 +339,14 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
 
   get given(): number {
     return this.received - this.unseen;
+  }
+
+  get isEvictionLossless(): boolean {
+    return isEvictionLossless(this.pipeline.nodes);
+  }
+
+  isNeeded(group: Group): boolean {
+    return this.pipeline.isNeeded(group);
   }
 
   mortal(): Iterable<Group> {

@@ -62,6 +62,8 @@ export class SnapshotError extends Error {
 
 /** Turns the state of one group into plain data, and back. */
 export interface StateCodec<S> {
+  /** True when a new state gives the same results, for any group that no `GroupKeeper` needs. */
+  readonly isDisposable?: boolean;
   save(state: S, out: SnapshotWriter): unknown;
   /** `undefined` leaves the group without state. Throws `SnapshotError`. */
   load(saved: unknown, group: Group, from: SnapshotReader): S | undefined;

@@ -113,7 +113,7 @@ export class PipelineBuilder {
       throw error instanceof Error ? error : new Error(errorMessage(error));
     }
     const { around, expiry } = this.#pipeline;
-    const marks = expiry !== undefined || (around.forgetsSilent && node.tables.length > 0);
+    const marks = expiry !== undefined || (around.tracksIdleGroups && node.tables.length > 0);
     if (!marks) for (const edge of node.outEdges) edge.leaveNoMark();
   }
 

@@ -46,8 +46,8 @@ export interface PipelineSurroundings {
   readonly limits: TaskLimits;
   /** After this long without a message a group is forgotten; 0 = never. */
   readonly groupIdleMs: number;
-  /** Groups that are silent for far longer than usual are forgotten; see engine/groups/idle-groups.ts. */
-  readonly forgetsSilent: boolean;
+  /** True when `IdleGroups` sweeps the task, so that messages have to mark their groups. */
+  readonly tracksIdleGroups: boolean;
   /** Called with the number of groups that have expired. */
   expired(groups: number): void;
   writeBack(point: Point): boolean;
@@ -104,7 +104,7 @@ export class Pipeline implements NodeHost {
     this.around = around;
     this.budget = new TaskBudget(around.limits);
     this.expiry = this.#makeExpiry();
-    this.ticks = this.expiry?.ticks ?? (around.forgetsSilent ? { now: 0 } : STILL);
+    this.ticks = this.expiry?.ticks ?? (around.tracksIdleGroups ? { now: 0 } : STILL);
     this.#builder = new PipelineBuilder(this, definitions);
     this.nodes = this.#builder.nodes;
     try {
@@ -288,7 +288,6 @@ export class Pipeline implements NodeHost {
   }
 
   keeps(keeper: GroupKeeper): void {
-    if (!this.around.forgetsSilent) return;
     this.#keepers ??= [];
     this.#keepers.push(keeper);
   }

@@ -1,0 +1,37 @@
+/** Decides whether a task can evict an idle group without changing any later result. */
+
+import type { NodeDefinition } from "#tick/environment.ts";
+import type { GroupState } from "./group-state.ts";
+
+/** Nodes that keep nothing about a group between messages. Any other node is assumed to. */
+const STATELESS: ReadonlySet<string> = new Set([
+  "batch",
+  "default",
+  "delete",
+  "from",
+  "groupBy",
+  "influxDBOut",
+  "kapacitorLoopback",
+  "log",
+  "noop",
+  "query",
+  "queryFlux",
+  "queryProm",
+  "shift",
+  "sideload",
+  "stream",
+  "trickle",
+]);
+
+interface StatefulNode {
+  readonly definition: NodeDefinition;
+  readonly states: readonly GroupState<unknown>[];
+}
+
+export function isEvictionLossless(nodes: readonly StatefulNode[]): boolean {
+  return nodes.every(({ definition, states }) =>
+    states.length === 0
+      ? STATELESS.has(definition.type.method)
+      : states.every(({ codec }) => codec?.isDisposable === true),
+  );
+}
