@@ -1,10 +1,10 @@
 /** `after` and `repeat` of a handler, read from what users write, or refused with the key and the right form. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { REPEAT_MIN_MS, STEP_TIME_MAX_MS } from "./limits.ts";
+import { ESCALATION_TIME_MAX_MS, REPEAT_MIN_MS } from "./limits.ts";
 
 /** When a handler notifies of an alert that nobody has. */
-export interface StepPolicy {
+export interface EscalationPolicy {
   /**
    * From the beginning of the incident to the first notification, ms; infinite: never. `beganMs`: when it began, by the wall clock
    * and alike on all members.
@@ -13,20 +13,20 @@ export interface StepPolicy {
   /** From one notification to the next, ms; `undefined`: there is one. */
   readonly repeatMs: number | undefined;
   /** Present for people of a rota: they are notified one after the other. */
-  readonly line?: PlaceInLine;
+  readonly onCall?: OnCallPosition;
 }
 
-export interface PlaceInLine {
+export interface OnCallPosition {
   /** Equal for all who are notified by one definition. */
   readonly id: string;
   /** Absent: the handler for when nobody is left. */
   readonly person?: string;
   /** The person's first way, from which the next person's time counts. */
-  readonly isFirstWay: boolean;
+  readonly isFirstMethod: boolean;
 }
 
-export type ReadSteps =
-  | { readonly ok: true; readonly policy: StepPolicy | undefined }
+export type ReadEscalation =
+  | { readonly ok: true; readonly policy: EscalationPolicy | undefined }
   | { readonly ok: false; readonly error: string };
 
 interface Given {
@@ -34,7 +34,7 @@ interface Given {
   readonly repeat?: unknown;
 }
 
-export function readSteps({ after, repeat }: Given): ReadSteps {
+export function readEscalation({ after, repeat }: Given): ReadEscalation {
   if (after == null && repeat == null) return { ok: true, policy: undefined };
   const [first, next] = [read("after", after ?? "0s"), read("repeat", repeat ?? undefined)];
   if (typeof first === "string") return { ok: false, error: first };
@@ -54,6 +54,6 @@ function read(key: keyof typeof EXAMPLES, given: unknown): number | string | und
   }
   const ms = Number(duration) / 1e6;
   const least = key === "repeat" ? REPEAT_MIN_MS : 0;
-  if (ms >= least && ms <= STEP_TIME_MAX_MS) return ms;
+  if (ms >= least && ms <= ESCALATION_TIME_MAX_MS) return ms;
   return `${key}: ${JSON.stringify(given)} is not between ${least / 1000}s and 7d; ${right}`;
 }

@@ -12,7 +12,7 @@ import { maskedAddress } from "#lib/http/redact-url.ts";
 import { meantService } from "#lib/service-aliases.ts";
 import { TickError } from "#tick/diagnostic.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import { readSteps, type StepPolicy } from "./escalation-policy.ts";
+import { type EscalationPolicy, readEscalation } from "./escalation-policy.ts";
 import { splitSteps, withRecoveries, withSteps } from "./escalation-properties.ts";
 import { type GroupPolicy, readGroup } from "./group-policy.ts";
 import type { HandlerKind, HandlerServices, HandlerSpec } from "./handler.ts";
@@ -28,7 +28,7 @@ export interface CheckedHandler {
   readonly options: Readonly<Record<string, unknown>>;
   readonly match: EventMatch;
   readonly group?: GroupPolicy;
-  readonly steps?: StepPolicy | undefined;
+  readonly escalation?: EscalationPolicy | undefined;
   /** See `HandlerSpec.keep`. */
   readonly keepsAll: boolean;
   /** The handler is kept and never sends: `-disable-handlers`. */
@@ -119,7 +119,7 @@ export class HandlerKinds {
     if (!sending.ok) return sending;
     try {
       const match = compileEventMatch(spec.match, this.#options.clock, this.#options.isTaken);
-      const { steps } = sending.value;
+      const { escalation: steps } = sending.value;
       const handler = {
         kind,
         options: options.value,
@@ -139,11 +139,11 @@ export class HandlerKinds {
     if (kind?.tick === undefined) throw new Error(`no alert handler property ${call.name}`);
     const { rest, steps } = splitSteps(call);
     const handler = this.inlineOf(kind, kind.tick.optionsOf(rest));
-    const sending = checkSteps(kind, steps);
+    const sending = checkEscalation(kind, steps);
     if (!sending.ok) throw new Error(sending.error);
     return sending.policy === undefined
       ? handler
-      : { ...handler, steps: sending.policy, keepsAll: false };
+      : { ...handler, escalation: sending.policy, keepsAll: false };
   }
 
   /** The same from options, for handlers that the configuration attaches to every alert node. */
@@ -190,20 +190,20 @@ export function optionProblem(kind: HandlerKind, options: unknown): string | und
 }
 
 type CheckedSending =
-  | { readonly ok: true; readonly value: Pick<CheckedHandler, "group" | "keepsAll" | "steps"> }
+  | { readonly ok: true; readonly value: Pick<CheckedHandler, "group" | "keepsAll" | "escalation"> }
   | { readonly ok: false; readonly error: string };
 
 /** Reads the keys `group`, `keep`, `after` and `repeat` of a handler, and finds mistakes in them. */
 function checkSending(kind: HandlerKind, spec: HandlerSpec): CheckedSending {
-  const steps = checkSteps(kind, spec);
-  const together = checkTogether(kind, spec);
+  const steps = checkEscalation(kind, spec);
+  const together = checkGrouping(kind, spec);
   if (!steps.ok) return steps;
   if (!together.ok || steps.policy === undefined) return together;
-  return { ok: true, value: { ...together.value, steps: steps.policy, keepsAll: false } };
+  return { ok: true, value: { ...together.value, escalation: steps.policy, keepsAll: false } };
 }
 
-function checkSteps(kind: HandlerKind, spec: Pick<HandlerSpec, "after" | "repeat" | "keep">) {
-  const read = readSteps(spec);
+function checkEscalation(kind: HandlerKind, spec: Pick<HandlerSpec, "after" | "repeat" | "keep">) {
+  const read = readEscalation(spec);
   if (!read.ok || read.policy === undefined) return read;
   const key = spec.after == null ? "repeat" : "after";
   if (!kind.external) {
@@ -214,7 +214,7 @@ function checkSteps(kind: HandlerKind, spec: Pick<HandlerSpec, "after" | "repeat
   return refuse(`keep: a handler with ${key} sends the newest event of each ID; leave out keep`);
 }
 
-function checkTogether(kind: HandlerKind, { group, keep }: HandlerSpec): CheckedSending {
+function checkGrouping(kind: HandlerKind, { group, keep }: HandlerSpec): CheckedSending {
   const isGrouped = group !== undefined && group !== null;
   const isKept = keep !== undefined && keep !== null;
   if (isKept && keep !== "all" && keep !== "newest") {

@@ -145,16 +145,16 @@ export const STEPS_MAX = 50_000;
 export const DATA_DELAY_MAX_MS = 10 * 60 * 1000;
 
 /** A wall clock that is set back by more was wrong, ms. */
-export const CLOCK_STEP_MS = 2_000;
+export const CLOCK_JUMP_MS = 2_000;
 
 /** The time between two checks for due notifications of handlers with `after` or `repeat`, ms. */
 export const STEPS_LOOK_MS = 1_000;
 /** After a longer time between two checks the process did not run, ms; and the time in which it hears then what is over. */
-export const STEPS_PAUSE_MS = 3_000;
-export const STEPS_CATCH_UP_MS = 5_000;
+export const PROCESS_PAUSE_MS = 3_000;
+export const CATCH_UP_MS = 5_000;
 
 /** The longest `after` and `repeat`, ms: longer than anybody waits. */
-export const STEP_TIME_MAX_MS = 7 * 24 * 60 * 60 * 1000;
+export const ESCALATION_TIME_MAX_MS = 7 * 24 * 60 * 60 * 1000;
 
 /** The shortest `repeat`, ms. */
 export const REPEAT_MIN_MS = 10_000;
@@ -259,26 +259,26 @@ export const HANDLER_TEST_MS = 10_000;
  * Events that handlers are owed, the newest of an ID or all; beyond it the one that is owed longest is given up. About 2 KiB
  * each: all series of a large installation may be silenced at once.
  */
-export const OWED_EVENTS_MAX = 50_000;
+export const ORDERED_EVENTS_MAX = 50_000;
 
 /**
  * The end of an alert is owed for so long, ms, as is each event to a handler that wants all: nobody mends a receiver for a week and
  * waits for the news of its first day. The time of silences does not count.
  */
-export const OWED_AGE_MAX_MS = 7 * 24 * 60 * 60 * 1000;
+export const DEFERRED_AGE_MAX_MS = 7 * 24 * 60 * 60 * 1000;
 
 /** The time between two checks whether owed events can be sent, ms. */
-export const OWED_LOOK_MS = 500;
+export const RECONCILE_TICK_MS = 500;
 
 /** A receiver that could not be reached is tried with one owed event after this pause, which doubles up to the longest, ms. */
-export const OWED_PAUSE_MS = 1_000;
-export const OWED_PAUSE_MAX_MS = 60_000;
+export const BACKOFF_MIN_MS = 1_000;
+export const BACKOFF_MAX_MS = 60_000;
 
 /** An event that failed so often while others were accepted is a suspect (`delivery/retry/receiver-backoff.ts`). */
-export const OWED_TRIES_TOGETHER = 3;
+export const SUSPECT_TRIES = 3;
 
 /** An owed event whose outcome is not known after so long is sent again, ms: twice as long as anybody goes on trying. */
-export const OWED_UNDER_WAY_MAX_MS = 2 * 60 * 60 * 1000;
+export const IN_FLIGHT_MAX_MS = 2 * 60 * 60 * 1000;
 
 /**
  * Alerts that receivers are reminded of because they forget them; beyond it the one that began longest ago is not repeated any
@@ -359,9 +359,9 @@ export const MOVED_LOOK_MS = 20;
 export const MOVED_WAIT_MAX_MS = 2_000;
 
 /** A receiver that is left may accept no end of its alerts for so long, ms: then the new receiver is notified of them … */
-export const FAREWELL_MAX_MS = 3_000;
+export const FORMER_RECEIVER_WAIT_MS = 3_000;
 /** … with such a pause before an end that failed is sent again, ms. */
-export const FAREWELL_PAUSE_MS = 500;
+export const FORMER_RECEIVER_RETRY_MS = 500;
 /** Ends that are begun in one turn of the event loop. */
 export const FAREWELL_AT_ONCE = 20;
 /** So many alerts are named in the log whose end was not accepted. */

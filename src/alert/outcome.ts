@@ -13,10 +13,10 @@
  * Error texts quote the receiver and never contain secrets.
  */
 
-import type { Told } from "./ports.ts";
+import type { EventPosition } from "./ports.ts";
 
 export type Outcome =
-  | { readonly kind: "sent"; readonly note?: string; readonly newest?: Told }
+  | { readonly kind: "sent"; readonly note?: string; readonly newest?: EventPosition }
   | { readonly kind: "slower"; readonly error: string; readonly afterMs?: number }
   | { readonly kind: "retry"; readonly error: string; readonly afterMs?: number }
   | { readonly kind: "rejected"; readonly error: string }

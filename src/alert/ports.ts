@@ -63,20 +63,20 @@ export interface Ownership {
   /** Forgets everything about a topic that was deleted, but for events stamped after `before`. */
   forgetTopic(topic: string, before?: number): void;
   /** Makes one handler send an event that it is owed, or a reminder, once, whichever owners ask for it. */
-  tellLate(event: AlertEvent, handlerId: string): void;
+  sendDeferred(event: AlertEvent, handlerId: string): void;
   /**
    * Makes one handler send an alert that goes on, once, whichever owners ask for it. The event gets a time after `since` and
    * after the last event that the handler sent.
    */
-  tellAgain(event: AlertEvent, handlerId: string, since: Time): void;
+  resend(event: AlertEvent, handlerId: string, since: Time): void;
   /** The last event of an ID that a handler sent; `undefined`: not known. */
-  lastTold(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Told | undefined;
+  lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): EventPosition | undefined;
   /** Is a notification of the ID by the handler on its way, as far as this member knows? */
-  isTelling(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): boolean;
+  isSending(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): boolean;
 }
 
 /** An event that a handler has sent, by its place among those of its ID. */
-export interface Told {
+export interface EventPosition {
   readonly time: Time;
   readonly level: Level;
 }
@@ -98,7 +98,7 @@ export type SendEnd = "told" | "overtaken" | "failed" | "refused";
 export type EventOrder = "raised" | "data time" | "own";
 
 /** The pace that a receiver has asked for; all 0: none. */
-export interface ReceiverPace {
+export interface ReceiverRate {
   /** The receiver wants nothing for so long, ms. */
   readonly pausedMs: number;
   /** Between the requests that it takes, ms; 0 = not known. */
@@ -108,7 +108,7 @@ export interface ReceiverPace {
 }
 
 /** Offered by the alert core to `Ownership`. Synchronous; never throws, and does not call `Ownership` within a call. */
-export interface EventReceiver {
+export interface EventSink {
   /**
    * First copy of an event on this owner. Updates the topic's state, counts it, and returns the IDs of the handlers outside the
    * process that want it (after match, inhibition and silences), in a stable order; handlers inside the process get it within the
@@ -127,7 +127,7 @@ export interface EventReceiver {
    * A member saw an event ID reach this level at another time than the one that is believed. Nobody is notified of that, but an alert
    * began with the first of these times, on all members.
    */
-  overruled(topic: string, id: string, seen: Told): void;
+  overruled(topic: string, id: string, seen: EventPosition): void;
   /** The level of its ID before an event. */
   levelBefore(event: AlertEvent): Level;
   /**
@@ -142,11 +142,11 @@ export interface EventReceiver {
   /** The send is not wanted any more: another owner does it or has. `sendFinished` is then not awaited. */
   cancel(ticket: number): void;
   /** The reason why a send waits; `undefined`: the request to the receiver has begun. */
-  waitOf(ticket: number): ReceiverPace | undefined;
+  waitOf(ticket: number): ReceiverRate | undefined;
   /**
    * Another owner reports the pace that a handler's receiver has asked it for: the member that takes over continues at this pace.
    */
-  heardPace(topic: string, handlerId: string, pace: ReceiverPace): void;
+  heardPace(topic: string, handlerId: string, pace: ReceiverRate): void;
   /** Called on every owner when a handler's notification has ended. `by`: the other member that sent it. */
   ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void;
   /** Events that an earlier start left are taken up, and the handlers are attached. */
@@ -383,7 +383,7 @@ export interface SilenceDefinitions {
 }
 
 /** An event that a handler is owed. */
-export interface OwedEvent {
+export interface DeferredEvent {
   readonly event: AlertEvent;
   readonly handler: string;
   /** The last level that the handler sent; `undefined`: in doubt. */
@@ -394,16 +394,16 @@ export interface OwedEvent {
   readonly row?: string;
   /** For a handler with `after` or `repeat`: the wall-clock time of its last notification, ms, and the event that it sent. */
   readonly toldAt?: number | undefined;
-  readonly last?: Told | undefined;
+  readonly last?: EventPosition | undefined;
   /** For a person on call: by how much those before were notified late, ms. */
   readonly lateMs?: number;
 }
 
 /** Where owed events live across restarts. */
-export interface OwedStore {
-  load(): Iterable<OwedEvent>;
+export interface DeferredStore {
+  load(): Iterable<DeferredEvent>;
   /** Puts rows, and removes those without a value; on disk when the promise resolves. */
   write(
-    rows: readonly { readonly key: string; readonly owed: OwedEvent | undefined }[],
+    rows: readonly { readonly key: string; readonly owed: DeferredEvent | undefined }[],
   ): Promise<void>;
 }

@@ -17,7 +17,7 @@ import { type AlertEvent, type EventState, stateOf } from "./event.ts";
 import { beganEarlier, incidentAfter, joinedIncident, levelBefore } from "./incident.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "./level.ts";
 import { DELETED_TOPICS_MAX } from "./limits.ts";
-import type { EventOrder, Told, TopicDeletion, TopicInfo, TopicStore } from "./ports.ts";
+import type { EventOrder, EventPosition, TopicDeletion, TopicInfo, TopicStore } from "./ports.ts";
 
 interface Topic {
   readonly id: string;
@@ -94,7 +94,7 @@ export class TopicTable {
   }
 
   /** Somebody saw the ID at this level then: the alert may have begun earlier than was known here. */
-  sawBegin(id: string, eventId: string, seen: Told): void {
+  sawBegin(id: string, eventId: string, seen: EventPosition): void {
     const topic = this.#topics.get(id);
     const known = topic?.states.get(eventId);
     if (topic === undefined || known === undefined) return;

@@ -5,7 +5,7 @@
  * *broken*: its sends end at once as `retry`, so that another owner may do them, and the reason is shown.
  */
 
-import type { StepPolicy } from "#alert/escalation-policy.ts";
+import type { EscalationPolicy } from "#alert/escalation-policy.ts";
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import type {
   Delivery,
@@ -18,17 +18,17 @@ import { type CheckedHandler, HANDLER_DISABLED } from "#alert/handler-kinds.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import type { Outcome } from "#alert/outcome.ts";
-import type { ReceiverPace } from "#alert/ports.ts";
+import type { ReceiverRate } from "#alert/ports.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { withoutAckTokens } from "#lib/http/ack-path.ts";
 import type { StopReason } from "./deliver.ts";
 import type { OpenGroup } from "./grouping/group-table.ts";
 import { Grouping } from "./grouping/grouper.ts";
-import { type DeliveryCounters, HandlerQueue, type QueueParts } from "./handler-queue.ts";
+import { type DeliveryCounters, HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
 import type { Notification } from "./notification.ts";
-import { type Addresses, toldEvent, withAddress, withReason } from "./outgoing-event.ts";
+import { type Addresses, outgoingEvent, withAddress, withReason } from "./outgoing-event.ts";
 import type { WaitReason } from "./reports/waits.ts";
-import { Fit } from "./template-status.ts";
+import { TemplateStatus } from "./template-status.ts";
 
 /** A handler's work, as the API shows it. */
 export interface HandlerReport extends Readonly<DeliveryCounters> {
@@ -65,7 +65,7 @@ export interface HandlerIdentity {
   readonly spec: HandlerSpec | undefined;
 }
 
-export interface HandlerOptions extends Omit<QueueParts, "handler"> {
+export interface ActiveHandlerDeps extends Omit<HandlerQueueDeps, "handler"> {
   /** States of the handler's topic that are not OK and that it is not owed. */
   standing(): readonly EventState[];
   /** See `KnownGroupsHost`. */
@@ -83,13 +83,13 @@ export interface HandlerOptions extends Omit<QueueParts, "handler"> {
 interface Running {
   readonly queue: HandlerQueue;
   readonly groups: Grouping | undefined;
-  readonly fit: Fit;
+  readonly fit: TemplateStatus;
   readonly opened: Handler;
   readonly kind: HandlerKind;
-  readonly options: HandlerOptions;
+  readonly options: ActiveHandlerDeps;
 }
 
-export class AttachedHandler {
+export class ActiveHandler {
   readonly identity: HandlerIdentity;
   readonly match: EventMatch;
   /** Sends outside of the process; the others run on every owner. */
@@ -98,7 +98,7 @@ export class AttachedHandler {
   /** See `HandlerSpec.keep`. */
   readonly keepsAll: boolean;
   /** When the handler notifies of an alert that nobody has; `undefined`: at once, of every event. */
-  readonly steps: StepPolicy | undefined;
+  readonly escalation: EscalationPolicy | undefined;
   /** As it was opened; `undefined`: it cannot run here. */
   readonly checked: CheckedHandler | undefined;
   readonly #running: Running | undefined;
@@ -107,13 +107,13 @@ export class AttachedHandler {
 
   private constructor(
     identity: HandlerIdentity,
-    checked: Pick<CheckedHandler, "keepsAll" | "match" | "steps">,
+    checked: Pick<CheckedHandler, "keepsAll" | "match" | "escalation">,
     running: (Running & { readonly checked: CheckedHandler }) | { readonly broken: string },
   ) {
     this.identity = identity;
     this.match = checked.match;
     this.keepsAll = checked.keepsAll;
-    this.steps = checked.steps;
+    this.escalation = checked.escalation;
     this.checked = "broken" in running ? undefined : running.checked;
     this.external = this.checked?.kind.external ?? true;
     this.#running = "broken" in running ? undefined : running;
@@ -125,20 +125,20 @@ export class AttachedHandler {
     identity: HandlerIdentity,
     checked: CheckedHandler,
     services: HandlerServices,
-    options: HandlerOptions,
-  ): AttachedHandler {
+    options: ActiveHandlerDeps,
+  ): ActiveHandler {
     const { group: policy, kind, match, person } = checked;
-    if (checked.isDisabled) return AttachedHandler.broken(identity, HANDLER_DISABLED, checked);
+    if (checked.isDisabled) return ActiveHandler.broken(identity, HANDLER_DISABLED, checked);
     try {
       const opened = kind.open(checked.options, services);
-      const fit = new Fit(() => options.flaws(checked));
+      const fit = new TemplateStatus(() => options.flaws(checked));
       const addresses: Addresses = {
         publicUrl: services.server.publicUrl ?? "",
         ackUrl: (event) =>
           kind.isLog ? "" : (services.ackUrl?.(event, identity.id, person) ?? ""),
         stuck: (event) => services.stuck?.(event) ?? "",
       };
-      const handler = kind.external ? telling(opened, { fit, addresses, kind }) : opened;
+      const handler = kind.external ? withOutgoingEvents(opened, { fit, addresses, kind }) : opened;
       const limits = { ...options.limits, ...(kind.oneByOne ? { inFlightMax: 1 } : {}) };
       const queue = new HandlerQueue({ ...options, limits, handler });
       const { topic, id: handlerId } = identity;
@@ -153,19 +153,19 @@ export class AttachedHandler {
               queue,
             );
       const running = { queue, groups, fit, opened, kind, options, checked };
-      return new AttachedHandler(identity, checked, running);
+      return new ActiveHandler(identity, checked, running);
     } catch (error) {
-      const { keepsAll, steps } = checked;
-      return AttachedHandler.broken(identity, errorMessage(error), { keepsAll, steps });
+      const { keepsAll, escalation } = checked;
+      return ActiveHandler.broken(identity, errorMessage(error), { keepsAll, escalation });
     }
   }
 
   static broken(
     identity: HandlerIdentity,
     broken: string,
-    { keepsAll = false, match = MATCHES_ALL, steps }: Partial<CheckedHandler> = {},
-  ): AttachedHandler {
-    return new AttachedHandler(identity, { keepsAll, match, steps }, { broken });
+    { keepsAll = false, match = MATCHES_ALL, escalation }: Partial<CheckedHandler> = {},
+  ): ActiveHandler {
+    return new ActiveHandler(identity, { keepsAll, match, escalation }, { broken });
   }
 
   /** The groups whose events go out in one message; `undefined`: each event has its own. */
@@ -181,17 +181,17 @@ export class AttachedHandler {
   }
 
   /** Does its service want to know who has an alert? An incident of many alerts is nobody's. */
-  get hearsOfAcks(): boolean {
+  get forwardsAcks(): boolean {
     const { groups, kind } = this.#running ?? {};
     return kind?.hearsOfAcks === true && groups === undefined;
   }
 
   /** `alone`: with no others of its group, and at once. */
-  tell(notification: Notification, how?: "alone"): void {
+  enqueue(notification: Notification, how?: "alone"): void {
     const { groups, queue } = this.#running ?? {};
     if (queue === undefined) {
       notification.ended({ kind: "retry", error: this.#broken }, "dropped");
-    } else if (groups === undefined || how === "alone") queue.tell(notification);
+    } else if (groups === undefined || how === "alone") queue.enqueue(notification);
     else groups.tell(notification);
   }
 
@@ -218,7 +218,7 @@ export class AttachedHandler {
    * The reason why a notification waits: others of its group, or the pace that the receiver has asked for, which may be
    * nothing; `undefined` when the receiver has begun with it.
    */
-  waitOf(notification: Notification): ReceiverPace | undefined {
+  waitOf(notification: Notification): ReceiverRate | undefined {
     const { groups, queue } = this.#running ?? {};
     if (!queue?.isWaiting(notification) && !groups?.isWaiting(notification)) return undefined;
     const dueMs = groups?.dueMs(notification);
@@ -235,19 +235,19 @@ export class AttachedHandler {
   }
 
   /** The pace that the receiver has asked for. */
-  pace(): ReceiverPace {
+  pace(): ReceiverRate {
     const line = this.#running?.queue.line;
     if (line?.isPaced !== true) return { pausedMs: 0, gapMs: 0 };
     return { pausedMs: line.pausedMs(), gapMs: line.gapMs };
   }
 
   /** See `EventReceiver.heardPace`. */
-  heardPace(pace: ReceiverPace): void {
+  heardPace(pace: ReceiverRate): void {
     this.#running?.queue.line.heard(pace);
   }
 
   /** The number of owed events for which the handler has room now. */
-  get freePlaces(): number {
+  get freeCapacity(): number {
     const { limits } = this.#running?.options ?? {};
     return limits === undefined ? Number.POSITIVE_INFINITY : limits.waitingMax - this.#waiting;
   }
@@ -332,18 +332,18 @@ export class AttachedHandler {
 }
 
 /** Receivers get the event with the time of its data; other topics get it as it is. */
-function telling(
+function withOutgoingEvents(
   handler: Handler,
   {
     fit,
     addresses,
     kind: { hasAckButton },
-  }: { readonly fit: Fit; readonly addresses: Addresses; readonly kind: HandlerKind },
+  }: { readonly fit: TemplateStatus; readonly addresses: Addresses; readonly kind: HandlerKind },
 ): Handler {
   return {
     async send(delivery, signal) {
-      const outcome = await fit.telling((misfit) => {
-        const known = withAddress(toldEvent(delivery.event, addresses), hasAckButton);
+      const outcome = await fit.track((misfit) => {
+        const known = withAddress(outgoingEvent(delivery.event, addresses), hasAckButton);
         const event = withReason(known, addresses);
         const told = { ...delivery, event, misfit };
         return handler.send(told, signal);

@@ -16,14 +16,14 @@ import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits, EARLY_EVENTS_MAX } from "#alert/limits.ts";
 import type {
+  DeferredStore,
   EventOrder,
-  EventReceiver,
+  EventPosition,
+  EventSink,
   OtherTopics,
-  OwedStore,
   Ownership,
-  ReceiverPace,
+  ReceiverRate,
   SendEnd,
-  Told,
   TopicDeletion,
   TopicInfo,
   TopicStates,
@@ -43,20 +43,20 @@ import type { PropertyCall } from "#tick/environment.ts";
 import { LeftAlerts } from "./deleted-task-alerts.ts";
 import { eventOf, Steps, type StepVerdict } from "./escalation/escalator.ts";
 import { Intake } from "./event-processor.ts";
-import { ToldElsewhere } from "./global-handler-dedup.ts";
-import { DefinedHandlers } from "./handler-manager.ts";
-import { Attachments } from "./handler-registry.ts";
+import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
+import { HandlerManager } from "./handler-manager.ts";
+import { HandlerRegistry } from "./handler-registry.ts";
 import { RunningSends } from "./in-flight.ts";
 import { PreviousLevels } from "./previous-levels.ts";
 import { Reminders } from "./reminders/reminders.ts";
 import { KindCounts } from "./reports/kind-counts.ts";
 import { Reports } from "./reports/reports.ts";
 import { FormerReceivers } from "./resolve-on-receiver-change.ts";
-import { GatheredEvents } from "./retry/aggregate-buffer.ts";
+import { AggregateBuffer } from "./retry/aggregate-buffer.ts";
 import { Successors } from "./retry/handler-replacement.ts";
 import { OwedDelivery } from "./retry/retry-service.ts";
 import { Wanted } from "./router.ts";
-import { MovedAlerts } from "./topic-migration.ts";
+import { TopicMigration } from "./topic-migration.ts";
 
 export interface AlertServiceOptions {
   /** `handlers/kinds/registry.ts`. */
@@ -65,13 +65,13 @@ export interface AlertServiceOptions {
   readonly services: Omit<HandlerServices, "publish">;
   readonly store: TopicStore;
   /** Absent: what handlers are owed is forgotten with the process. */
-  readonly owed?: OwedStore;
+  readonly owed?: DeferredStore;
   /** The same of what receivers are reminded of. */
-  readonly reminders?: OwedStore;
+  readonly reminders?: DeferredStore;
   /** The same of what handlers are to sum up. */
-  readonly gathered?: OwedStore;
+  readonly gathered?: DeferredStore;
   /** The same of alerts for which handlers with `after` or `repeat` plan notifications. */
-  readonly steps?: OwedStore;
+  readonly steps?: DeferredStore;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -86,9 +86,9 @@ export interface AlertServiceOptions {
 }
 
 /** Also has the methods of the engine's `AlertPort`. */
-export class AlertService implements EventReceiver, TopicStates {
+export class AlertService implements EventSink, TopicStates {
   readonly reports: Reports;
-  readonly handlers: DefinedHandlers;
+  readonly handlers: HandlerManager;
   /** Notifies people who can be on call of what is no alert. */
   readonly people: PeopleHandlers;
   /** Ends open alerts where a changed handler does not lead any more. */
@@ -102,19 +102,19 @@ export class AlertService implements EventReceiver, TopicStates {
   readonly #switchedOff: SwitchedOff;
   readonly #levels: PreviousLevels;
   readonly #counts = new KindCounts();
-  readonly #attachments: Attachments;
+  readonly #attachments: HandlerRegistry;
   readonly #owed: OwedDelivery;
   readonly #successors: Successors;
   readonly #left = new LeftAlerts();
   readonly #reminders: Reminders;
-  readonly #gathered: GatheredEvents;
+  readonly #gathered: AggregateBuffer;
   readonly #acks: Acknowledgements;
   readonly #steps: Steps;
   readonly #wanted: Wanted;
   readonly #intake: Intake;
   readonly #sends: RunningSends;
   readonly #recovered: RecoveredEvents;
-  readonly #moved: MovedAlerts;
+  readonly #moved: TopicMigration;
   #others: OtherTopics | undefined;
   #ownership: Ownership | undefined;
   #early: { readonly event: AlertEvent; readonly scope: "cluster" | "local" }[] = [];
@@ -149,7 +149,7 @@ export class AlertService implements EventReceiver, TopicStates {
       isShared: (topic) => this.#others?.isShared(topic) === true,
       knownUntil: () => this.#others?.knownUntil() ?? clock.monoMs(),
     });
-    this.#moved = new MovedAlerts({
+    this.#moved = new TopicMigration({
       clock,
       pending: (topic) => this.#ownership?.pending(topic) ?? 0,
       publish: (event, scope) => this.publish(event, scope),
@@ -157,8 +157,8 @@ export class AlertService implements EventReceiver, TopicStates {
     this.#trace = new Trace({ onStep: (event, step) => options.history?.step(event, step) });
     this.#levels = new PreviousLevels(this.#topics, this.#trace);
     const isShared = (topic: string): boolean => this.#ownership?.isShared(topic) === true;
-    this.#gathered = new GatheredEvents({ log, store: options.gathered, isShared });
-    this.#attachments = new Attachments({
+    this.#gathered = new AggregateBuffer({ log, store: options.gathered, isShared });
+    this.#attachments = new HandlerRegistry({
       gathered: (topic, handler) => this.#gathered.of(topic, handler),
       clock,
       log,
@@ -173,7 +173,7 @@ export class AlertService implements EventReceiver, TopicStates {
       toldLevel: (event, known, handler) =>
         this.#owed.isInDoubt(event, handler)
           ? undefined
-          : (this.#ownership?.lastTold(event, handler)?.level ?? known),
+          : (this.#ownership?.lastSent(event, handler)?.level ?? known),
       isOwner: (topic) => this.#ownership?.isOwner(topic) ?? true,
       flaws: (checked) => this.#kinds.flaws(checked),
       pending: (topic) => this.#ownership?.pending(topic) ?? 0,
@@ -188,9 +188,9 @@ export class AlertService implements EventReceiver, TopicStates {
       mayReturn: (topic, id) =>
         this.#successors.isDeleted(topic, id) ||
         (isOwnTopic(topic) && this.#topics.get(topic) !== undefined),
-      tell: (event, handler) => this.#ownership?.tellLate(event, handler),
-      isTelling: (event, handler) => this.#ownership?.isTelling(event, handler) === true,
-      lastTold: (event, handler) => this.#ownership?.lastTold(event, handler),
+      tell: (event, handler) => this.#ownership?.sendDeferred(event, handler),
+      isTelling: (event, handler) => this.#ownership?.isSending(event, handler) === true,
+      lastTold: (event, handler) => this.#ownership?.lastSent(event, handler),
       mayBeSent: (event) => this.#levels.mayBeSent(event),
       isShared,
     });
@@ -210,9 +210,9 @@ export class AlertService implements EventReceiver, TopicStates {
       isOwed: (event, handler) => this.#owed.isOwed(event, handler),
       levelBefore: (event, handler) =>
         this.#owed.levelBefore(event, handler, this.#levels.of(event)),
-      toldLevel: (event, handler) => this.#ownership?.lastTold(event, handler)?.level,
+      toldLevel: (event, handler) => this.#ownership?.lastSent(event, handler)?.level,
       remind: (event, handler) =>
-        this.#ownership?.tellLate({ ...event, isReminder: true }, handler),
+        this.#ownership?.sendDeferred({ ...event, isReminder: true }, handler),
     });
     this.#acks = new Acknowledgements({
       now: () => clock.now(),
@@ -223,16 +223,17 @@ export class AlertService implements EventReceiver, TopicStates {
       log,
       store: options.steps,
       find: (topic, id) => this.#attachments.find(topic, id),
-      handlers: (topic) => this.#attachments.of(topic).filter(({ steps }) => steps !== undefined),
+      handlers: (topic) =>
+        this.#attachments.of(topic).filter(({ escalation: steps }) => steps !== undefined),
       stateOf: (topic, id) => this.#topics.event(topic, id),
       holderOf: (topic, id) => this.#acks.of(topic, id),
       isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
       isOwed: (event, handler) => this.#owed.isOwed(event, handler),
-      isTelling: (event, handler) => this.#ownership?.isTelling(event, handler) === true,
+      isTelling: (event, handler) => this.#ownership?.isSending(event, handler) === true,
       mayBeSent: (event) => this.#levels.mayBeSent(event),
       isOwner: (topic) => this.#ownership?.isHomeOwner(topic) ?? true,
-      lastTold: (event, handler) => this.#ownership?.lastTold(event, handler),
-      send: (event, handler, since) => this.#ownership?.tellAgain(event, handler, since),
+      lastTold: (event, handler) => this.#ownership?.lastSent(event, handler),
+      send: (event, handler, since) => this.#ownership?.resend(event, handler, since),
     });
     this.former = new FormerReceivers({
       ...shared,
@@ -244,15 +245,15 @@ export class AlertService implements EventReceiver, TopicStates {
       missed: (event, handler) => this.#owed.missed(event, handler),
       ownership: () => this.#ownership,
     });
-    this.handlers = new DefinedHandlers({
+    this.handlers = new HandlerManager({
       clock,
       log,
       kinds: this.#kinds,
       services: this.#services,
-      attachments: this.#attachments,
+      registry: this.#attachments,
       successors: this.#successors,
       switchedOff: this.#switchedOff,
-      toldElsewhere: new ToldElsewhere(this.#attachments, clock),
+      toldElsewhere: new GlobalHandlerDedup(this.#attachments, clock),
       ownership: () => this.#ownership,
       ensureTopic: (topic) => this.#topics.ensure(topic),
       goOn: (handler, waiting) => this.#sends.goOn(handler, waiting),
@@ -273,7 +274,7 @@ export class AlertService implements EventReceiver, TopicStates {
       owed: this.#owed,
       steps: this.#steps,
       whyNot: (verdict, { topic, id }) => whyNot(verdict, this.#acks.of(topic, id)),
-      sendInside: (handler, delivery) => handler.tell(this.#sends.notify(handler, delivery)),
+      sendInside: (handler, delivery) => handler.enqueue(this.#sends.notify(handler, delivery)),
     });
     this.#intake = new Intake({
       ...shared,
@@ -308,7 +309,7 @@ export class AlertService implements EventReceiver, TopicStates {
       steps: this.#steps,
       acks: this.#acks,
       earlyDropped: () => this.#earlyDropped,
-      lastTold: (event, handler) => this.#ownership?.lastTold(event, handler),
+      lastTold: (event, handler) => this.#ownership?.lastSent(event, handler),
     });
   }
 
@@ -377,7 +378,7 @@ export class AlertService implements EventReceiver, TopicStates {
     this.handlers.closeInline(topic);
   }
 
-  globals(calls: readonly PropertyCall[]): ReturnType<DefinedHandlers["globals"]> {
+  globals(calls: readonly PropertyCall[]): ReturnType<HandlerManager["globals"]> {
     return this.handlers.globals(calls);
   }
 
@@ -399,7 +400,7 @@ export class AlertService implements EventReceiver, TopicStates {
     this.#topics.restore(topic, state);
     if (!this.#left.takesUp(topic, state)) return;
     this.#steps.learned(topic, state);
-    for (const { identity, steps } of this.#attachments.of(topic)) {
+    for (const { identity, escalation: steps } of this.#attachments.of(topic)) {
       if (steps === undefined) this.#owed.missed(eventOf(topic, state), identity.id);
     }
   }
@@ -424,7 +425,7 @@ export class AlertService implements EventReceiver, TopicStates {
     this.#levels.recall(event, levelBefore);
   }
 
-  overruled(topic: string, id: string, seen: Told): void {
+  overruled(topic: string, id: string, seen: EventPosition): void {
     this.#topics.sawBegin(topic, id, seen);
   }
 
@@ -466,11 +467,11 @@ export class AlertService implements EventReceiver, TopicStates {
     this.people.open();
   }
 
-  waitOf(ticket: number): ReceiverPace | undefined {
+  waitOf(ticket: number): ReceiverRate | undefined {
     return this.#sends.waitOf(ticket);
   }
 
-  heardPace(topic: string, handlerId: string, pace: ReceiverPace): void {
+  heardPace(topic: string, handlerId: string, pace: ReceiverRate): void {
     this.#attachments.find(topic, handlerId)?.heardPace(pace);
   }
 
@@ -614,16 +615,16 @@ export class AlertService implements EventReceiver, TopicStates {
     const ownership = this.#ownership;
     if (state === undefined || state.level === OK || ownership?.isOwner(topic) !== true) return;
     const event = { ...eventOf(topic, state), isReminder: true, takenBy: who };
-    for (const { hearsOfAcks, identity } of this.#attachments.of(topic)) {
+    for (const { forwardsAcks: hearsOfAcks, identity } of this.#attachments.of(topic)) {
       if (hearsOfAcks && this.#hasHeard(topic, id, identity.id)) {
-        ownership.tellLate(event, identity.id);
+        ownership.sendDeferred(event, identity.id);
       }
     }
   }
 
   /** Has the handler notified of an alert that is open? */
   #hasHeard(topic: string, id: string, handlerId: string): boolean {
-    const last = this.#ownership?.lastTold({ topic, id }, handlerId);
+    const last = this.#ownership?.lastSent({ topic, id }, handlerId);
     if (last !== undefined) return last.level !== OK;
     // Notifications by handlers of scripts stand in the trace alone.
     const ends = this.reports.story(topic, id)?.handlers ?? [];

@@ -8,61 +8,61 @@
 
 import { LEAVING_LOOK_MS } from "#alert/limits.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
-import type { AttachedHandler } from "./active-handler.ts";
+import type { ActiveHandler } from "./active-handler.ts";
 
-export interface LeavingHost {
+export interface DrainingHandlersDeps {
   readonly clock: Clock;
   readonly drainMs: number;
   /** The longest that pauses of receivers may hold them up, ms. */
   readonly ageMaxMs: number;
   /** Events of the topic for which notifications may still have to be sent. */
   pending(topic: string): number;
-  retire(handler: AttachedHandler): void;
+  retire(handler: ActiveHandler): void;
 }
 
-interface Leaving {
-  readonly handlers: readonly AttachedHandler[];
+interface Draining {
+  readonly handlers: readonly ActiveHandler[];
   readonly began: number;
   least: number;
   /** When `least` became less, ms. */
   since: number;
-  cancelLook: Cancel;
+  cancelCheck: Cancel;
   /** Called at their end. */
   next: (() => void) | undefined;
 }
 
-export class LeavingHandlers {
-  readonly #host: LeavingHost;
-  readonly #topics = new Map<string, Leaving>();
+export class DrainingHandlers {
+  readonly #deps: DrainingHandlersDeps;
+  readonly #topics = new Map<string, Draining>();
 
-  constructor(host: LeavingHost) {
-    this.#host = host;
+  constructor(host: DrainingHandlersDeps) {
+    this.#deps = host;
   }
 
-  find(topic: string, id: string): AttachedHandler | undefined {
+  find(topic: string, id: string): ActiveHandler | undefined {
     return this.#topics.get(topic)?.handlers.find((handler) => handler.identity.id === id);
   }
 
-  add(topic: string, handlers: readonly AttachedHandler[]): void {
+  add(topic: string, handlers: readonly ActiveHandler[]): void {
     this.end(topic);
-    const since = this.#host.clock.monoMs();
-    const leaving: Leaving = {
+    const since = this.#deps.clock.monoMs();
+    const draining: Draining = {
       handlers,
       began: since,
       least: Number.POSITIVE_INFINITY,
       since,
-      cancelLook: () => {},
+      cancelCheck: () => {},
       next: undefined,
     };
-    this.#topics.set(topic, leaving);
-    this.#look(topic, leaving);
+    this.#topics.set(topic, draining);
+    this.#check(topic, draining);
   }
 
   /** Runs something once the handlers of a topic have gone: at once when there are none. */
   whenGone(topic: string, next: () => void): void {
-    const leaving = this.#topics.get(topic);
-    if (leaving === undefined) next();
-    else leaving.next = next;
+    const draining = this.#topics.get(topic);
+    if (draining === undefined) next();
+    else draining.next = next;
   }
 
   /** The topic is opened anew: what waits for the end of the old handlers must not wait any more. */
@@ -72,28 +72,28 @@ export class LeavingHandlers {
 
   /** Lets the handlers of a topic go now. */
   end(topic: string): void {
-    const leaving = this.#topics.get(topic);
-    if (leaving === undefined) return;
+    const draining = this.#topics.get(topic);
+    if (draining === undefined) return;
     this.#topics.delete(topic);
-    leaving.cancelLook();
-    for (const handler of leaving.handlers) this.#host.retire(handler);
-    leaving.next?.();
+    draining.cancelCheck();
+    for (const handler of draining.handlers) this.#deps.retire(handler);
+    draining.next?.();
   }
 
   endAll(): void {
     for (const topic of [...this.#topics.keys()]) this.end(topic);
   }
 
-  #look(topic: string, leaving: Leaving): void {
-    const { ageMaxMs, clock, drainMs } = this.#host;
-    const pending = this.#host.pending(topic);
+  #check(topic: string, draining: Draining): void {
+    const { ageMaxMs, clock, drainMs } = this.#deps;
+    const pending = this.#deps.pending(topic);
     const now = clock.monoMs();
-    const isPaused = leaving.handlers.some((handler) => handler.pace().pausedMs > 0);
-    if (pending < leaving.least || (isPaused && now - leaving.began < ageMaxMs)) {
-      leaving.least = pending;
-      leaving.since = now;
+    const isPaused = draining.handlers.some((handler) => handler.pace().pausedMs > 0);
+    if (pending < draining.least || (isPaused && now - draining.began < ageMaxMs)) {
+      draining.least = pending;
+      draining.since = now;
     }
-    if (pending === 0 || now - leaving.since >= drainMs) this.end(topic);
-    else leaving.cancelLook = clock.after(LEAVING_LOOK_MS, () => this.#look(topic, leaving));
+    if (pending === 0 || now - draining.since >= drainMs) this.end(topic);
+    else draining.cancelCheck = clock.after(LEAVING_LOOK_MS, () => this.#check(topic, draining));
   }
 }

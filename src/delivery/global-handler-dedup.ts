@@ -7,22 +7,22 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import type { Clock } from "#lib/clock.ts";
-import type { AttachedHandler } from "./active-handler.ts";
-import type { Attachments } from "./handler-registry.ts";
+import type { ActiveHandler } from "./active-handler.ts";
+import type { HandlerRegistry } from "./handler-registry.ts";
 
-export class ToldElsewhere {
-  readonly #attachments: Pick<Attachments, "findToSend" | "of">;
+export class GlobalHandlerDedup {
+  readonly #registry: Pick<HandlerRegistry, "findToSend" | "of">;
   readonly #clock: Clock;
 
-  constructor(attachments: Pick<Attachments, "findToSend" | "of">, clock: Clock) {
-    this.#attachments = attachments;
+  constructor(registry: Pick<HandlerRegistry, "findToSend" | "of">, clock: Clock) {
+    this.#registry = registry;
     this.#clock = clock;
   }
 
   /** For the handler `id` of an alert node's own topic; `named`: the topic that the script names, or "". */
   unless(own: string, named: string, id: string): EventMatch {
     return (event, previousLevel) => {
-      const handler = this.#attachments.findToSend(own, id);
+      const handler = this.#registry.findToSend(own, id);
       const left = new Set(handler?.receivers({ event, previousLevel }));
       if (left.size === 0) return MATCHES_ALL(event, previousLevel);
       for (const other of this.#others(event, previousLevel, named, id)) {
@@ -36,8 +36,8 @@ export class ToldElsewhere {
     };
   }
 
-  *#others(event: AlertEvent, level: Level, named: string, id: string): Iterable<AttachedHandler> {
-    for (const other of this.#attachments.of(event.topic)) {
+  *#others(event: AlertEvent, level: Level, named: string, id: string): Iterable<ActiveHandler> {
+    for (const other of this.#registry.of(event.topic)) {
       // Of two that would leave it to each other, the first one sends.
       if (other.identity.id === id) break;
       if (this.#sends(other, event, level)) yield other;
@@ -45,10 +45,10 @@ export class ToldElsewhere {
     if (named !== "") yield* this.#ofTopic({ ...event, topic: named }, level, new Set());
   }
 
-  *#ofTopic(event: AlertEvent, level: Level, seen: Set<string>): Iterable<AttachedHandler> {
+  *#ofTopic(event: AlertEvent, level: Level, seen: Set<string>): Iterable<ActiveHandler> {
     if (seen.has(event.topic)) return;
     seen.add(event.topic);
-    for (const handler of this.#attachments.of(event.topic)) {
+    for (const handler of this.#registry.of(event.topic)) {
       if (!this.#sends(handler, event, level)) continue;
       yield handler;
       for (const topic of handler.passesTo) yield* this.#ofTopic({ ...event, topic }, level, seen);
@@ -56,7 +56,11 @@ export class ToldElsewhere {
   }
 
   /** At once: one that waits whether somebody takes the alert leaves the first word to others. */
-  #sends({ match, steps }: AttachedHandler, event: AlertEvent, previousLevel: Level): boolean {
+  #sends(
+    { match, escalation: steps }: ActiveHandler,
+    event: AlertEvent,
+    previousLevel: Level,
+  ): boolean {
     if (match(event, previousLevel).kind !== "matches") return false;
     const beganMs = this.#clock.now().ms - Number(event.duration) / 1e6;
     return steps === undefined || steps.afterMs(beganMs) <= 0;

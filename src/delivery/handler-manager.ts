@@ -18,27 +18,27 @@ import type { Roster } from "#oncall/directory.ts";
 import type { OnCallHost } from "#oncall/oncall-handlers.ts";
 import { OnCallHandlers } from "#oncall/oncall-handlers.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import type { AttachedHandler } from "./active-handler.ts";
-import type { ToldElsewhere } from "./global-handler-dedup.ts";
-import { type Attachments, inlineId } from "./handler-registry.ts";
+import type { ActiveHandler } from "./active-handler.ts";
+import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
+import { type HandlerRegistry, inlineId } from "./handler-registry.ts";
 import type { Placed } from "./inline-handler-ids.ts";
 import type { Notification } from "./notification.ts";
 import type { Successors } from "./retry/handler-replacement.ts";
 
-export interface DefinedHandlersHost {
+export interface HandlerManagerDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly kinds: HandlerKinds;
   readonly services: HandlerServices;
-  readonly attachments: Attachments;
+  readonly registry: HandlerRegistry;
   readonly successors: Successors;
   readonly switchedOff: SwitchedOff;
-  readonly toldElsewhere: ToldElsewhere;
+  readonly toldElsewhere: GlobalHandlerDedup;
   ownership(): Pick<Ownership, "openInline" | "closeInline"> | undefined;
   /** A topic exists once it has a handler. */
   ensureTopic(topic: string): void;
   /** The handler sends the notifications that its predecessor had not begun with. */
-  goOn(handler: AttachedHandler, waiting: readonly Notification[]): void;
+  goOn(handler: ActiveHandler, waiting: readonly Notification[]): void;
   /** Notifications that the handler is owed need not wait any longer. */
   retry(topic: string, id: string): void;
   /** A handler that was deleted a moment ago is defined again; `before`: its topic's states when it was deleted. */
@@ -51,16 +51,16 @@ export interface DefinedHandlersHost {
   isRecovered(): boolean;
 }
 
-export class DefinedHandlers implements HandlerTable {
+export class HandlerManager implements HandlerTable {
   /** The functions that attach handlers without a definition, such as those of people on call. */
   readonly attaching: Omit<OnCallHost, "reconsider">;
-  readonly #host: DefinedHandlersHost;
+  readonly #deps: HandlerManagerDeps;
   readonly #onCall: OnCallHandlers;
   #isLenient = false;
 
-  constructor(host: DefinedHandlersHost) {
-    this.#host = host;
-    const { attachments, clock, kinds, log } = host;
+  constructor(host: HandlerManagerDeps) {
+    this.#deps = host;
+    const { registry: attachments, clock, kinds, log } = host;
     this.attaching = {
       clock,
       log,
@@ -79,7 +79,7 @@ export class DefinedHandlers implements HandlerTable {
   }
 
   check(spec: HandlerSpec, force = false): string | undefined {
-    const { kinds, services } = this.#host;
+    const { kinds, services } = this.#deps;
     const checked = kinds.check(spec);
     if (!checked.ok) return checked.error;
     const { kind, options } = checked.handler;
@@ -89,11 +89,11 @@ export class DefinedHandlers implements HandlerTable {
   }
 
   set(spec: HandlerSpec): void {
-    const { attachments, kinds, successors } = this.#host;
+    const { registry: attachments, kinds, successors } = this.#deps;
     const { topic, id } = spec;
     const checked = kinds.check(spec);
     const onCall = checked.ok ? checked.handler.kind.onCall?.(checked.handler.options) : undefined;
-    this.#host.ensureTopic(topic);
+    this.#deps.ensureTopic(topic);
     if (!checked.ok || onCall === undefined) {
       this.#onCall.remove(topic, id);
       this.#attach(spec, checked);
@@ -101,42 +101,42 @@ export class DefinedHandlers implements HandlerTable {
       this.#attach(spec, { ok: true, handler: this.#onCall.define(spec, checked.handler, onCall) });
     }
     successors.defined(spec);
-    const hasSteps = attachments.find(topic, id)?.steps !== undefined;
-    if (hasSteps && this.#host.isRecovered()) this.#host.reconsider(topic);
+    const hasSteps = attachments.find(topic, id)?.escalation !== undefined;
+    if (hasSteps && this.#deps.isRecovered()) this.#deps.reconsider(topic);
   }
 
   remove(topic: string, id: string): void {
-    const spec = this.#host.attachments.find(topic, id)?.identity.spec;
+    const spec = this.#deps.registry.find(topic, id)?.identity.spec;
     this.#onCall.remove(topic, id);
     this.#detach(topic, id, spec);
   }
 
   #attach(spec: HandlerSpec, checked: Checked): void {
-    const { attachments, successors } = this.#host;
+    const { registry: attachments, successors } = this.#deps;
     const { topic, id } = spec;
     const before = successors.statesBefore(topic, id);
     successors.attached(topic, id);
     const waiting = attachments.find(topic, id)?.release() ?? [];
     attachments.detach(topic, id);
-    this.#host.goOn(attachments.attach(spec, checked), waiting);
-    this.#host.retry(topic, id);
-    if (before !== undefined) this.#host.isBack(topic, id, before);
+    this.#deps.goOn(attachments.attach(spec, checked), waiting);
+    this.#deps.retry(topic, id);
+    if (before !== undefined) this.#deps.isBack(topic, id, before);
   }
 
   #detach(topic: string, id: string, spec?: HandlerSpec): void {
-    const { attachments, successors } = this.#host;
+    const { registry: attachments, successors } = this.#deps;
     attachments.detach(topic, id);
     successors.detached(topic, id, spec);
   }
 
   /** These sections of the configuration have changed: a service may be on, or found, that was not. */
   configured(sections: readonly string[]): void {
-    const { attachments, kinds } = this.#host;
+    const { registry: attachments, kinds } = this.#deps;
     const changed = kinds.kinds().filter((kind) => sections.includes(sectionOf(kind)));
     const names = new Set(changed.map(({ kind }) => kind));
     for (const handler of attachments.all()) {
       const { topic, id, kind } = handler.identity;
-      if (names.has(kind)) this.#host.retry(topic, id);
+      if (names.has(kind)) this.#deps.retry(topic, id);
     }
   }
 
@@ -160,7 +160,14 @@ export class DefinedHandlers implements HandlerTable {
    * wrong options.
    */
   openInline(topic: string, calls: readonly PropertyCall[], named: string): void {
-    const { attachments, kinds, services, successors, switchedOff, toldElsewhere } = this.#host;
+    const {
+      registry: attachments,
+      kinds,
+      services,
+      successors,
+      switchedOff,
+      toldElsewhere,
+    } = this.#deps;
     const checked = calls.map((call) => kinds.inline(call));
     const globals = globalHandlers(kinds, services, calls);
     for (const kind of globals.kinds) {
@@ -177,13 +184,13 @@ export class DefinedHandlers implements HandlerTable {
     attachments.openInline(topic, checked, named);
     const before = successors.inlineOpened(topic);
     if (checked.length + before.size > 0) {
-      this.#host.ownership()?.openInline(topic, describe(checked));
+      this.#deps.ownership()?.openInline(topic, describe(checked));
     }
-    if (before.size > 0) this.#host.replaced(topic, before);
+    if (before.size > 0) this.#deps.replaced(topic, before);
   }
 
   #checkHere(topic: string, handlers: readonly CheckedHandler[]): void {
-    const { log, services } = this.#host;
+    const { log, services } = this.#deps;
     for (const { kind, options } of handlers) {
       const err = kind.checkHere?.(options, services);
       if (err === undefined) continue;
@@ -194,10 +201,10 @@ export class DefinedHandlers implements HandlerTable {
 
   /** Shared events are passed on; events that were raised here and wait are sent before the handlers go. */
   closeInline(topic: string): void {
-    const { attachments, successors, switchedOff } = this.#host;
+    const { registry: attachments, successors, switchedOff } = this.#deps;
     switchedOff.closed(topic);
     successors.inlineCloses(topic);
-    this.#host.ownership()?.closeInline(topic);
+    this.#deps.ownership()?.closeInline(topic);
     attachments.closeInline(topic);
   }
 
@@ -206,7 +213,7 @@ export class DefinedHandlers implements HandlerTable {
     readonly kinds: readonly string[];
     readonly stateChangesOnly: boolean;
   } {
-    const { kinds, services } = this.#host;
+    const { kinds, services } = this.#deps;
     const globals = globalHandlers(kinds, services, calls);
     const { stateChangesOnly } = globals;
     return { kinds: globals.kinds.map((kind) => kind.kind), stateChangesOnly };
@@ -214,14 +221,14 @@ export class DefinedHandlers implements HandlerTable {
 
   /** The handler properties of the alert node, for the language's environment. */
   properties(): readonly PropertySpec[] {
-    return this.#host.kinds.properties();
+    return this.#deps.kinds.properties();
   }
 }
 
 /** Equal texts for equal handler sets, whoever opens them. */
 function describe(handlers: readonly CheckedHandler[]): string {
   return JSON.stringify(
-    handlers.map(({ kind, options, steps }) => [
+    handlers.map(({ kind, options, escalation: steps }) => [
       kind.kind,
       options,
       ...(steps === undefined ? [] : [steps]),

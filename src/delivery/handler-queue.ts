@@ -18,8 +18,8 @@ import type { Log } from "#lib/log.ts";
 import { Attempt } from "./attempt.ts";
 import { HandlerHealth } from "./handler-health.ts";
 import type { EndReason, Notification } from "./notification.ts";
-import type { Turn } from "./queue/priority.ts";
-import type { ReceiverLine, ReceiverLines } from "./queue/receiver-queue.ts";
+import type { QueueEntry } from "./queue/priority.ts";
+import type { ReceiverQueue, ReceiverQueues } from "./queue/receiver-queue.ts";
 
 /** A handler's work since it was attached. All but `waiting`, `inFlight` and `lastError` only grow. */
 export interface DeliveryCounters {
@@ -40,19 +40,19 @@ export interface DeliveryCounters {
   lastError: string;
 }
 
-export interface QueueParts {
+export interface HandlerQueueDeps {
   readonly handler: Handler;
   readonly clock: Clock;
   readonly log: Log;
   readonly limits: DeliveryLimits;
-  readonly lines: ReceiverLines;
+  readonly lines: ReceiverQueues;
 }
 
 interface Job {
   readonly notification: Notification;
   readonly cameAt: number;
   /** The place of the first notification of its ID, until its turn comes. */
-  place: { readonly line: ReceiverLine; readonly turn: Turn } | undefined;
+  place: { readonly line: ReceiverQueue; readonly turn: QueueEntry } | undefined;
   /** In flight. */
   attempt: Attempt | undefined;
   isCancelled: boolean;
@@ -61,10 +61,10 @@ interface Job {
 const REMOVED: Outcome = { kind: "retry", error: "the handler was removed" };
 
 export class HandlerQueue {
-  readonly #parts: QueueParts;
+  readonly #deps: HandlerQueueDeps;
   readonly health: HandlerHealth;
   /** Where the receiver has no name. */
-  #ownLine: ReceiverLine | undefined;
+  #ownLine: ReceiverQueue | undefined;
   /** The first that came stands first. */
   readonly #jobs = new Map<Notification, Job>();
   /** By ID; the first of each is in flight or has a place in the line. */
@@ -82,15 +82,15 @@ export class HandlerQueue {
     lastError: "",
   };
 
-  constructor(parts: QueueParts) {
-    this.#parts = parts;
+  constructor(parts: HandlerQueueDeps) {
+    this.#deps = parts;
     this.health = new HandlerHealth(parts.clock, parts.log);
   }
 
   /** The age of the oldest notification that has not ended, ms; 0 when there is none. */
   get waitedMs(): number {
     const [oldest] = this.#jobs.values();
-    return oldest === undefined ? 0 : this.#parts.clock.monoMs() - oldest.cameAt;
+    return oldest === undefined ? 0 : this.#deps.clock.monoMs() - oldest.cameAt;
   }
 
   counters(): Readonly<DeliveryCounters> {
@@ -99,7 +99,7 @@ export class HandlerQueue {
     return { ...this.#counters, waiting: this.#jobs.size - inFlight, inFlight };
   }
 
-  tell(notification: Notification): void {
+  enqueue(notification: Notification): void {
     if (this.#isClosing) {
       this.#drop(notification);
       return;
@@ -107,7 +107,7 @@ export class HandlerQueue {
     const { id, level } = notification;
     const job: Job = {
       notification,
-      cameAt: this.#parts.clock.monoMs(),
+      cameAt: this.#deps.clock.monoMs(),
       place: undefined,
       attempt: undefined,
       isCancelled: false,
@@ -137,8 +137,8 @@ export class HandlerQueue {
   }
 
   /** The line before the receiver as it is called now. */
-  get line(): ReceiverLine {
-    const { handler, limits, lines } = this.#parts;
+  get line(): ReceiverQueue {
+    const { handler, limits, lines } = this.#deps;
     const name = handler.receiver?.() ?? "";
     if (name !== "") return lines.of(name);
     this.#ownLine ??= lines.own(limits.inFlightMax);
@@ -172,12 +172,12 @@ export class HandlerQueue {
     for (const notification of left.toReversed()) this.cancel(notification);
     for (const notification of left) this.#drop(notification);
     this.health.close();
-    await this.#parts.handler.close?.();
+    await this.#deps.handler.close?.();
   }
 
   #drained(): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.#parts.clock.after(this.#parts.limits.drainMs, resolve);
+      const cancel = this.#deps.clock.after(this.#deps.limits.drainMs, resolve);
       this.#idle = () => {
         cancel();
         resolve();
@@ -215,7 +215,7 @@ export class HandlerQueue {
       this.#end(job, SENT, "left out");
       return;
     }
-    const { clock, handler, limits } = this.#parts;
+    const { clock, handler, limits } = this.#deps;
     const begunAt = line.begin();
     job.attempt = new Attempt(clock, limits.attemptTimeoutMs, (outcome) => {
       job.attempt = undefined;
@@ -230,7 +230,7 @@ export class HandlerQueue {
   #answered(
     job: Job,
     outcome: Outcome,
-    { event, turn }: { readonly event: AlertEvent; readonly turn: Turn },
+    { event, turn }: { readonly event: AlertEvent; readonly turn: QueueEntry },
   ): void {
     if (outcome.kind === "sent") {
       this.#failures = 0;
@@ -268,7 +268,7 @@ export class HandlerQueue {
   #isPutOff({ cameAt }: Job, outcome: Exclude<Outcome, { kind: "sent" }>): boolean {
     if (outcome.kind === "rejected" || outcome.kind === "failed") return false;
     if (outcome.kind === "retry" && (outcome.afterMs ?? 0) <= 0) return false;
-    const { clock, limits } = this.#parts;
+    const { clock, limits } = this.#deps;
     return Math.min(clock.monoMs() - cameAt, this.line.refusingMs()) < limits.ageMaxMs;
   }
 

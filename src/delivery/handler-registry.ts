@@ -15,11 +15,11 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
-import { AttachedHandler, type HandlerIdentity, type HandlerOptions } from "./active-handler.ts";
-import { LeavingHandlers } from "./draining-handlers.ts";
-import { ReceiverLines } from "./queue/receiver-queue.ts";
+import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
+import { DrainingHandlers } from "./draining-handlers.ts";
+import { ReceiverQueues } from "./queue/receiver-queue.ts";
 
-export interface AttachmentsHost {
+export interface HandlerRegistryDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly limits: DeliveryLimits;
@@ -47,22 +47,22 @@ export interface Former {
   readonly checked: CheckedHandler;
 }
 
-export class Attachments {
-  readonly #host: AttachmentsHost;
-  readonly #handlers = new Map<string, readonly AttachedHandler[]>();
-  readonly #leaving: LeavingHandlers;
-  readonly #lines: ReceiverLines;
+export class HandlerRegistry {
+  readonly #deps: HandlerRegistryDeps;
+  readonly #handlers = new Map<string, readonly ActiveHandler[]>();
+  readonly #draining: DrainingHandlers;
+  readonly #lines: ReceiverQueues;
   readonly #closing = new Set<Promise<void>>();
   /** Attached handlers whose receivers need reminders. */
   #reminded = 0;
   /** Attached handlers that put events together in one message. */
   #grouping = 0;
 
-  constructor(host: AttachmentsHost) {
-    this.#host = host;
+  constructor(host: HandlerRegistryDeps) {
+    this.#deps = host;
     const { clock, limits } = host;
-    this.#lines = new ReceiverLines(clock, limits.inFlightMax);
-    this.#leaving = new LeavingHandlers({
+    this.#lines = new ReceiverQueues(clock, limits.inFlightMax);
+    this.#draining = new DrainingHandlers({
       clock,
       drainMs: limits.drainMs,
       ageMaxMs: limits.ageMaxMs,
@@ -71,49 +71,49 @@ export class Attachments {
     });
   }
 
-  of(topic: string): readonly AttachedHandler[] {
+  of(topic: string): readonly ActiveHandler[] {
     return this.#handlers.get(topic) ?? [];
   }
 
-  all(): readonly AttachedHandler[] {
+  all(): readonly ActiveHandler[] {
     return [...this.#handlers.values()].flat();
   }
 
-  find(topic: string, id: string): AttachedHandler | undefined {
+  find(topic: string, id: string): ActiveHandler | undefined {
     const all = this.of(topic);
     if (!isLong(all)) return all.find((handler) => handler.identity.id === id);
-    const known = all[placeOf(id, all)];
+    const known = all[indexOf(id, all)];
     return known?.identity.id === id ? known : undefined;
   }
 
   /** Also finds a handler of an inline topic that was closed: it still sends what was raised before. */
-  findToSend(topic: string, id: string): AttachedHandler | undefined {
-    return this.find(topic, id) ?? this.#leaving.find(topic, id);
+  findToSend(topic: string, id: string): ActiveHandler | undefined {
+    return this.find(topic, id) ?? this.#draining.find(topic, id);
   }
 
   /** Attaches a topic handler. One that cannot run here is attached as broken. */
-  attach(spec: HandlerSpec, checked: Checked): AttachedHandler {
+  attach(spec: HandlerSpec, checked: Checked): ActiveHandler {
     const { topic, id, kind } = spec;
     const identity = { topic, id, kind, spec };
     const handler = checked.ok
       ? this.#open(identity, checked.handler)
-      : AttachedHandler.broken(identity, checked.error);
+      : ActiveHandler.broken(identity, checked.error);
     this.#logBroken(handler);
     if (handler.groups !== undefined) this.#grouping++;
     const others = this.of(topic);
     const all = isLong(others)
-      ? others.toSpliced(placeOf(id, others), 0, handler)
+      ? others.toSpliced(indexOf(id, others), 0, handler)
       : [...others, handler].sort((a, b) => compareBytes(a.identity.id, b.identity.id));
     this.#handlers.set(topic, all);
     return handler;
   }
 
   /** Opens a handler that no topic has, until the answer's `close`. */
-  openAlone({ identity, checked }: Former): AttachedHandler {
-    return AttachedHandler.open(
+  openAlone({ identity, checked }: Former): ActiveHandler {
+    return ActiveHandler.open(
       identity,
       checked,
-      { ...this.#host.services, log: this.log(identity) },
+      { ...this.#deps.services, log: this.log(identity) },
       this.#optionsOf(identity),
     );
   }
@@ -131,7 +131,7 @@ export class Attachments {
   /** `named`: the topic that the script names, or "". */
   openInline(topic: string, checked: readonly CheckedHandler[], named = ""): void {
     this.closeInline(topic);
-    this.#leaving.reopened(topic);
+    this.#draining.reopened(topic);
     const handlers = checked.map((handler, place) => {
       const { kind } = handler.kind;
       const identity = { topic, id: inlineId(kind, place), kind, spec: undefined };
@@ -145,7 +145,7 @@ export class Attachments {
     const handlers = this.#handlers.get(topic);
     if (handlers === undefined) return;
     this.#handlers.delete(topic);
-    this.#leaving.add(topic, handlers);
+    this.#draining.add(topic, handlers);
   }
 
   /** Called on every owner when a handler's notification has ended; handlers with groups know by that which events are left. */
@@ -173,54 +173,54 @@ export class Attachments {
 
   /** Calls `next` once no handler of a closed inline topic has anything left to send. */
   whenGone(topic: string, next: () => void): void {
-    this.#leaving.whenGone(topic, next);
+    this.#draining.whenGone(topic, next);
   }
 
   log({ topic, id, kind }: HandlerIdentity): Log {
-    return this.#host.log.with({ topic, handler: id, kind });
+    return this.#deps.log.with({ topic, handler: id, kind });
   }
 
   /** Drains and closes all handlers, each within its drain time. */
   async close(): Promise<void> {
     for (const handler of this.all()) this.#retire(handler);
     this.#handlers.clear();
-    this.#leaving.endAll();
+    this.#draining.endAll();
     await Promise.all(this.#closing);
   }
 
-  #open(identity: HandlerIdentity, checked: CheckedHandler): AttachedHandler {
+  #open(identity: HandlerIdentity, checked: CheckedHandler): ActiveHandler {
     const services = {
-      ...this.#host.services,
+      ...this.#deps.services,
       log: this.log(identity),
-      gathered: this.#host.gathered(identity.topic, identity.id),
+      gathered: this.#deps.gathered(identity.topic, identity.id),
     };
-    const handler = AttachedHandler.open(identity, checked, services, this.#optionsOf(identity));
+    const handler = ActiveHandler.open(identity, checked, services, this.#optionsOf(identity));
     if (handler.remindMs !== undefined) this.#reminded++;
     return handler;
   }
 
-  #logBroken(handler: AttachedHandler): void {
+  #logBroken(handler: ActiveHandler): void {
     const { broken } = handler.report();
     if (broken !== "") this.log(handler.identity).error("handler cannot run here", { err: broken });
   }
 
-  #optionsOf(handler: HandlerIdentity): HandlerOptions {
-    const { clock, limits } = this.#host;
+  #optionsOf(handler: HandlerIdentity): ActiveHandlerDeps {
+    const { clock, limits } = this.#deps;
     return {
       clock,
       limits,
       log: this.log(handler),
       lines: this.#lines,
-      standing: () => this.#host.standing(handler.topic, handler.id),
-      toldLevel: (event, known) => this.#host.toldLevel(event, known, handler.id),
-      mayBeSent: (event) => this.#host.mayBeSent(event),
-      isSilenced: (event) => this.#host.isSilenced(event),
-      isOwner: () => this.#host.isOwner(handler.topic),
-      flaws: (checked) => this.#host.flaws(checked),
+      standing: () => this.#deps.standing(handler.topic, handler.id),
+      toldLevel: (event, known) => this.#deps.toldLevel(event, known, handler.id),
+      mayBeSent: (event) => this.#deps.mayBeSent(event),
+      isSilenced: (event) => this.#deps.isSilenced(event),
+      isOwner: () => this.#deps.isOwner(handler.topic),
+      flaws: (checked) => this.#deps.flaws(checked),
     };
   }
 
-  #retire(handler: AttachedHandler): void {
+  #retire(handler: ActiveHandler): void {
     if (handler.remindMs !== undefined) this.#reminded--;
     const closed = handler.close().catch((error: unknown) => {
       this.log(handler.identity).warn("handler did not close", { err: errorMessage(error) });
@@ -239,12 +239,12 @@ export function inlineId(kind: string, place: number): string {
 const LONG = 32;
 
 /** In order of IDs, and worth it; those of scripts are in another order, and few. */
-function isLong(handlers: readonly AttachedHandler[]): boolean {
+function isLong(handlers: readonly ActiveHandler[]): boolean {
   return handlers.length >= LONG && handlers[0]?.identity.spec !== undefined;
 }
 
 /** Where an ID is among those of a long list, or would be. */
-function placeOf(id: string, handlers: readonly AttachedHandler[]): number {
+function indexOf(id: string, handlers: readonly ActiveHandler[]): number {
   let [from, until] = [0, handlers.length];
   while (from < until) {
     const middle = (from + until) >> 1;

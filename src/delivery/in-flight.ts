@@ -8,29 +8,29 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import type { Level } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { Ownership, ReceiverPace } from "#alert/ports.ts";
+import type { Ownership, ReceiverRate } from "#alert/ports.ts";
 import type { Trace, TraceStep } from "#alert/trace.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
-import type { AttachedHandler } from "./active-handler.ts";
+import type { ActiveHandler } from "./active-handler.ts";
 import { type EndReason, type Notification, notificationOf } from "./notification.ts";
 
 export interface RunningSendsHost {
   readonly clock: Clock;
   readonly trace: Trace;
-  find(topic: string, handlerId: string): AttachedHandler | undefined;
+  find(topic: string, handlerId: string): ActiveHandler | undefined;
   previousLevel(event: AlertEvent): Level;
   /** Is it the recovery of an alert that the handler never sent? Then there is nothing to send. */
   isUnheard(event: AlertEvent, handlerId: string): boolean;
   /** Does it have to wait with what the handler is owed of its ID? */
   isBehind(event: AlertEvent, handlerId: string): boolean;
   /** See `Delivery`. */
-  standing(event: AlertEvent, handler: AttachedHandler): AlertEvent | undefined;
+  standing(event: AlertEvent, handler: ActiveHandler): AlertEvent | undefined;
   finished(...end: Parameters<Ownership["sendFinished"]>): void;
 }
 
 interface RunningSend {
-  handler: AttachedHandler;
+  handler: ActiveHandler;
   readonly event: AlertEvent;
   readonly notification: Notification;
 }
@@ -77,7 +77,7 @@ export class RunningSends {
       this.#finish(ticket, outcome);
     });
     this.#sends.set(ticket, { handler, event, notification });
-    handler.tell(notification);
+    handler.enqueue(notification);
     const dueMs = handler.groups?.dueMs(notification);
     if (dueMs === undefined) return;
     const reason = `waits for others of its group, sent in ${Math.ceil(dueMs / 1000)} s`;
@@ -86,7 +86,7 @@ export class RunningSends {
 
   /** A notification whose end the event's trace knows. */
   notify(
-    { identity: { id: handler } }: AttachedHandler,
+    { identity: { id: handler } }: ActiveHandler,
     delivery: Delivery,
     ended: Notification["ended"] = () => {},
   ): Notification {
@@ -98,15 +98,15 @@ export class RunningSends {
   }
 
   /** A handler was defined anew: what the one before it had not begun with goes on there. */
-  goOn(handler: AttachedHandler, waiting: readonly Notification[]): void {
+  goOn(handler: ActiveHandler, waiting: readonly Notification[]): void {
     const moved = new Set(waiting);
     for (const send of this.#sends.values())
       if (moved.has(send.notification)) send.handler = handler;
-    for (const notification of waiting) handler.tell(notification);
+    for (const notification of waiting) handler.enqueue(notification);
   }
 
   /** See `EventReceiver`. */
-  waitOf(ticket: number): ReceiverPace | undefined {
+  waitOf(ticket: number): ReceiverRate | undefined {
     const send = this.#sends.get(ticket);
     return send?.handler.waitOf(send.notification);
   }

@@ -16,7 +16,7 @@ export interface Addresses {
 }
 
 /** With the time of its data, and with addresses where people can reach them. */
-export function toldEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresses): AlertEvent {
+export function outgoingEvent(event: AlertEvent, { publicUrl, ackUrl }: Addresses): AlertEvent {
   const told = event.toldTime === undefined ? event : { ...event, time: event.toldTime };
   if (publicUrl === "" || told.url !== undefined) return told;
   // People take the alert where the pages show it, and other handlers wait.

@@ -10,9 +10,9 @@ import type { CheckedHandler } from "#alert/handler-kinds.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import {
   FAREWELL_AT_ONCE,
-  FAREWELL_MAX_MS,
   FAREWELL_NAMED_MAX,
-  FAREWELL_PAUSE_MS,
+  FORMER_RECEIVER_RETRY_MS,
+  FORMER_RECEIVER_WAIT_MS,
 } from "#alert/limits.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { Ownership } from "#alert/ports.ts";
@@ -24,16 +24,16 @@ import type { Cancel, Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import { NS_PER_MS, type Time } from "#lib/time.ts";
-import type { AttachedHandler } from "./active-handler.ts";
+import type { ActiveHandler } from "./active-handler.ts";
 import { eventOf } from "./escalation/escalator.ts";
-import type { Attachments, Former } from "./handler-registry.ts";
+import type { Former, HandlerRegistry } from "./handler-registry.ts";
 import type { Placed } from "./inline-handler-ids.ts";
 import { notificationOf } from "./notification.ts";
 
 export interface FormerReceiversHost {
   readonly clock: Clock;
   readonly log: Log;
-  readonly attachments: Pick<Attachments, "find" | "of" | "openAlone">;
+  readonly attachments: Pick<HandlerRegistry, "find" | "of" | "openAlone">;
   readonly topics: Pick<TopicTable, "event" | "events">;
   readonly silences: Pick<Silences, "covering">;
   /** Does somebody have the alert? */
@@ -44,7 +44,7 @@ export interface FormerReceiversHost {
   isOwed(event: AlertEvent, handlerId: string): boolean;
   /** The handler is owed an event from now on. */
   missed(event: AlertEvent, handlerId: string): void;
-  ownership(): Pick<Ownership, "isFirst" | "isOwner" | "tellAgain"> | undefined;
+  ownership(): Pick<Ownership, "isFirst" | "isOwner" | "resend"> | undefined;
 }
 
 /** A change of a handler. */
@@ -124,7 +124,7 @@ export class FormerReceivers {
       const isSame = now?.kind === checked.kind && areEqual(now.options, checked.options);
       if (isSame) return [];
       // A member that does not send for the topic does not know which alerts were sent: it takes all for sent.
-      const isTold = checked.steps === undefined && ownership()?.isOwner(topic) === false;
+      const isTold = checked.escalation === undefined && ownership()?.isOwner(topic) === false;
       const heard = open.filter(({ id }) => isTold || hasHeard(topic, id, identity.id));
       return heard.length === 0 ? [] : [{ former: { identity, checked }, successor, heard, why }];
     });
@@ -134,7 +134,7 @@ export class FormerReceivers {
 
   /** True when the receiver has it. `accepted`: when it last took an end, or could have begun to. */
   async #end(
-    handler: AttachedHandler,
+    handler: ActiveHandler,
     event: AlertEvent,
     standing: AlertEvent,
     accepted: { at: number },
@@ -142,7 +142,7 @@ export class FormerReceivers {
     const { clock } = this.#host;
     const previousLevel: Level = standing.level === OK ? INFO : standing.level;
     const delivery = { event, previousLevel, ...(standing === event ? {} : { standing }) };
-    const leftMs = (): number => accepted.at + FAREWELL_MAX_MS - clock.monoMs();
+    const leftMs = (): number => accepted.at + FORMER_RECEIVER_WAIT_MS - clock.monoMs();
     while (leftMs() > 0) {
       const outcome = await new Promise<Outcome | undefined>((done) => {
         let cancelLook: Cancel = () => {};
@@ -160,11 +160,11 @@ export class FormerReceivers {
           done(undefined);
         };
         look();
-        handler.tell(notification, "alone");
+        handler.enqueue(notification, "alone");
       });
       if (outcome?.kind === "sent") accepted.at = clock.monoMs();
       if (outcome?.kind !== "retry") return outcome?.kind === "sent";
-      await this.#pause(FAREWELL_PAUSE_MS);
+      await this.#pause(FORMER_RECEIVER_RETRY_MS);
     }
     return false;
   }
@@ -174,7 +174,7 @@ export class FormerReceivers {
   }
 
   /** Makes the new handler notify of an alert that goes on. */
-  #begin(handler: AttachedHandler, known: EventState): void {
+  #begin(handler: ActiveHandler, known: EventState): void {
     const { clock, isOwed, isTaken, missed, ownership, silences, topics } = this.#host;
     const { topic, id } = handler.identity;
     const state = topics.event(topic, known.id) ?? known;
@@ -182,9 +182,9 @@ export class FormerReceivers {
     if (state.level === OK || handler.match(event, OK).kind !== "matches") return;
     if (isOwed(event, id)) return;
     const since = laterThanTold(state, clock.now().ms);
-    if (handler.steps !== undefined && isTaken(topic, state.id)) return;
+    if (handler.escalation !== undefined && isTaken(topic, state.id)) return;
     if (silences.covering(event, clock.now()) === undefined) {
-      ownership()?.tellAgain(event, id, since);
+      ownership()?.resend(event, id, since);
     } else {
       missed({ ...event, time: since, toldTime: event.toldTime ?? event.time }, id);
     }
@@ -194,7 +194,7 @@ export class FormerReceivers {
 /** Options that say who asks, not who is notified: a new key is for the same receiver. */
 const KEYS = ["token", "username", "password"] as const;
 
-function withKeysOf(now: AttachedHandler | undefined, { identity, checked }: Former): Former {
+function withKeysOf(now: ActiveHandler | undefined, { identity, checked }: Former): Former {
   const { kind, options = {} } = now?.checked ?? {};
   if (kind !== checked.kind) return { identity, checked };
   const keys = Object.fromEntries(KEYS.map((key) => [key, options[key]]));
@@ -206,12 +206,12 @@ function withKeysOf(now: AttachedHandler | undefined, { identity, checked }: For
  * So are all programs and files of a kind.
  */
 function isReached(
-  handler: AttachedHandler,
-  others: readonly AttachedHandler[],
+  handler: ActiveHandler,
+  others: readonly ActiveHandler[],
   event: AlertEvent,
 ): boolean {
   const delivery = { event, previousLevel: OK };
-  const namesOf = (one: AttachedHandler): readonly string[] => {
+  const namesOf = (one: ActiveHandler): readonly string[] => {
     const names = one.receivers(delivery);
     return names.length === 0 ? [one.identity.kind] : names;
   };

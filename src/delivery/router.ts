@@ -12,10 +12,10 @@ import type { TopicTable } from "#alert/topic-table.ts";
 import type { Trace } from "#alert/trace.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
-import type { AttachedHandler } from "./active-handler.ts";
+import type { ActiveHandler } from "./active-handler.ts";
 import { type Candidate, decide, type StopReason } from "./deliver.ts";
 import type { Steps, StepVerdict } from "./escalation/escalator.ts";
-import type { Attachments } from "./handler-registry.ts";
+import type { HandlerRegistry } from "./handler-registry.ts";
 import { BEHIND } from "./in-flight.ts";
 import type { OwedDelivery } from "./retry/retry-service.ts";
 
@@ -24,13 +24,13 @@ export interface WantedHost {
   readonly trace: Trace;
   readonly topics: TopicTable;
   readonly silences: Silences;
-  readonly attachments: Attachments;
+  readonly attachments: HandlerRegistry;
   readonly owed: OwedDelivery;
   readonly steps: Steps;
   /** The reason why a handler with `after` or `repeat` does not send an event now. */
   whyNot(verdict: StepVerdict, event: AlertEvent): string;
   /** Gives an event to a handler that runs on every owner. */
-  sendInside(handler: AttachedHandler, delivery: Delivery): void;
+  sendInside(handler: ActiveHandler, delivery: Delivery): void;
 }
 
 export class Wanted {
@@ -47,7 +47,7 @@ export class Wanted {
   by(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     const { attachments, clock, silences, topics } = this.#host;
     const wanted: string[] = [];
-    const inside: AttachedHandler[] = [];
+    const inside: ActiveHandler[] = [];
     const now = clock.now();
     this.#traceWordless(event, now);
     let silence: { readonly id: string | undefined } | undefined;
@@ -86,7 +86,7 @@ export class Wanted {
    * `with others`: the handler does not want the event, and an earlier one of its ID waits in its group. Both end together, so
    * that a restart does not send what was overtaken.
    */
-  #wants(handler: AttachedHandler, candidate: Candidate, now: Time): "yes" | "no" | "with others" {
+  #wants(handler: ActiveHandler, candidate: Candidate, now: Time): "yes" | "no" | "with others" {
     const { event, previousLevel } = candidate;
     const { id } = handler.identity;
     if (event.owedTo !== undefined && event.owedTo !== id) return "no";
@@ -114,7 +114,7 @@ export class Wanted {
 
   /** Does the handler send the event now? One with steps notifies of an alert while nobody has it, and not of each event. */
   #isItsTime(
-    handler: AttachedHandler,
+    handler: ActiveHandler,
     event: AlertEvent,
     stop: StopReason | undefined,
     at: Time,
@@ -122,7 +122,7 @@ export class Wanted {
     const { identity } = handler;
     const { owed, steps, trace } = this.#host;
     const isWanted = stop === undefined || stop === "silenced";
-    if (!isWanted || (handler.steps === undefined && steps.isNone)) return true;
+    if (!isWanted || (handler.escalation === undefined && steps.isNone)) return true;
     if (event.owedTo !== undefined) {
       steps.begun(event, identity.id);
       return true;
@@ -132,7 +132,7 @@ export class Wanted {
     if (owed.isOwed(event, identity.id)) return true;
     // A handler with steps notifies when the silence is over; another one is owed the event.
     if (verdict === "now") {
-      return stop === undefined || event.level === OK || handler.steps === undefined;
+      return stop === undefined || event.level === OK || handler.escalation === undefined;
     }
     const reason = this.#host.whyNot(verdict, event);
     const isLater = verdict === "later";
@@ -142,7 +142,7 @@ export class Wanted {
   }
 
   /** The reason why a stage stops the event for the handler; `undefined` when all let it pass. */
-  #stopOf(handler: AttachedHandler, candidate: Candidate, now: Time): StopReason | undefined {
+  #stopOf(handler: ActiveHandler, candidate: Candidate, now: Time): StopReason | undefined {
     const { attachments, trace } = this.#host;
     const { event } = candidate;
     // An owed event passed the stages when it was let go.

@@ -5,7 +5,7 @@
 
 import type { Outcome } from "#alert/outcome.ts";
 
-export class Fit {
+export class TemplateStatus {
   readonly #flaws: () => readonly string[];
   /** `undefined`: nobody has asked yet. */
   #problem: string | undefined;
@@ -21,7 +21,7 @@ export class Fit {
     return this.#problem;
   }
 
-  async telling(send: (misfit: (problem: string) => void) => Promise<Outcome>): Promise<Outcome> {
+  async track(send: (misfit: (problem: string) => void) => Promise<Outcome>): Promise<Outcome> {
     let misfits: Set<string> | undefined;
     const outcome = await send((problem) => {
       misfits ??= new Set();

@@ -12,21 +12,21 @@ import type { Clock } from "#lib/clock.ts";
 
 type Scope = "cluster" | "local";
 
-export interface MovedAlertsParts {
+export interface TopicMigrationDeps {
   readonly clock: Clock;
   /** The number of events of a topic that are still to be sent, as far as this member knows. */
   pending(topic: string): number;
   publish(event: AlertEvent, scope: Scope): void;
 }
 
-export class MovedAlerts {
-  readonly #parts: MovedAlertsParts;
+export class TopicMigration {
+  readonly #deps: TopicMigrationDeps;
   /** By topic and ID. */
   readonly #waiting = new Map<string, (readonly [AlertEvent, Scope])[]>();
   #waiters: (() => void)[] = [];
 
-  constructor(parts: MovedAlertsParts) {
-    this.#parts = parts;
+  constructor(parts: TopicMigrationDeps) {
+    this.#deps = parts;
   }
 
   /** True when the event is published later. `behind`: see the engine's `AlertPort`. */
@@ -38,7 +38,7 @@ export class MovedAlerts {
     if (known !== undefined) known.push([event, scope]);
     else {
       this.#waiting.set(key, [[event, scope]]);
-      this.#look(key, behind, this.#parts.clock.monoMs() + MOVED_WAIT_MAX_MS);
+      this.#look(key, behind, this.#deps.clock.monoMs() + MOVED_WAIT_MAX_MS);
     }
     return true;
   }
@@ -50,7 +50,7 @@ export class MovedAlerts {
   }
 
   #look(key: string, behind: readonly string[], until: number): void {
-    const { clock, pending, publish } = this.#parts;
+    const { clock, pending, publish } = this.#deps;
     clock.after(MOVED_LOOK_MS, () => {
       const isTold = behind.every((topic) => pending(topic) === 0);
       if (!isTold && clock.monoMs() < until) return this.#look(key, behind, until);

@@ -9,7 +9,7 @@ import { withRecoveries } from "#alert/escalation-properties.ts";
 import type { Delivery, Handler, HandlerKind, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { AttachedHandler } from "#delivery/active-handler.ts";
+import type { ActiveHandler } from "#delivery/active-handler.ts";
 import { notificationOf } from "#delivery/notification.ts";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -31,7 +31,7 @@ export interface OnCallHost {
   check(spec: HandlerSpec): Checked;
   attach(spec: HandlerSpec, checked: Checked): void;
   detach(topic: string, id: string): void;
-  find(topic: string, id: string): AttachedHandler | undefined;
+  find(topic: string, id: string): ActiveHandler | undefined;
   /** Open alerts of a topic may be somebody's turn that were not before. */
   reconsider(topic: string): void;
 }
@@ -84,7 +84,7 @@ export class OnCallHandlers {
     this.#defined.set(keyOf(topic, id), defined);
     this.#follow(defined);
     const kind = this.#relaying(checked.kind, topic, () => this.#first(defined));
-    const { steps: _, group: __, ...rest } = checked;
+    const { escalation: _, group: __, ...rest } = checked;
     return { ...rest, kind, match: () => ({ kind: "differs" }), keepsAll: false };
   }
 
@@ -128,7 +128,7 @@ export class OnCallHandlers {
       log.error("a person cannot be notified in this way", { person, kind, err: found.error });
       return [];
     }
-    const { steps } = checked;
+    const { escalation: steps } = checked;
     const afterMs = (beganMs: number): number => {
       const place = this.#lineOf(onCall.rota, beganMs).indexOf(person);
       if (place < 0) return Number.POSITIVE_INFINITY;
@@ -140,10 +140,10 @@ export class OnCallHandlers {
       ...found.handler,
       keepsAll: false,
       match: withRecoveries(checked.match),
-      steps: {
+      escalation: {
         afterMs,
         repeatMs: steps?.repeatMs,
-        line: { id: spec.id, person, isFirstWay: at === 0 },
+        onCall: { id: spec.id, person, isFirstMethod: at === 0 },
       },
       person,
     };
@@ -155,7 +155,7 @@ export class OnCallHandlers {
     const { nextMs = Number.POSITIVE_INFINITY, otherwise, rota } = onCall;
     const afterMs = (beganMs: number): number => {
       const { length } = this.#lineOf(rota, beganMs);
-      return (checked.steps?.afterMs(beganMs) ?? 0) + (length === 0 ? 0 : length * nextMs);
+      return (checked.escalation?.afterMs(beganMs) ?? 0) + (length === 0 ? 0 : length * nextMs);
     };
     const kind = this.#relaying(checked.kind, spec.topic, () => [otherwise]);
     const handler: CheckedHandler = {
@@ -163,10 +163,10 @@ export class OnCallHandlers {
       kind,
       keepsAll: false,
       match: withRecoveries(checked.match),
-      steps: {
+      escalation: {
         afterMs,
-        repeatMs: checked.steps?.repeatMs,
-        line: { id: spec.id, isFirstWay: true },
+        repeatMs: checked.escalation?.repeatMs,
+        onCall: { id: spec.id, isFirstMethod: true },
       },
     };
     const part = { ...spec, id: `${spec.id}:${otherwise}` };
@@ -207,7 +207,7 @@ export class OnCallHandlers {
     return new Promise((resolve) => {
       const notification = notificationOf(delivery, resolve);
       signal.addEventListener("abort", () => handler.cancel(notification), { once: true });
-      handler.tell(notification, "alone");
+      handler.enqueue(notification, "alone");
     });
   }
 }

@@ -7,7 +7,13 @@ import { CRITICAL, type Level } from "#alert/level.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits } from "#alert/limits.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { OwedEvent, OwedStore, Ownership, Told, TopicStore } from "#alert/ports.ts";
+import type {
+  DeferredEvent,
+  DeferredStore,
+  EventPosition,
+  Ownership,
+  TopicStore,
+} from "#alert/ports.ts";
 import { AlertService } from "#delivery/alert-service.ts";
 import { owedEvents } from "#delivery/ownership/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -89,14 +95,14 @@ export class MemoryTopicStore implements TopicStore {
 }
 
 /** Rows as they are on disk. */
-export class MemoryOwed implements OwedStore {
+export class MemoryOwed implements DeferredStore {
   readonly rows = new Map<string, string>();
 
-  load(): readonly OwedEvent[] {
+  load(): readonly DeferredEvent[] {
     return [...this.rows.values()].map((text) => owedEvents.decode(text));
   }
 
-  async write(rows: Parameters<OwedStore["write"]>[0]): Promise<void> {
+  async write(rows: Parameters<DeferredStore["write"]>[0]): Promise<void> {
     for (const { key, owed } of rows) {
       if (owed === undefined) this.rows.delete(key);
       else this.rows.set(key, owedEvents.encode(owed));
@@ -109,7 +115,7 @@ export class LocalOwnership implements Ownership {
   readonly outcomes: { readonly ticket: number; readonly outcome: Outcome }[] = [];
   readonly published: { readonly event: AlertEvent; readonly scope: string }[] = [];
   readonly forgotten: string[] = [];
-  readonly told = new Map<string, Told>();
+  readonly told = new Map<string, EventPosition>();
   reminded = 0;
   /** The number that `pending` gives. */
   waiting = 0;
@@ -135,7 +141,7 @@ export class LocalOwnership implements Ownership {
     this.#service.send(this.#ticket, pending, handler);
   }
 
-  tellLate(owed: AlertEvent, handler: string): void {
+  sendDeferred(owed: AlertEvent, handler: string): void {
     if (owed.isReminder === true) this.reminded++;
     const time = { ms: owed.time.ms, ns: owed.time.ns + 1 };
     this.publish(
@@ -144,17 +150,20 @@ export class LocalOwnership implements Ownership {
     );
   }
 
-  tellAgain(known: AlertEvent, handler: string, since: Time): void {
-    const last = this.lastTold(known, handler)?.time ?? since;
+  resend(known: AlertEvent, handler: string, since: Time): void {
+    const last = this.lastSent(known, handler)?.time ?? since;
     const time = compareTime(last.ms, last.ns, since.ms, since.ns) > 0 ? last : since;
-    this.tellLate({ ...known, time, toldTime: known.time }, handler);
+    this.sendDeferred({ ...known, time, toldTime: known.time }, handler);
   }
 
-  lastTold({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): Told | undefined {
+  lastSent(
+    { topic, id }: Pick<AlertEvent, "topic" | "id">,
+    handler: string,
+  ): EventPosition | undefined {
     return this.told.get(JSON.stringify([topic, id, handler]));
   }
 
-  isTelling({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
+  isSending({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
     return [...this.#sends.values()].some(
       (send) => send.handler === handler && send.event.topic === topic && send.event.id === id,
     );
@@ -277,10 +286,10 @@ export function bench(
     readonly limits?: Partial<DeliveryLimits>;
     readonly sections?: Readonly<Record<string, unknown>>;
     readonly store?: MemoryTopicStore;
-    readonly owed?: OwedStore;
-    readonly reminders?: OwedStore;
-    readonly gathered?: OwedStore;
-    readonly steps?: OwedStore;
+    readonly owed?: DeferredStore;
+    readonly reminders?: DeferredStore;
+    readonly gathered?: DeferredStore;
+    readonly steps?: DeferredStore;
     readonly disabled?: ReadonlySet<string>;
     readonly publicUrl?: string;
     readonly ackUrl?: HandlerServices["ackUrl"];

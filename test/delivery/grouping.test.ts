@@ -330,7 +330,7 @@ describe("a group", () => {
     const at = (second: number) => ({ ms: second * 1000, ns: 0 });
     const older = event({ level: CRITICAL, time: at(1) });
     service.mergeState("t", stateOf(event({ level: OK, time: at(2) })));
-    ownership.tellLate(event({ level: OK, time: at(2) }), "h1");
+    ownership.sendDeferred(event({ level: OK, time: at(2) }), "h1");
     // The other owner's message ended this event, but showed the recovery.
     service.accept(older, "data time");
     service.ended(older, "h1", "told", "the other owner");

@@ -7,7 +7,7 @@ import { DELIVERY_LIMITS, type DeliveryLimits, TROUBLE_FAILURES } from "#alert/l
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { HandlerQueue } from "#delivery/handler-queue.ts";
 import { type Notification, notificationOf } from "#delivery/notification.ts";
-import { ReceiverLines } from "#delivery/queue/receiver-queue.ts";
+import { ReceiverQueues } from "#delivery/queue/receiver-queue.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import fc from "#test/support/fc.ts";
@@ -46,7 +46,7 @@ class Bench {
       clock: this.clock,
       log: silentLog,
       limits: { ...DELIVERY_LIMITS, ...limits },
-      lines: new ReceiverLines(this.clock, DELIVERY_LIMITS.inFlightMax),
+      lines: new ReceiverQueues(this.clock, DELIVERY_LIMITS.inFlightMax),
     });
   }
 
@@ -56,7 +56,7 @@ class Bench {
     const told = notificationOf(delivery({ id, message, level }), (_outcome, why) => {
       this.ends.push(`${message}:${why}`);
     });
-    this.queue.tell(told);
+    this.queue.enqueue(told);
     return told;
   }
 
@@ -188,7 +188,7 @@ test("what there is nothing to tell of ends without an attempt", async () => {
   const b = new Bench({ inFlightMax: 1 });
   b.tell("a1");
   const ended = (_: Outcome, why: string): unknown => b.ends.push(why);
-  b.queue.tell({ id: "b", level: CRITICAL, delivery: () => undefined, ended });
+  b.queue.enqueue({ id: "b", level: CRITICAL, delivery: () => undefined, ended });
   b.tell("c3");
   await b.end(0, SENT);
   expect(b.ends).toEqual(["a1:sent", "left out"]);

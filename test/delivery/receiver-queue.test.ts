@@ -7,7 +7,7 @@ import { DELIVERY_LIMITS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { HandlerQueue } from "#delivery/handler-queue.ts";
 import { notificationOf } from "#delivery/notification.ts";
-import { ReceiverLines } from "#delivery/queue/receiver-queue.ts";
+import { ReceiverQueues } from "#delivery/queue/receiver-queue.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -44,7 +44,7 @@ const TAKES_ALL: Counting = () => "takes";
 class World {
   readonly clock = new VirtualClock();
   readonly random = new SeededRandom(5);
-  readonly lines = new ReceiverLines(this.clock, DELIVERY_LIMITS.inFlightMax);
+  readonly lines = new ReceiverQueues(this.clock, DELIVERY_LIMITS.inFlightMax);
   readonly told: { readonly message: string; readonly at: number }[] = [];
   readonly ends: string[] = [];
   readonly logged: LogEntry[] = [];
@@ -86,7 +86,7 @@ class World {
 
   push(queue: HandlerQueue, id: string, level: Level = CRITICAL): void {
     const ended = (_: Outcome, why: string): unknown => this.ends.push(why);
-    queue.tell(notificationOf(delivery({ id, message: id, level }), ended));
+    queue.enqueue(notificationOf(delivery({ id, message: id, level }), ended));
   }
 
   messages(): readonly string[] {

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { MOVED_LOOK_MS, MOVED_WAIT_MAX_MS } from "#alert/limits.ts";
-import { MovedAlerts } from "#delivery/topic-migration.ts";
+import { TopicMigration } from "#delivery/topic-migration.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { event } from "../alert/support.ts";
 
@@ -11,7 +11,7 @@ function site() {
   const clock = new VirtualClock();
   const pending = new Map([["old", 1]]);
   const published: string[] = [];
-  const moved = new MovedAlerts({
+  const moved = new TopicMigration({
     clock,
     pending: (topic) => pending.get(topic) ?? 0,
     publish: ({ id, level }) => void published.push(`${id} ${level}`),

@@ -5,7 +5,7 @@
  * handed to whoever replicates. A change of another member takes the same way through `apply`.
  */
 
-import { ClockSteps } from "#delivery/escalation/clock-jump.ts";
+import { ClockJumpDetector } from "#delivery/escalation/clock-jump.ts";
 import { type Cancel, type Clock, every, everyInStep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -48,14 +48,14 @@ const FULL = {
 export class SilenceService implements SilenceDefinitions {
   readonly #parts: SilenceParts;
   readonly #edits = new RecordEdits<SilenceEdit, SilenceChange>();
-  readonly #clockSteps: ClockSteps;
+  readonly #clockSteps: ClockJumpDetector;
   #cancelSweep: Cancel = () => {};
   #cancelClock: Cancel = () => {};
 
   /** Reads the silences from disk: they are in force at once. Throws `StorageError`. */
   constructor(parts: SilenceParts) {
     this.#parts = parts;
-    this.#clockSteps = new ClockSteps(parts.clock);
+    this.#clockSteps = new ClockJumpDetector(parts.clock);
     for (const change of parts.store.load()) parts.silences.put(change);
   }
 

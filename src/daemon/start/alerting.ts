@@ -11,7 +11,7 @@ import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import { AlertService } from "#delivery/alert-service.ts";
 import { alertSteps, gatheredEvents, reminders } from "#delivery/ownership/tables.ts";
-import { StoredOwed } from "#delivery/retry/retry-table.ts";
+import { StoredDeferredEvents } from "#delivery/retry/retry-table.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { endPrograms } from "#handlers/programs.ts";
 import { AlertRates } from "#health/alert-rates.ts";
@@ -109,10 +109,10 @@ function openAlerts(
     disabled: disabledHandlers,
     services,
     store: config.alert["persist-topics"] ? new StoredTopics(store, clock) : FORGETTING_TOPICS,
-    owed: new StoredOwed(store),
-    reminders: new StoredOwed(store, reminders),
-    gathered: new StoredOwed(store, gatheredEvents),
-    steps: new StoredOwed(store, alertSteps),
+    owed: new StoredDeferredEvents(store),
+    reminders: new StoredDeferredEvents(store, reminders),
+    gathered: new StoredDeferredEvents(store, gatheredEvents),
+    steps: new StoredDeferredEvents(store, alertSteps),
     history: history.recorder,
     raised: (event, previousLevel) => rates.took(event, previousLevel),
     clock,

@@ -5,10 +5,10 @@
  * After a time in which the process did not run, the alerts that it knows may be over.
  */
 
-import { CLOCK_STEP_MS, STEPS_CATCH_UP_MS, STEPS_PAUSE_MS } from "#alert/limits.ts";
+import { CATCH_UP_MS, CLOCK_JUMP_MS, PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 
-export class ClockSteps {
+export class ClockJumpDetector {
   readonly #clock: Clock;
   /** The wall clock less the monotonic one, ms, at the last call. */
   #ahead = Number.NaN;
@@ -25,12 +25,12 @@ export class ClockSteps {
     const mono = this.#clock.monoMs();
     const ahead = this.#clock.now().ms - mono;
     const backMs = this.#ahead - ahead;
-    if (mono - this.#calledAt - backMs > STEPS_PAUSE_MS) {
-      this.#behindUntil = mono + STEPS_CATCH_UP_MS;
+    if (mono - this.#calledAt - backMs > PROCESS_PAUSE_MS) {
+      this.#behindUntil = mono + CATCH_UP_MS;
     }
     this.#ahead = ahead;
     this.#calledAt = mono;
-    return backMs > CLOCK_STEP_MS ? backMs : 0;
+    return backMs > CLOCK_JUMP_MS ? backMs : 0;
   }
 
   /** Nobody has called lately, because nothing waited. */

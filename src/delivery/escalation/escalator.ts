@@ -8,36 +8,36 @@
  */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import type { StepPolicy } from "#alert/escalation-policy.ts";
+import type { EscalationPolicy } from "#alert/escalation-policy.ts";
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import {
-  CLOCK_STEP_MS,
+  CLOCK_JUMP_MS,
   DATA_DELAY_MAX_MS,
   REMINDER_FORGET_MS,
   STEPS_LOOK_MS,
   STEPS_MAX,
 } from "#alert/limits.ts";
-import type { OwedEvent, OwedStore, SendEnd, Told } from "#alert/ports.ts";
+import type { DeferredEvent, DeferredStore, EventPosition, SendEnd } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
-import type { AttachedHandler } from "../active-handler.ts";
+import type { ActiveHandler } from "../active-handler.ts";
 import { isUnderWay, type Sendable, sendOff } from "../retry/in-flight-deadline.ts";
-import { KeptEvents } from "../retry/persistent-event-table.ts";
+import { PersistentEventTable } from "../retry/persistent-event-table.ts";
 import { keyOf } from "../retry/retry-store.ts";
-import { ClockSteps } from "./clock-jump.ts";
+import { ClockJumpDetector } from "./clock-jump.ts";
 import { PeopleInLine } from "./escalation-order.ts";
 
 export interface StepsHost {
   readonly clock: Clock;
   readonly log: Log;
   /** Absent: what handlers wait for is forgotten with the process. */
-  readonly store: OwedStore | undefined;
-  find(topic: string, handlerId: string): AttachedHandler | undefined;
+  readonly store: DeferredStore | undefined;
+  find(topic: string, handlerId: string): ActiveHandler | undefined;
   /** Handlers with steps that are attached to a topic. */
-  handlers(topic: string): readonly AttachedHandler[];
+  handlers(topic: string): readonly ActiveHandler[];
   stateOf(topic: string, id: string): EventState | undefined;
   /** Does somebody have the alert? */
   holderOf(topic: string, id: string): Pick<Acknowledgement, "via" | "who"> | undefined;
@@ -51,7 +51,7 @@ export interface StepsHost {
   /** Does this member say when steps of the topic are due? See `Ownership.isHomeOwner`. */
   isOwner(topic: string): boolean;
   /** The newest event of an ID that a handler has sent, on whatever member. */
-  lastTold(event: AlertEvent, handlerId: string): Told | undefined;
+  lastTold(event: AlertEvent, handlerId: string): EventPosition | undefined;
   /**
    * Sends a step, once, whichever owners ask for it. The event is later than `since`, and than the last one that the handler
    * sent.
@@ -83,7 +83,7 @@ export interface PlannedStep {
  * `since`: when the time before the first step began to count. `told`: the worst level that the handler has sent, OK for none;
  * INFO where it may have sent the alert.
  */
-interface Entry extends OwedEvent, Sendable {
+interface Entry extends DeferredEvent, Sendable {
   /** The newest of the ID that the handler wants. */
   event: AlertEvent;
   since: number;
@@ -91,7 +91,7 @@ interface Entry extends OwedEvent, Sendable {
   /** When the last step was sent, by the wall clock; absent: none since `since`. */
   toldAt: number | undefined;
   /** The newest event that the handler had sent at the last check. */
-  last: Told | undefined;
+  last: EventPosition | undefined;
   lateMs: number;
   /** The alert is over, and the handler's last notification, if it had any, is to say so. */
   isOver: boolean;
@@ -107,8 +107,8 @@ interface Entry extends OwedEvent, Sendable {
 
 export class Steps {
   readonly #host: StepsHost;
-  readonly #kept: KeptEvents<Entry>;
-  readonly #clockSteps: ClockSteps;
+  readonly #kept: PersistentEventTable<Entry>;
+  readonly #clockSteps: ClockJumpDetector;
   readonly #line: PeopleInLine<Entry>;
 
   constructor(host: StepsHost) {
@@ -123,8 +123,8 @@ export class Steps {
       isFree: (entry) => this.#mayGo(entry),
       write: (entry) => this.#write(entry),
     });
-    this.#clockSteps = new ClockSteps(clock);
-    this.#kept = new KeptEvents({
+    this.#clockSteps = new ClockJumpDetector(clock);
+    this.#kept = new PersistentEventTable({
       clock,
       log,
       store,
@@ -159,8 +159,8 @@ export class Steps {
   }
 
   /** An event came that the handler wants. `isSilenced`: it is not sent now, whatever the verdict. */
-  took(event: AlertEvent, handler: AttachedHandler, isSilenced: boolean): StepVerdict {
-    const { identity, steps } = handler;
+  took(event: AlertEvent, handler: ActiveHandler, isSilenced: boolean): StepVerdict {
+    const { identity, escalation: steps } = handler;
     if (steps === undefined && this.#kept.size === 0) return "now";
     const entry = this.#kept.get(keyOf(event, identity.id));
     if (steps === undefined && (event.level !== OK || entry === undefined)) {
@@ -211,7 +211,7 @@ export class Steps {
     event: AlertEvent,
     handler: string,
     entry: Entry | undefined,
-    steps: StepPolicy | undefined,
+    steps: EscalationPolicy | undefined,
   ): StepVerdict {
     const isNew = entry === undefined || entry.isOver;
     const afterMs = steps?.afterMs(this.#beganMs(event, entry)) ?? 0;
@@ -248,8 +248,10 @@ export class Steps {
   /** Does the handler reach the person who has the alert? Where that is not known, each one may. */
   #reaches({ via, who }: Pick<Acknowledgement, "via" | "who">, event: AlertEvent, handler: string) {
     if (via !== undefined) return via === handler;
-    const people = this.#host.handlers(event.topic).map(({ steps }) => steps?.line?.person);
-    return !people.includes(who) || this.#policyOf({ event, handler })?.line?.person === who;
+    const people = this.#host
+      .handlers(event.topic)
+      .map(({ escalation: steps }) => steps?.onCall?.person);
+    return !people.includes(who) || this.#policyOf({ event, handler })?.onCall?.person === who;
   }
 
   #renew(entry: Entry, event: AlertEvent): Entry {
@@ -338,7 +340,7 @@ export class Steps {
       }
       const event = eventOf(topic, state);
       if (entry !== undefined || handler.match(event, OK).kind !== "matches") continue;
-      const afterMs = handler.steps?.afterMs(this.#beganMs(event, undefined));
+      const afterMs = handler.escalation?.afterMs(this.#beganMs(event, undefined));
       if (afterMs !== Number.POSITIVE_INFINITY) this.#add(event, id);
     }
   }
@@ -347,7 +349,7 @@ export class Steps {
   planned(topic: string, id: string): readonly PlannedStep[] {
     if (this.#kept.size === 0) return [];
     const planned: PlannedStep[] = [];
-    for (const { identity, steps } of this.#host.handlers(topic)) {
+    for (const { identity, escalation: steps } of this.#host.handlers(topic)) {
       const entry = this.#kept.get(keyOf({ topic, id }, identity.id));
       if (entry === undefined || entry.isOver || steps === undefined) continue;
       const ms = this.#dueAt(entry, steps);
@@ -361,7 +363,7 @@ export class Steps {
 
   /** The waits for alerts of which the handler will notify, one for each. */
   *waits(topic: string, handler: string): Iterable<{ reason: "step"; nextMs: number }> {
-    const steps = this.#host.find(topic, handler)?.steps;
+    const steps = this.#host.find(topic, handler)?.escalation;
     const now = this.#host.clock.now().ms;
     for (const entry of this.#kept.all()) {
       if (entry.event.topic !== topic || entry.handler !== handler) continue;
@@ -399,7 +401,7 @@ export class Steps {
   }
 
   /** Does a recovery end what the handler has sent? An earlier start knew, and was sending it. */
-  #isAnEnd(event: AlertEvent, last: Told | undefined): boolean {
+  #isAnEnd(event: AlertEvent, last: EventPosition | undefined): boolean {
     return (last?.level ?? OK) !== OK || this.#host.mayBeSent(event);
   }
 
@@ -411,7 +413,7 @@ export class Steps {
   #add(event: AlertEvent, handler: string): Entry {
     const { clock } = this.#host;
     const { since = event.time } = this.#host.stateOf(event.topic, event.id)?.incident ?? {};
-    const line = this.#policyOf({ event, handler })?.line;
+    const line = this.#policyOf({ event, handler })?.onCall;
     const began = line === undefined ? since : this.#line.beganAt(event, line, since);
     const passedMs = Math.max(0, event.time.ms - began.ms);
     // Nobody has looked at the clock lately.
@@ -486,7 +488,7 @@ export class Steps {
     const now = this.#host.clock.now().ms;
     for (const entry of this.#kept.all()) {
       const { since, toldAt = 0 } = entry;
-      if (backMs === 0 && Math.max(since, toldAt) <= now + CLOCK_STEP_MS) continue;
+      if (backMs === 0 && Math.max(since, toldAt) <= now + CLOCK_JUMP_MS) continue;
       if (since !== AT_ONCE) entry.since = Math.min(now, since - backMs);
       if (entry.toldAt !== undefined) entry.toldAt = Math.min(now, toldAt - backMs);
       this.#write(entry);
@@ -512,7 +514,7 @@ export class Steps {
       return;
     }
     entry.absentSince = undefined;
-    const line = entry.isAsked ? undefined : attached.steps?.line;
+    const line = entry.isAsked ? undefined : attached.escalation?.onCall;
     if (line !== undefined && entry.since !== AT_ONCE && this.#host.isSilenced(event)) {
       // The turns of people on call are counted from the end of the silence.
       if (!this.#line.isUntold(entry, line)) return;
@@ -536,7 +538,7 @@ export class Steps {
     const { event, handler, isAsked, isOver } = entry;
     const attached = find(event.topic, handler);
     if (attached === undefined || isOver || this.#isUnderWay(entry)) return false;
-    if (!isAsked && !(clock.now().ms >= this.#dueAt(entry, attached.steps))) return false;
+    if (!isAsked && !(clock.now().ms >= this.#dueAt(entry, attached.escalation))) return false;
     // Where the level is another one by now, the handler does not want that level.
     return stateOf(event.topic, event.id)?.level === event.level && this.#isFree(entry, attached);
   }
@@ -548,19 +550,19 @@ export class Steps {
 
   /** The next person's time begins with the first attempt to notify this one. Later attempts, which can be many, put off nobody. */
   #putOffNext(entry: Entry): void {
-    const line = this.#policyOf(entry)?.line;
+    const line = this.#policyOf(entry)?.onCall;
     if (line === undefined || entry.isBegun) return;
     entry.isBegun = true;
     // An earlier start has tried it.
     if (!this.#host.isOwed(entry.event, entry.handler)) this.#line.notifies(entry, line);
   }
 
-  #policyOf({ event, handler }: Pick<Entry, "event" | "handler">): StepPolicy | undefined {
-    return this.#host.find(event.topic, handler)?.steps;
+  #policyOf({ event, handler }: Pick<Entry, "event" | "handler">): EscalationPolicy | undefined {
+    return this.#host.find(event.topic, handler)?.escalation;
   }
 
   /** When the handler is to notify next, by the wall clock; infinite: never. `steps`: absent when it has lost them meanwhile. */
-  #dueAt(entry: Entry, steps: StepPolicy | undefined): number {
+  #dueAt(entry: Entry, steps: EscalationPolicy | undefined): number {
     const { event, since, told, toldAt } = entry;
     if (toldAt !== undefined) {
       // It got worse during a silence, or while the handler was sending the level before.
@@ -572,7 +574,7 @@ export class Steps {
     return since + entry.lateMs + steps.afterMs(this.#beganMs(entry.event, entry));
   }
 
-  #isFree({ event, handler, isAsked }: Entry, { match }: AttachedHandler): boolean {
+  #isFree({ event, handler, isAsked }: Entry, { match }: ActiveHandler): boolean {
     const { holderOf, isOwed, isOwner, isSilenced } = this.#host;
     if (!isOwner(event.topic) || isOwed(event, handler)) return false;
     if (isAsked) return true;

@@ -16,7 +16,7 @@ import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { HandlerQueue } from "../handler-queue.ts";
 import type { EndReason, Notification } from "../notification.ts";
-import { type Addresses, toldEvent } from "../outgoing-event.ts";
+import { type Addresses, outgoingEvent } from "../outgoing-event.ts";
 import { digestOf } from "./digest.ts";
 import { KnownGroups, type KnownGroupsHost } from "./group-table.ts";
 import { type Group, type GroupMember, knownBefore } from "./notification-group.ts";
@@ -190,7 +190,7 @@ export class Grouping {
       ended: (outcome, why) => this.#ended(digest, outcome, why),
     };
     for (const member of members) member.digest = digest;
-    this.#queue.tell(digest);
+    this.#queue.enqueue(digest);
   }
 
   /** The message with the newest events; `undefined` when there is nothing left to send. */
@@ -205,7 +205,7 @@ export class Grouping {
     const parts = [...said.keys()]
       .filter((member) => !this.known.isMoot(member))
       .map((member) => ({
-        event: toldEvent(member.newest.event, addresses),
+        event: outgoingEvent(member.newest.event, addresses),
         previousLevel: knownBefore(member, member.newest.event.level),
       }));
     if (!isSome(parts)) return undefined;

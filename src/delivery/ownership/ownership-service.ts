@@ -8,7 +8,7 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { Outcome } from "#alert/outcome.ts";
-import type { EventReceiver, Ownership, Told } from "#alert/ports.ts";
+import type { EventPosition, EventSink, Ownership } from "#alert/ports.ts";
 import { announceInline } from "#cluster/calls/announce-inline.ts";
 import { deliverAlerts, encodeBatch } from "#cluster/calls/deliver-alerts.ts";
 import { encodePullAnswer, pullCompletions } from "#cluster/calls/pull-completions.ts";
@@ -58,7 +58,7 @@ export interface OwnershipParts {
   readonly store: Store;
   readonly rpc: Rpc;
   readonly membership: OwnershipMembership;
-  readonly receiver: EventReceiver;
+  readonly receiver: EventSink;
   /** Stamps what is raised here, and cuts stamps of others that are too far ahead; absent: neither. */
   readonly stamps?: Pick<EventStamps, "stamped" | "taken">;
   /** Makes news of late points; absent: what is raised here with an older time is older. */
@@ -215,24 +215,24 @@ export class OwnershipService implements Ownership {
     return this.#parts.order?.placed(event) ?? event;
   }
 
-  tellLate(event: AlertEvent, handlerId: string): void {
+  sendDeferred(event: AlertEvent, handlerId: string): void {
     this.#input(({ intake }) => {
       if (event.isReminder === true) intake.remind(event, handlerId);
-      else intake.tellLate(event, handlerId);
+      else intake.sendDeferred(event, handlerId);
     });
   }
 
-  tellAgain(event: AlertEvent, handlerId: string, since: Time): void {
-    this.#input(({ intake }) => intake.tellAgain(event, handlerId, since));
+  resend(event: AlertEvent, handlerId: string, since: Time): void {
+    this.#input(({ intake }) => intake.resend(event, handlerId, since));
   }
 
-  lastTold(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Told | undefined {
+  lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): EventPosition | undefined {
     const { completions } = this.#core.parts;
     const last = completions.last(event.topic, event.id, handlerId)?.stamp;
     return last && { time: { ms: last.ms, ns: last.ns }, level: last.level };
   }
 
-  isTelling({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
+  isSending({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
     const { works = [] } = this.#core.parts.dispatch.lanes.get({ topic, id, handler }) ?? {};
     return works.length > 0;
   }

@@ -8,13 +8,13 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
-import type { EventReceiver } from "#alert/ports.ts";
+import type { EventSink } from "#alert/ports.ts";
 import type { PlantedAlertBug } from "./injected-bugs.ts";
 
 /** Questions to the alert core, answered within the call; it must not call the core. */
 export interface CorePorts
   extends Pick<
-    EventReceiver,
+    EventSink,
     | "accept"
     | "cancel"
     | "ended"

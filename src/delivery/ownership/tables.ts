@@ -6,7 +6,7 @@
  */
 
 import { OK } from "#alert/level.ts";
-import type { OwedEvent, Told } from "#alert/ports.ts";
+import type { DeferredEvent, EventPosition } from "#alert/ports.ts";
 import {
   encodeAlert,
   encodeStamp,
@@ -87,7 +87,7 @@ export const gatheredEvents = ofHandlers("gathered_events");
 /** Open alerts for handlers with `after` or `repeat`. Key: as above. */
 export const alertSteps = ofHandlers("alert_steps");
 
-function ofHandlers(name: string): Kind<OwedEvent> {
+function ofHandlers(name: string): Kind<DeferredEvent> {
   return {
     name,
     encode: ({ event, last, ...rest }) =>
@@ -118,7 +118,7 @@ function ofHandlers(name: string): Kind<OwedEvent> {
   };
 }
 
-function toldOf({ ms, ns, level }: Stamp): Told {
+function toldOf({ ms, ns, level }: Stamp): EventPosition {
   return { time: { ms, ns }, level };
 }
 

@@ -9,7 +9,7 @@ import type { Level } from "#alert/level.ts";
 import { TURNS_OLDEST } from "#alert/limits.ts";
 
 /** Somebody who waits: an event ID of a handler. */
-export interface Turn {
+export interface QueueEntry {
   readonly level: Level;
   /** Smaller came earlier; given by `enter`. */
   readonly number: number;
@@ -22,12 +22,12 @@ export interface Turn {
 const COMPACT_AT = 1024;
 
 class Row {
-  #turns: Turn[] = [];
+  #turns: QueueEntry[] = [];
   #head = 0;
 
-  first(): Turn | undefined {
+  first(): QueueEntry | undefined {
     while (this.#head < this.#turns.length) {
-      const turn = this.#turns[this.#head] as Turn;
+      const turn = this.#turns[this.#head] as QueueEntry;
       if (!turn.isOver) return turn;
       this.#head++;
       if (this.#head < COMPACT_AT && this.#head < this.#turns.length) continue;
@@ -37,27 +37,27 @@ class Row {
     return undefined;
   }
 
-  add(turn: Turn): void {
+  add(turn: QueueEntry): void {
     this.#turns.push(turn);
   }
 
   /** Behind those that came before it: few, as it was at the head a moment ago. */
-  putBack(turn: Turn): void {
+  putBack(turn: QueueEntry): void {
     let at = this.#head;
     while ((this.#turns[at]?.number ?? Number.POSITIVE_INFINITY) < turn.number) at++;
     this.#turns.splice(at, 0, turn);
   }
 }
 
-export class TurnOrder {
+export class PriorityQueue {
   /** By level. */
   readonly #rows: readonly [Row, Row, Row, Row] = [new Row(), new Row(), new Row(), new Row()];
   #number = 0;
   #taken = 0;
 
   /** `number`: the place it had before, when its turn led to nothing. */
-  enter(level: Level, start: () => void, number?: number): Turn {
-    const turn: Turn = { level, number: number ?? ++this.#number, start, isOver: false };
+  enter(level: Level, start: () => void, number?: number): QueueEntry {
+    const turn: QueueEntry = { level, number: number ?? ++this.#number, start, isOver: false };
     if (number === undefined) this.#rows[level].add(turn);
     else this.#rows[level].putBack(turn);
     return turn;
@@ -68,8 +68,8 @@ export class TurnOrder {
     return (rows[3].first() ?? rows[2].first() ?? rows[1].first() ?? rows[0].first()) === undefined;
   }
 
-  take(): Turn | undefined {
-    let next: Turn | undefined;
+  take(): QueueEntry | undefined {
+    let next: QueueEntry | undefined;
     const takesOldest = (this.#taken + 1) % TURNS_OLDEST === 0;
     for (let level = this.#rows.length - 1; level >= 0; level--) {
       const turn = this.#rows[level]?.first();

@@ -11,12 +11,12 @@
  */
 
 import { PACE_LIMITS as limits } from "#alert/limits.ts";
-import type { ReceiverPace } from "#alert/ports.ts";
+import type { ReceiverRate } from "#alert/ports.ts";
 
 /** Its multiples fall evenly between whole numbers, and never on the same spot. */
 const GOLDEN = 0.618;
 
-export class Pace {
+export class RateLimiter {
   /** Requests under way at a time, now and at most. */
   #window: number;
   readonly #windowMax: number;
@@ -93,7 +93,7 @@ export class Pace {
   }
 
   /** The pace that another member was asked for counts where nothing was learned lately. */
-  heard(now: number, { gapMs, pausedMs }: ReceiverPace): void {
+  heard(now: number, { gapMs, pausedMs }: ReceiverRate): void {
     if (now - this.#lastStartAt <= limits.rememberedMs) return;
     this.#gapMs = Math.min(gapMs, limits.gapMaxMs);
     this.#pausedUntil = now + Math.min(pausedMs, limits.askedMaxMs);

@@ -8,27 +8,27 @@
 import type { Level } from "#alert/level.ts";
 import { LINES_SWEEP_AT } from "#alert/limits.ts";
 import type { Outcome } from "#alert/outcome.ts";
-import type { ReceiverPace } from "#alert/ports.ts";
+import type { ReceiverRate } from "#alert/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
-import { type Turn, TurnOrder } from "./priority.ts";
-import { Pace } from "./rate-limiter.ts";
+import { PriorityQueue, type QueueEntry } from "./priority.ts";
+import { RateLimiter } from "./rate-limiter.ts";
 
-export class ReceiverLine {
+export class ReceiverQueue {
   readonly #clock: Clock;
-  readonly #newPace: () => Pace;
-  #pace: Pace;
-  readonly #order = new TurnOrder();
+  readonly #newPace: () => RateLimiter;
+  #pace: RateLimiter;
+  readonly #order = new PriorityQueue();
   #wakeAt = Number.POSITIVE_INFINITY;
   #cancelWake: Cancel = () => {};
 
-  constructor(clock: Clock, newPace: () => Pace) {
+  constructor(clock: Clock, newPace: () => RateLimiter) {
     this.#clock = clock;
     this.#newPace = newPace;
     this.#pace = newPace();
   }
 
   /** Waits for a turn, which comes with a `run`. `number`: see `TurnOrder`. */
-  enter(level: Level, start: () => void, number?: number): Turn {
+  enter(level: Level, start: () => void, number?: number): QueueEntry {
     if (this.isIdle()) this.#pace = this.#newPace();
     return this.#order.enter(level, start, number);
   }
@@ -82,7 +82,7 @@ export class ReceiverLine {
   }
 
   /** Takes over the pace that the receiver has asked another member for, unless this member has sent it something lately. */
-  heard(pace: ReceiverPace): void {
+  heard(pace: ReceiverRate): void {
     this.#pace.heard(this.#clock.monoMs(), pace);
   }
 
@@ -104,29 +104,29 @@ export class ReceiverLine {
 }
 
 /** All lines of this process, by the names that handlers give their receivers. */
-export class ReceiverLines {
+export class ReceiverQueues {
   readonly #clock: Clock;
   readonly #inFlightMax: number;
-  readonly #lines = new Map<string, ReceiverLine>();
+  readonly #lines = new Map<string, ReceiverQueue>();
 
   constructor(clock: Clock, inFlightMax: number) {
     this.#clock = clock;
     this.#inFlightMax = inFlightMax;
   }
 
-  of(name: string): ReceiverLine {
+  of(name: string): ReceiverQueue {
     let line = this.#lines.get(name);
     if (line === undefined) {
       if (this.#lines.size % LINES_SWEEP_AT === LINES_SWEEP_AT - 1) this.#sweep();
-      line = new ReceiverLine(this.#clock, () => new Pace(this.#inFlightMax));
+      line = new ReceiverQueue(this.#clock, () => new RateLimiter(this.#inFlightMax));
       this.#lines.set(name, line);
     }
     return line;
   }
 
   /** For a handler whose receiver has no name: nobody else uses it, and it starts with all there may be. */
-  own(inFlightMax: number): ReceiverLine {
-    return new ReceiverLine(this.#clock, () => new Pace(inFlightMax, inFlightMax));
+  own(inFlightMax: number): ReceiverQueue {
+    return new ReceiverQueue(this.#clock, () => new RateLimiter(inFlightMax, inFlightMax));
   }
 
   /** Names change with the configuration. */

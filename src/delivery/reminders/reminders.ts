@@ -10,22 +10,22 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { REMINDER_FORGET_MS, REMINDER_LOOK_MS, REMINDERS_MAX } from "#alert/limits.ts";
-import type { OwedEvent, OwedStore, SendEnd } from "#alert/ports.ts";
+import type { DeferredEvent, DeferredStore, SendEnd } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime } from "#lib/time.ts";
-import type { AttachedHandler } from "../active-handler.ts";
-import { KeptEvents } from "../retry/persistent-event-table.ts";
+import type { ActiveHandler } from "../active-handler.ts";
+import { PersistentEventTable } from "../retry/persistent-event-table.ts";
 import { keyOf } from "../retry/retry-store.ts";
 
 export interface RemindersHost {
   readonly clock: Clock;
   readonly log: Log;
   /** Absent: what receivers know is forgotten with the process. */
-  readonly store: OwedStore | undefined;
+  readonly store: DeferredStore | undefined;
   /** Is any handler attached that wants to be reminded? */
   isAnyWanted(): boolean;
-  find(topic: string, handlerId: string): AttachedHandler | undefined;
+  find(topic: string, handlerId: string): ActiveHandler | undefined;
   /** The level of an ID as its topic knows it. */
   levelOf(topic: string, id: string): Level | undefined;
   /** Does an event of the ID wait anyway until the handler can send it? */
@@ -37,7 +37,7 @@ export interface RemindersHost {
   remind(event: AlertEvent, handlerId: string): void;
 }
 
-interface Entry extends OwedEvent {
+interface Entry extends DeferredEvent {
   /** When the handler is to be reminded; monotonic, ms. */
   dueAt: number;
 }
@@ -47,13 +47,13 @@ const OTHERS_WAIT = 1.5;
 
 export class Reminders {
   readonly #host: RemindersHost;
-  readonly #kept: KeptEvents<Entry>;
+  readonly #kept: PersistentEventTable<Entry>;
 
   constructor(host: RemindersHost) {
     this.#host = host;
     const { clock, log, store } = host;
     const times = { lookEveryMs: REMINDER_LOOK_MS, look: () => this.#look() };
-    this.#kept = new KeptEvents({ clock, log, store, ...times });
+    this.#kept = new PersistentEventTable({ clock, log, store, ...times });
     this.#kept.load((owed) => ({
       key: keyOf(owed.event, owed.handler),
       entry: { ...owed, dueAt: clock.monoMs() },
@@ -74,14 +74,14 @@ export class Reminders {
   }
 
   /** The alert of an event's ID that the handler's receiver knows to go on. Asked when it is the event's turn. */
-  standing(event: AlertEvent, handler: AttachedHandler): AlertEvent | undefined {
+  standing(event: AlertEvent, handler: ActiveHandler): AlertEvent | undefined {
     if (handler.remindMs === undefined) return undefined;
     const known = this.#kept.get(keyOf(event, handler.identity.id))?.event;
     return known ?? this.#standingInDoubt(event, handler);
   }
 
   /** An earlier release sent the alert, or members that were the topic's owners until now. */
-  #standingInDoubt(event: AlertEvent, handler: AttachedHandler): AlertEvent | undefined {
+  #standingInDoubt(event: AlertEvent, handler: ActiveHandler): AlertEvent | undefined {
     const { levelBefore, toldLevel } = this.#host;
     const { id, spec } = handler.identity;
     const isInline = spec === undefined;

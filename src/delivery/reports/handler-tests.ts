@@ -7,11 +7,11 @@ import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { HANDLER_TEST_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
-import type { AttachedHandler } from "../active-handler.ts";
+import type { ActiveHandler } from "../active-handler.ts";
 import { notificationOf } from "../notification.ts";
 
 /** Resolves with why the receiver did not take it; empty when it did. Bounded in time. */
-export async function testHandler(handler: AttachedHandler, clock: Clock): Promise<string> {
+export async function testHandler(handler: ActiveHandler, clock: Clock): Promise<string> {
   const { topic, id } = handler.identity;
   const text = `This is a test of the handler ${id}. Nothing is wrong.`;
   const raised: AlertEvent = {
@@ -36,7 +36,7 @@ export async function testHandler(handler: AttachedHandler, clock: Clock): Promi
   if (problem !== "") return problem;
   const over = { ...raised, level: OK, message: `The test of the handler ${id} is over.` };
   const end = { event: over, previousLevel: CRITICAL, standing: raised };
-  handler.tell(
+  handler.enqueue(
     notificationOf(end, () => {}),
     "alone",
   );
@@ -44,11 +44,7 @@ export async function testHandler(handler: AttachedHandler, clock: Clock): Promi
 }
 
 /** Sends what no topic knows of. Resolves with why the receiver did not take it; empty when it did. Bounded in time. */
-export function sendOnce(
-  handler: AttachedHandler,
-  event: AlertEvent,
-  clock: Clock,
-): Promise<string> {
+export function sendOnce(handler: ActiveHandler, event: AlertEvent, clock: Clock): Promise<string> {
   return new Promise<string>((done) => {
     const notification = notificationOf({ event, previousLevel: OK }, (outcome, why) => {
       cancelLimit();
@@ -59,6 +55,6 @@ export function sendOnce(
       handler.cancel(notification);
       done(handler.reason || "it waits behind others: the receiver accepts fewer messages");
     });
-    handler.tell(notification, "alone");
+    handler.enqueue(notification, "alone");
   });
 }

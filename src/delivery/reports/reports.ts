@@ -7,7 +7,12 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
 import { type AlertStory, type HandlerEnd, storyOf } from "#alert/history/timeline.ts";
 import { OK } from "#alert/level.ts";
-import type { DeliveryReports, HandlerHealth, HandlerTrouble, Told } from "#alert/ports.ts";
+import type {
+  DeliveryReports,
+  EventPosition,
+  HandlerHealth,
+  HandlerTrouble,
+} from "#alert/ports.ts";
 import type { Silences } from "#alert/silences/silence.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import type { Trace, TraceEvaluation } from "#alert/trace.ts";
@@ -16,9 +21,9 @@ import { compareTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { HandlerReport } from "../active-handler.ts";
 import type { Steps } from "../escalation/escalator.ts";
-import type { Attachments } from "../handler-registry.ts";
+import type { HandlerRegistry } from "../handler-registry.ts";
 import { TOLD_ELSEWHERE } from "../in-flight.ts";
-import { keyOf } from "../retry/receiver-backoff.ts";
+import { handlerKey } from "../retry/receiver-backoff.ts";
 import type { OwedDelivery } from "../retry/retry-service.ts";
 import { testHandler } from "./handler-tests.ts";
 import type { KindCounts } from "./kind-counts.ts";
@@ -35,7 +40,7 @@ export interface ReportedParts {
   readonly clock: Clock;
   readonly kinds: HandlerKinds;
   readonly counts: KindCounts;
-  readonly handlers: Attachments;
+  readonly handlers: HandlerRegistry;
   readonly owed: OwedDelivery;
   readonly steps: Steps;
   readonly acks: Acknowledgements;
@@ -44,7 +49,7 @@ export interface ReportedParts {
   readonly topics: TopicTable;
   readonly trace: Trace;
   /** The newest event of an ID that a handler has sent, on whatever member. */
-  lastTold(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Told | undefined;
+  lastTold(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): EventPosition | undefined;
   /** Events that came before anybody could take them, beyond the bound. */
   earlyDropped(): number;
 }
@@ -65,7 +70,7 @@ export class Reports implements DeliveryReports {
     return handlers.map((handler) => {
       const report = handler.report();
       const { topic: of, id } = handler.identity;
-      return { ...report, waiting: report.waiting + (retried.get(keyOf(of, id)) ?? 0) };
+      return { ...report, waiting: report.waiting + (retried.get(handlerKey(of, id)) ?? 0) };
     });
   }
 

@@ -6,30 +6,30 @@
 import { type AlertEvent, eventKey } from "#alert/event.ts";
 import type { Gathered } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
-import type { OwedEvent, OwedStore } from "#alert/ports.ts";
+import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
 import type { Log } from "#lib/log.ts";
-import { FORGETTING, OwedRows } from "./retry-store.ts";
+import { FORGETTING, RowWriter } from "./retry-store.ts";
 
-export interface GatheredEventsHost {
+export interface AggregateBufferDeps {
   readonly log: Log;
   /** Absent: what is gathered is forgotten with the process. */
-  readonly store: OwedStore | undefined;
+  readonly store: DeferredStore | undefined;
   /** Does another live member own the topic, too? */
   isShared(topic: string): boolean;
 }
 
-export class GatheredEvents {
-  readonly #host: GatheredEventsHost;
-  readonly #rows: OwedRows;
-  readonly #entries = new Map<string, OwedEvent>();
+export class AggregateBuffer {
+  readonly #deps: AggregateBufferDeps;
+  readonly #rows: RowWriter;
+  readonly #entries = new Map<string, DeferredEvent>();
   /** Keys of what an earlier start left and no handler has taken over yet. */
   readonly #left = new Set<string>();
   #isClosing = false;
 
-  constructor(host: GatheredEventsHost) {
-    this.#host = host;
+  constructor(host: AggregateBufferDeps) {
+    this.#deps = host;
     const { log, store = FORGETTING } = host;
-    this.#rows = new OwedRows({ log, store }, (key) => this.#entries.get(key));
+    this.#rows = new RowWriter({ log, store }, (key) => this.#entries.get(key));
     for (const owed of store.load()) {
       const key = keyOf(owed.event, owed.handler);
       this.#entries.set(key, owed);
@@ -84,7 +84,7 @@ export class GatheredEvents {
   async settled(): Promise<void> {
     if (this.#entries.size === 0) return;
     this.#rows.writeAgain();
-    await this.#rows.settled(({ topic }) => this.#host.isShared(topic));
+    await this.#rows.settled(({ topic }) => this.#deps.isShared(topic));
   }
 
   #forget(key: string): void {

@@ -8,7 +8,7 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import { DELETED_HANDLER_KEPT_MS } from "#alert/limits.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { keyOf } from "./receiver-backoff.ts";
+import { handlerKey } from "./receiver-backoff.ts";
 
 interface Deleted {
   /** Absent for a handler of a person on call. */
@@ -30,26 +30,26 @@ export class DeletedHandlers {
   }
 
   has(topic: string, id: string): boolean {
-    return this.#deleted.size > 0 && this.#deleted.has(keyOf(topic, id));
+    return this.#deleted.size > 0 && this.#deleted.has(handlerKey(topic, id));
   }
 
   add(topic: string, id: string, states: readonly EventState[], spec?: HandlerSpec): void {
     this.defined(topic, id);
     const cancel = this.#clock.after(DELETED_HANDLER_KEPT_MS, () => {
-      this.#deleted.delete(keyOf(topic, id));
+      this.#deleted.delete(handlerKey(topic, id));
       this.#forget(topic, id);
     });
-    this.#deleted.set(keyOf(topic, id), { spec, states: new Set(states), cancel });
+    this.#deleted.set(handlerKey(topic, id), { spec, states: new Set(states), cancel });
   }
 
   /** The topic's states when the handler was deleted; `undefined`: it was not. */
   statesBefore(topic: string, id: string): ReadonlySet<EventState> | undefined {
-    return this.#deleted.get(keyOf(topic, id))?.states;
+    return this.#deleted.get(handlerKey(topic, id))?.states;
   }
 
   /** There is such a handler again. */
   defined(topic: string, id: string): void {
-    const key = keyOf(topic, id);
+    const key = handlerKey(topic, id);
     this.#deleted.get(key)?.cancel();
     this.#deleted.delete(key);
   }

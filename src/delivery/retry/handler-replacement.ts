@@ -3,7 +3,7 @@
 import type { EventState } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { Clock } from "#lib/clock.ts";
-import type { AttachedHandler } from "../active-handler.ts";
+import type { ActiveHandler } from "../active-handler.ts";
 import { InlinePlaces, type Placed } from "../inline-handler-ids.ts";
 import { areAlike, DeletedHandlers } from "./deleted-handlers.ts";
 
@@ -16,7 +16,7 @@ interface Waiting {
 export interface SuccessorsHost {
   readonly clock: Clock;
   /** Handlers that are attached to a topic. */
-  handlers(topic: string): readonly AttachedHandler[];
+  handlers(topic: string): readonly ActiveHandler[];
   /** States of a topic. */
   states(topic: string): readonly EventState[];
   lists(): readonly Waiting[];

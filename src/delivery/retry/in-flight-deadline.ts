@@ -1,6 +1,6 @@
 /** Events that are on their way to a handler, until their outcome is known. */
 
-import { OWED_UNDER_WAY_MAX_MS } from "#alert/limits.ts";
+import { IN_FLIGHT_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 
 export interface Sendable {
@@ -9,7 +9,7 @@ export interface Sendable {
 }
 
 export function sendOff(entry: Sendable, clock: Clock): void {
-  entry.underWayUntil = clock.monoMs() + OWED_UNDER_WAY_MAX_MS;
+  entry.underWayUntil = clock.monoMs() + IN_FLIGHT_MAX_MS;
 }
 
 export function isUnderWay({ underWayUntil }: Sendable, clock: Clock): boolean {

@@ -9,23 +9,28 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { OWED_AGE_MAX_MS, OWED_EVENTS_MAX, OWED_LOOK_MS } from "#alert/limits.ts";
-import type { OwedEvent, OwedStore, SendEnd } from "#alert/ports.ts";
+import { DEFERRED_AGE_MAX_MS, ORDERED_EVENTS_MAX, RECONCILE_TICK_MS } from "#alert/limits.ts";
+import type { DeferredEvent, DeferredStore, SendEnd } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { WaitReason } from "../reports/waits.ts";
 import { isUnderWay, type Sendable, sendOff } from "./in-flight-deadline.ts";
-import { KeptEvents } from "./persistent-event-table.ts";
-import { isSuspect, type Tried, Troubles, keyOf as troubleKey } from "./receiver-backoff.ts";
-import { Places } from "./retry-budget.ts";
+import { PersistentEventTable } from "./persistent-event-table.ts";
+import {
+  isSuspect,
+  ReceiverBackoff,
+  type Retry,
+  handlerKey as troubleKey,
+} from "./receiver-backoff.ts";
+import { RetryBudget } from "./retry-budget.ts";
 import { keyOf } from "./retry-store.ts";
 
 export interface OwedHost {
   readonly clock: Clock;
   readonly log: Log;
-  readonly store: OwedStore;
+  readonly store: DeferredStore;
   /** Changes whenever an event may be silenced that was not before, or the other way round. */
   silencesChangedAt(): number;
   /** May the handler send the event now? `told`: as in `OwedEvent`. */
@@ -62,7 +67,7 @@ export interface Waiting {
   readonly nextMs?: number;
 }
 
-interface Entry extends OwedEvent, Tried, Sendable {
+interface Entry extends DeferredEvent, Retry, Sendable {
   event: AlertEvent;
   since: number;
   told: Level | undefined;
@@ -74,15 +79,19 @@ interface Entry extends OwedEvent, Tried, Sendable {
 
 export class OwedEvents {
   readonly #host: OwedHost;
-  readonly #kept: KeptEvents<Entry>;
-  readonly #troubles: Troubles;
+  readonly #kept: PersistentEventTable<Entry>;
+  readonly #troubles: ReceiverBackoff;
   #lookedAt = Number.NaN;
   #givenUp = 0;
 
   constructor(host: OwedHost) {
     this.#host = host;
-    this.#troubles = new Troubles(host.clock);
-    this.#kept = new KeptEvents({ ...host, lookEveryMs: OWED_LOOK_MS, look: () => this.#look() });
+    this.#troubles = new ReceiverBackoff(host.clock);
+    this.#kept = new PersistentEventTable({
+      ...host,
+      lookEveryMs: RECONCILE_TICK_MS,
+      look: () => this.#look(),
+    });
     this.#kept.load((owed) =>
       owed.row === undefined
         ? { key: keyOf(owed.event, owed.handler), entry: { ...owed, ...UNTRIED } }
@@ -127,7 +136,7 @@ export class OwedEvents {
 
   /** Nobody is owed anything, and no handler was in trouble lately. */
   get isNothing(): boolean {
-    return this.#kept.size === 0 && this.#troubles.isNone;
+    return this.#kept.size === 0 && this.#troubles.isEmpty;
   }
 
   /** Events that were owed for too long, or too many. */
@@ -154,7 +163,7 @@ export class OwedEvents {
   }
 
   /** Is the handler owed an event of this ID? */
-  of(event: Pick<AlertEvent, "topic" | "id">, handler: string): OwedEvent | undefined {
+  of(event: Pick<AlertEvent, "topic" | "id">, handler: string): DeferredEvent | undefined {
     return this.#kept.size === 0 ? undefined : this.#kept.get(keyOf(event, handler));
   }
 
@@ -229,7 +238,7 @@ export class OwedEvents {
     }
     if (end === "told") {
       if (entry !== undefined) this.#told(entry, event);
-      this.#troubles.works(event.topic, handler, entry);
+      this.#troubles.recordSuccess(event.topic, handler, entry);
       if (this.#kept.size === 0) this.#troubles.clear();
       return;
     }
@@ -252,7 +261,7 @@ export class OwedEvents {
 
   /** The handler or its service was defined anew: what it is owed need not wait. */
   retry(topic: string, handler: string): void {
-    this.#troubles.retry(topic, handler);
+    this.#troubles.reset(topic, handler);
     for (const entry of this.#kept.all()) {
       if (entry.event.topic !== topic || entry.handler !== handler) continue;
       entry.tries = Math.min(entry.tries, 1);
@@ -270,7 +279,7 @@ export class OwedEvents {
     this.#learn(entry, undefined);
     entry.underWayUntil = 0;
     entry.isHeldUp = end === "failed";
-    this.#troubles.failed(entry);
+    this.#troubles.recordFailure(entry);
   }
 
   #keep(event: AlertEvent, handler: string, told: Level | undefined): Entry {
@@ -281,7 +290,7 @@ export class OwedEvents {
       this.#replace(known, event);
       return known;
     }
-    if (this.#kept.size >= OWED_EVENTS_MAX) this.#giveUpOldest();
+    if (this.#kept.size >= ORDERED_EVENTS_MAX) this.#giveUpOldest();
     const since = this.#host.clock.now().ms;
     const entry = { event, handler, told, since, ...UNTRIED };
     this.#kept.set(key, entry);
@@ -314,10 +323,10 @@ export class OwedEvents {
     const changedAt = this.#host.silencesChangedAt();
     const mayBeFree = changedAt !== this.#lookedAt;
     this.#lookedAt = changedAt;
-    if (!mayBeFree && this.#troubles.isNone) return;
+    if (!mayBeFree && this.#troubles.isEmpty) return;
     const tried = new Map<string, Entry[]>();
     const failing = new Set<string>();
-    const places = new Places((topic, handler) => this.#host.freePlaces(topic, handler));
+    const places = new RetryBudget((topic, handler) => this.#host.freePlaces(topic, handler));
     for (const entry of [...this.#kept.all()]) {
       if (entry.tries > 0) failing.add(troubleKey(entry.event.topic, entry.handler));
       if (this.#isUnderWay(entry)) continue;
@@ -330,12 +339,12 @@ export class OwedEvents {
       const key = troubleKey(topic, handler);
       const areTogether = this.#host.areTogether(topic, handler);
       const isUsual = areTogether || !isSuspect(entry);
-      if (isUsual && this.#troubles.isOver(topic, handler)) {
+      if (isUsual && this.#troubles.hasRecovered(topic, handler)) {
         this.#release(entry, places);
         continue;
       }
-      if (this.#troubles.isResting(entry) || !this.#troubles.mayTry(topic, handler)) continue;
-      if (areTogether && !this.#troubles.isOneTried(topic, handler)) {
+      if (this.#troubles.isBackingOff(entry) || !this.#troubles.mayTry(topic, handler)) continue;
+      if (areTogether && !this.#troubles.probesSingly(topic, handler)) {
         this.#release(entry, places);
         continue;
       }
@@ -344,15 +353,15 @@ export class OwedEvents {
       else others.push(entry);
     }
     const chosen = [...tried].flatMap(([key, entries]) =>
-      entries.sort((a, b) => a.tries - b.tries).slice(0, this.#troubles.triedAtOnce(key)),
+      entries.sort((a, b) => a.tries - b.tries).slice(0, this.#troubles.probeCount(key)),
     );
     // Events that found no place go with the next look.
     if (mayBeFree && places.full.size > 0) this.#lookedAt = Number.NaN;
-    this.#troubles.looked(failing, places.full);
+    this.#troubles.endRound(failing, places.full);
     for (const entry of chosen) this.#release(entry, places);
   }
 
-  #release(entry: Entry, places: Places): void {
+  #release(entry: Entry, places: RetryBudget): void {
     const now = this.#host.missedAfter(entry.event);
     if (now !== undefined) this.#replace(entry, now);
     const { event, handler, told, tries } = entry;
@@ -378,7 +387,7 @@ export class OwedEvents {
    * An alert that goes on is news however long nobody could be notified, and a silence may be long. Notices to people are not.
    */
   #isOutdated({ event, since, tries }: Entry, free: Free): boolean {
-    if (this.#host.clock.now().ms - since < OWED_AGE_MAX_MS) return false;
+    if (this.#host.clock.now().ms - since < DEFERRED_AGE_MAX_MS) return false;
     if (free === "absent" || event.topic === PEOPLE_TOPIC) return true;
     return event.level === OK && tries > 0;
   }

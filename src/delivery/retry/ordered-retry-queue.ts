@@ -9,20 +9,25 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import {
-  OWED_AGE_MAX_MS,
-  OWED_EVENTS_MAX,
-  OWED_LOOK_MS,
-  OWED_TRIES_TOGETHER,
+  DEFERRED_AGE_MAX_MS,
+  ORDERED_EVENTS_MAX,
+  RECONCILE_TICK_MS,
+  SUSPECT_TRIES,
 } from "#alert/limits.ts";
-import type { OwedEvent, SendEnd } from "#alert/ports.ts";
+import type { DeferredEvent, SendEnd } from "#alert/ports.ts";
 import { compareTime } from "#lib/time.ts";
 import { isUnderWay, type Sendable, sendOff } from "./in-flight-deadline.ts";
 import type { HeldUp, OwedHost, Waiting } from "./latest-retry-queue.ts";
-import { KeptEvents } from "./persistent-event-table.ts";
-import { isSuspect, type Tried, Troubles, keyOf as troubleKey } from "./receiver-backoff.ts";
-import { Places } from "./retry-budget.ts";
+import { PersistentEventTable } from "./persistent-event-table.ts";
+import {
+  isSuspect,
+  ReceiverBackoff,
+  type Retry,
+  handlerKey as troubleKey,
+} from "./receiver-backoff.ts";
+import { RetryBudget } from "./retry-budget.ts";
 
-interface Entry extends OwedEvent, Tried, Sendable {
+interface Entry extends DeferredEvent, Retry, Sendable {
   event: AlertEvent;
   since: number;
   readonly row: string;
@@ -41,20 +46,24 @@ export type Obstacle = "silenced" | "refused" | "behind others";
 /** Entries of one event ID for one handler, the oldest first: refused ones, those under way, and those that wait. */
 type Lane = Entry[];
 
-export class OwedInOrder {
-  readonly #host: Omit<OwedHost, "areTogether" | "isTelling" | "missedAfter">;
+export class OrderedRetryQueue {
+  readonly #deps: Omit<OwedHost, "areTogether" | "isTelling" | "missedAfter">;
   readonly #lanes = new Map<string, Lane>();
   /** By row. */
-  readonly #kept: KeptEvents<Entry>;
-  readonly #troubles: Troubles;
-  #lookedAt = Number.NaN;
+  readonly #table: PersistentEventTable<Entry>;
+  readonly #backoff: ReceiverBackoff;
+  #silenceVersion = Number.NaN;
   #givenUp = 0;
 
   constructor(host: Omit<OwedHost, "areTogether" | "isTelling" | "missedAfter">) {
-    this.#host = host;
-    this.#troubles = new Troubles(host.clock);
-    this.#kept = new KeptEvents({ ...host, lookEveryMs: OWED_LOOK_MS, look: () => this.#look() });
-    this.#kept.load(({ row, ...owed }) => {
+    this.#deps = host;
+    this.#backoff = new ReceiverBackoff(host.clock);
+    this.#table = new PersistentEventTable({
+      ...host,
+      lookEveryMs: RECONCILE_TICK_MS,
+      look: () => this.#tick(),
+    });
+    this.#table.load(({ row, ...owed }) => {
       if (row === undefined) return undefined;
       const entry = { ...owed, row, ...NEW };
       this.#join(entry);
@@ -63,21 +72,21 @@ export class OwedInOrder {
   }
 
   events(): readonly AlertEvent[] {
-    return [...this.#kept.all()].map(({ event }) => event);
+    return [...this.#table.all()].map(({ event }) => event);
   }
 
   /** See `KeptEvents`. */
   eventsFor(topic: string, handler: string): readonly AlertEvent[] {
-    return this.#kept.eventsFor(topic, handler);
+    return this.#table.eventsFor(topic, handler);
   }
 
   get size(): number {
-    return this.#kept.size;
+    return this.#table.size;
   }
 
   /** See `OwedEvents`. */
   *waits(topic: string, handler: string): Iterable<Waiting> {
-    const nextMs = this.#troubles.waitMs(topic, handler);
+    const nextMs = this.#backoff.waitMs(topic, handler);
     for (const [first, ...behind] of this.#lanes.values()) {
       if (first === undefined || first.event.topic !== topic || first.handler !== handler) continue;
       if (first.obstacle === "silenced") yield { reason: "silence" };
@@ -100,7 +109,7 @@ export class OwedInOrder {
   }
 
   get isNothing(): boolean {
-    return this.#kept.size === 0 && this.#troubles.isNone;
+    return this.#table.size === 0 && this.#backoff.isEmpty;
   }
 
   get givenUp(): number {
@@ -109,16 +118,16 @@ export class OwedInOrder {
 
   /** See `OwedEvents`. */
   open(): void {
-    this.#look();
-    this.#kept.open();
+    this.#tick();
+    this.#table.open();
   }
 
   close(): void {
-    this.#kept.close();
+    this.#table.close();
   }
 
   settled(): Promise<void> {
-    return this.#kept.settled((event) => this.#host.isElsewhere(event));
+    return this.#table.settled((event) => this.#deps.isElsewhere(event));
   }
 
   /** Must the event wait here, because older ones of its ID do? */
@@ -147,7 +156,7 @@ export class OwedInOrder {
   underWay(event: AlertEvent, handler: string): void {
     const entry = this.#find(event, handler);
     if (entry === undefined) return;
-    sendOff(entry, this.#host.clock);
+    sendOff(entry, this.#deps.clock);
     entry.isReleased = event.owedTo !== undefined;
   }
 
@@ -157,24 +166,24 @@ export class OwedInOrder {
   }
 
   forgetTopic(topic: string, before = Number.POSITIVE_INFINITY): void {
-    for (const entry of [...this.#kept.all()]) {
+    for (const entry of [...this.#table.all()]) {
       const { event } = entry;
       if (event.topic === topic && (event.raisedAt ?? 0) <= before) this.#remove(entry);
     }
   }
 
   forgetHandler(topic: string, handler: string): void {
-    for (const entry of [...this.#kept.all()]) {
+    for (const entry of [...this.#table.all()]) {
       if (entry.event.topic !== topic || entry.handler !== handler) continue;
       this.#remove(entry);
-      this.#host.dropped(entry.event, handler, "deleted");
+      this.#deps.dropped(entry.event, handler, "deleted");
     }
-    this.#troubles.forget(topic, handler);
+    this.#backoff.forget(topic, handler);
   }
 
   /** See `KeptEvents`. */
   renameHandlers(topic: string, ids: ReadonlyMap<string, string>): void {
-    const renamed = [...this.#kept.all()].filter(
+    const renamed = [...this.#table.all()].filter(
       ({ event, handler }) => event.topic === topic && ids.has(handler),
     );
     for (const entry of renamed) this.#remove(entry);
@@ -186,8 +195,8 @@ export class OwedInOrder {
   /**
    * The handler wants only the newest events from now on: returns the one of each ID, and forgets all. `told`: as in `OwedEvent`.
    */
-  takeNewest(topic: string, handler: string): readonly Pick<OwedEvent, "event" | "told">[] {
-    const newest: Pick<OwedEvent, "event" | "told">[] = [];
+  takeNewest(topic: string, handler: string): readonly Pick<DeferredEvent, "event" | "told">[] {
+    const newest: Pick<DeferredEvent, "event" | "told">[] = [];
     for (const lane of [...this.#lanes.values()]) {
       const [first, last] = [lane[0], lane.at(-1)];
       if (first?.event.topic !== topic || first.handler !== handler || last === undefined) continue;
@@ -198,32 +207,32 @@ export class OwedInOrder {
   }
 
   retry(topic: string, handler: string): void {
-    this.#troubles.retry(topic, handler);
-    for (const entry of this.#kept.all()) {
+    this.#backoff.reset(topic, handler);
+    for (const entry of this.#table.all()) {
       if (entry.event.topic !== topic || entry.handler !== handler) continue;
       entry.tries = Math.min(entry.tries, 1);
       entry.refusals = 0;
     }
-    this.#lookedAt = Number.NaN;
+    this.#silenceVersion = Number.NaN;
   }
 
   /** Called on every owner when a notification has ended. `told`: the level of its ID before the event. */
   ended(event: AlertEvent, handler: string, end: SendEnd, told: Level): void {
     const known = this.#find(event, handler);
     if (end === "told") {
-      this.#troubles.works(event.topic, handler, known);
+      this.#backoff.recordSuccess(event.topic, handler, known);
       if (known !== undefined) this.#remove(known);
       const lane = this.#laneOf(event, handler);
       for (let first = lane[0]; first?.obstacle === "refused"; first = lane[0]) {
         if (!isBefore(first.event, event)) break;
         this.#giveUp(first);
       }
-      if (known?.isReleased) this.#release(lane, this.#places());
-      if (this.size === 0) this.#troubles.clear();
+      if (known?.isReleased) this.#release(lane, this.#budget());
+      if (this.size === 0) this.#backoff.clear();
     } else if (end === "overtaken") {
       if (known === undefined) return;
       this.#giveUp(known);
-      if (known.isReleased) this.#release(this.#laneOf(event, handler), this.#places());
+      if (known.isReleased) this.#release(this.#laneOf(event, handler), this.#budget());
     } else {
       const entry = known ?? this.#add(event, handler, told);
       if (known === undefined) entry.isRetried = end === "failed";
@@ -231,7 +240,7 @@ export class OwedInOrder {
       if (isBefore(entry.event, event)) this.#replace(entry, event);
       this.#rests(entry, "refused");
       if (end === "refused") entry.refusals++;
-      this.#troubles.failed(entry);
+      this.#backoff.recordFailure(entry);
     }
   }
 
@@ -252,17 +261,17 @@ export class OwedInOrder {
       if (entry.event.level === event.level) return entry;
     }
     // Failed attempts move an entry to a later time, and another owner may still bring the event as it was raised.
-    return this.#kept.get(rowOf(event, handler));
+    return this.#table.get(rowOf(event, handler));
   }
 
   #add(given: AlertEvent, handler: string, told: Level): Entry {
-    if (this.size >= OWED_EVENTS_MAX) {
-      const [oldest] = this.#kept.all();
+    if (this.size >= ORDERED_EVENTS_MAX) {
+      const [oldest] = this.#table.all();
       if (oldest !== undefined) this.#giveUp(oldest);
     }
     const event = plain(given);
     const row = rowOf(event, handler);
-    const since = this.#host.clock.now().ms;
+    const since = this.#deps.clock.now().ms;
     const entry: Entry = {
       event,
       handler,
@@ -272,8 +281,8 @@ export class OwedInOrder {
       ...NEW,
     };
     this.#join(entry);
-    this.#kept.set(row, entry);
-    this.#kept.write(row);
+    this.#table.set(row, entry);
+    this.#table.write(row);
     return entry;
   }
 
@@ -287,7 +296,7 @@ export class OwedInOrder {
 
   #replace(entry: Entry, event: AlertEvent): void {
     entry.event = plain(event);
-    this.#kept.write(entry.row);
+    this.#table.write(entry.row);
   }
 
   #remove({ event, handler, row }: Entry): void {
@@ -295,13 +304,13 @@ export class OwedInOrder {
     const at = lane.findIndex((other) => other.row === row);
     if (at >= 0) lane.splice(at, 1);
     if (lane.length === 0) this.#lanes.delete(laneKey(event.topic, event.id, handler));
-    this.#kept.forget(row);
+    this.#table.forget(row);
   }
 
   #giveUp(entry: Entry): void {
     this.#givenUp++;
     this.#remove(entry);
-    this.#host.dropped(entry.event, entry.handler, "given up");
+    this.#deps.dropped(entry.event, entry.handler, "given up");
   }
 
   #rests(entry: Entry, obstacle: Obstacle): void {
@@ -311,21 +320,21 @@ export class OwedInOrder {
   }
 
   #isUnderWay(entry: Entry): boolean {
-    return isUnderWay(entry, this.#host.clock);
+    return isUnderWay(entry, this.#deps.clock);
   }
 
-  #places(): Places {
-    return new Places((topic, handler) => this.#host.freePlaces(topic, handler));
+  #budget(): RetryBudget {
+    return new RetryBudget((topic, handler) => this.#deps.freePlaces(topic, handler));
   }
 
   /** Sends events that nothing holds up any more, and tries a handler that failed with a few IDs. */
-  #look(): void {
+  #tick(): void {
     const tried = new Map<string, number>();
     const failing = new Set<string>();
-    const changedAt = this.#host.silencesChangedAt();
-    const mayBeFree = changedAt !== this.#lookedAt;
-    this.#lookedAt = changedAt;
-    const places = this.#places();
+    const changedAt = this.#deps.silencesChangedAt();
+    const mayBeFree = changedAt !== this.#silenceVersion;
+    this.#silenceVersion = changedAt;
+    const budget = this.#budget();
     for (const lane of [...this.#lanes.values()]) {
       const [first] = lane;
       if (first === undefined) continue;
@@ -333,35 +342,35 @@ export class OwedInOrder {
       const key = troubleKey(event.topic, handler);
       if (tries > 0) failing.add(key);
       if (this.#isUnderWay(first)) continue;
-      const isBack = !isSuspect(first) && this.#troubles.isOver(event.topic, handler);
+      const isBack = !isSuspect(first) && this.#backoff.hasRecovered(event.topic, handler);
       if (obstacle !== "refused" || isBack) {
-        if (mayBeFree || obstacle !== "silenced") this.#release(lane, places);
+        if (mayBeFree || obstacle !== "silenced") this.#release(lane, budget);
         continue;
       }
       const count = tried.get(key) ?? 0;
-      if (count >= this.#troubles.triedAtOnce(key) || this.#troubles.isResting(first)) continue;
-      if (!this.#troubles.mayTry(event.topic, handler)) continue;
+      if (count >= this.#backoff.probeCount(key) || this.#backoff.isBackingOff(first)) continue;
+      if (!this.#backoff.mayTry(event.topic, handler)) continue;
       tried.set(key, count + 1);
       // Where the next one is taken, this one never will be.
-      this.#release(lane, places, first.refusals < OWED_TRIES_TOGETHER ? 1 : 2);
+      this.#release(lane, budget, first.refusals < SUSPECT_TRIES ? 1 : 2);
     }
-    if (mayBeFree && places.full.size > 0) this.#lookedAt = Number.NaN;
-    this.#troubles.looked(failing, places.full);
+    if (mayBeFree && budget.full.size > 0) this.#silenceVersion = Number.NaN;
+    this.#backoff.endRound(failing, budget.full);
   }
 
   /**
    * Sends the first event; the next one follows when it was accepted. A receiver that comes back between the two would seem to
    * refuse the first one alone.
    */
-  #release(lane: readonly Entry[], places: Places, most = 1): void {
+  #release(lane: readonly Entry[], budget: RetryBudget, most = 1): void {
     let left = most;
     for (const entry of [...lane]) {
       if (left === 0 || this.#isUnderWay(entry)) return;
       const { event, handler, told } = entry;
-      const free = this.#host.isFree(event, handler, told);
-      const now = this.#host.clock.now().ms;
+      const free = this.#deps.isFree(event, handler, told);
+      const now = this.#deps.clock.now().ms;
       // Another owner may know of nothing before the event, and be sending it just now.
-      if (entry.obstacle === "behind others" && now - entry.since < OWED_LOOK_MS) return;
+      if (entry.obstacle === "behind others" && now - entry.since < RECONCILE_TICK_MS) return;
       if (free === "not yet") {
         for (const one of lane) if (one.obstacle === "behind others") one.obstacle = "silenced";
         entry.obstacle = "silenced";
@@ -369,18 +378,18 @@ export class OwedInOrder {
       }
       // The time of a silence does not count.
       if (free === "yes" && entry.obstacle === "silenced") entry.since = now;
-      if (now - entry.since >= OWED_AGE_MAX_MS) this.#giveUp(entry);
+      if (now - entry.since >= DEFERRED_AGE_MAX_MS) this.#giveUp(entry);
       else if (free === "absent") return;
       else if (free === "never") {
         this.#remove(entry);
-        this.#host.dropped(event, handler, "unwanted");
-      } else if (!places.take(event.topic, handler)) {
+        this.#deps.dropped(event, handler, "unwanted");
+      } else if (!budget.take(event.topic, handler)) {
         return;
       } else {
-        sendOff(entry, this.#host.clock);
+        sendOff(entry, this.#deps.clock);
         entry.isReleased = true;
         left--;
-        this.#host.tell(event, handler);
+        this.#deps.tell(event, handler);
       }
     }
   }

@@ -4,37 +4,37 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import type { OwedEvent, OwedStore } from "#alert/ports.ts";
+import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
 import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import { FORGETTING, keyOf, OwedRows } from "./retry-store.ts";
+import { FORGETTING, keyOf, RowWriter } from "./retry-store.ts";
 
 export interface KeptEventsParts {
   readonly clock: Clock;
   readonly log: Log;
   /** Absent: they are forgotten with the process. */
-  readonly store: OwedStore | undefined;
+  readonly store: DeferredStore | undefined;
   readonly lookEveryMs: number;
   look(): void;
 }
 
-export class KeptEvents<Entry extends OwedEvent> {
+export class PersistentEventTable<Entry extends DeferredEvent> {
   readonly #parts: KeptEventsParts;
   /** The one that is kept longest first. */
   readonly #entries = new Map<string, Entry>();
-  readonly #rows: OwedRows;
+  readonly #rows: RowWriter;
   #cancelLooks: Cancel | undefined;
   #isOpen = false;
 
   constructor(parts: KeptEventsParts) {
     this.#parts = parts;
     const { log, store = FORGETTING } = parts;
-    this.#rows = new OwedRows({ log, store }, (key) => this.#entries.get(key));
+    this.#rows = new RowWriter({ log, store }, (key) => this.#entries.get(key));
   }
 
   /** Takes up what an earlier start left; `undefined`: it is somebody else's. */
   load(
-    read: (owed: OwedEvent) => { readonly key: string; readonly entry: Entry } | undefined,
+    read: (owed: DeferredEvent) => { readonly key: string; readonly entry: Entry } | undefined,
   ): void {
     for (const owed of this.#parts.store?.load() ?? []) {
       const known = read(owed);

@@ -6,11 +6,11 @@
  * An overloaded receiver makes suspects of many good events, so each suspect that it accepts lets two others go.
  */
 
-import { OWED_PAUSE_MAX_MS, OWED_PAUSE_MS, OWED_TRIES_TOGETHER } from "#alert/limits.ts";
+import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, SUSPECT_TRIES } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
 
 /** An event that is tried. */
-export interface Tried {
+export interface Retry {
   readonly event: { readonly topic: string };
   readonly handler: string;
   /** Failed attempts: the first, and each one since which the receiver had accepted other events. 0 = none. */
@@ -19,12 +19,12 @@ export interface Tried {
   failedAt: number;
 }
 
-interface Trouble {
+interface Backoff {
   pauseMs: number;
   /** Monotonic, ms. */
   nextAt: number;
   /** Did the receiver accept an event since the last look, and when last? Monotonic, ms. */
-  isOver: boolean;
+  hasRecovered: boolean;
   workedAt: number;
   /** Pauses so far. */
   count: number;
@@ -35,108 +35,108 @@ interface Trouble {
 /** Where one message can hold all events, one attempt in so many has a single event: the receiver may refuse another one. */
 const ONE_IN = 4;
 
-export class Troubles {
+export class ReceiverBackoff {
   readonly #clock: Clock;
-  readonly #troubles = new Map<string, Trouble>();
+  readonly #handlers = new Map<string, Backoff>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  get isNone(): boolean {
-    return this.#troubles.size === 0;
+  get isEmpty(): boolean {
+    return this.#handlers.size === 0;
   }
 
-  failed(tried: Tried): void {
-    const key = keyOf(tried.event.topic, tried.handler);
-    const known = this.#troubles.get(key);
+  recordFailure(retry: Retry): void {
+    const key = handlerKey(retry.event.topic, retry.handler);
+    const known = this.#handlers.get(key);
     const now = this.#clock.monoMs();
     const workedAt = known?.workedAt ?? Number.NEGATIVE_INFINITY;
-    if (tried.tries === 0 || workedAt >= tried.failedAt) tried.tries++;
-    tried.failedAt = now;
+    if (retry.tries === 0 || workedAt >= retry.failedAt) retry.tries++;
+    retry.failedAt = now;
     // Notifications that were under way together fail together.
-    if (known !== undefined && !known.isOver && now < known.nextAt) return;
-    const pauseMs = Math.min(OWED_PAUSE_MAX_MS, Math.max(OWED_PAUSE_MS, 2 * (known?.pauseMs ?? 0)));
+    if (known !== undefined && !known.hasRecovered && now < known.nextAt) return;
+    const pauseMs = Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, 2 * (known?.pauseMs ?? 0)));
     const count = (known?.count ?? 0) + 1;
     const [nextAt, cleared] = [now + pauseMs, known?.cleared ?? 0];
-    this.#troubles.set(key, { pauseMs, nextAt, isOver: false, workedAt, count, cleared });
+    this.#handlers.set(key, { pauseMs, nextAt, hasRecovered: false, workedAt, count, cleared });
   }
 
   /** Does it have a pause of its own? */
-  isResting({ failedAt, tries }: Tried): boolean {
-    const pauseMs = tries < 2 ? 0 : Math.min(OWED_PAUSE_MAX_MS, OWED_PAUSE_MS * 2 ** (tries - 1));
+  isBackingOff({ failedAt, tries }: Retry): boolean {
+    const pauseMs = tries < 2 ? 0 : Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** (tries - 1));
     return this.#clock.monoMs() < failedAt + pauseMs;
   }
 
   /** The receiver takes events again. `accepted`: the event, if it was owed. */
-  works(topic: string, handler: string, accepted: Tried | undefined): void {
-    const trouble = this.#troubles.get(keyOf(topic, handler));
-    if (trouble === undefined) return;
-    if (accepted !== undefined && isSuspect(accepted)) trouble.cleared++;
-    trouble.isOver = true;
-    trouble.workedAt = this.#clock.monoMs();
-    this.retry(topic, handler);
+  recordSuccess(topic: string, handler: string, accepted: Retry | undefined): void {
+    const backoff = this.#handlers.get(handlerKey(topic, handler));
+    if (backoff === undefined) return;
+    if (accepted !== undefined && isSuspect(accepted)) backoff.cleared++;
+    backoff.hasRecovered = true;
+    backoff.workedAt = this.#clock.monoMs();
+    this.reset(topic, handler);
   }
 
   /** The handler or its service was defined anew: it need not wait, and what it refused before says nothing. */
-  retry(topic: string, handler: string): void {
-    const trouble = this.#troubles.get(keyOf(topic, handler));
-    if (trouble === undefined) return;
-    trouble.nextAt = Number.NEGATIVE_INFINITY;
-    trouble.pauseMs = 0;
+  reset(topic: string, handler: string): void {
+    const backoff = this.#handlers.get(handlerKey(topic, handler));
+    if (backoff === undefined) return;
+    backoff.nextAt = Number.NEGATIVE_INFINITY;
+    backoff.pauseMs = 0;
   }
 
-  isOver(topic: string, handler: string): boolean {
-    return this.#troubles.get(keyOf(topic, handler))?.isOver === true;
+  hasRecovered(topic: string, handler: string): boolean {
+    return this.#handlers.get(handlerKey(topic, handler))?.hasRecovered === true;
   }
 
   mayTry(topic: string, handler: string): boolean {
-    const nextAt = this.#troubles.get(keyOf(topic, handler))?.nextAt ?? 0;
+    const nextAt = this.#handlers.get(handlerKey(topic, handler))?.nextAt ?? 0;
     return this.#clock.monoMs() >= nextAt;
   }
 
   /** The number of events with which the present look tries a handler. `key`: see `keyOf`. */
-  triedAtOnce(key: string): number {
-    return Math.max(1, 2 * (this.#troubles.get(key)?.cleared ?? 0));
+  probeCount(key: string): number {
+    return Math.max(1, 2 * (this.#handlers.get(key)?.cleared ?? 0));
   }
 
   /** The time until the handler is tried again, ms. */
   waitMs(topic: string, handler: string): number {
-    const nextAt = this.#troubles.get(keyOf(topic, handler))?.nextAt ?? 0;
+    const nextAt = this.#handlers.get(handlerKey(topic, handler))?.nextAt ?? 0;
     return Math.max(0, nextAt - this.#clock.monoMs());
   }
 
   /** Does the next attempt have a single event, also where one message could hold all? */
-  isOneTried(topic: string, handler: string): boolean {
-    return (this.#troubles.get(keyOf(topic, handler))?.count ?? 0) % ONE_IN === 0;
+  probesSingly(topic: string, handler: string): boolean {
+    return (this.#handlers.get(handlerKey(topic, handler))?.count ?? 0) % ONE_IN === 0;
   }
 
   forget(topic: string, handler: string): void {
-    this.#troubles.delete(keyOf(topic, handler));
+    this.#handlers.delete(handlerKey(topic, handler));
   }
 
   clear(): void {
-    this.#troubles.clear();
+    this.#handlers.clear();
   }
 
   /**
    * A check of the owed events is over. `failing`: handlers that failed with an event that is still owed. `full`: those that had
    * no place for all events that their receivers accept again.
    */
-  looked(failing: ReadonlySet<string>, full: ReadonlySet<string>): void {
-    for (const [key, trouble] of this.#troubles) {
+  endRound(failing: ReadonlySet<string>, full: ReadonlySet<string>): void {
+    for (const [key, backoff] of this.#handlers) {
       if (full.has(key)) continue;
-      trouble.cleared = 0;
-      trouble.isOver = false;
-      if (!failing.has(key)) this.#troubles.delete(key);
+      backoff.cleared = 0;
+      backoff.hasRecovered = false;
+      if (!failing.has(key)) this.#handlers.delete(key);
     }
   }
 }
 
-export function isSuspect({ tries }: Tried): boolean {
-  return tries >= OWED_TRIES_TOGETHER;
+export function isSuspect({ tries }: Retry): boolean {
+  return tries >= SUSPECT_TRIES;
 }
 
-export function keyOf(topic: string, handler: string): string {
+export function handlerKey(topic: string, handler: string): string {
   return JSON.stringify([topic, handler]);
 }

@@ -6,9 +6,9 @@
  * next checks.
  */
 
-import { keyOf } from "./receiver-backoff.ts";
+import { handlerKey } from "./receiver-backoff.ts";
 
-export class Places {
+export class RetryBudget {
   readonly #freeOf: (topic: string, handler: string) => number;
   /** By handler. */
   readonly #left = new Map<string, number>();
@@ -22,7 +22,7 @@ export class Places {
 
   /** Takes a place; false when there is none in this look. */
   take(topic: string, handler: string): boolean {
-    const key = keyOf(topic, handler);
+    const key = handlerKey(topic, handler);
     const left = this.#left.get(key) ?? Math.ceil(this.#freeOf(topic, handler) / 2);
     if (left <= 0) {
       this.full.add(key);

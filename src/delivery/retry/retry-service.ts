@@ -7,14 +7,14 @@
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
-import type { OwedEvent, OwedStore, Ownership, SendEnd } from "#alert/ports.ts";
+import type { DeferredEvent, DeferredStore, Ownership, SendEnd } from "#alert/ports.ts";
 import type { Silences } from "#alert/silences/silence.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import type { Trace, TraceStep } from "#alert/trace.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
-import type { AttachedHandler } from "../active-handler.ts";
+import type { ActiveHandler } from "../active-handler.ts";
 import type { StopReason } from "../deliver.ts";
 import { eventOf } from "../escalation/escalator.ts";
 import {
@@ -24,25 +24,25 @@ import {
   OwedEvents,
   type Waiting,
 } from "./latest-retry-queue.ts";
-import { OwedInOrder } from "./ordered-retry-queue.ts";
+import { OrderedRetryQueue } from "./ordered-retry-queue.ts";
 import { FORGETTING } from "./retry-store.ts";
 
 export interface OwedDeliveryHost {
   readonly clock: Clock;
   readonly log: Log;
   /** Absent: what is owed is forgotten with the process. */
-  readonly store: OwedStore | undefined;
+  readonly store: DeferredStore | undefined;
   readonly topics: TopicTable;
   readonly silences: Silences;
   readonly trace: Trace;
-  find(topic: string, handlerId: string): AttachedHandler | undefined;
+  find(topic: string, handlerId: string): ActiveHandler | undefined;
   /** Was such a handler deleted a moment ago, or belongs to a task that is stopped? */
   mayReturn(topic: string, handlerId: string): boolean;
   /** The level of its ID before the event. */
   previousLevel(event: AlertEvent): Level;
   tell(event: AlertEvent, handlerId: string): void;
   isTelling(event: AlertEvent, handlerId: string): boolean;
-  lastTold: Ownership["lastTold"];
+  lastTold: Ownership["lastSent"];
   /** May the event have been sent before this member took it in? */
   mayBeSent(event: AlertEvent): boolean;
   /** Does another live member own the topic, too? */
@@ -54,12 +54,12 @@ export class OwedDelivery {
   /** For handlers that want only the newest event of an ID … */
   readonly #newest: OwedEvents;
   /** … and for those that want every event. */
-  readonly #all: OwedInOrder;
+  readonly #all: OrderedRetryQueue;
 
   constructor(host: OwedDeliveryHost) {
     this.#host = host;
     const { clock, log, silences, store = FORGETTING } = host;
-    const common: ConstructorParameters<typeof OwedInOrder>[0] = {
+    const common: ConstructorParameters<typeof OrderedRetryQueue>[0] = {
       clock,
       log,
       store,
@@ -67,7 +67,7 @@ export class OwedDelivery {
       isFree: (event, handler, told) => this.#isFree(event, handler, told),
       tell: (event, handler) => host.tell(event, handler),
       isElsewhere: ({ topic }) => host.isShared(topic),
-      freePlaces: (topic, handler) => host.find(topic, handler)?.freePlaces ?? 0,
+      freePlaces: (topic, handler) => host.find(topic, handler)?.freeCapacity ?? 0,
       dropped: (event, handler, why) => this.#dropped(event, handler, why),
     };
     this.#newest = new OwedEvents({
@@ -76,7 +76,7 @@ export class OwedDelivery {
       missedAfter: (event) => this.#missedAfter(event),
       areTogether: (topic, handler) => host.find(topic, handler)?.groups !== undefined,
     });
-    this.#all = new OwedInOrder(common);
+    this.#all = new OrderedRetryQueue(common);
     this.#recordStates();
   }
 
@@ -162,7 +162,7 @@ export class OwedDelivery {
     const handler = find(topic, handlerId);
     for (const state of topics.events(topic, OK) ?? []) {
       // Steps are planned anew. An alert that has not changed since the deletion was sent before it, or not wanted.
-      if (state.level !== OK && (handler?.steps !== undefined || before.has(state))) continue;
+      if (state.level !== OK && (handler?.escalation !== undefined || before.has(state))) continue;
       const event = eventOf(topic, state);
       const { level = OK } = lastTold(event, handlerId) ?? {};
       if (level === state.level || this.isOwed(event, handlerId)) continue;
@@ -276,7 +276,7 @@ export class OwedDelivery {
    */
   decided(
     event: AlertEvent,
-    handler: AttachedHandler,
+    handler: ActiveHandler,
     decision: { readonly stop: StopReason | undefined; readonly previousLevel: Level },
   ): boolean {
     const { stop, previousLevel } = decision;
@@ -284,7 +284,7 @@ export class OwedDelivery {
     if (handler.keepsAll) return this.#decidedInOrder(event, handler, decision);
     if (stop === "silenced") {
       const told = this.#toldBefore(event, id, previousLevel);
-      if (handler.steps !== undefined) this.#withholdEnd(event, id, told);
+      if (handler.escalation !== undefined) this.#withholdEnd(event, id, told);
       else if (this.#isLastWanted(event, id)) this.#newest.withhold(event, id, told);
       return false;
     }
@@ -340,7 +340,7 @@ export class OwedDelivery {
 
   #decidedInOrder(
     event: AlertEvent,
-    { external, identity: { id } }: AttachedHandler,
+    { external, identity: { id } }: ActiveHandler,
     { stop, previousLevel }: Parameters<OwedDelivery["decided"]>[2],
   ): boolean {
     if (stop === "silenced") this.#all.keep(event, id, previousLevel, stop);
@@ -385,7 +385,8 @@ export class OwedDelivery {
     const handler = this.#host.find(event.topic, handlerId);
     if (handler?.external !== true || handler.keepsAll || this.isOwed(event, handlerId)) return;
     // An alert that goes on has its steps.
-    if (handler.steps === undefined || now.level === OK) this.missed(now, handlerId, event.level);
+    if (handler.escalation === undefined || now.level === OK)
+      this.missed(now, handlerId, event.level);
   }
 
   /** After a crash the state of an event that is sent late may be missing, and its recovery would be no change. */
@@ -400,7 +401,7 @@ export class OwedDelivery {
   }
 
   /** The event that the handler is owed of the ID. An event that arrives late says nothing of the present state. */
-  #before(event: AlertEvent, handlerId: string): OwedEvent | undefined {
+  #before(event: AlertEvent, handlerId: string): DeferredEvent | undefined {
     const known = this.#newest.of(event, handlerId);
     return known !== undefined && this.#host.topics.isNewest(event) ? known : undefined;
   }
@@ -429,7 +430,7 @@ const DROPPED: Readonly<Record<Dropped, Pick<TraceStep, "stage" | "verdict" | "r
 };
 
 /** The level that the handler knows of the ID; where that is in doubt, the event is a change. */
-function toldBefore(owed: OwedEvent | undefined, event: AlertEvent): Level {
+function toldBefore(owed: DeferredEvent | undefined, event: AlertEvent): Level {
   return owed?.told ?? unlike(event);
 }
 

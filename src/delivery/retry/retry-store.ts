@@ -1,14 +1,14 @@
 /** Rows of owed events on their way to disk: what changes within one turn is one commit. */
 
 import type { AlertEvent } from "#alert/event.ts";
-import type { OwedEvent, OwedStore } from "#alert/ports.ts";
+import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
-export class OwedRows {
-  readonly #store: OwedStore;
+export class RowWriter {
+  readonly #store: DeferredStore;
   readonly #log: Log;
-  readonly #rowOf: (key: string) => OwedEvent | undefined;
+  readonly #rowOf: (key: string) => DeferredEvent | undefined;
   /** To be written or removed. */
   readonly #changed = new Set<string>();
   #writing: Promise<void> | undefined;
@@ -17,8 +17,8 @@ export class OwedRows {
 
   /** `rowOf`: what a key stands for when it is written. */
   constructor(
-    { log, store }: { readonly log: Log; readonly store: OwedStore },
-    rowOf: (key: string) => OwedEvent | undefined,
+    { log, store }: { readonly log: Log; readonly store: DeferredStore },
+    rowOf: (key: string) => DeferredEvent | undefined,
   ) {
     this.#store = store;
     this.#log = log;
@@ -68,7 +68,7 @@ export class OwedRows {
 }
 
 /** Keeps nothing across restarts. */
-export const FORGETTING: OwedStore = { load: () => [], write: () => Promise.resolve() };
+export const FORGETTING: DeferredStore = { load: () => [], write: () => Promise.resolve() };
 
 /** The key of what a handler is owed: one event of each ID. */
 export function keyOf({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): string {

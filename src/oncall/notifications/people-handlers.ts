@@ -10,7 +10,7 @@ import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
 import { oncallAddress } from "#alert/page-url.ts";
 import type { Ownership } from "#alert/ports.ts";
-import type { AttachedHandler } from "#delivery/active-handler.ts";
+import type { ActiveHandler } from "#delivery/active-handler.ts";
 import { sendOnce } from "#delivery/reports/handler-tests.ts";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -26,8 +26,8 @@ export interface PeopleHost {
   check(spec: HandlerSpec): Checked;
   attach(spec: HandlerSpec, checked: Checked): void;
   detach(topic: string, id: string): void;
-  find(topic: string, id: string): AttachedHandler | undefined;
-  ownership(): Pick<Ownership, "isHomeOwner" | "lastTold" | "tellLate"> | undefined;
+  find(topic: string, id: string): ActiveHandler | undefined;
+  ownership(): Pick<Ownership, "isHomeOwner" | "lastSent" | "sendDeferred"> | undefined;
   isSilenced(event: AlertEvent): boolean;
 }
 
@@ -70,7 +70,7 @@ export class PeopleHandlers implements NoticeSender {
     const ownership = this.#host.ownership();
     if (ownership === undefined || this.#host.isSilenced(event)) return false;
     if (this.#find(person, 0) === undefined) return false;
-    if (ownership.lastTold(event, person) === undefined) ownership.tellLate(event, person);
+    if (ownership.lastSent(event, person) === undefined) ownership.sendDeferred(event, person);
     return true;
   }
 
@@ -81,7 +81,7 @@ export class PeopleHandlers implements NoticeSender {
     return sendOnce(handler, event, this.#host.clock);
   }
 
-  #find(person: string, way: number): AttachedHandler | undefined {
+  #find(person: string, way: number): ActiveHandler | undefined {
     this.#follow();
     const id = wayId(person, way);
     const waiting = this.#waiting.get(id);

@@ -165,10 +165,10 @@ export class OfflineEngine {
       closeInline() {},
       forgetTopic() {},
       sendFinished() {},
-      tellLate() {},
-      tellAgain() {},
-      lastTold: () => undefined,
-      isTelling: () => false,
+      sendDeferred() {},
+      resend() {},
+      lastSent: () => undefined,
+      isSending: () => false,
     };
   }
 

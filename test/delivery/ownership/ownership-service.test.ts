@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { Outcome } from "#alert/outcome.ts";
-import type { EventOrder, EventReceiver } from "#alert/ports.ts";
+import type { EventOrder, EventSink } from "#alert/ports.ts";
 import { CALLS } from "#cluster/calls/registry.ts";
 import { BEAT_MS } from "#cluster/limits.ts";
 import type { Rpc } from "#cluster/ports.ts";
@@ -34,7 +34,7 @@ const alert = (id: string, ms = 1, level: Level = 3, topic = "t"): AlertEvent =>
 });
 
 /** An alert core that records its calls, and a service around it. */
-class Site implements EventReceiver {
+class Site implements EventSink {
   readonly service: OwnershipService;
   readonly accepted: string[] = [];
   readonly orders: (EventOrder | undefined)[] = [];
@@ -178,7 +178,7 @@ describe("a member alone", () => {
       site.service.publish(event, "cluster");
       await promises();
     }
-    expect(site.service.lastTold(alert("a"), "h")).toEqual({ time: { ms: 3, ns: 0 }, level: 0 });
+    expect(site.service.lastSent(alert("a"), "h")).toEqual({ time: { ms: 3, ns: 0 }, level: 0 });
   });
 
   test("one send per ID runs at a time, others beside it", async () => {

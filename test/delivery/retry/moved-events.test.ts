@@ -3,12 +3,12 @@
 import { expect, test } from "bun:test";
 import { OK } from "#alert/level.ts";
 import { lateEvent } from "#delivery/ownership/dedup/resend-event.ts";
-import { OwedInOrder } from "#delivery/retry/ordered-retry-queue.ts";
+import { OrderedRetryQueue } from "#delivery/retry/ordered-retry-queue.ts";
 import { silentLog } from "#lib/log.ts";
 import { bench, event, MemoryOwed } from "../../alert/support.ts";
 
 test("an event that another owner brings as it was raised is the one that failed here", () => {
-  const owed = new OwedInOrder({
+  const owed = new OrderedRetryQueue({
     clock: bench([]).clock,
     log: silentLog,
     store: new MemoryOwed(),

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { stateOf } from "#alert/event.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { DELETED_HANDLER_KEPT_MS, OWED_LOOK_MS } from "#alert/limits.ts";
+import { DELETED_HANDLER_KEPT_MS, RECONCILE_TICK_MS } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import { bench, call, event, FakeKind, MemoryOwed, quiet, spec } from "../../alert/support.ts";
@@ -106,7 +106,7 @@ describe("when a silence ends", () => {
       await pass(3_000);
       answers[1]?.(SENT);
       await quiet();
-      await pass(OWED_LOOK_MS);
+      await pass(RECONCILE_TICK_MS);
       expect(told()).toEqual([CRITICAL, OK, CRITICAL]);
     },
   );
@@ -194,7 +194,7 @@ describe("when a silence ends", () => {
       service.handlers.set(spec({ keep }));
       service.accept(owed, "data time", false, ["other"]);
       service.recovered();
-      clock.advance(OWED_LOOK_MS);
+      clock.advance(RECONCILE_TICK_MS);
       await quiet();
       expect(fake.sent.map((one) => one.event.level)).toEqual([CRITICAL]);
     },
@@ -467,10 +467,10 @@ describe.each([[{}], [{ keep: "all" }]] as const)(
       let others = 0;
       /** Other alerts go on, and are accepted. */
       const goOn = async (ms: number): Promise<void> => {
-        for (let left = ms; left > 0; left -= OWED_LOOK_MS) {
+        for (let left = ms; left > 0; left -= RECONCILE_TICK_MS) {
           service.publish(event({ id: `other${others++}` }), "cluster");
           await quiet();
-          await pass(OWED_LOOK_MS);
+          await pass(RECONCILE_TICK_MS);
         }
       };
       await goOn(10_000);
@@ -496,7 +496,7 @@ describe.each([[{}], [{ keep: "all" }]] as const)(
     test("are tried one at a time while it refuses them", async () => {
       const { goOn, requests } = await overload();
       await goOn(10_000);
-      expect(requests()).toBe(10_000 / OWED_LOOK_MS);
+      expect(requests()).toBe(10_000 / RECONCILE_TICK_MS);
     });
 
     test("do not wait for a few among them that it never accepts", async () => {
@@ -527,10 +527,10 @@ describe("a service that is switched on after hours", () => {
     fake.answer = async () => SENT;
     fake.sent.length = 0;
     service.handlers.configured(["other"]);
-    await pass(OWED_LOOK_MS);
+    await pass(RECONCILE_TICK_MS);
     expect(fake.sent).toEqual([]);
     service.handlers.configured(["fake"]);
-    for (let look = 0; look < 5; look++) await pass(OWED_LOOK_MS);
+    for (let look = 0; look < 5; look++) await pass(RECONCILE_TICK_MS);
     // A message that names all has an ID of its own.
     expect(new Set(fake.ids())).toEqual(new Set("group" in more ? ["t/h1"] : ids));
     expect(service.reports.statistics()[0]?.values["owed"]).toBe(0);

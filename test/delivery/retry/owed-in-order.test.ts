@@ -3,9 +3,9 @@
 import { describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import { OWED_EVENTS_MAX } from "#alert/limits.ts";
+import { ORDERED_EVENTS_MAX } from "#alert/limits.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import { OwedInOrder } from "#delivery/retry/ordered-retry-queue.ts";
+import { OrderedRetryQueue } from "#delivery/retry/ordered-retry-queue.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
@@ -153,7 +153,7 @@ test("an event that is refused while the next is taken is given up and counted",
 
 test("beyond the bound the oldest is given up and counted", () => {
   const dropped: string[] = [];
-  const owed = new OwedInOrder({
+  const owed = new OrderedRetryQueue({
     isElsewhere: () => false,
     clock: new VirtualClock(),
     log: silentLog,
@@ -164,10 +164,10 @@ test("beyond the bound the oldest is given up and counted", () => {
     tell: () => {},
     dropped: (_event, _handler, why) => void dropped.push(why),
   });
-  for (let i = 0; i < OWED_EVENTS_MAX + 5; i++) {
+  for (let i = 0; i < ORDERED_EVENTS_MAX + 5; i++) {
     owed.keep(event({ time: { ms: i * 1000, ns: 0 } }), "h1", OK, "silenced");
   }
-  expect([owed.size, owed.givenUp]).toEqual([OWED_EVENTS_MAX, 5]);
+  expect([owed.size, owed.givenUp]).toEqual([ORDERED_EVENTS_MAX, 5]);
   expect(dropped).toEqual(Array(5).fill("given up"));
   expect(owed.events()[0]?.time.ms).toBe(5_000);
 });

@@ -27,7 +27,7 @@ import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
 import type { Batch, PullAnswer } from "#delivery/ownership/protocol/peer-messages.ts";
 import { alertCompletions, alertSteps, reminders } from "#delivery/ownership/tables.ts";
-import { StoredOwed } from "#delivery/retry/retry-table.ts";
+import { StoredDeferredEvents } from "#delivery/retry/retry-table.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { StoredTopics } from "#storage/topic-states.ts";
@@ -171,9 +171,9 @@ export class AlertProgram implements Program {
         section: () => undefined,
       },
       store: new StoredTopics(store, clock),
-      owed: new StoredOwed(store),
-      reminders: new StoredOwed(store, reminders),
-      steps: new StoredOwed(store, alertSteps),
+      owed: new StoredDeferredEvents(store),
+      reminders: new StoredDeferredEvents(store, reminders),
+      steps: new StoredDeferredEvents(store, alertSteps),
       clock,
       random,
       log,

@@ -1,7 +1,7 @@
 /** A receiver that accepts nothing for a while: how soon it gets which events, and how often, in virtual time. */
 
 import { describe, expect, test } from "bun:test";
-import { OWED_PAUSE_MAX_MS } from "#alert/limits.ts";
+import { BACKOFF_MAX_MS } from "#alert/limits.ts";
 import { sized } from "#test/support/full.ts";
 import { Town } from "../world/town.ts";
 
@@ -38,7 +38,7 @@ describe.each(Array.from({ length: SEEDS }, (_, i) => [i + 1] as const))("seed %
     [1_000, 3_000],
     [10_000, 12_000],
     [60_000, 60_000],
-    [600_000, OWED_PAUSE_MAX_MS + 10_000],
+    [600_000, BACKOFF_MAX_MS + 10_000],
   ])("a receiver that was off for %d ms is told all soon, each once", (offMs, soonMs) => {
     const town = formed(seed, "refuses");
     for (let i = 0; i < 100; i++) town.raise({ id: `e${i}` });

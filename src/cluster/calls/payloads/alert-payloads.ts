@@ -7,7 +7,7 @@
 
 import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
-import type { ReceiverPace } from "#alert/ports.ts";
+import type { ReceiverRate } from "#alert/ports.ts";
 import type { LaneId, Notice } from "#delivery/ownership/protocol/peer-messages.ts";
 import type { Stamp } from "#delivery/ownership/stamp.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -158,12 +158,12 @@ export function readNotice(input: unknown): Notice {
   }
 }
 
-function encodePace({ pausedMs, gapMs, dueMs }: ReceiverPace): unknown {
+function encodePace({ pausedMs, gapMs, dueMs }: ReceiverRate): unknown {
   const pace = [Math.ceil(pausedMs), Math.ceil(gapMs)];
   return dueMs === undefined ? pace : [...pace, Math.ceil(dueMs)];
 }
 
-function readPace(input: unknown): ReceiverPace {
+function readPace(input: unknown): ReceiverRate {
   const [pausedMs, gapMs, dueMs] = wireList(input, "pace", 3);
   return {
     pausedMs: wireCount(pausedMs, "pause"),

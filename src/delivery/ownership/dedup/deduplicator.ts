@@ -75,7 +75,7 @@ export class Intake {
   }
 
   /** Publishes an event that a handler is owed like a new one, unless another owner is known to have sent it meanwhile. */
-  tellLate(event: AlertEvent, handler: string): void {
+  sendDeferred(event: AlertEvent, handler: string): void {
     const { completions } = this.#host;
     const last = completions.last(event.topic, event.id, handler);
     const stamp = stampOf(beforeLate(event, handler));
@@ -101,7 +101,7 @@ export class Intake {
   }
 
   /** Has a handler notify again of an alert that goes on: as an event later than `since` and than the last one that it sent. */
-  tellAgain(event: AlertEvent, handler: string, since: Time): void {
+  resend(event: AlertEvent, handler: string, since: Time): void {
     const { toldTime = event.time } = event;
     const last = this.#host.completions.last(event.topic, event.id, handler)?.stamp;
     const isTold = last !== undefined && compareTime(last.ms, last.ns, since.ms, since.ns) >= 0;

@@ -8,7 +8,7 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import type { ReceiverPace } from "#alert/ports.ts";
+import type { ReceiverRate } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Stamp } from "../stamp.ts";
 
@@ -34,7 +34,7 @@ export interface HoldNotice extends LaneId {
   /** Nothing has gone to the receiver yet: other sends of the handler, or a pull, come first. */
   readonly queued?: true;
   /** The pace that the receiver has asked for; left out by members of an earlier release. */
-  readonly pace?: ReceiverPace;
+  readonly pace?: ReceiverRate;
 }
 
 export interface PassNotice {
