@@ -150,7 +150,8 @@ function requestOf(
     url: joinUrl(section.text("url"), path),
     headers: { ...headers, "Content-Type": "application/x-www-form-urlencoded" },
     body: new URLSearchParams(form).toString(),
-    secrets,
+    // Twilio quotes the number in its errors, which read-only users see.
+    secrets: [...secrets, form["To"] ?? ""],
   };
 }
 

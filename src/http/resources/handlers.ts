@@ -249,7 +249,7 @@ function handlerJson(user: Principal, spec: HandlerSpec): object {
     link: link(`/alerts/topics/${pathPart(spec.topic)}/handlers/${pathPart(spec.id)}`),
     id: spec.id,
     kind: spec.kind,
-    options: sortedDeep(optionsFor(user, spec.options)),
+    options: sortedDeep(optionsFor(user, spec.kind, spec.options)),
     match: spec.match,
     ...sendingOf({ ...spec, group: sortedDeep(spec.group) }),
   };

@@ -93,7 +93,7 @@ function personJson(user: Principal, { id, name, zone, ways, away }: PersonDefin
   const shown = ways.map(({ kind, after, options }) => ({
     kind,
     ...(after === undefined ? {} : { after }),
-    ...(options === undefined ? {} : { options: sortedDeep(optionsFor(user, options)) }),
+    ...(options === undefined ? {} : { options: sortedDeep(optionsFor(user, kind, options)) }),
   }));
   return { id, name, zone, ways: shown, away };
 }

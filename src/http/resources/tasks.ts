@@ -296,7 +296,7 @@ class TaskRow {
   }
 
   vars(): Readonly<Record<string, unknown>> {
-    return varsFor(this.#view.user, this.task.vars);
+    return varsFor(this.#view.user, this.task.vars, this.task.script);
   }
 
   error(): string {

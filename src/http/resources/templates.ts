@@ -153,7 +153,7 @@ class TemplateRow {
   }
 
   vars(): Readonly<Record<string, unknown>> {
-    return varsFor(this.#view.user, this.inspect().vars);
+    return varsFor(this.#view.user, this.inspect().vars, this.template.script);
   }
 
   error(): string {

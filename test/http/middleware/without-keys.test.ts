@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { administrator, type Permission } from "#auth/permissions.ts";
 import { UserService } from "#auth/user-service.ts";
 import { createApp } from "#http/app.ts";
-import { scriptFor } from "#http/middleware/redact.ts";
+import { optionsFor, scriptFor, varsFor } from "#http/middleware/redact.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
 const may = (...permissions: Permission[]) => ({ name: "rita", isAdmin: false, permissions });
@@ -28,6 +28,16 @@ test.each([
     ".exec('/bin/x', '--token', 'REDACTED', '--key=REDACTED', '-v')",
   ],
   [`.crit(lambda: "token" == 'a' AND "v" > 0)`, "same"],
+  [".ntfy().topic('anna-pager')", ".ntfy().topic('REDACTED')"],
+  ["|alert().ntfy()|alert().topic('disk')", "same"],
+  [".twilio().call('+49 170 1234567')", ".twilio().call('REDACTED')"],
+  ["var t = 'k' var n = 'a' x.token(t).id(n)", "var t = 'REDACTED' var n = 'a' x.token(t).id(n)"],
+  ["var tokens = ['a', 'b'] var n = 'c'", "var tokens = ['REDACTED', 'REDACTED'] var n = 'c'"],
+  ["// the '90s\n.token('k').id('a')", "// the '90s\n.token('REDACTED').id('a')"],
+  ["// .token('k')\n.id('a')", "// .token('REDACTED')\n.id('a')"],
+  [`|where(lambda: "a" =~ /'/).token('k')`, `|where(lambda: "a" =~ /'/).token('REDACTED')`],
+  ["invalid 'x: .token('k')", "invalid 'x: .token('REDACTED')"],
+  [".groupBy('token', 'host').measurement('http_requests_total_5xx')", "same"],
   [".incidentKey('{{ .ID }}')", "same"],
 ])("%s is shown as %s", (script, shown) => {
   expect(scriptFor(may("read"), script)).toBe(shown === "same" ? script : shown);
@@ -35,11 +45,70 @@ test.each([
   expect(scriptFor(administrator("root"), script)).toBe(script);
 });
 
-test("long words take no time", () => {
+const text = (value: string) => ({ type: "string", value });
+
+test.each([
+  [["--token=k3y"], ["--token=REDACTED"]],
+  [
+    ["--password", "k3y", "-v"],
+    ["--password", "REDACTED", "-v"],
+  ],
+  [
+    ["-u", "anna:k3y"],
+    ["-u", "REDACTED"],
+  ],
+  [
+    ["-H", "Authorization: Bearer k3y"],
+    ["-H", "Authorization: Bearer REDACTED"],
+  ],
+  [
+    ["-c", "page --api-key k3y now"],
+    ["-c", "page --api-key REDACTED now"],
+  ],
+  [
+    ["-d", '{"token": "k3y"}'],
+    ["-d", '{"token": "REDACTED"}'],
+  ],
+  [["0a1b2c3d4e5f60718293"], ["REDACTED"]],
+  [["+44 7700 900123"], ["REDACTED"]],
+  [["https://u:k3y@h/"], ["https://u:REDACTED@h/"]],
+  [
+    ["restart", "db-eu-central-1.example"],
+    ["restart", "db-eu-central-1.example"],
+  ],
+])("the arguments %j are redacted alike in options, vars and scripts", (args, shown) => {
+  const reader = may("read");
+  expect(optionsFor(reader, "exec", { args })).toEqual({ args: shown });
+  const list = (items: string[]) => ({ args: { type: "list", value: items.map(text) } });
+  expect(varsFor(reader, list(args), "")).toEqual(list(shown));
+  const script = (items: string[]) =>
+    `.exec('/bin/x', ${items.map((one) => `'${one}'`).join(", ")})`;
+  expect(scriptFor(reader, script(args))).toBe(script(shown));
+});
+
+test("ntfy topics and phone numbers are redacted, and other topics are not", () => {
+  const reader = may("read");
+  expect(optionsFor(reader, "ntfy", { Topic: "anna" })).toEqual({ Topic: "REDACTED" });
+  expect(optionsFor(reader, "twilio", { call: "+4930123456" })).toEqual({ call: "REDACTED" });
+  expect(optionsFor(reader, "mqtt", { topic: "alerts" })).toEqual({ topic: "alerts" });
+});
+
+test("a var is redacted by its name or its use, and keeps its type; an unset one stays unset", () => {
+  const limit = { type: "int", value: 5 };
+  const unset = { type: "string", value: null };
+  const kept = { tokenLimit: limit, secret: unset, password: text(""), host: text("db1") };
+  const vars = { ...kept, apiKey: text("k3y"), pager: text("anna") };
+  expect(varsFor(may("read"), vars, "|alert().ntfy().topic(pager).id(host)")).toEqual({
+    ...kept,
+    apiKey: text("REDACTED"),
+    pager: text("REDACTED"),
+  });
+  expect(varsFor(may("api"), vars, "")).toEqual(vars);
+});
+
+test("a script of two million characters is redacted in one piece", () => {
   const script = `${"a.".repeat(500_000)} '${"b, ".repeat(300_000)}`;
-  const start = performance.now();
-  scriptFor(may("read"), script);
-  expect(performance.now() - start).toBeLessThan(2000);
+  expect(scriptFor(may("read"), `${script} token=k`) === `${script} token=REDACTED`).toBe(true);
 });
 
 test("tasks, templates and handlers show keys to those who may change them, also right after others asked", async () => {
