@@ -22,8 +22,8 @@ export class JoinTokens {
   readonly isNeeded: boolean;
   readonly #clock: Clock;
   readonly #random: Random;
-  /** Expiry of each token, in monotonic ms. */
-  readonly #issued = new Map<string, number>();
+  /** The expiry of each token, in monotonic ms, and the user who requested it. */
+  readonly #issued = new Map<string, { readonly untilMs: number; readonly user: string }>();
 
   constructor(isNeeded: boolean, clock: Clock, random: Random) {
     this.isNeeded = isNeeded;
@@ -31,20 +31,25 @@ export class JoinTokens {
     this.#random = random;
   }
 
-  issue(): JoinToken {
+  issue(user = ""): JoinToken {
     const token = Buffer.from(this.#random.bytes(TOKEN_BYTES)).toString("base64url");
     const [oldest] = this.#issued.keys();
     if (this.#issued.size >= JOIN_TOKENS_MAX && oldest !== undefined) this.#issued.delete(oldest);
-    this.#issued.set(token, this.#clock.monoMs() + JOIN_TOKEN_MS);
+    this.#issued.set(token, { untilMs: this.#clock.monoMs() + JOIN_TOKEN_MS, user });
     return { token, validMs: JOIN_TOKEN_MS };
   }
 
   /** Validates a token and consumes it. */
   admits(token: string | undefined): boolean {
     if (!this.isNeeded) return true;
-    const until = token === undefined ? undefined : this.#issued.get(token);
+    const until = token === undefined ? undefined : this.#issued.get(token)?.untilMs;
     if (token === undefined || until === undefined) return false;
     this.#issued.delete(token);
     return until > this.#clock.monoMs();
+  }
+
+  revokeIssuedTo(user: string): void {
+    for (const [token, issued] of this.#issued)
+      if (issued.user === user) this.#issued.delete(token);
   }
 }

@@ -210,7 +210,7 @@ export interface HttpServices {
   readonly membership: Membership;
   /** Was this member removed from its cluster, so that it sends no alerts? */
   readonly aside: { readonly isSo: boolean; resume(): Promise<void> };
-  readonly joinTokens: Pick<JoinTokens, "issue">;
+  readonly joinTokens: Pick<JoinTokens, "issue" | "revokeIssuedTo">;
   /** Check-ups of the cluster. */
   readonly doctor: ClusterDoctor;
   /** Shows the encryption keys that are configured, and those that were in use during the last minute. */

@@ -51,7 +51,7 @@ export function ackAnswerer(services: HttpServices): AckAnswerer {
     const isKey = method === "POST" && path.endsWith(KEY_PATH);
     const token = path.slice(ACK_PATH.length, isKey ? -KEY_PATH.length : undefined);
     const claim = services.ackLinks.open(token);
-    if (claim !== undefined) {
+    if (claim !== undefined && !isRevoked(claim, services)) {
       return isKey
         ? answerCall(request, { token, claim }, services)
         : answerClaim(request, claim, services);
@@ -63,6 +63,11 @@ export function ackAnswerer(services: HttpServices): AckAnswerer {
       "Too many links that open nothing were tried. Try again in a minute.\n",
     );
   };
+}
+
+/** A personal link stops working when its person is deleted. */
+function isRevoked({ person }: AckClaim, { oncall }: HttpServices): boolean {
+  return person !== undefined && !oncall.people().some(({ id }) => id === person);
 }
 
 async function answerClaim(

@@ -110,8 +110,8 @@ async function addMember(call: Call, services: HttpServices): Promise<Response> 
   return answerNothing();
 }
 
-function issueToken(_call: Call, { joinTokens }: HttpServices): Response {
-  const { token, validMs } = joinTokens.issue();
+function issueToken({ user }: Call, { joinTokens }: HttpServices): Response {
+  const { token, validMs } = joinTokens.issue(user.name);
   return answerJson({ token, valid: `${validMs / 1000}s` });
 }
 

@@ -1,5 +1,6 @@
 /** `/rotas`: people who take turns. Ours. */
 
+import { seesKeys } from "#auth/permissions.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
@@ -73,9 +74,8 @@ export const rotas = defineResource({
       method: "GET",
       path: "/rotas/:id/calendar",
       summary: "Gives the address of a rota's calendar.",
-      answers: CALENDAR_ANSWERS,
-      answer: (call, services) =>
-        answerCalendar(services, services.oncall.calendars.tokenOf(rotaOf(call, services).id)),
+      answers: { ...CALENDAR_ANSWERS, 403: "the user may only read" },
+      answer: showCalendar,
     },
     {
       method: "POST",
@@ -83,8 +83,7 @@ export const rotas = defineResource({
       summary:
         "Makes the address of a rota's calendar, or replaces it. The calendar has names and times, and needs no login.",
       answers: { ...CALENDAR_ANSWERS, 503: "there are too many" },
-      answer: async (call, services) =>
-        answerCalendar(services, await renewed(services, rotaOf(call, services).id)),
+      answer: async (call, services) => answerCalendar(services, await renewed(call, services)),
     },
     {
       method: "DELETE",
@@ -115,9 +114,19 @@ function rotaOf({ params }: Call, { oncall }: HttpServices): Rota {
   return rota;
 }
 
-async function renewed({ oncall }: HttpServices, id: string): Promise<string> {
+function showCalendar(call: Call, services: HttpServices): Response {
+  const { id } = rotaOf(call, services);
+  if (!seesKeys(call.user)) {
+    throw new ApiError(403, 'the calendar link is a secret: it needs the "api" permission');
+  }
+  return answerCalendar(services, services.oncall.calendars.tokenOf(id));
+}
+
+async function renewed(call: Call, services: HttpServices): Promise<string> {
+  const { id } = rotaOf(call, services);
+  const user = services.settings.authEnabled ? call.user.name : undefined;
   try {
-    return await oncall.calendars.renew(id);
+    return await services.oncall.calendars.renew(id, user);
   } catch (error) {
     if (error instanceof SharedRecordError) throw new ApiError(503, error.message);
     throw error;

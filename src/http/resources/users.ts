@@ -140,6 +140,9 @@ async function deleteUser(call: Call, services: HttpServices): Promise<Response>
   } catch (error) {
     throw refusal(error, "");
   }
+  // Sessions and bearer tokens look up their user on every request; these do not.
+  services.joinTokens.revokeIssuedTo(name);
+  await services.oncall.calendars.endIssuedTo(name);
   return answerNothing();
 }
 

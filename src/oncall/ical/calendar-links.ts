@@ -12,15 +12,17 @@ export interface CalendarLink {
   /** ID of the rota. */
   readonly rota: string;
   readonly token: string;
+  /** The user who created the link. Empty without authentication, absent in older links. */
+  readonly issuedTo?: string;
 }
 
 export const calendarLinks = sharedRecord<CalendarLink>({
   name: "calendar-link",
   idOf: ({ rota }) => rota,
   countMax: ROTAS_MAX,
-  decode({ rota, token }) {
+  decode({ rota, token, issuedTo }) {
     if (typeof rota !== "string" || typeof token !== "string") throw new Error("a link expected");
-    return { rota, token };
+    return { rota, token, ...(typeof issuedTo === "string" ? { issuedTo } : {}) };
   },
 });
 
@@ -49,15 +51,20 @@ export class CalendarLinks {
   }
 
   /** Makes the first one, or another one. Rejects like `SharedTable.put`. */
-  async renew(rota: string): Promise<string> {
+  async renew(rota: string, user?: string): Promise<string> {
     const { random, table } = this.#parts;
     const token = Buffer.from(random.bytes(TOKEN_BYTES)).toString("hex");
-    await (await table.put({ rota, token })).everywhere();
+    await (await table.put({ rota, token, issuedTo: user ?? "" })).everywhere();
     return token;
   }
 
   async end(rota: string): Promise<void> {
     const { table } = this.#parts;
     if (table.get(rota) !== undefined) await (await table.delete(rota)).everywhere();
+  }
+
+  async endIssuedTo(user: string): Promise<void> {
+    const links = this.#parts.table.list().filter(({ issuedTo }) => issuedTo === user);
+    await Promise.all(links.map(({ rota }) => this.end(rota)));
   }
 }

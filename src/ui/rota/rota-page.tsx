@@ -212,7 +212,7 @@ function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: 
         />
       )}
       {id !== "" && <Callers rota={id} mayChange={mayChange} />}
-      {id !== "" && <Subscription rota={id} mayChange={mayChange} />}
+      {id !== "" && mayChange && <Subscription rota={id} />}
       {!isOpen && (
         <>
           <h2 class="part">The same as a file</h2>

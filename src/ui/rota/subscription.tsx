@@ -13,7 +13,7 @@ interface Calendar {
   readonly url?: string;
 }
 
-export function Subscription({ rota, mayChange }: { rota: string; mayChange: boolean }) {
+export function Subscription({ rota }: { rota: string }) {
   const path = `/rotas/${part(rota)}/calendar`;
   const { data, again } = usePolled(path, (signal) => get<Calendar>(path, signal), EVERY_MS);
   const { problem, attempt } = useAttempts(again);
@@ -26,11 +26,9 @@ export function Subscription({ rota, mayChange }: { rota: string; mayChange: boo
       {data.path === null ? (
         <p class="go lonely">
           <span class="pale">Calendar programs can follow these turns.</span>
-          {mayChange && (
-            <button type="button" class="act" onClick={renew}>
-              Make an address
-            </button>
-          )}
+          <button type="button" class="act" onClick={renew}>
+            Make an address
+          </button>
         </p>
       ) : (
         <>
@@ -39,22 +37,18 @@ export function Subscription({ rota, mayChange }: { rota: string; mayChange: boo
             <span class="pale">
               Whoever has this address sees names and times, without a login.
             </span>
-            {mayChange && (
-              <>
-                <Sure
-                  does="Replace"
-                  what="the address"
-                  asks="Calendars that follow the old address lose the turns."
-                  onSure={renew}
-                />
-                <Sure
-                  does="End"
-                  what="the address"
-                  asks="Calendars that follow it lose the turns."
-                  onSure={() => attempt("The address stays", () => remove(path))}
-                />
-              </>
-            )}
+            <Sure
+              does="Replace"
+              what="the address"
+              asks="Calendars that follow the old address lose the turns."
+              onSure={renew}
+            />
+            <Sure
+              does="End"
+              what="the address"
+              asks="Calendars that follow it lose the turns."
+              onSure={() => attempt("The address stays", () => remove(path))}
+            />
           </p>
         </>
       )}

@@ -203,7 +203,8 @@ test("nobody signs in for it where everything else wants that", async () => {
 });
 
 test("an address that one person got is that person's, on whatever phone", async () => {
-  const { visit, url, ack, ackLinks } = await opened();
+  const { visit, url, ack, ackLinks, oncall } = await opened();
+  await oncall.savePerson({ id: "anna", zone: "UTC" });
   const { time } = ackLinks.open(url.split("/ack/")[1] ?? "") ?? { time: { ms: 0, ns: 0 } };
   const own = ackLinks.urlOf({ topic: "t", id: ID, time, handler: "night:anna", person: "anna" });
   expect(await textOf(await visit(own))).toContain("This link is anna’s");
@@ -213,4 +214,18 @@ test("an address that one person got is that person's, on whatever phone", async
   expect(ack()).toMatchObject({ who: "anna", isVerified: true, via: "night:anna" });
   expect(await textOf(await visit(own))).toContain("You have it since");
   expect(await textOf(await visit(url))).toContain("Take it from anna");
+});
+
+test("a personal link stops working when its person is deleted", async () => {
+  const { visit, url, ack, ackLinks, oncall, alerts } = await opened();
+  await oncall.savePerson({ id: "anna", zone: "UTC" });
+  const claim = { topic: "t", id: ID, time: alerts.clock.now(), handler: "night:anna" };
+  const own = ackLinks.urlOf({ ...claim, person: "anna" });
+  expect((await visit(own)).status).toBe(200);
+  await oncall.deletePerson("anna");
+  expect((await visit(own)).status).toBe(404);
+  expect((await visit(own, { do: "take", seen: "" })).status).toBe(404);
+  expect((await visit(`${own}/key`, { Digits: "1" })).status).toBe(404);
+  expect(ack()).toBeUndefined();
+  expect((await visit(url)).status).toBe(200);
 });

@@ -13,6 +13,7 @@ const ID = "cpu:host=h1";
 async function called(publicUrl = PUBLIC_URL) {
   const world = alertWorld(publicUrl);
   const { alerts, app, ackLinks } = world;
+  for (const id of ["anna", "ben"]) await world.oncall.savePerson({ id, zone: "UTC" });
   const change = { set: { "auth-token": TOKEN, "account-sid": "AC1", from: "+4930123" } };
   const configured = await app.handle(
     new Request("http://localhost:9092/kapacitor/v1/config/twilio/", {

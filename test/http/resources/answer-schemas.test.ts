@@ -109,7 +109,7 @@ test.each(Object.entries(MADE))("%s is as its schema says", async (name, path) =
     clusterTasks,
     doctor: { examine: async () => report },
     topicReads: { ...(services.topicReads as TopicReads), owners: async () => owners },
-    joinTokens: { issue: () => ({ token: "t", validMs: 600_000 }) },
+    joinTokens: { revokeIssuedTo: () => {}, issue: () => ({ token: "t", validMs: 600_000 }) },
     backtests: { run: async () => new Uint8Array(), progressOf: () => 0.5 },
   });
   const method = name.split(" ")[0] ?? "";

@@ -7,6 +7,7 @@ import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { SilenceService } from "#alert/silences/silence-service.ts";
 import { AckLinks, ackKeys } from "#auth/ack-links.ts";
 import { type App, createApp } from "#http/app.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
 import { silences as silenceKind } from "#storage/kinds/silences.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import { MemoryTable } from "#test/alert/shared-table.ts";
@@ -22,6 +23,7 @@ export interface AlertWorld {
   readonly alerts: ReturnType<typeof bench>;
   readonly silences: SilenceService;
   readonly ackLinks: AckLinks;
+  readonly oncall: OncallService;
 }
 
 /** Starts at 2020-09-13T12:26:40Z. `publicUrl`: where people reach its pages. */
@@ -76,5 +78,5 @@ export function alertWorld(publicUrl = ""): AlertWorld {
     history,
     settings: { ...fakes.settings, publicUrl },
   };
-  return { app: createApp(services), fake, alerts, silences, ackLinks };
+  return { app: createApp(services), fake, alerts, silences, ackLinks, oncall: fakes.oncall };
 }
