@@ -1,4 +1,4 @@
-# Alerts about kapacitor itself, for Prometheus: rule_files: [rules.yml]
+# Prometheus alerting rules for Kapacitor itself. Add this file to rule_files.
 groups:
   - name: kapacitor
     rules:
@@ -7,54 +7,54 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer; other members tell its alerts, nobody does when it is alone"
+          summary: "Kapacitor on {{ $labels.instance }} is down. Unless it is part of a cluster, no alerts are being sent."
       - alert: KapacitorNotificationsLost
         expr: sum by (instance, topic, handler) (increase(kapacitor_notifications_total{result=~"expired|dropped"}[5m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: "handler {{ $labels.handler }} of {{ $labels.topic }} gave alerts up: kapacitor list topic-handlers says why"
+          summary: "Handler {{ $labels.handler }} on topic {{ $labels.topic }} has dropped notifications. Run kapacitor list topic-handlers for details."
       - alert: KapacitorHandlerBroken
         expr: kapacitor_handler_broken == 1
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "handler {{ $labels.handler }} of {{ $labels.topic }} cannot send: its service is off or not configured"
+          summary: "Handler {{ $labels.handler }} on topic {{ $labels.topic }} cannot send, because its service is disabled or not configured."
       - alert: KapacitorReceiverRefuses
         expr: sum by (instance, topic, handler) (increase(kapacitor_notifications_total{result="failed"}[10m])) > 0 unless sum by (instance, topic, handler) (increase(kapacitor_notifications_total{result="sent"}[10m])) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "the receiver of handler {{ $labels.handler }} of {{ $labels.topic }} takes nothing"
+          summary: "The receiver of handler {{ $labels.handler }} on topic {{ $labels.topic }} is rejecting all notifications."
       - alert: KapacitorReceiverSlow
         expr: kapacitor_notifications_waiting > 100
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} alerts wait for handler {{ $labels.handler }} of {{ $labels.topic }}"
+          summary: "{{ $value }} notifications are pending for handler {{ $labels.handler }} on topic {{ $labels.topic }}."
       - alert: KapacitorMemberGone
         expr: kapacitor_cluster_members{status=~"failed|suspect"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} misses members of its cluster: kapacitorctl doctor says what is wrong"
+          summary: "{{ $labels.instance }} cannot reach some cluster members. Run kapacitorctl doctor for details."
       - alert: KapacitorNoData
         expr: sum by (instance) (rate(kapacitor_points_received_total[5m])) == 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "no points come to {{ $labels.instance }}: nothing can raise an alert"
+          summary: "{{ $labels.instance }} is not receiving any points."
       - alert: KapacitorNoisyTask
         expr: sum by (task) (increase(kapacitor_alerts_triggered_total{level!="ok"}[1h])) > 100
         labels: {severity: info}
         annotations:
-          summary: "task {{ $labels.task }} raised {{ $value }} events in an hour: nobody reads so many"
+          summary: "Task {{ $labels.task }} raised {{ $value }} events in the last hour."
       - alert: KapacitorClockWrong
         expr: increase(kapacitor_clock_clamps_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "the clock of a member that {{ $labels.instance }} hears from is ahead"
+          summary: "{{ $labels.instance }} reports that the clock of another member is ahead."
       - alert: KapacitorScriptFails
         expr: sum by (instance, task) (increase(kapacitor_node_errors_total[10m])) > 100
         labels: {severity: warning}
         annotations:
-          summary: "task {{ $labels.task }} fails on many points: kapacitor show {{ $labels.task }} has the last error"
+          summary: "Task {{ $labels.task }} is failing on many points. Run kapacitor show {{ $labels.task }} to see the last error."

@@ -161,5 +161,5 @@ export function markdownTable(rows: readonly Row[]): string {
     const figures = own.map(({ figure, values }) => `${figure}: ${shortNumber(median(values))}`);
     return `| ${bench} | ${figures.join(", ")} |`;
   });
-  return ["| bench | medians |", "| --- | --- |", ...lines].join("\n");
+  return ["| Benchmark | Median results |", "| --- | --- |", ...lines].join("\n");
 }

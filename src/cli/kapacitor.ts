@@ -219,9 +219,7 @@ async function showHelp(args: readonly string[], environment: CliEnvironment): P
 async function notNamed(topic: string): Promise<string> {
   const mentions = await mentionsOf(topic);
   if (mentions.length === 0) return `${unknownCommandText(topic)}\n${USAGE}`;
-  // Several words are a question, and no command.
-  const start = topic.includes(" ") ? "" : `${unknownCommandText(topic)}. `;
-  return [`${start}The manual speaks of it here:`, "", ...mentions].join("\n");
+  return [`These sections of the manual mention "${topic}":`, "", ...mentions].join("\n");
 }
 
 function unknownCommandText(name: string): string {

@@ -33,7 +33,9 @@ export async function mentionsOf(word: string): Promise<readonly string[]> {
   const told = new Map<string, string>();
   for (const { place, page, heading, line } of searchManual(word, 2 * MENTIONS_MAX)) {
     const name = heading.toLowerCase().replace(/[^\p{L}\p{N}\s-]/gu, "");
-    const topic = findTopics(name).length <= ALIKE_MAX ? name : place.replace(/\.md.*/, "");
+    const named = findTopics(name);
+    const leadsThere = named.length <= ALIKE_MAX && named.some((one) => one.place === place);
+    const topic = leadsThere ? name : place.replace(/\.md.*/, "");
     const where = heading === page ? page : `${page}, ${heading}`;
     if (!told.has(topic)) told.set(topic, `${where}${line === "" ? "" : `: ${line}`}`);
   }

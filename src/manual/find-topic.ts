@@ -1,42 +1,63 @@
-/** From a word that somebody asks about to what the manual says of it. */
+/** Resolves the argument of `kapacitor help` to pages or sections of the manual. */
 
-import { MOVED_PAGES } from "./moved.ts";
+import { MOVED_PAGES, MOVED_SECTIONS } from "./moved.ts";
 import { PAGES } from "./pages.ts";
 import { anchorOf, headingsOf, readable } from "./parts.ts";
+import { SYNONYMS } from "./synonyms.ts";
 
-/** A page, or the part of one below a heading. */
+/** A page, or one section of a page. */
 export interface Topic {
-  /** `handlers.md#slack`. */
+  /** For example `handlers.md#slack`. */
   readonly place: string;
   readonly text: string;
 }
 
-/** `changeDetect`, `change-detect` and `Change detect` are one name. */
-const nameOf = (text: string): string => text.toLowerCase().replace(/[^\p{L}\p{N}/]/gu, "");
+/** `changeDetect`, `change-detect` and `Change detect` are the same name. */
+const nameOf = (text: string): string =>
+  text
+    .replace(/\.md$/, "")
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}/]/gu, "");
 
-/** The page of that name (`window`, `nodes/window`), else every part that has it as heading. */
+const ALIASES: ReadonlyMap<string, string> = new Map(
+  [
+    ...[...SYNONYMS].flatMap(([place, terms]) => terms.map((term) => [term, place] as const)),
+    ...MOVED_PAGES,
+    ...MOVED_SECTIONS,
+  ].map(([name, place]) => [nameOf(name), place]),
+);
+
+/** Tries synonyms and former names, then page names (`window`, `nodes/window`), then headings. */
 export function findTopics(word: string): readonly Topic[] {
-  const asked = nameOf(word.replace(/\.md$/, ""));
-  const moved = [...MOVED_PAGES].find(([path]) => nameOf(path) === `${asked}md`)?.[1];
-  const wanted = moved === undefined ? asked : nameOf(moved.replace(/\.md$/, ""));
-  const pages = [...PAGES].filter(([path]) => {
-    const name = nameOf(path.replace(/\.md$/, ""));
-    return name === wanted || name.endsWith(`/${wanted}`);
-  });
-  if (pages.length > 0) return pages.map(([place, text]) => ({ place, text: readable(text) }));
-  const parts = [...PAGES].flatMap(([path, text]) => partsOf(path, text, wanted));
-  // Parts on configuration come last: a search for Slack is mostly about sending notifications there.
+  const wanted = nameOf(word);
+  // A file name always means that page, even if an alias has the same name.
+  const alias = PAGES.has(word) ? word : ALIASES.get(wanted);
+  if (alias !== undefined) return topicsAt(alias);
+  const paths = [...PAGES.keys()];
+  const pages = paths.filter((path) => `/${nameOf(path)}`.endsWith(`/${wanted}`));
+  if (pages.length > 0) return pages.flatMap(topicsAt);
+  const sections = paths.flatMap((path) => sectionsOf(path, (title) => nameOf(title) === wanted));
+  // Someone who asks about Slack usually wants the handler before its configuration keys.
   const isSetting = ({ place }: Topic): number => Number(place.startsWith("configuration"));
-  return parts.toSorted((a, b) => isSetting(a) - isSetting(b));
+  return sections.toSorted((a, b) => isSetting(a) - isSetting(b));
 }
 
-function partsOf(path: string, text: string, wanted: string): Topic[] {
-  const lines = readable(text).split("\n");
+/** The page or section at `place`, or nothing if it does not exist. */
+export function topicsAt(place: string): readonly Topic[] {
+  const [path = "", anchor] = place.split("#");
+  if (anchor !== undefined) return sectionsOf(path, (title) => anchorOf(title) === anchor);
+  const text = PAGES.get(path);
+  return text === undefined ? [] : [{ place, text: readable(text) }];
+}
+
+function sectionsOf(path: string, isWanted: (title: string) => boolean): Topic[] {
+  const lines = readable(PAGES.get(path) ?? "").split("\n");
   const headings = headingsOf(lines);
   return headings
-    .filter(({ level, title }) => level > 1 && nameOf(title) === wanted)
+    .filter(({ title }) => isWanted(title))
     .map(({ level, title, line }) => {
       const end = headings.find((other) => other.line > line && other.level <= level)?.line;
-      return { place: `${path}#${anchorOf(title)}`, text: lines.slice(line, end).join("\n") };
+      const place = level === 1 ? path : `${path}#${anchorOf(title)}`;
+      return { place, text: lines.slice(line, end).join("\n") };
     });
 }

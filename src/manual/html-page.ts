@@ -29,7 +29,7 @@ export function searchPage(asked: string): string {
     const name = heading === page ? page : `${page}: ${heading}`;
     return `<li>${link(place, name)}<span>${Bun.escapeHTML(line)}</span></li>`;
   });
-  const body = found.length === 0 ? "<p>The manual does not speak of it.</p>" : "";
+  const body = found.length === 0 ? "<p>No results found.</p>" : "";
   return framed({
     title: asked === "" ? "Search" : asked,
     top: "",

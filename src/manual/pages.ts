@@ -1,6 +1,7 @@
 /** The pages of the manual by their path below `docs/`. Written by `./scripts/tidy`. */
 
 import apiPage from "../../docs/api.md" with { type: "text" };
+import authenticationPage from "../../docs/authentication.md" with { type: "text" };
 import clusterPage from "../../docs/cluster.md" with { type: "text" };
 import commandsPage from "../../docs/commands.md" with { type: "text" };
 import conceptsPage from "../../docs/concepts.md" with { type: "text" };
@@ -11,7 +12,9 @@ import deliveryPage from "../../docs/delivery.md" with { type: "text" };
 import escalationPage from "../../docs/escalation.md" with { type: "text" };
 import functionsPage from "../../docs/functions.md" with { type: "text" };
 import gettingStartedPage from "../../docs/getting-started.md" with { type: "text" };
+import glossaryPage from "../../docs/glossary.md" with { type: "text" };
 import handlersPage from "../../docs/handlers.md" with { type: "text" };
+import installPage from "../../docs/install.md" with { type: "text" };
 import limitsPage from "../../docs/limits.md" with { type: "text" };
 import messageTemplatesPage from "../../docs/message-templates.md" with { type: "text" };
 import migrateFromKapacitorPage from "../../docs/migrate-from-kapacitor.md" with { type: "text" };
@@ -50,20 +53,25 @@ import tricklePage from "../../docs/nodes/trickle.md" with { type: "text" };
 import unionPage from "../../docs/nodes/union.md" with { type: "text" };
 import wherePage from "../../docs/nodes/where.md" with { type: "text" };
 import windowPage from "../../docs/nodes/window.md" with { type: "text" };
+import notificationsPage from "../../docs/notifications.md" with { type: "text" };
 import onCallPage from "../../docs/on-call.md" with { type: "text" };
 import operationsPage from "../../docs/operations.md" with { type: "text" };
+import pagerdutyPage from "../../docs/pagerduty.md" with { type: "text" };
 import performancePage from "../../docs/performance.md" with { type: "text" };
 import protocolPage from "../../docs/protocol.md" with { type: "text" };
 import readmePage from "../../docs/README.md" with { type: "text" };
 import recipesPage from "../../docs/recipes.md" with { type: "text" };
 import selfMonitoringPage from "../../docs/self-monitoring.md" with { type: "text" };
+import silencesPage from "../../docs/silences.md" with { type: "text" };
 import storagePage from "../../docs/storage.md" with { type: "text" };
 import testingPage from "../../docs/testing.md" with { type: "text" };
 import tickscriptPage from "../../docs/tickscript.md" with { type: "text" };
+import troubleshootingPage from "../../docs/troubleshooting.md" with { type: "text" };
 import webUiPage from "../../docs/web-ui.md" with { type: "text" };
 
 export const PAGES: ReadonlyMap<string, string> = new Map([
   ["api.md", apiPage],
+  ["authentication.md", authenticationPage],
   ["cluster.md", clusterPage],
   ["commands.md", commandsPage],
   ["concepts.md", conceptsPage],
@@ -74,7 +82,9 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["escalation.md", escalationPage],
   ["functions.md", functionsPage],
   ["getting-started.md", gettingStartedPage],
+  ["glossary.md", glossaryPage],
   ["handlers.md", handlersPage],
+  ["install.md", installPage],
   ["limits.md", limitsPage],
   ["message-templates.md", messageTemplatesPage],
   ["migrate-from-kapacitor.md", migrateFromKapacitorPage],
@@ -113,15 +123,19 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["nodes/union.md", unionPage],
   ["nodes/where.md", wherePage],
   ["nodes/window.md", windowPage],
+  ["notifications.md", notificationsPage],
   ["on-call.md", onCallPage],
   ["operations.md", operationsPage],
+  ["pagerduty.md", pagerdutyPage],
   ["performance.md", performancePage],
   ["protocol.md", protocolPage],
   ["README.md", readmePage],
   ["recipes.md", recipesPage],
   ["self-monitoring.md", selfMonitoringPage],
+  ["silences.md", silencesPage],
   ["storage.md", storagePage],
   ["testing.md", testingPage],
   ["tickscript.md", tickscriptPage],
+  ["troubleshooting.md", troubleshootingPage],
   ["web-ui.md", webUiPage],
 ]);

@@ -7,9 +7,9 @@ export interface Heading {
   readonly line: number;
 }
 
-/** Without the marks for programs. */
+/** Removes images and the HTML comments that scripts and tests read. */
 export function readable(text: string): string {
-  return text.replace(/^(<!-- .* -->|!\[.*\]\(.*\)\n)\n/gm, "");
+  return text.replace(/^(<!-- .* -->|!\[.*\]\(.*\)\n)\n| <!-- [A-Z_ ]+ -->/gm, "");
 }
 
 /** Finds the headings; lines in blocks of code are none. */

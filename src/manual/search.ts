@@ -1,8 +1,9 @@
 /** From words to the parts of the manual that speak of them. */
 
+import { findTopics } from "./find-topic.ts";
 import { PAGES } from "./pages.ts";
 import { anchorOf, headingsOf, readable } from "./parts.ts";
-import { KNOWN_AS } from "./synonyms.ts";
+import { SYNONYMS } from "./synonyms.ts";
 
 export interface Found {
   /** `operations.md#install`. */
@@ -21,7 +22,7 @@ const ASKED_WEIGHT = 100;
 const LINE_LENGTH = 160;
 
 /** Reference pages: every option, key and command. They come late, because most people search for how to do something. */
-const REFERENCE = /^(handlers|configuration|commands|performance|limits)\.md/;
+const REFERENCE = /^(handlers|configuration|commands|performance|limits|glossary)\.md/;
 
 /** Nodes have names such as log, window and stats, which mean something else in a whole question. */
 const NODE = /^nodes\//;
@@ -36,8 +37,22 @@ const ENDING = /(?<=\p{L}{3})(ing|ion|es|ed|e|s)$/u;
 const SMALL =
   /^(a|an|the|i|my|me|we|our|you|your|it|its|is|are|am|do|does|did|how|to|of|in|on|at|by|for|can|should|must|will|want|get|got|what|which|when|where|who|and|or|with|from|this|that|there|have|has)$/i;
 
-/** Parts that hold the words, those about them first. Where none has all, those with most of them. */
+/** The sections that `kapacitor help` would show come first, followed by full-text matches. */
 export function searchManual(asked: string, atMost = 12): readonly Found[] {
+  const named = findTopics(asked).flatMap(({ place }) => {
+    const [path = ""] = place.split("#");
+    return partsOf(path, readable(PAGES.get(path) ?? ""))
+      .filter((part) => part.place === place)
+      .map(({ lines, ...found }) => ({ ...found, line: lineFor(lines, []) }));
+  });
+  const others = searchText(asked, atMost).filter(({ place }) =>
+    named.every((one) => one.place !== place),
+  );
+  return [...named, ...others].slice(0, atMost);
+}
+
+/** Sections that contain all the words or, if there are none, at least half of them. */
+function searchText(asked: string, atMost: number): readonly Found[] {
   const all = asked.match(/[\p{L}\p{N}_-]+/gu) ?? [];
   const meant = all.filter((word) => !SMALL.test(word));
   const words = meant.length === 0 ? all : meant;
@@ -77,7 +92,7 @@ function partsWith(asked: readonly string[], { atMost, atLeast, ...how }: Asked)
 const QUESTIONS: ReadonlyMap<string, string> = questionsByPlace(PAGES.get("README.md") ?? "");
 
 function questionsByPlace(text: string): ReadonlyMap<string, string> {
-  const [, table = ""] = text.split(/^## /m);
+  const [, table = ""] = /^## Common questions$(.*?)^## /ms.exec(text) ?? [];
   const questions = new Map<string, string>();
   for (const [, question = "", answer = ""] of table.matchAll(/^\| (.+?) \| (.+) \|$/gm))
     for (const [, place = ""] of answer.matchAll(/\]\(([^)]+)\)/g))
@@ -107,7 +122,7 @@ function weightOf(
   words: readonly RegExp[],
   { isQuestion, phrase }: Pick<Asked, "isQuestion" | "phrase">,
 ): { readonly found: number; readonly weight: number } {
-  const also = `${KNOWN_AS.get(place) ?? ""} ${QUESTIONS.get(place) ?? ""}`;
+  const also = `${SYNONYMS.get(place)?.join(" ") ?? ""} ${QUESTIONS.get(place) ?? ""}`;
   const title = `${page} ${heading} ${also}`;
   const text = lines.join("\n");
   const weights = words.map((word) => {

@@ -48,18 +48,16 @@ describe("kapacitor", () => {
     expect(said).not.toContain("__complete");
   });
 
-  test("about a word that nothing is named after, help says where the manual speaks of it", async () => {
-    const { out, err, code } = await runCli(["kapacitor", "help", "migrate"]);
+  test("help lists the sections that mention a word which names no topic", async () => {
+    const { out, err, code } = await runCli(["kapacitor", "help", "zstandard"]);
     expect([out, code]).toEqual(["", 1]);
-    expect(err).toStartWith("Unknown command migrate. The manual speaks of it here:\n\n");
-    expect(err).toContain(
-      "  kapacitor help coming from kapacitor 1x\n      Coming from Kapacitor 1.x: ",
-    );
+    expect(err).toStartWith('These sections of the manual mention "zstandard":\n\n');
+    expect(err).toContain("  kapacitor help data-sources\n      Data sources, Kafka: ");
   });
 
   test("a whole question is answered with the place that answers it", async () => {
     const { err } = await runCli(["kapacitor", "help", ..."why did I get no alert".split(" ")]);
-    expect(err).toStartWith("The manual speaks of it here:\n\n  kapacitor help no message comes\n");
+    expect(err.split("\n")[2]).toBe("  kapacitor help missing notifications");
   });
 
   test("behind -- the word for help is a word", async () => {

@@ -1,91 +1,66 @@
-/** The manual's page of limits says what the constants say. */
+/** `docs/limits.md` states the value of every limit that a user can reach. */
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const ROOT = join(import.meta.dir, "../..");
-const ROW = /^\| [^|]+ \| (?<most>[\d]+) ?(?<unit>[KM]i)?[^|]* \| [^|]+ \|$/;
-const UNITS: Readonly<Record<string, number>> = { "": 1, Ki: 1024, Mi: 1024 * 1024 };
+const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
-/** The constant of each row, in the order of the page. Readers of the page do not need its name. */
-const CONSTANTS: readonly string[] = [
-  "WRITE_BODY_BYTES_MAX",
-  "JSON_BODY_BYTES_MAX",
-  "JSON_DEPTH_MAX",
-  "WRITES_IN_FLIGHT_MAX",
-  "RECEIVED_WAITING_MAX",
-  "WAITING_ANSWERS_BYTES_MAX",
-  "UNSAFE_LINES_LENGTH_MAX",
-  "KEY_BYTES_MAX",
-  "LINE_FIELDS_MAX",
-  "DATAGRAM_BYTES_MAX",
-  "TEXT_LINE_BYTES_MAX",
-  "MQTT_MESSAGE_BYTES_MAX",
-  "JSON_MESSAGE_BYTES_MAX",
-  "KAFKA_BATCH_BYTES_MAX",
-  "KAFKA_MESSAGE_BYTES_MAX",
-  "SCRAPE_BYTES_MAX",
-  "SCRAPE_TARGETS_MAX",
-  "CONNECTIONS_MAX",
-  "CLOUD_ANSWER_BYTES_MAX",
-  "OPENTSDB_BODY_BYTES_MAX",
-  "CONFIG_FILE_BYTES_MAX",
-  "SYNTAX_MISTAKES_MAX",
-  "ZONE_BYTES_MAX",
-  "LIST_ELEMENTS_MAX",
-  "HOLDINGS_MAX",
-  "CLUSTER_TASKS_MAX",
-  "ACK_FORM_BYTES_MAX",
-  "CALL_FORM_BYTES_MAX",
-  "SPOKEN_TEXT_MAX",
-  "REPORT_ALERTS_MAX",
-  "NOISY_RULES_MAX",
-  "WRONG_ACKS_PER_SOURCE_MAX",
-  "ACK_CLAIM_BYTES_MAX",
-  "TASK_RUNS_MAX",
-  "SCRIPT_LENGTH_MAX",
-  "NESTING_MAX",
-  "EXPRESSION_DEPTH_MAX",
-  "REGEX_LENGTH_MAX",
-  "ID_LENGTH_MAX",
-  "LOAD_FILES_MAX",
-  "SIDELOAD_FILES_MAX",
-  "SIDELOAD_FILE_BYTES_MAX",
-  "SIDELOAD_BYTES_MAX",
-  "YAML_ALIASES_MAX",
-  "RECORDING_LINE_BYTES_MAX",
-  "SERIES_KEYS_MAX",
-  "SILENT_GROUPS_MAX",
-  "GROUP_EVENTS_MAX",
-  "OWED_EVENTS_MAX",
-  "HISTORY_PAGE_MAX",
-  "MARKS_MAX",
-  "PEOPLE_MAX",
-  "ROTAS_MAX",
-  "ROTA_PEOPLE_MAX",
-  "ONCALL_DAYS_MAX",
-  "SWAPS_MAX",
-  "RECORDED_BATCH_BYTES_MAX",
-  "BACKTEST_POINTS_MAX",
-  "BACKTEST_MEMORY_BYTES_MAX",
-  "BACKTESTS_WAITING_MAX",
-];
+const UNITS: Readonly<Record<string, number>> = {
+  "": 1,
+  byte: 1,
+  Ki: 1024,
+  KiB: 1024,
+  Mi: 1024 * 1024,
+  MiB: 1024 * 1024,
+  second: 1000,
+  minute: 60_000,
+  hour: 3_600_000,
+  day: 86_400_000,
+};
 
-const page = readFileSync(join(ROOT, "docs/limits.md"), "utf8");
-const rows = page.split("\n").filter((line) => /^\| (?!input|-)/.test(line));
+/** Each row of the page names its constants in an HTML comment. */
+const rows = read("docs/limits.md")
+  .split("\n")
+  .filter((line) => /^\| (?!Item)/.test(line))
+  .map((line) => {
+    const [, number = "", unit = ""] = /\| ([\d,]+) ?(\w*?)s? \|/.exec(line) ?? [];
+    const names = /<!-- (.*) -->/.exec(line)?.[1]?.split(" ") ?? [];
+    return { line, names, value: Number(number.replaceAll(",", "")) * (UNITS[unit] ?? Number.NaN) };
+  });
 
-/** Constants of all rooms by their names. Two rooms can have the same name. */
-const constants = new Map<string, unknown[]>();
-for (const path of new Bun.Glob("src/**/limits.ts").scanSync(ROOT)) {
-  const room: Readonly<Record<string, unknown>> = await import(join(ROOT, path));
-  for (const [name, value] of Object.entries(room))
-    constants.set(name, [...(constants.get(name) ?? []), value]);
+/** Values by name. Several modules can use the same name. */
+const values = new Map<string, unknown[]>();
+const add = (name: string, value: unknown): void =>
+  void values.set(name, [...(values.get(name) ?? []), value]);
+
+/** Files whose limits all concern the internals of storage and of traffic between members. */
+const INTERNAL_FILES = /^src\/(storage|cluster\/rpc|delivery\/ownership)\//;
+
+/** Limits that must be either on the page or in `limits-internal.txt`. */
+const declared = new Set<string>();
+
+for (const path of new Bun.Glob("src/**/*.ts").scanSync(ROOT)) {
+  if (!path.endsWith("/limits.ts")) {
+    for (const [, name = "", digits = ""] of read(path).matchAll(/const (\w+_MAX) = ([\d_]+);/g))
+      add(name, Number(digits.replaceAll("_", "")));
+    continue;
+  }
+  const limits: Readonly<Record<string, unknown>> = await import(join(ROOT, path));
+  for (const [name, value] of Object.entries(limits)) {
+    add(name, value);
+    if (name.includes("_MAX") && !INTERNAL_FILES.test(path)) declared.add(name);
+  }
 }
 
-test("each row has a constant", () => expect(rows).toHaveLength(CONSTANTS.length));
+test.each(rows)("the page has the value of $names", ({ line, names, value }) => {
+  expect(names, line).not.toBeEmpty();
+  for (const name of names) expect(values.get(name) ?? [], line).toContain(value);
+});
 
-test.each(CONSTANTS.map((name, i) => [name, rows[i] ?? ""]))("%s: %s", (name, row) => {
-  const { most, unit = "" } = ROW.exec(row)?.groups ?? {};
-  expect(constants.get(name)).toContain(Number(most) * (UNITS[unit] ?? 0));
+test("every limit is on the page, or is listed in limits-internal.txt", () => {
+  const internal = read("test/conformance/limits-internal.txt").replace(/^#.*/gm, "").split(/\s+/);
+  const known = new Set([...rows.flatMap(({ names }) => names), ...internal]);
+  expect([...declared.difference(known)]).toEqual([]);
 });

@@ -16,7 +16,7 @@ const PROGRAMS =
 
 const NAMED = new Set(
   ["README.md", ...manualPages()].flatMap((path) =>
-    [...readFileSync(path, "utf8").matchAll(/^```[\s\S]*?^```$|`([^`\n]+)`/gm)]
+    [...readFileSync(path, "utf8").matchAll(/^ *```[\s\S]*?^ *```$|`([^`\n]+)`/gm)]
       .map(([, command = ""]) => command)
       .filter((command) => PROGRAMS.test(command)),
   ),
@@ -67,9 +67,9 @@ id: storm
 kind: slack
 \`\`\`
 
-\`\`\`yaml second.yaml
+\`\`\`yaml backup.yaml
 topic: disk
-id: second
+id: backup
 kind: slack
 \`\`\`
 
@@ -98,7 +98,7 @@ cpu,cpu=cpu-total,host=web1 usage_idle=4 1700000000000000000
 
 \`\`\`console
 $ kapacitor define-topic-handler storm.yaml
-$ kapacitor define-topic-handler second.yaml
+$ kapacitor define-topic-handler backup.yaml
 $ kapacitor define-topic-handler night.yaml
 $ kapacitor define disk -tick disk.tick
 $ kapacitor enable disk

@@ -3,9 +3,10 @@
 import { describe, expect, test } from "bun:test";
 import { answerManual } from "#http/static/manual.ts";
 import { GUARDS } from "#http/static/policy.ts";
+import { topicsAt } from "#manual/find-topic.ts";
+import { MOVED_PAGES, MOVED_SECTIONS } from "#manual/moved.ts";
 import { PAGES } from "#manual/pages.ts";
-import { anchorOf, headingsOf } from "#manual/parts.ts";
-import { KNOWN_AS } from "#manual/synonyms.ts";
+import { SYNONYMS } from "#manual/synonyms.ts";
 import { runCli } from "#test/cli/support.ts";
 
 describe("kapacitor help", () => {
@@ -14,8 +15,21 @@ describe("kapacitor help", () => {
     ["changeDetect", "# changeDetect\n"],
     ["nodes/alert", "# alert\n"],
     ["slack", "## slack\n\nPosts the message to a Slack channel."],
-    ["templates", "## Templates\n"],
-    ["a host that has fallen silent", "## A host that has fallen silent\n"],
+    ["limits", "# Limits\n"],
+    ["hysteresis", "## Hysteresis and flapping\n"],
+    ["troubleshooting", "# Troubleshooting\n"],
+    ["rollback", "## Rollback\n"],
+    ["readiness", "## Health checks\n"],
+    ["maintenance window", "## Maintenance windows\n"],
+    ["deduplication", "## Delivery guarantees\n"],
+    ["routing", "## Routing\n"],
+    ["business hours", "## Business hours\n"],
+    ["rate limit", "## Rate limits\n"],
+    ["pagerduty", "# PagerDuty\n"],
+    // Names from earlier releases.
+    ["coming-from-prometheus", "# Migrate from Prometheus\n"],
+    ["templates", "# Message templates\n"],
+    ["a host that has fallen silent", "## Host stops reporting\n"],
   ])("%s shows its part of the manual", async (topic, start) => {
     const { out, err, code } = await runCli(["kapacitor", "help", ...topic.split(" ")]);
     expect([out.slice(0, start.length), err, code]).toEqual([start, "", 0]);
@@ -28,7 +42,7 @@ describe("kapacitor help", () => {
     const ran = await runCli(["kapacitor", "help", "join"], { outIsTerminal: true, page });
     expect(ran.out).toBe("");
     expect(shown.join("")).toContain("\u001b[");
-    expect(Bun.stripANSI(shown.join(""))).toContain("It gives nothing");
+    expect(Bun.stripANSI(shown.join(""))).toContain("If a join emits nothing");
   });
 });
 
@@ -75,36 +89,37 @@ describe("/docs", () => {
 
   test.each([
     ["escalation", "escalation.md"],
-    ["mute", "handlers.md#maintenance"],
-    ["failover", "cluster.md"],
+    ["mute", "silences.md"],
+    ["failover", "cluster.md#failover"],
     ["email", "handlers.md#smtp"],
     ["no data", "nodes/deadman.md"],
-    ["why no message came", "getting-started.md#no-message-comes"],
-    ["how do I remove a member", "cluster.md#removing-a-member"],
-    ["vacation", "on-call.md#people"],
-    ["Who has this alert?", "escalation.md"],
-    ["how do I mail one person for disk alerts at night only", "handlers.md#match"],
-    ["what happens to alerts while the receiver is down", "handlers.md#delivery"],
-    ["how do I upgrade a cluster without losing alerts", "cluster.md#upgrading"],
-    ["my task does not see data", "getting-started.md#no-message-comes"],
-    ["where is the log", "operations.md#install"],
-    ["I forgot the password", "operations.md#passwords-and-tls"],
-    ["restore a deleted task", "operations.md#back-up-and-restore"],
+    ["why no message came", "troubleshooting.md#missing-notifications"],
+    ["how do I remove a member", "cluster.md#remove-a-member"],
+    ["vacation", "on-call.md#add-people"],
+    ["Who has acknowledged this alert?", "escalation.md"],
+    [
+      "how do I email one person for disk alerts at night only",
+      "notifications.md#route-by-time-of-day",
+    ],
+    ["what happens to alerts while the receiver is down", "notifications.md#retries"],
+    ["how do I upgrade a cluster without losing alerts", "cluster.md#rolling-upgrades"],
+    ["my task does not see data", "troubleshooting.md#missing-notifications"],
+    ["where is the log", "install.md#file-locations"],
+    ["I forgot the password", "authentication.md#reset-a-password"],
+    ["restore a deleted task", "operations.md#backup-and-restore"],
   ])("the search knows what people call things: %s", async (asked, place) => {
     const html = await textOf("/docs/search", `q=${encodeURIComponent(asked)}`);
     expect(html.slice(html.indexOf("<ol")).match(/<a href="([^"]*)"/)?.[1]).toBe(place);
   });
 
-  test("words that people use lead to places that there are", () => {
-    const missing = [...KNOWN_AS.keys()].filter((place) => {
-      const [path = "", anchor] = place.split("#");
-      const titles = headingsOf((PAGES.get(path) ?? "").split("\n")).map(({ title }) => title);
-      return (
-        titles.length === 0 ||
-        (anchor !== undefined && !titles.some((one) => anchorOf(one) === anchor))
-      );
-    });
-    expect(missing).toEqual([]);
+  test("synonyms and former names lead to sections that exist", () => {
+    const places = [...SYNONYMS.keys(), ...MOVED_PAGES.values(), ...MOVED_SECTIONS.values()];
+    expect(places.filter((place) => topicsAt(place).length === 0)).toEqual([]);
+  });
+
+  test.each([...MOVED_PAGES])("%s redirects to %s", async (former, current) => {
+    const answer = await get(`/docs/${former}`);
+    expect([answer?.status, answer?.headers.get("location")]).toEqual([301, current]);
   });
 
   test("pictures of the web pages are served beside the pages", async () => {
@@ -124,12 +139,12 @@ describe("/docs", () => {
   test("the search leads to the part that says it, whatever is asked", async () => {
     const html = await textOf("/docs/search", "q=backups");
     expect(html).toContain(
-      '<a href="operations.md#back-up-and-restore">Operate: Back up and restore</a>',
+      '<a href="operations.md#backup-and-restore">Operations: Backup and restore</a>',
     );
     const strange = await textOf("/docs/search", "q=%3Cscript%3Ealert(1)");
     expect(strange).toContain("&lt;script&gt;");
     expect(strange).not.toContain("<script");
-    expect(await textOf("/docs/search", "q=nowhere-said")).toContain("does not speak of it");
+    expect(await textOf("/docs/search", "q=nowhere-said")).toContain("No results found");
   });
 
   test("what is not there is no page, and other paths are others' business", async () => {

@@ -7,12 +7,10 @@ const SOURCES = [...new Bun.Glob("src/**/*.ts").scanSync()]
   .map((path) => readFileSync(path, "utf8"))
   .join("\n");
 
-const [, table = ""] = readFileSync("docs/operations.md", "utf8").split(
-  "## Messages and what to do",
-);
+const [, table = ""] = readFileSync("docs/troubleshooting.md", "utf8").split("## Error messages");
 const MESSAGES = [...table.matchAll(/^\| `(.*?)` \|/gm)].map(([, message = ""]) => message);
 
-describe("messages and what to do", () => {
+describe("error messages in the troubleshooting guide", () => {
   test("are at least twenty", () => expect(MESSAGES.length).toBeGreaterThanOrEqual(20));
 
   test.each(MESSAGES)("%s", (message) => {

@@ -10,6 +10,14 @@ const PAGES = ["README.md", ...manualPages()]
   .map((path) => ({ path, text: readFileSync(path, "utf8") }))
   .filter(({ text }) => stepsOf(text).some((step) => "commands" in step));
 
+/** What the receivers must have got, because the page promises it. */
+const NOTIFICATIONS: Readonly<Record<string, readonly string[]>> = {
+  "README.md": ["cpu:host=web1 is CRITICAL"],
+  "docs/getting-started.md": ["web1 is 4% idle", "web1 is 81% idle"],
+  "docs/migrate-from-prometheus.md": ["CRITICAL: web1:9100 of node is down"],
+  "docs/pagerduty.md": ['"event_action":"trigger"', '"event_action":"resolve"'],
+};
+
 describe("commands print what the page says", () => {
   test.concurrent.each(PAGES)("$path", async ({ path, text }) => {
     const { commands, told, mails } = await runs(path, text);
@@ -17,10 +25,7 @@ describe("commands print what the page says", () => {
     for (const command of commands) {
       if (!agrees(command)) expect(`$ ${command.text}\n${command.printed}`).toBe(command.expected);
     }
-    if (path === "docs/migrate-from-prometheus.md")
-      expect(told.join("\n")).toContain("CRITICAL: web1:9100 of node is down");
-    if (path !== "docs/getting-started.md") return;
-    expect(told.join("\n")).toContain("web1 is 4 % idle");
-    expect(mails.map((one) => one.text).join("\n")).toContain("web1 is 4 % idle");
+    for (const expected of NOTIFICATIONS[path] ?? []) expect(told.join("\n")).toContain(expected);
+    if (path === "docs/getting-started.md") expect(mails).not.toBeEmpty();
   });
 });

@@ -30,8 +30,10 @@ type Typed = Pick<Command, "text" | "expected">;
 type Step = { readonly file: string; readonly text: string } | { readonly commands: string };
 
 export function stepsOf(page: string): readonly Step[] {
-  return [...page.matchAll(/^```(\w*) ?(\S*)\n([\s\S]*?)^```$/gm)].flatMap(
-    ([, kind = "", file = "", text = ""]): Step[] => {
+  return [...page.matchAll(/^( *)```(\w*) ?(\S*)\n([\s\S]*?)^\1```$/gm)].flatMap(
+    ([, indent = "", kind = "", file = "", block = ""]): Step[] => {
+      // Blocks inside list items are indented.
+      const text = block.replace(new RegExp(`^${indent}`, "gm"), "");
       if (kind === "console") return [{ commands: text }];
       if (/^\$ /m.test(text)) throw new Error(`a block with commands is no \`console\`:\n${text}`);
       return file === "" ? [] : [{ file, text }];

@@ -54,7 +54,7 @@ export async function runs(
   await Bun.write(join(directory, ".curlrc"), "silent\nshow-error\n");
   chmodSync(join(bin, "telegraf"), 0o755);
   const { told, mail, chat, prometheus, close } = await receivers();
-  const startsOwn = /^\$ kapacitord (?:-config|init|2>)/m.test(text);
+  const startsOwn = /^ *\$ kapacitord (?:-config|init|2>)/m.test(text);
   const cluster = ["a", "b", "c", "a@1", "a@2"];
   const names = path.endsWith("cluster.md") ? cluster : startsOwn ? [] : ["localhost"];
   const members: Member[] = [];
@@ -63,6 +63,8 @@ export async function runs(
       const at = join(directory, name);
       const config = `[[slack]]
   enabled = true
+  url = "http://127.0.0.1:${chat.port}/"
+[pagerduty2]
   url = "http://127.0.0.1:${chat.port}/"
 [smtp]
   enabled = true
@@ -89,6 +91,7 @@ export async function runs(
         KAPACITOR_HTTP_BIND_ADDRESS: `127.0.0.1:${port}`,
         KAPACITOR_CLUSTER_BIND_ADDRESS: `127.0.0.1:${gossip}`,
         KAPACITOR_RPC_BIND_ADDRESS: `127.0.0.1:${rpc}`,
+        KAPACITOR_PAGERDUTY2_URL: `http://127.0.0.1:${chat.port}/`,
         KAPACITOR_SMTP_PORT: String(mail.port),
         // A page that configures none would look for one of this machine.
         KAPACITOR_INFLUXDB_0_ENABLED: "false",

@@ -41,8 +41,8 @@ describeFull("in a fresh clone", undefined, () => {
 
   test("README's first lines give the program, and a demo that counts every alert", () => {
     const block = /^```sh\n([\s\S]*?)^```$/m.exec(readFileSync("README.md", "utf8"))?.[1] ?? "";
-    expect(block).toContain(printed("./scripts/demo"));
-    const said = type(`${block}kapacitor version`);
+    expect(block).toContain(printed("./scripts/build"));
+    const said = type(`${block}${printed("./scripts/demo")}\nkapacitor version`);
     expect(said).toMatch(/^ +duplicates +0$[\s\S]*^ +lost +0$/m);
     expect(said).toContain(`\nKapacitor OSS ${manifest.version} `);
   });

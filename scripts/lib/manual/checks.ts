@@ -9,8 +9,17 @@ import { functionsWithoutFamily } from "./functions.ts";
 import { shownNodes } from "./nodes.ts";
 import { kindsWithoutPage } from "./protocol.ts";
 
-const OTHER_PAGES = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "test/README.md"];
+const OTHER_PAGES = [
+  ".github/CONTRIBUTING.md",
+  ".github/SECURITY.md",
+  "README.md",
+  "ARCHITECTURE.md",
+  "CHANGELOG.md",
+  "test/README.md",
+];
 const INDEX = "docs/README.md";
+const NODE_INDEX = "docs/tickscript.md";
+const EMPTY_TABLE_HEADING = /^(.*[^\\])?\| *\|.*\n *\| ?---/m;
 const STORAGE = "docs/storage.md";
 
 export function manualFaults(): readonly string[] {
@@ -20,7 +29,10 @@ export function manualFaults(): readonly string[] {
   return [
     ...[...texts].flatMap(([path, text]) => deadLinks(path, text, texts)),
     ...withoutPage([...texts.values()].join("\n")),
-    ...unlisted(texts.get(INDEX) ?? ""),
+    ...unlisted(`${texts.get(INDEX)}${texts.get(NODE_INDEX)}`),
+    ...[...texts]
+      .filter(([path, text]) => path.startsWith("docs/") && EMPTY_TABLE_HEADING.test(text))
+      .map(([path]) => `${path}: a table has an empty heading`),
     ...kindsWithoutPage(texts.get(STORAGE) ?? "").map(
       (name) => `${STORAGE}: does not name ${name}`,
     ),
@@ -45,7 +57,7 @@ function deadLinks(
   });
 }
 
-const withoutCode = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, "");
+const withoutCode = (text: string): string => text.replace(/^ *```[\s\S]*?^ *```/gm, "");
 
 /** As GitHub and the program's own pages make them. */
 function anchorsOf(text: string): ReadonlySet<string> {

@@ -1,41 +1,57 @@
-/** Parts of README that stand in the manual already: the list of its pages, and the headline figures. */
+/** Generates the parts of the README that repeat the manual: the list of pages and the headline figures. */
 
 import { readFileSync } from "node:fs";
+import { table } from "./markdown.ts";
 
-/** The list of pages, with links from the top of the repository. */
+/** One row per section of the manual's index, with links relative to the repository root. */
 export function pageTable(): string {
-  const [table = ""] =
-    /^\| page \|[\s\S]*?(?=\n\n)/m.exec(readFileSync("docs/README.md", "utf8")) ?? [];
-  return table.replaceAll("](", "](docs/");
+  const sections = readFileSync("docs/README.md", "utf8").split(/^## /m).slice(1);
+  const rows = sections
+    .map((section) => {
+      const links = [...section.matchAll(/^\| (\[.*?\]\(.*?\)) \|/gm)].map(([, link = ""]) => link);
+      return [
+        section.slice(0, section.indexOf("\n")),
+        links.join(" · ").replaceAll("](", "](docs/"),
+      ];
+    })
+    .filter(([, links]) => links !== "");
+  return table(["Section", "Pages"], rows);
 }
 
-/** Bench and figure, as they are in the table of figures → what README calls it. */
-const HEADLINES: readonly (readonly [bench: string, figure: string, shown: string])[] = [
-  ["filter", "points/CPU-s", "points a second and core through a filter and an alert"],
-  ["windows", "points/CPU-s", "… through windows and averages"],
+/** The first two values select a figure in the benchmark table. */
+const HEADLINES: readonly (readonly [
+  bench: string,
+  figure: string,
+  label: string,
+  unit: string,
+])[] = [
+  ["filter", "points/CPU-s", "Throughput of a threshold rule", "points/s per core"],
+  ["windows", "points/CPU-s", "Throughput of a windowed average", "points/s per core"],
   [
     "latency-20000",
     "alert p50 ms",
-    "ms from a point to its alert, half of them, beside 20,000 points/s",
+    "Latency from data point to notification at 20,000 points/s, p50",
+    "ms",
   ],
-  ["latency-20000", "alert p99 ms", "… 99 of 100"],
-  ["start", "ms to /ping", "ms to start"],
-  ["start", "MiB idle", "MiB at rest"],
+  [
+    "latency-20000",
+    "alert p99 ms",
+    "Latency from data point to notification at 20,000 points/s, p99",
+    "ms",
+  ],
+  ["start", "ms to /ping", "Startup time", "ms"],
+  ["start", "MiB idle", "Memory of an idle standalone server", "MiB"],
 ];
 
 export function headlineFigures(): string {
   const figures = readFileSync("docs/performance.md", "utf8");
-  const rows = HEADLINES.map(([bench, figure, shown]) => {
+  const rows = HEADLINES.map(([bench, figure, label, unit]) => {
     const row = figures.split("\n").find((line) => line.startsWith(`| ${bench} | `)) ?? "";
     const [, median] = row.split(`${figure}: `).flatMap((part) => part.split(/, | \|/, 1));
     if (median === undefined) throw new Error(`docs/performance.md has no ${bench}, ${figure}`);
-    return `| ${median} | ${shown} |`;
+    return [label, `${median} ${unit}`];
   });
-  return [
-    "| | |",
-    "|---|---|",
-    ...rows,
-    "",
-    "All [figures](docs/performance.md), and how they were measured.",
-  ].join("\n");
+  const more =
+    "See [Performance](docs/performance.md) for the hardware, the method and more figures.";
+  return `${table(["Measurement", "Result"], rows)}\n\n${more}`;
 }

@@ -34,22 +34,22 @@ const IN_SHELL: Readonly<Record<string, string>> = {
 
 /** The manual's place for each page; for the others the whole manual. */
 const IN_MANUAL: Readonly<Record<string, readonly [page: string, title: string]>> = {
-  alerts: ["escalation.md", "Somebody answers"],
-  event: ["escalation.md", "Somebody answers"],
-  oncall: ["on-call.md", "On call"],
-  rota: ["on-call.md", "On call"],
-  person: ["on-call.md", "On call"],
-  morning: ["on-call.md#the-morning-after", "The morning after"],
-  silences: ["web-ui.md", "In the browser"],
-  tasks: ["getting-started.md", "Start"],
+  alerts: ["escalation.md", "Acknowledgements and escalation"],
+  event: ["escalation.md", "Acknowledgements and escalation"],
+  oncall: ["on-call.md", "On-call schedules"],
+  rota: ["on-call.md", "On-call schedules"],
+  person: ["on-call.md", "On-call schedules"],
+  morning: ["on-call.md#on-call-report", "On-call report"],
+  silences: ["silences.md", "Silences and inhibition"],
+  tasks: ["getting-started.md", "Getting started"],
   task: ["tickscript.md", "TICKscript"],
   editor: ["recipes.md", "Recipes"],
-  handlers: ["handlers.md", "Handlers"],
-  cluster: ["cluster.md", "Cluster"],
-  log: ["operations.md#messages-and-what-to-do", "Messages and what to do"],
-  recordings: ["testing.md", "Testing"],
+  handlers: ["notifications.md", "Notifications"],
+  cluster: ["cluster.md", "Clustering"],
+  log: ["troubleshooting.md#error-messages", "Error messages"],
+  recordings: ["testing.md", "Testing rules"],
   config: ["configuration.md", "Configuration"],
-  users: ["operations.md", "Operate"],
+  users: ["authentication.md", "Authentication and TLS"],
 };
 
 const KEYS: Readonly<Record<string, readonly (readonly [keys: string, does: string])[]>> = {
@@ -116,7 +116,7 @@ export function Frame({ page, user, onLeave, children }: Props) {
   const news = useCriticalNews();
   const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), EVERY_MS);
   useKeys({ "?": () => help.current?.showModal() });
-  const [manual, title] = IN_MANUAL[page] ?? ["web-ui.md", "In the browser"];
+  const [manual, title] = IN_MANUAL[page] ?? ["web-ui.md", "Web UI"];
   const keys = [...(KEYS[page] ?? []), ["?", "This list"] as const];
   return (
     <>

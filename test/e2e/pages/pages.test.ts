@@ -245,7 +245,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     expect(await page.evaluate("getComputedStyle(document.body).margin")).toBe("0px");
     await page.getByRole("searchbox").fill("backups");
     await page.keyboard.press("Enter");
-    await page.getByRole("link", { name: "Operate: Back up and restore" }).waitFor();
+    await page.getByRole("link", { name: "Operations: Backup and restore" }).waitFor();
     expect(faults).toEqual([]);
     await page.close();
   });
