@@ -24,6 +24,7 @@ import { dirname } from "node:path";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { BOLT_MAGIC, BOLT_MAGIC_AT } from "./bolt-file.ts";
 import { keepUnder, lockHolder } from "./bolt-lock.ts";
+import { HOW_TO_RESTORE, restoreHintFor } from "./damage.ts";
 import { syncDirectory } from "./durable-file.ts";
 import { encodeWrites } from "./encode.ts";
 import { CHECKPOINT_PAGES, LOCK_WAIT_MS, WAL_BYTES_KEPT } from "./limits.ts";
@@ -65,7 +66,14 @@ export function openDatabaseFile(
   if (state === "absent") {
     refuseLogAlone(path);
     createFile(path, kinds, { nowText, writes: [] });
-  } else if (state === "ours") refuseNewerLog(path);
+  } else if (state === "ours") {
+    refuseTruncated(path);
+    refuseNewerLog(path);
+  } else if (state === "empty") {
+    refuseLogAlone(path);
+    throw damaged(path, "is empty, so it was truncated");
+  } else if (state === "unknown")
+    throw damaged(path, "is damaged or is not a database of this program");
   else if (takeOver === undefined) throw refusal(path, "is a Bolt database of another Kapacitor");
   else takeOverFile(path, kinds, { nowText, takeOver });
   try {
@@ -80,7 +88,7 @@ function explain(path: string, cause: unknown): string {
   const code = errorCode(cause);
   if (code.startsWith("SQLITE_BUSY"))
     return `database ${path} is in use by another process; stop the kapacitord that runs there, or set another data_dir`;
-  return `cannot open database ${path}: ${errorMessage(cause)}${diskProblem(path)}`;
+  return `cannot open database ${path}: ${errorMessage(cause)}${restoreHintFor(cause) || diskProblem(path)}`;
 }
 
 /** SQLite says "disk I/O error" for a full disk, a read-only one and others; the system says which it is. */
@@ -127,22 +135,57 @@ function checkKindNames(kinds: readonly AnyKind[]): void {
 export function isDatabaseOfOurs(path: string): boolean {
   const found = recognise(path);
   if (found === "bolt") throw refusal(path, "is a Bolt database of another Kapacitor");
+  if (found === "unknown") {
+    throw new StorageError(`${path} is not a database of this program; take another backup`);
+  }
   return found === "ours";
 }
 
-function recognise(path: string): "absent" | "ours" | "bolt" {
+function recognise(path: string): "absent" | "empty" | "unknown" | "ours" | "bolt" {
   const header = readHeader(path);
-  if (header === undefined || header.length === 0) return "absent";
+  if (header === undefined) return "absent";
+  if (header.length === 0) return "empty";
   if (header.toString("latin1", 0, 16) !== SQLITE_MAGIC || header.length < HEADER_BYTES) {
     const isBolt =
       header.length >= BOLT_MAGIC_AT + 4 && header.readUInt32LE(BOLT_MAGIC_AT) === BOLT_MAGIC;
-    if (isBolt) return "bolt";
-    throw refusal(path, "is not a database of this program");
+    return isBolt ? "bolt" : "unknown";
   }
   if (header.readUInt32BE(68) !== APPLICATION_ID)
     throw refusal(path, "is an SQLite database of another program");
   refuseNewer(path, header.readUInt32BE(60));
   return "ours";
+}
+
+function damaged(path: string, what: string): StorageError {
+  return new StorageError(`database ${path} ${what}; the file was not touched. ${HOW_TO_RESTORE}`);
+}
+
+/** SQLite reads missing bytes as zeros, and may notice them only much later. */
+function refuseTruncated(path: string): void {
+  const header = readHeader(path);
+  if (header === undefined) return;
+  const pageBytes = header.readUInt16BE(16) === 1 ? 65_536 : header.readUInt16BE(16);
+  const expected = pageBytes * header.readUInt32BE(28);
+  const { size } = statSync(path);
+  // A crash during a checkpoint leaves a short file whose missing pages are still in the log.
+  if (size >= expected || (hasLog(path) && isIntact(path))) return;
+  throw damaged(path, `is truncated: it has ${size} of ${expected} bytes`);
+}
+
+function hasLog(path: string): boolean {
+  return (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0;
+}
+
+/** Checks the database together with its log. */
+function isIntact(path: string): boolean {
+  try {
+    using database = new Database(path, { readonly: true });
+    using check = database.prepare<{ quick_check: string }, []>("PRAGMA quick_check(1)");
+    return check.get()?.quick_check === "ok";
+  } catch (cause) {
+    if (restoreHintFor(cause) !== "") return false;
+    throw new StorageError(explain(path, cause), { cause });
+  }
 }
 
 function refuseNewer(path: string, version: number): void {
@@ -184,8 +227,7 @@ function readHeader(path: string): Buffer | undefined {
  * folding the log into the file.
  */
 function refuseNewerLog(path: string): void {
-  const log = statSync(`${path}-wal`, { throwIfNoEntry: false });
-  if (log === undefined || log.size === 0) return;
+  if (!hasLog(path)) return;
   let version: number;
   try {
     const database = new Database(path, { readonly: true });
@@ -211,11 +253,10 @@ function readVersion(database: Database): number {
 
 /** A log without its database holds everything that was stored last: a new database would throw it away. */
 function refuseLogAlone(path: string): void {
-  const log = statSync(`${path}-wal`, { throwIfNoEntry: false });
-  if (log === undefined || log.size === 0) return;
+  if (!hasLog(path)) return;
   throw new StorageError(
     `database ${path} is missing or empty, but its log ${path}-wal is there and holds what was stored last; nothing was ` +
-      "touched. Put the database back beside it, or move the log away to begin anew",
+      `touched. Put the database back beside it if you have it. ${HOW_TO_RESTORE}`,
   );
 }
 

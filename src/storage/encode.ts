@@ -4,6 +4,7 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { HOW_TO_RESTORE } from "./damage.ts";
 import { KEY_BYTES_MAX, VALUE_LENGTH_MAX } from "./limits.ts";
 import { type AnyKind, StorageError, type Write } from "./store.ts";
 
@@ -66,6 +67,7 @@ export function decodeValue<T>(
   try {
     return kind.decode(text);
   } catch (cause) {
-    throw new StorageError(`cannot decode ${kind.name}/${key}: ${errorMessage(cause)}`, { cause });
+    const what = `cannot decode ${kind.name}/${key}: ${errorMessage(cause)}`;
+    throw new StorageError(`${what}. ${HOW_TO_RESTORE}`, { cause });
   }
 }

@@ -14,6 +14,7 @@ import { errorCode, errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";
 import { DatabaseCopier, sizeOf } from "./copy/database-copier.ts";
+import { restoreHintFor } from "./damage.ts";
 import { openDatabaseFile, type TakeOver } from "./database-file.ts";
 import { decodeValue, type EncodedWrite, encodeWrites } from "./encode.ts";
 import { LogFile } from "./flush/log-file.ts";
@@ -448,7 +449,7 @@ export class SqliteStore implements Store {
   #failure(what: string, cause: unknown, mayHaveHappened = false): StorageError {
     const code = errorCode(cause);
     const detail = `${errorMessage(cause)}${code === "" ? "" : ` (${code})`}`;
-    return new StorageError(`database ${this.#path}: ${what}: ${detail}`, {
+    return new StorageError(`database ${this.#path}: ${what}: ${detail}${restoreHintFor(cause)}`, {
       cause,
       mayHaveHappened,
     });

@@ -328,7 +328,6 @@ describe("file", () => {
 
   test("a start that died half-way is repaired by the next", async () => {
     writeFileSync(`${path}.new`, "half a database");
-    writeFileSync(path, "");
     const store = open();
     await store.commit([put(things, "a", 1)]);
     await store.close();
@@ -480,8 +479,8 @@ test("a log whose database is gone is refused and not thrown away", async () => 
   const open = () => SqliteStore.open(path, [], new VirtualClock(), silentLog);
   expect(open).toThrow("is missing or empty, but its log");
   writeFileSync(path, "");
-  expect(open).toThrow("Put the database back beside it, or move the log away to begin anew");
+  expect(open).toThrow("run kapacitor restore BACKUP");
   expect(readFileSync(`${path}-wal`, "utf8")).toBe("what was stored last");
-  rmSync(`${path}-wal`);
+  for (const file of [path, `${path}-wal`]) rmSync(file);
   await open().close();
 });
