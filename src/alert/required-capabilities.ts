@@ -28,7 +28,10 @@ export function functionWords(expression: Expression): readonly string[] {
 
 /** Words of templates that members of an earlier release cannot render: they would send a plain text in its place. */
 export function templateWords(text: string): readonly string[] {
-  return text.includes(".AckURL") ? ["template AckURL"] : [];
+  return [
+    ...(text.includes(".AckURL") ? ["template AckURL"] : []),
+    ...(text.includes("{{") && /[\w)]\.In\b/.test(text) ? ["template Time.In"] : []),
+  ];
 }
 
 function matchWords(match: string): readonly string[] {

@@ -14,7 +14,8 @@ import {
   truncateTime,
   ZERO_TIME,
 } from "#lib/time.ts";
-import { localZone } from "#lib/zones/time-zone.ts";
+import { namedZone } from "#lib/zones/named-zone.ts";
+import { localZone, type TimeZone } from "#lib/zones/time-zone.ts";
 import { ValueError } from "./template-error.ts";
 import { formatLayout, MONTHS, WEEKDAYS } from "./time-layout.ts";
 import { GoDuration, GoFloat, GoNamedInt, GoTime, kindOf, typeName } from "./values.ts";
@@ -60,6 +61,7 @@ const TIME: Readonly<Record<string, Entry<GoTime>>> = {
   UnixNano: [0, (t) => fromBigInt(nanos(t))],
   UTC: [0, (t) => new GoTime(t)],
   Local: [0, (t) => new GoTime(t, localZone())],
+  In: [1, (t, args) => new GoTime(t, zoneOf(textOf(args[0])))],
   Location: [0, (t) => t.zone.place],
   Year: [0, (t) => wall(t).getUTCFullYear()],
   Month: [0, (t) => named("time.Month", MONTHS, wall(t).getUTCMonth(), 1)],
@@ -127,6 +129,15 @@ function roundedTo(ns: Int64, step: Int64): Int64 {
   const down = (size / s) * s;
   const nearest = (size - down) * 2n < s ? down : up;
   return fromBigInt(n < 0n ? -nearest : nearest);
+}
+
+/** Go's `In` takes a location, which a template cannot make, so this one takes its name. */
+function zoneOf(name: string): TimeZone {
+  const zone = name === "Local" ? localZone() : namedZone(name);
+  if (zone !== undefined) return zone;
+  throw new ValueError(
+    `unknown time zone ${JSON.stringify(name)}; use a name such as Europe/Berlin`,
+  );
 }
 
 function textOf(value: unknown): string {

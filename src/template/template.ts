@@ -30,7 +30,7 @@ export interface TemplateOptions {
 
 /** Errors while running that do not depend on the data, but on the names in the template and their use. */
 const CERTAIN =
-  /can't evaluate field|wrong number of args|incompatible types for comparison|has arguments but cannot|can't give argument/;
+  /can't evaluate field|wrong number of args|incompatible types for comparison|has arguments but cannot|can't give argument|unknown time zone "[^"]/;
 
 /**
  * Mistakes that show whenever their place is reached, whatever the data; `sample` has all that is always there, and neither

@@ -15,6 +15,7 @@ test.each([
   ["message", "{{ .Mesage }} is high", ["can't evaluate field Mesage"]],
   ["message", "{{ if .Tags.host }}{{ .Lvl }}{{ else }}{{ .Nam }}{{ end }}", ["Lvl", "Nam"]],
   ["message", "{{ .Time.Fromat `15:04` }}", ["Fromat"]],
+  ["message", "{{ (.Time.In `Berlin`).Hour }}", ["unknown time zone"]],
   ["message", "{{ index .Fields }}{{ len .Name .Name }}", ["wrong number of args for len"]],
   ["message", "{{ if gt .Level 2 }}x{{ end }}", ["incompatible types"]],
   ["message", "{{ json .Fields }}", ['function "json" not defined']],

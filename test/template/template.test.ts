@@ -66,6 +66,21 @@ describe("local time", () => {
   });
 });
 
+describe("a time in a named zone", () => {
+  test.each([
+    ['{{(.Time.In "Europe/Berlin").Format "15:04 MST"}}', "14:26 CEST"],
+    ['{{(.Time.In "Europe/Berlin").AddDate 0 2 0}}', "2020-11-13 14:26:40 +0100 CET"],
+    ['{{.Time.In "America/Los_Angeles"}}', "2020-09-13 05:26:40 -0700 PDT"],
+    ['{{.Time.In "Asia/Kathmandu"}}', "2020-09-13 18:11:40 +0545 +0545"],
+    ['{{(.Time.In "Pacific/Auckland").Weekday}}', "Monday"],
+    ['{{.Time.In "UTC"}}', "2020-09-13 12:26:40 +0000 UTC"],
+  ])("%s", (source, want) => expect(text(source)).toBe(want));
+
+  test("must exist", () => {
+    expect(() => text('{{.Time.In "Berlin"}}')).toThrow('unknown time zone "Berlin"');
+  });
+});
+
 describe("errors", () => {
   test.each(PARSE_ERRORS.map((row) => [...row] as const))("%s does not parse", (source, want) => {
     expect(errorOf(() => parseTextTemplate(source, { name: "t" })).message).toBe(want);

@@ -56,6 +56,7 @@ export const NEW_WORDS: readonly string[] = [
   "ends at former receivers",
   "handler exec retry",
   "node alert.exec.retry",
+  "template Time.In",
 ];
 
 /**

@@ -6,7 +6,7 @@
  */
 
 import { readFileSync } from "node:fs";
-import type { TimeZone } from "#lib/zones/time-zone.ts";
+import { offsetName, type TimeZone } from "#lib/zones/time-zone.ts";
 
 const ZONES = "/usr/share/zoneinfo";
 const HOUR_MS = 3_600_000;
@@ -43,7 +43,7 @@ export function machineZone(zone: string | undefined): TimeZone {
     offsetMs: zoneOffsetMs,
     nameAt(ms) {
       const offsetMs = zoneOffsetMs(ms);
-      return names.get(offsetMs) ?? (offsetMs === 0 ? "UTC" : numberName(offsetMs));
+      return names.get(offsetMs) ?? (offsetMs === 0 ? "UTC" : offsetName(offsetMs));
     },
   };
 }
@@ -86,11 +86,4 @@ const plain = (name: string): string => name.replace(/[<>]/g, "");
 function ruleOffsetMs(hours: string, minutes = "0"): number {
   const size = Math.abs(Number(hours)) * HOUR_MS + Number(minutes) * 60_000;
   return hours.startsWith("-") ? size : -size;
-}
-
-/** Names a zone by its offset where it has no other name: `+03`, `-0330`. */
-function numberName(offsetMs: number): string {
-  const minutes = Math.abs(offsetMs) / 60_000;
-  const digits = [Math.floor(minutes / 60), minutes % 60].map((n) => String(n).padStart(2, "0"));
-  return `${offsetMs < 0 ? "-" : "+"}${digits.join("").replace(/00$/, "")}`;
 }

@@ -25,3 +25,10 @@ export function localZone(): TimeZone {
 export function setLocalZone(zone: TimeZone): void {
   local = zone;
 }
+
+/** Names a zone by its offset where it has no other name: `+03`, `-0330`. */
+export function offsetName(offsetMs: number): string {
+  const minutes = Math.abs(offsetMs) / 60_000;
+  const digits = [Math.floor(minutes / 60), minutes % 60].map((n) => String(n).padStart(2, "0"));
+  return `${offsetMs < 0 ? "-" : "+"}${digits.join("").replace(/00$/, "")}`;
+}
