@@ -61,14 +61,14 @@ export function clusterSettings(config: DaemonConfig): ClusterSettings {
   const { cluster, rpc, alert, hostname } = config;
   const gossipBind = listenAddress(cluster["bind-address"], hostname);
   const rpcBind = listenAddress(rpc["bind-address"], hostname);
-  const api = splitAddress(config.http["bind-address"]);
+  const api = advertisedApiAddress(config);
   const tls = rpcTlsFiles(rpc);
   return {
     gossipBind,
     rpcBind,
     gossipAdvertise: cluster["advertise-address"] || joinAddress(hostname, gossipBind.port),
     rpcAdvertise: rpc["advertise-address"] || joinAddress(hostname, rpcBind.port),
-    apiAdvertise: joinAddress(hostname, api.port),
+    apiAdvertise: joinAddress(api.host, api.port),
     roles: cluster.roles.length === 0 ? ["worker"] : cluster.roles,
     zone: cluster.zone,
     ...liveClusterSettings(cluster),
@@ -78,6 +78,15 @@ export function clusterSettings(config: DaemonConfig): ClusterSettings {
     fullSyncIntervalMs: milliseconds(alert["full-sync-interval"]) || FULL_SYNC_INTERVAL_MS,
     deduplicateInline: alert["deduplicate-inline"],
   };
+}
+
+/** The address at which other members, InfluxDB and receivers reach the API. */
+export function advertisedApiAddress({
+  hostname,
+  http,
+}: Pick<DaemonConfig, "hostname" | "http">): ListenAddress {
+  if (http["advertise-address"] !== "") return splitAddress(http["advertise-address"]);
+  return { host: hostname, port: splitAddress(http["bind-address"]).port };
 }
 
 /** Undefined for plain TCP. */

@@ -31,6 +31,7 @@ import { placeData, rootPaths } from "./sections/data-paths.ts";
 import { globals } from "./sections/globals.ts";
 import { moveForInstance } from "./sections/instance.ts";
 import { SECTIONS } from "./sections/registry.ts";
+import { protocolMismatches } from "./subscription-protocol.ts";
 import type { Place } from "./toml/locate.ts";
 
 /** Settings of the command line; they win over everything in file and environment. */
@@ -113,9 +114,11 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
     ...misspeltVariables(environment, [DECLARED.globals, ...DECLARED.sections]),
     ...idleSettings(draft),
   ];
+  const config = freeze(draft);
+  const mismatches = mistakes.length === 0 ? protocolMismatches(config) : [];
   const loaded: LoadedConfig = {
-    config: freeze(draft),
-    notes: [...ignored, ...read.notes, ...skipped, ...idle, ...moved],
+    config,
+    notes: [...ignored, ...read.notes, ...skipped, ...idle, ...mismatches, ...moved],
     isGiven: (section) => read.mentioned.has(section) || givesVariable(environment, section),
     placeOf(section, key) {
       const written = read.mentioned.get(section);

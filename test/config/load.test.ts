@@ -29,7 +29,11 @@ describe("the original's default file", () => {
     const loaded = loadConfig({ file });
     expect(loaded.notes).toEqual([]);
     const ours = loadConfig({ root: "/home/user/.kapacitor" }).config;
-    const influxdb = ours.influxdb.map((one) => ({ ...one, "subscription-mode": "cluster" }));
+    const influxdb = ours.influxdb.map((one) => ({
+      ...one,
+      "subscription-mode": "cluster",
+      "subscription-protocol": "http",
+    }));
     expect(loaded.config).toEqual({ ...ours, influxdb });
   });
 
@@ -42,8 +46,8 @@ describe("the original's default file", () => {
   test("has no line that printing would change or lose", () => {
     const printed = printConfig(loadConfig({ root: "/home/user/.kapacitor" }).config).split("\n");
     let at = 0;
-    // With it, a file that was printed by a member alone would be wrong in a cluster.
-    const mode = /^ *subscription-mode = /;
+    // With these, a printed file would become wrong in a cluster, or when TLS is enabled.
+    const mode = /^ *subscription-(mode|protocol) = /;
     for (const line of ORIGINAL.trimEnd().split("\n")) {
       if (mode.test(line)) continue;
       const found = printed.indexOf(line, at);
@@ -154,7 +158,7 @@ describe("lists", () => {
       "excluded-subscriptions": {},
       "udp-buffer": 1000,
       "startup-timeout": 300_000_000_000,
-      "subscription-protocol": "http",
+      "subscription-protocol": "",
       "subscription-mode": "",
       "subscriptions-sync-interval": 60_000_000_000,
       compression: "gzip",

@@ -70,6 +70,9 @@ function readHoldings(input: unknown): Holdings {
     sections: Object.fromEntries(sections.map(([name, value]) => [name, wireText(value, name)])),
     waiting: texts("waiting"),
     ...(raw["mistakes"] === undefined ? {} : { mistakes: texts("mistakes") }),
+    ...(raw["protocolMismatches"] === undefined
+      ? {}
+      : { protocolMismatches: texts("protocolMismatches") }),
     ...(raw["behind"] === undefined ? {} : { behind: texts("behind") }),
     ...(raw["aside"] === true ? { aside: true as const } : {}),
     ...(raw["oneReceiver"] === true ? { oneReceiver: true as const } : {}),

@@ -7,7 +7,7 @@
 import { duration, flag, integer, text, texts, type ValuesOf } from "../field.ts";
 import { ZONE_BYTES_MAX } from "../limits.ts";
 import { defineSection } from "../section.ts";
-import { addressProblem } from "./shared.ts";
+import { addressProblem, advertiseProblem } from "./shared.ts";
 
 /** A sealing key's size, bytes. */
 export const ENCRYPTION_KEY_BYTES = 32;
@@ -85,21 +85,14 @@ export const cluster = defineSection({
   },
 });
 
-/** `:1`, `0.0.0.0:1` or `[::]:1`: good to bind, useless to others. */
-const WILDCARD = /^\[?[0:.]*\]?:\d+$/;
-
 function* addressProblems(element: {
   readonly "bind-address": string;
   readonly "advertise-address": string;
 }): Generator<string, void> {
   const bind = addressProblem(element["bind-address"]);
   if (bind !== undefined) yield `invalid bind-address: ${bind}`;
-  const advertised = element["advertise-address"];
-  if (advertised === "") return;
-  const problem =
-    addressProblem(advertised) ??
-    (WILDCARD.test(advertised) ? `${advertised} is a wildcard, nobody can call it` : undefined);
-  if (problem !== undefined) yield `invalid advertise-address: ${problem}`;
+  const advertised = advertiseProblem(element["advertise-address"]);
+  if (advertised !== undefined) yield advertised;
 }
 
 function isEncryptionKey(text: string): boolean {

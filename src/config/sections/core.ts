@@ -4,7 +4,7 @@ import { isAbsolute } from "node:path";
 import { HOUR, MINUTE, SECOND } from "#lib/duration.ts";
 import { duration, flag, float, integer, tableMap, text, textMap, texts } from "../field.ts";
 import { defineSection } from "../section.ts";
-import { addressProblem, byteSize, isWebAddress } from "./shared.ts";
+import { addressProblem, advertiseProblem, byteSize, isWebAddress } from "./shared.ts";
 import { isCipherSuite, isTlsVersion } from "./tls-names.ts";
 
 export const alert = defineSection({
@@ -79,6 +79,9 @@ export const http = defineSection({
   doc: "The HTTP API and the web UI.",
   fields: {
     "bind-address": text(":9092", { doc: "Address to listen on, as host:port." }),
+    "advertise-address": text("", {
+      doc: "Address at which other members and InfluxDB reach the API, as host:port. Set it behind NAT or port mapping. Default: `hostname` with the port of `bind-address`.",
+    }),
     "auth-enabled": flag(false, {
       doc: "Require authentication. InfluxDB subscriptions then authenticate with generated tokens.",
     }),
@@ -118,6 +121,8 @@ export const http = defineSection({
     const reached = element?.["public-url"] ?? "";
     if (reached !== "" && !isWebAddress(reached))
       return `http: public-url: ${JSON.stringify(reached)} is no address like https://kapacitor.example/`;
+    const advertised = advertiseProblem(element?.["advertise-address"] ?? "");
+    if (advertised !== undefined) return `http: ${advertised}`;
     const problem = addressProblem(element?.["bind-address"] ?? "");
     if (problem === undefined) return undefined;
     const text = `http: invalid http bind address ${element?.["bind-address"]}: ${problem}`;

@@ -29,14 +29,17 @@ const fields = {
   ...tlsClientFields,
   timeout: duration(0, { doc: "Request timeout. 0 means no timeout." }),
   "disable-subscriptions": flag(false),
-  "subscription-protocol": text("http"),
+  "subscription-protocol": text("", {
+    shownUnset: "http",
+    doc: "Protocol that InfluxDB uses to send subscription data: http, https or udp. Default: https if `https-enabled` is set in [http], otherwise http.",
+  }),
   "subscription-mode": text("", {
     oneOf: ["cluster", "server"],
     shownUnset: "cluster",
     doc: "With `server`, every member receives all points. With `cluster`, each point goes to one member. Default: `server` in a cluster.",
   }),
   "kapacitor-hostname": text("", {
-    doc: "Hostname that InfluxDB sends subscription data to. Default: the global `hostname`.",
+    doc: "Hostname that InfluxDB sends subscription data to. Default: the host of `advertise-address` in [http], or the global `hostname`.",
   }),
   "http-port": integer(0, {
     min: 0,
@@ -82,7 +85,6 @@ export const influxdb = defineListSection({
   conditional: (element) => ({
     "udp-buffer": element["udp-buffer"] || UDP_BUFFER_PACKETS,
     "startup-timeout": element["startup-timeout"] || 5 * MINUTE,
-    "subscription-protocol": element["subscription-protocol"] || "http",
     "subscriptions-sync-interval": element["subscriptions-sync-interval"] || MINUTE,
     compression: element.compression || "gzip",
   }),
@@ -120,7 +122,7 @@ function* each(element: InfluxdbConfig): Generator<string | Problem, void> {
   for (const url of element.urls)
     if (!isHttpUrl(url)) yield { text: `influxdb ${name}: ${invalidUrl(url)}`, key: "urls" };
   const protocol = element["subscription-protocol"];
-  if (!["udp", "http", "https"].includes(protocol))
+  if (!["", "udp", "http", "https"].includes(protocol))
     yield {
       text: `invalid subscription protocol, must be one of 'udp', 'http' or 'https', got ${protocol}`,
       key: "subscription-protocol",

@@ -17,6 +17,7 @@ const PORT_STEP = 100;
 /** Addresses with a port that is opened here, or announced to other members. */
 const ADDRESSES: readonly (readonly [section: string, key: string])[] = [
   ["http", "bind-address"],
+  ["http", "advertise-address"],
   ["cluster", "bind-address"],
   ["cluster", "advertise-address"],
   ["rpc", "bind-address"],

@@ -123,3 +123,15 @@ export function byteSize(text: string): number | undefined {
   const unitSize = SIZES[unit.toLowerCase()];
   return digits === "" || unitSize === undefined ? undefined : Number(digits) * unitSize;
 }
+
+/** An address without a host, or with 0.0.0.0 or :: as its host. */
+const WILDCARD = /^\[?[0:.]*\]?:\d+$/;
+
+/** Checks the `advertise-address` of a section, which may be empty. */
+export function advertiseProblem(address: string): string | undefined {
+  if (address === "") return undefined;
+  const problem =
+    addressProblem(address) ??
+    (WILDCARD.test(address) ? `${address} is a wildcard, nobody can call it` : undefined);
+  return problem && `invalid advertise-address: ${problem}`;
+}

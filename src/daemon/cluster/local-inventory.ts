@@ -11,6 +11,7 @@ import { HOLDINGS_MAX } from "#cluster/limits.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementView } from "#config/overrides/redact.ts";
 import { PROMETHEUS_URL } from "#config/sections/prometheus.ts";
+import { protocolMismatches } from "#config/subscription-protocol.ts";
 import type { Holdings } from "#health/doctor/inventory.ts";
 import type { Defined } from "#health/doctor/missing-capabilities.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -65,6 +66,7 @@ export function holdingsOf({
     .map(({ id }) => id);
   const specs = handlers.topics().flatMap((topic) => handlers.list(topic));
   const { http } = overrides.current();
+  const mismatches = protocolMismatches(overrides.current());
   const names = specs.map(({ topic, id }) => `${topic}/${id}`);
   const keyless = [...specs, ...ways].some(isCall) ? missingForKeys(overrides) : undefined;
   return {
@@ -74,6 +76,7 @@ export function holdingsOf({
     waiting: waiting.slice(0, HOLDINGS_MAX),
     ...(mistakes.length === 0 ? {} : { mistakes: mistakes.slice(0, HOLDINGS_MAX) }),
     ...(silent.length === 0 ? {} : { silent: silent.slice(0, HOLDINGS_MAX) }),
+    ...(mismatches.length === 0 ? {} : { protocolMismatches: mismatches }),
     ...(lacksAdmin ? { lacksAdmin: true as const } : {}),
     ...(isAside ? { aside: true as const } : {}),
     ...(contested.length === 0 ? {} : { contested: contested.slice(0, HOLDINGS_MAX) }),

@@ -1,7 +1,7 @@
 /** The API: what it needs of the daemon's parts, its listener, and the statistics that tasks can watch. */
 
 import { UserService } from "#auth/user-service.ts";
-import { milliseconds } from "#config/cluster-settings.ts";
+import { advertisedApiAddress, milliseconds } from "#config/cluster-settings.ts";
 import { splitAddress } from "#config/sections/shared.ts";
 import type { EdgeCount } from "#engine/runtime/stats.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
@@ -179,7 +179,7 @@ function apiServices(parts: Parts): HttpServices {
       clusterId: () => identity.clusterId,
       serverId: identity.serverId,
       hostname: config.hostname,
-      names: () => machineNames(config.hostname),
+      names: () => [...machineNames(config.hostname), advertisedApiAddress(config).host],
     },
     process: {
       commandLine: commandLine(),

@@ -4,6 +4,7 @@
  * Settings that the API stored override the file. All parts that are opened later read the result.
  */
 
+import { existsSync, rmSync, statSync } from "node:fs";
 import { subscriptionTokenKind } from "#auth/subscription-tokens.ts";
 import { userKind } from "#auth/user-service.ts";
 import type { MemberId } from "#cluster/ports.ts";
@@ -15,6 +16,7 @@ import { splitAddress } from "#config/sections/shared.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import { setLocalZone } from "#lib/zones/time-zone.ts";
+import { HOW_TO_RESTORE } from "#storage/damage.ts";
 import { KEPT_SUFFIX } from "#storage/database-file.ts";
 import { KINDS } from "#storage/kinds/registry.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
@@ -89,6 +91,15 @@ function openStore(
   identity: Identity,
 ): SqliteStore {
   const log = logWriter.log.with({ service: "storage" });
+  const size = existsSync(storage.boltdb) ? statSync(storage.boltdb).size : undefined;
+  // Provisioning may create an empty file before the first start. Later, an empty file is damage.
+  if (size === 0 && identity.isNew) rmSync(storage.boltdb);
+  if (size === undefined && !identity.isNew) {
+    log.warn("the database of this server is missing, so it starts empty", {
+      path: storage.boltdb,
+      advice: HOW_TO_RESTORE,
+    });
+  }
   return SqliteStore.open(storage.boltdb, STORED_KINDS, clock, log, (bolt) => {
     const taker = { member: identity.serverId as MemberId, nowMs: clock.now().ms };
     const { writes, counts, problems } = readOriginal(bolt, taker);
@@ -116,9 +127,9 @@ function serverNames(config: DaemonConfig, identity: Identity): ServerNames {
 
 const ANY_ADDRESS: readonly string[] = ["", "0.0.0.0", "::"];
 
-/** Where the API listens; under the host's name where that is every address. */
+/** Where the API is advertised or listens; under the host's name where that is every address. */
 export function apiUrlOf({ http, hostname }: Pick<DaemonConfig, "http" | "hostname">): string {
-  const { host, port } = splitAddress(http["bind-address"]);
+  const { host, port } = splitAddress(http["advertise-address"] || http["bind-address"]);
   const scheme = http["https-enabled"] ? "https" : "http";
   return `${scheme}://${joinAddress(ANY_ADDRESS.includes(host) ? hostname : host, port)}/kapacitor/v1`;
 }

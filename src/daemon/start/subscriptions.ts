@@ -1,8 +1,9 @@
 /** Subscriptions of the InfluxDBs that are to send their writes here, following the configuration and the members. */
 
 import { SubscriptionTokenStore } from "#auth/subscription-tokens.ts";
+import { advertisedApiAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
-import { splitAddress } from "#config/sections/shared.ts";
+import { protocolMismatches, withProtocols } from "#config/subscription-protocol.ts";
 import { dataAddresses } from "#ingest/subscriptions/config.ts";
 import { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -17,11 +18,12 @@ export interface Subscribing {
 }
 
 /** The address to which InfluxDBs send points, unless the configuration names another one. */
-export function ownAddress({ hostname, http }: DaemonConfig): {
+export function ownAddress(config: DaemonConfig): {
   readonly hostname: string;
   readonly httpPort: number;
 } {
-  return { hostname, httpPort: splitAddress(http["bind-address"]).port };
+  const { host, port } = advertisedApiAddress(config);
+  return { hostname: host, httpPort: port };
 }
 
 export function openSubscriptions(
@@ -33,7 +35,7 @@ export function openSubscriptions(
   const tokens = new SubscriptionTokenStore(store);
   const own = ownAddress(config);
   const subscriptions = new Subscriptions({
-    sections: config.influxdb,
+    sections: withProtocols(config),
     isAssumed: !run.isConfigured("influxdb") && overrides.changed("influxdb").size === 0,
     identity: { serverId: identity.serverId, clusterId: () => identity.clusterId },
     ...own,
@@ -49,11 +51,23 @@ export function openSubscriptions(
     takesPoints: () => !aside.isSo,
     write: (chunk) => engine.write(chunk),
   });
+  const current = (influxdb = overrides.current().influxdb) => ({ http: config.http, influxdb });
+  // A mismatch in the file is logged with the other notes of the configuration.
+  if (overrides.changed("influxdb").size > 0) {
+    for (const mismatch of protocolMismatches(config)) log.warn(mismatch);
+  }
   overrides.onChange("influxdb", (sections) => {
+    for (const mismatch of protocolMismatches(current(sections))) log.warn(mismatch);
     tellDataAddresses(dataAddresses(sections, own));
-    return subscriptions.update(sections);
+    return subscriptions.update(withProtocols(current(sections)));
   });
-  overrides.showInUse("influxdb", (name) => ({ "subscription-mode": subscriptions.modeOf(name) }));
+  overrides.showInUse("influxdb", (name) => {
+    const section = withProtocols(current()).find((one) => one.name === name);
+    return {
+      "subscription-mode": subscriptions.modeOf(name),
+      "subscription-protocol": section?.["subscription-protocol"],
+    };
+  });
   onDeparture(
     membership,
     ({ id, apiAddress, dataAddresses: addresses = [apiAddress.toLowerCase()] }) => {

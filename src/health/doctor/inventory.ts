@@ -30,6 +30,8 @@ export interface Holdings {
   readonly oneReceiver?: true;
   /** People reach it by a public address, and it asks nobody for a password; absent otherwise. */
   readonly isOpen?: true;
+  /** Subscriptions whose protocol the API does not accept; absent for none. */
+  readonly protocolMismatches?: readonly string[];
   /** Authentication is on, and there is no administrator yet; absent otherwise. */
   readonly lacksAdmin?: true;
   /** The missing setting without which calls take no key; absent otherwise. */
@@ -85,6 +87,15 @@ export function holdingProblems(members: readonly Member[]): readonly Problem[] 
             problem: `no writes come from ${few(silent)}: only InfluxDB 1 sends them`,
             advice: SILENT_ADVICE,
           },
+    ),
+    ...members.flatMap(({ name, holdings: { protocolMismatches = [] } }) =>
+      protocolMismatches.map((problem) => ({
+        from: name,
+        to: name,
+        check: "subscriptions",
+        problem,
+        advice: "remove subscription-protocol, so that it follows https-enabled",
+      })),
     ),
     ...members.flatMap(({ name, holdings: { aside } }) =>
       aside === undefined

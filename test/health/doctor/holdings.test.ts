@@ -89,6 +89,12 @@ test("a member with authentication and without an administrator is reported", ()
   ]);
 });
 
+test("a subscription with the wrong protocol is reported", () => {
+  expect(told({ protocolMismatches: ["subscription-protocol is http"] }, {})).toEqual([
+    "a→a subscriptions: subscription-protocol is http",
+  ]);
+});
+
 test("calls in which nobody can press a key", () => {
   expect(told({ keyless: "[http] public-url" }, {})).toEqual([
     "a→a calls: nobody can take an alert by a key in a call: [http] public-url is not set",
