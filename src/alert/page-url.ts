@@ -1,6 +1,8 @@
 /**
  * Addresses of the web pages for people who read a message: `[http] public-url` leads to them. The pages give themselves the
  * same ones (`ui/components/route.ts`).
+ *
+ * The URL is added when a notification is sent, because one event can be in several topics.
  */
 
 /** The page of one alert; empty without a public address. */

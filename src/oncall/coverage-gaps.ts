@@ -2,6 +2,8 @@
  * Problems of a rota that somebody has to look after before they happen: nobody is on call, somebody is away during the own
  * turn, or somebody cannot be notified. Hours that a rota leaves out without naming another one for them are nobody's on
  * purpose.
+ *
+ * Reporting those hours as gaps would cause a permanent warning that hides the real problems.
  */
 
 import { shownTime } from "#lib/zones/wall-time.ts";

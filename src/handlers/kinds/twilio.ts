@@ -1,4 +1,8 @@
-/** `twilio`: a text message, or a call that reads the alert out and takes a key as "I have it". */
+/**
+ * `twilio`: a text message, or a call that reads the alert out and takes a key as "I have it".
+ *
+ * A recovery is always a text message, because it is not worth waking anyone for.
+ */
 
 import type { Static } from "@sinclair/typebox";
 import type { AlertEvent } from "#alert/event.ts";

@@ -1,6 +1,8 @@
 /**
  * Days and times of a zone. A time that clocks leave out is as much later; of one that they show twice it is the first, as
  * calendars do it.
+ *
+ * Temporal is used rather than Intl because it handles days without a midnight and repeated hours.
  */
 
 export const DAY_MINUTES = 24 * 60;

@@ -1,6 +1,9 @@
 /**
  * Fields of a body's lines that were only checked when they were read, since few of them are ever looked at: where they stand,
  * by the place of their point among the points of the body.
+ *
+ * Converting numbers is a quarter of the cost of parsing a line, and few points raise an event, so
+ * an alert converts most fields only when it raises one.
  */
 
 import { Point } from "../point.ts";

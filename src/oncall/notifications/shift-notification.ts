@@ -2,6 +2,8 @@
  * Notices to people beside alerts: their turns before they begin, and swaps that concern them.
  *
  * Notices follow from records that all members share, so every member knows the same ones under the same IDs.
+ *
+ * Daily shifts get no reminder a day ahead, because people ignore messages that arrive every day.
  */
 
 import { shownTime } from "#lib/zones/wall-time.ts";

@@ -1,4 +1,10 @@
-/** For how long a level would have to last before anybody is notified, so that short alerts wake nobody. */
+/**
+ * For how long a level would have to last before anybody is notified, so that short alerts wake
+ * nobody.
+ *
+ * Delays can be derived from the durations of past alerts. Thresholds need a backtest instead,
+ * because the history stores only the first value of each alert.
+ */
 
 import type { Wake } from "./interruptions.ts";
 
