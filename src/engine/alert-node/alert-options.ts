@@ -110,7 +110,7 @@ export const ALERT_PROPERTIES: readonly PropertySpec[] = [
   value(
     "limit",
     "int",
-    "Maximum number of alerts from one queryProm result. If a result has more, all alerts of the node resolve.",
+    "Maximum number of alerts from one queryProm result. A larger result is ignored and reported as an error.",
   ),
   value("history", "int", "Number of past levels used to detect flapping. Default: 21."),
   value("levelTag", "string", "Adds the level to the output as a tag with this name."),

@@ -48,7 +48,7 @@ const options = optionsSchema({
   endpoint: textOption("Name of the [[httppost]] entry to use. It takes precedence over `url`."),
   headers: textMapOption("HTTP headers. They override the headers of the endpoint."),
   "capture-response": flagOption(
-    "Whether error messages include the response body: all of it with true, none of it with false. Default: only the start of the body.",
+    "If true, error messages include the whole response body. If false, they omit it. Default: only the start of the body.",
   ),
   timeout: durationOption("Request timeout. Default: 30s."),
   "skip-ssl-verification": flagOption("Skip verification of the server's TLS certificate."),
