@@ -26,7 +26,6 @@ const SHARED_WITH_PAGES = [
   "tasks/threshold-rules/to-prom-script.ts",
   "alert/receiver-name.ts",
   "oncall/handoff-rule.ts",
-  "oncall/validation.ts",
 ];
 
 /** The look of the pages, and the script of the one that the server makes. */

@@ -120,7 +120,9 @@ function decodeValue(schema: TSchema, given: unknown, path: string, errors: stri
   };
   switch (goType) {
     case "string":
-      return typeof given === "string" ? given : refuse();
+      if (typeof given === "string") return given;
+      errors.push(wrongText(path, given));
+      return undefined;
     case "bool":
       return typeof given === "boolean" ? given : refuse();
     case "int":
@@ -200,7 +202,8 @@ function decodeList(
 }
 
 function wrongText(path: string, value: unknown): string {
-  return `'${path}' expected type 'string', got unconvertible type '${kindName(value)}'`;
+  const hint = typeof value === "object" ? "" : "; put the value in quotes";
+  return `'${path}' expected type 'string', got unconvertible type '${kindName(value)}'${hint}`;
 }
 
 /** The name of a JSON value's type in the original's errors, where every number is a float64. */

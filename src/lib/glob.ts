@@ -1,11 +1,12 @@
 /**
- * Shell globs for IDs, as list requests and commands use them.
+ * Glob patterns for IDs, as list requests and commands use them.
  *
- * `*` matches any run of characters but `/`, `?` any one character but `/`, `[a-z]` and `[^a-z]` a set,
- * `\` takes the next character literally. The whole text must match. The pattern is read once into
- * tokens and matched by moving a set of reachable positions, so the time is at most tokens × text
- * length whatever the pattern is; nothing backtracks.
- * Source: the public documentation of Go's path.Match, whose meaning clients rely on.
+ * `*` matches any run of characters, `?` any one character, `[a-z]` and `[^a-z]` a set, and `\` takes
+ * the next character literally. The whole text must match. This is the syntax of Go's path.Match,
+ * except that `/` is an ordinary character, because alert IDs contain paths and URLs.
+ *
+ * Matching tracks a set of reachable positions and never backtracks, so it takes at most
+ * tokens × text length steps.
  */
 
 import { GLOB_LENGTH_MAX } from "./limits.ts";
@@ -34,7 +35,7 @@ interface Range {
 
 /** Reads a pattern; throws `GlobError` when it is malformed. The empty pattern matches everything. */
 export function compileGlob(pattern: string): Glob {
-  if (pattern === "" || pattern === "*") return pattern === "" ? () => true : noSlash;
+  if (pattern === "" || pattern === "*") return () => true;
   const chars = [...pattern];
   if (chars.length > GLOB_LENGTH_MAX) throw new GlobError();
   const tokens = readTokens(chars);
@@ -50,10 +51,6 @@ export function compileGlob(pattern: string): Glob {
   const head = literals.map((token) => (token.kind === "literal" ? token.char : "")).join("");
   const rest = tokens.slice(literals.length);
   return (text) => text.startsWith(head) && matches(rest, [...text.slice(head.length)]);
-}
-
-function noSlash(text: string): boolean {
-  return !text.includes("/");
 }
 
 function readTokens(chars: readonly string[]): Token[] {
@@ -117,8 +114,7 @@ function matches(tokens: readonly Token[], text: readonly string[]): boolean {
       const before = i === 0 ? undefined : (text[i - 1] as string);
       next[i] =
         token.kind === "star"
-          ? reachable[i] === true ||
-            (before !== undefined && before !== "/" && next[i - 1] === true)
+          ? reachable[i] === true || next[i - 1] === true
           : before !== undefined && reachable[i - 1] === true && takes(token, before);
       some ||= next[i] === true;
     }
@@ -130,7 +126,7 @@ function matches(tokens: readonly Token[], text: readonly string[]): boolean {
 
 function takes(token: Exclude<Token, { kind: "star" }>, char: string): boolean {
   if (token.kind === "literal") return token.char === char;
-  if (token.kind === "any") return char !== "/";
+  if (token.kind === "any") return true;
   const code = char.codePointAt(0) ?? 0;
   const inside = token.ranges.some(
     (range) => code >= (range.from.codePointAt(0) ?? 0) && code <= (range.to.codePointAt(0) ?? 0),

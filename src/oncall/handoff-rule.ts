@@ -1,7 +1,8 @@
 /** `turn` of a rota: how long somebody has it, and when the next one takes over. */
 
+import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
+import { Refusal, shown, textOf } from "#lib/input/validation.ts";
 import { type LocalTime, localTime, momentOf, remainder, weekday } from "#lib/zones/wall-time.ts";
-import { Refusal, shown, textOf } from "./validation.ts";
 
 export interface TurnRule {
   /** 1, or weeks. */
@@ -19,16 +20,6 @@ export interface Slot {
   readonly from: number;
   readonly until: number;
 }
-
-export const WEEKDAYS = [
-  "monday",
-  "tuesday",
-  "wednesday",
-  "thursday",
-  "friday",
-  "saturday",
-  "sunday",
-] as const;
 
 const WEEKS_MAX = 12;
 const FORM =
@@ -56,8 +47,8 @@ export function readTurn(given: unknown): TurnRule {
   return { days: length, weekday: at, minute: Number(hour) * 60 + Number(minute) };
 }
 
-/** `monday`, `mon`. */
-export function readWeekday(text: string): number | undefined {
+/** `monday` or `mon` only: the text is stored as written, and earlier releases must read it. */
+function readWeekday(text: string): number | undefined {
   const at = WEEKDAYS.findIndex((day) => day === text || day.slice(0, 3) === text);
   return at === -1 ? undefined : at;
 }

@@ -4,14 +4,15 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import { ONCALL_PAST_KEPT_MS, ONCALL_SWEEP_MS, ONCALL_WARNED_MS } from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { type EditResult, Edits, type Refused, refused, saving } from "#lib/edits.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import type { Read } from "#lib/input/validation.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { type DutyProblem, ProblemFinder } from "./coverage-gaps.ts";
 import { type OncallTables, RosterService } from "./directory-service.ts";
-import { Edits, type OncallEdit, type Refused, refused, saving } from "./edits.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
 import { PEOPLE_TOPIC, wayId } from "./notifications/shift-notification-event.ts";
 import {
@@ -32,7 +33,6 @@ import { rotaProblem, startOf } from "./rota-edits.ts";
 import type { CalendarRecords } from "./schedule.ts";
 import { type Turn, turnsBetween, unhurried } from "./shifts.ts";
 import { Swaps } from "./swaps.ts";
-import type { Read } from "./validation.ts";
 
 export interface OncallParts extends OncallTables {
   readonly clock: Clock;
@@ -89,7 +89,7 @@ export class OncallService {
     return definitions(this.#parts.rotas.list());
   }
 
-  savePerson(given: unknown): Promise<OncallEdit<PersonDefinition>> {
+  savePerson(given: unknown): Promise<EditResult<PersonDefinition>> {
     return this.#edits.edit(readPerson(given), (definition, nowMs) => {
       const { people } = this.#parts;
       const known = people.get(definition.id);
@@ -101,7 +101,7 @@ export class OncallService {
     });
   }
 
-  saveRota(given: unknown): Promise<OncallEdit<Rota>> {
+  saveRota(given: unknown): Promise<EditResult<Rota>> {
     return this.#edits.edit(readRota(given), (definition, nowMs) => {
       const { rotas } = this.#parts;
       const known = rotas.get(definition.id);
@@ -173,7 +173,7 @@ export class OncallService {
     return rota && this.#rehearsals.rehearse(rota, this.people());
   }
 
-  deletePerson(id: string): Promise<OncallEdit<string>> {
+  deletePerson(id: string): Promise<EditResult<string>> {
     return this.#edits.edit({ ok: true, value: id }, (_, nowMs) => {
       const { people } = this.#parts;
       const known = people.get(id);
@@ -185,7 +185,7 @@ export class OncallService {
     });
   }
 
-  deleteRota(id: string): Promise<OncallEdit<string>> {
+  deleteRota(id: string): Promise<EditResult<string>> {
     return this.#edits.edit({ ok: true, value: id }, (_, nowMs) => {
       const { rotas } = this.#parts;
       const known = rotas.get(id);

@@ -2,10 +2,18 @@
 
 import { AWAY_MAX, PERSON_NAME_MAX, WAY_AFTER_MAX_MS, WAYS_MAX } from "#alert/limits.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
+import {
+  type Read,
+  Refusal,
+  readId,
+  reading,
+  readList,
+  readMap,
+  shown,
+} from "#lib/input/validation.ts";
+import { readZone } from "#lib/input/zone.ts";
 import { momentOf, readDay } from "#lib/zones/wall-time.ts";
 import type { Way } from "./directory.ts";
-import { readZone } from "./rota.ts";
-import { type Read, Refusal, readId, reading, readList, readMap, shown } from "./validation.ts";
 
 /** `people/anna.yaml`. */
 export interface PersonDefinition {

@@ -1,12 +1,13 @@
 /** People, rotas and swaps as members share them, with what held before an edit. */
 
 import { PEOPLE_MAX, ROTA_LENGTH_MAX, ROTAS_MAX, SWAPS_MAX } from "#alert/limits.ts";
+import type { Read } from "#lib/input/validation.ts";
+import { upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { type Fields, sharedRecord } from "#lib/shared-records.ts";
 import { absencesOf, type PersonDefinition, readPerson, type Span } from "./person.ts";
 import { nextMoment, pastAt, type Version, type Versions } from "./revisions.ts";
 import { type Rota, readRota, ruleOf } from "./rota.ts";
 import type { PersonState, RotaState, Swapped } from "./schedule.ts";
-import type { Read } from "./validation.ts";
 
 export interface Edited<T> {
   /** When it was edited last, ms. */
@@ -76,10 +77,14 @@ export const rotas = sharedRecord<RotaRecord>({
   lengthMax: ROTA_LENGTH_MAX,
   encode: ({ definition, start, ...edited }) => ({ ...definition, ...start, ...edited }),
   decode: ({ id, zone, people: line, turn, hours, rest, day, place, ...edited }) => ({
-    definition: accepted(readRota({ id, zone, people: line, turn, hours, rest })),
+    definition: accepted(
+      readRota({ id, zone, people: line, turn, hours: upgradeStoredHours(hours), rest }),
+    ),
     start: readStart({ day, place }),
-    ...readEdited(edited, ({ day: first, place: at, ...past }) => {
-      const { id: _, ...before } = accepted(readRota({ id, ...past }));
+    ...readEdited(edited, ({ day: first, place: at, hours: pastHours, ...past }) => {
+      const { id: _, ...before } = accepted(
+        readRota({ id, ...past, hours: upgradeStoredHours(pastHours) }),
+      );
       return { ...before, ...readStart({ day: first, place: at }) };
     }),
   }),

@@ -1,9 +1,6 @@
 /** A rota: people who take turns, as users write it, and what it means. */
 
 import { ROTA_PEOPLE_MAX } from "#alert/limits.ts";
-import { isZone } from "#lib/zones/wall-time.ts";
-import { readTurn, type TurnRule } from "./handoff-rule.ts";
-import { daysWithHours, type Hours, readHours } from "./rota-hours.ts";
 import {
   type Read,
   Refusal,
@@ -13,7 +10,11 @@ import {
   readMap,
   shown,
   textOf,
-} from "./validation.ts";
+} from "#lib/input/validation.ts";
+import { normalizeHours, parseWeeklyHours, type WeeklyHours } from "#lib/input/weekly-hours.ts";
+import { readZone } from "#lib/input/zone.ts";
+import { readTurn, type TurnRule } from "./handoff-rule.ts";
+import { daysWithHours } from "./rota-hours.ts";
 
 /** `rotas/storage.yaml`. */
 export interface Rota {
@@ -33,7 +34,7 @@ export interface RotaRule {
   readonly zone: string;
   readonly people: readonly string[];
   readonly turn: TurnRule;
-  readonly hours: Hours | undefined;
+  readonly hours: WeeklyHours | undefined;
   readonly rest: string | undefined;
   /** For turns of a day that begin on Monday to Sunday: does somebody have them? One without hours is nobody's. */
   readonly countedDays: readonly boolean[];
@@ -54,11 +55,10 @@ export function readRota(given: unknown): Read<Rota> {
       zone: readZone(zone),
       people: readPeople(people),
       turn: textOf(turn).trim(),
-      ...(hours == null ? {} : { hours: textOf(hours).trim() }),
+      ...(hours == null ? {} : { hours: normalizeHours(hours) }),
       ...(rest == null ? {} : { rest: readId("rest", rest, "web") }),
     };
     readTurn(turn);
-    if (hours != null) readHours(hours);
     if (rest == null) return rota;
     if (hours == null) {
       throw new Refusal("rest: there are no other hours; write hours: mon-fri 08:00-18:00, too");
@@ -71,16 +71,10 @@ export function readRota(given: unknown): Read<Rota> {
 /** Throws `Refusal`. */
 export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
   const turn = readTurn(rota.turn);
-  const hours = rota.hours === undefined ? undefined : readHours(rota.hours);
+  const hours = rota.hours === undefined ? undefined : parseWeeklyHours(rota.hours);
   const countedDays =
     hours === undefined ? Array<boolean>(7).fill(true) : daysWithHours(hours, turn);
   return { zone: rota.zone, people: rota.people, turn, hours, rest: rota.rest, countedDays };
-}
-
-export function readZone(given: unknown): string {
-  if (typeof given === "string" && isZone(given)) return given;
-  const why = given == null ? "is missing" : `${shown(given)} is no time zone`;
-  throw new Refusal(`zone: ${why}; write zone: Europe/Berlin, or another name of that kind`);
 }
 
 function readPeople(given: unknown): readonly string[] {

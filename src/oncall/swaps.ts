@@ -6,10 +6,10 @@
 
 import { ONCALL_AHEAD_MAX_MS } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
+import { type EditResult, type Edits, type Refused, refused, saving } from "#lib/edits.ts";
 import type { Random } from "#lib/random.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { uuid4 } from "#lib/uuid.ts";
-import { type Edits, type OncallEdit, type Refused, refused, saving } from "./edits.ts";
 import { slotAt } from "./handoff-rule.ts";
 import type { Swap } from "./records.ts";
 import { heldAt } from "./revisions.ts";
@@ -52,7 +52,7 @@ export class Swaps {
       .toSorted((a, b) => a.from - b.from);
   }
 
-  make(draft: SwapDraft): Promise<OncallEdit<Swap>> {
+  make(draft: SwapDraft): Promise<EditResult<Swap>> {
     const { edits, random, records, table } = this.#parts;
     return edits.edit({ ok: true, value: draft }, ({ rota, who, by, ...span }, nowMs) => {
       if (heldAt(records.rota(rota), nowMs).value === undefined) {
@@ -82,7 +82,7 @@ export class Swaps {
   }
 
   /** The person who was asked takes over. */
-  accept(id: string): Promise<OncallEdit<Swap>> {
+  accept(id: string): Promise<EditResult<Swap>> {
     const { edits, table } = this.#parts;
     return edits.edit({ ok: true, value: id }, (_, nowMs) => {
       const known = table.get(id);
@@ -94,7 +94,7 @@ export class Swaps {
   }
 
   /** From now on everything is as without it. `by`: who wants that, as far as it is known. */
-  end(id: string, by = ""): Promise<OncallEdit<Swap>> {
+  end(id: string, by = ""): Promise<EditResult<Swap>> {
     const { edits, table } = this.#parts;
     return edits.edit({ ok: true, value: id }, (_, nowMs) => {
       const known = table.get(id);

@@ -86,7 +86,7 @@ describe("refused", () => {
     ],
     [
       { url: 5 },
-      "1 error(s) decoding:\n\n* 'url' expected type 'string', got unconvertible type 'float64'",
+      "1 error(s) decoding:\n\n* 'url' expected type 'string', got unconvertible type 'float64'; put the value in quotes",
     ],
     [
       { on: "yes" },
@@ -94,7 +94,7 @@ describe("refused", () => {
     ],
     [
       { args: ["a", 1] },
-      "1 error(s) decoding:\n\n* 'args[1]' expected type 'string', got unconvertible type 'float64'",
+      "1 error(s) decoding:\n\n* 'args[1]' expected type 'string', got unconvertible type 'float64'; put the value in quotes",
     ],
     [{ headers: "x" }, "1 error(s) decoding:\n\n* 'headers' expected a map, got 'string'"],
     [
@@ -103,7 +103,7 @@ describe("refused", () => {
     ],
     [
       { url: true, nope: 1 },
-      `2 error(s) decoding:\n\n* '' has invalid keys: nope; ${ALL}\n* 'url' expected type 'string', got unconvertible type 'bool'`,
+      `2 error(s) decoding:\n\n* '' has invalid keys: nope; ${ALL}\n* 'url' expected type 'string', got unconvertible type 'bool'; put the value in quotes`,
     ],
     ["text", "1 error(s) decoding:\n\n* '' expected a map, got 'string'"],
   ])("%p", (given, want) => {

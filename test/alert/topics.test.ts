@@ -123,7 +123,7 @@ describe("lists", () => {
 
   test.each([
     ["", ["main:cpu:alert2", "sys/a", "system"]],
-    ["sys*", ["system"]],
+    ["sys*", ["sys/a", "system"]],
     ["*:*", ["main:cpu:alert2"]],
     ["none", []],
   ] as const)("pattern %p", (pattern, want) => {

@@ -149,6 +149,15 @@ describe("alert", () => {
     await run("alert", "end", "two", "*", "-force");
   });
 
+  test("a star acknowledges alerts whose IDs contain slashes", async () => {
+    const ids = ["load", "disk:path=/var", "probe:url=https://shop.example/"];
+    const { service } = world.alerts;
+    for (const id of ids) service.publish(event({ topic: "paths", id }), "cluster");
+    await run("alert", "ack", "paths", "*", "-user", "ben");
+    expect(ids.map((id) => service.acks.of("paths", id)?.who)).toEqual(["ben", "ben", "ben"]);
+    await run("alert", "end", "paths", "*", "-force");
+  });
+
   test("a note stands beside who has the alert, who keeps it", async () => {
     const { service } = world.alerts;
     service.publish(event(), "cluster");
@@ -261,7 +270,11 @@ describe("marks", () => {
 
   test.each([
     [["alert", "mark"], "Must provide what happened.", "2"],
-    [["alert", "mark", "x", "-at", "noon"], "not a time: noon; write 14:18", "2"],
+    [
+      ["alert", "mark", "x", "-at", "noon"],
+      'invalid time "noon": the format is not known; write 14:18',
+      "2",
+    ],
     [["alert", "marks", "x"], "unexpected word x", "2"],
     [["alert", "unmark"], "Must provide at least one mark ID.", "2"],
     [["alert", "unmark", "x"], 'Error: unknown mark: "x"', "3"],

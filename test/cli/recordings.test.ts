@@ -136,7 +136,7 @@ describe("wrong arguments", () => {
       3,
       'Error: invalid duration "soon"; write 10s, 5m or 1h\n',
     ],
-    ["record batch -task mem -start soon", 3, 'Error: invalid start time "soon": not RFC 3339\n'],
+    ["record batch -task mem -start soon", 3, 'Error: -start: invalid time "soon"'],
     [
       "record stream -duration soon -task cpu",
       3,

@@ -134,8 +134,8 @@ test("the configuration names who is told where the handler does not", async () 
 
 test.each([
   [{ text: NUMBER, call: NUMBER }, "two ways"],
-  [{ call: "0170 1234567" }, "no number with its country"],
-  [{ text: "ops@example.com" }, "no number with its country"],
+  [{ call: "0170 1234567" }, "is not a phone number"],
+  [{ text: "ops@example.com" }, "is not a phone number"],
 ])("%j is refused when it is defined", (options, reason) => {
   expect(() => handler(options)).toThrow(reason);
 });

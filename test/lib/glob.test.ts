@@ -7,12 +7,13 @@ describe("compileGlob", () => {
   test.each([
     ["", "anything/at all", true],
     ["*", "abc", true],
-    ["*", "a/b", false],
+    ["*", "a/b", true],
+    ["disk:*", "disk:path=/var/log", true],
     ["*/*", "a/b", true],
     ["a*c", "abbbc", true],
     ["a*c", "abbb", false],
     ["a?c", "abc", true],
-    ["a?c", "a/c", false],
+    ["a?c", "a/c", true],
     ["[a-c]x", "bx", true],
     ["[a-c]x", "dx", false],
     ["[^a-c]x", "dx", true],
@@ -37,6 +38,17 @@ describe("compileGlob", () => {
   test("a pattern of the longest length is read, one more is refused", () => {
     expect(compileGlob("*".repeat(GLOB_LENGTH_MAX))("x")).toBe(true);
     expect(() => compileGlob("*".repeat(GLOB_LENGTH_MAX + 1))).toThrow("syntax error in pattern");
+  });
+
+  test("stars and question marks match like the equivalent regular expression", () => {
+    const textOf = (...chars: string[]) =>
+      fc.string({ unit: fc.constantFrom(...chars), maxLength: 8 });
+    fc.assert(
+      fc.property(textOf("a", "/", ":", "*", "?"), textOf("a", "/", ":"), (pattern, text) => {
+        const regex = new RegExp(`^${pattern.replaceAll("?", ".").replaceAll("*", ".*")}$`);
+        expect(compileGlob(pattern)(text)).toBe(pattern === "" || regex.test(text));
+      }),
+    );
   });
 
   test("an escaped text matches itself and nothing longer", () => {

@@ -1,7 +1,7 @@
 /** Rotas and people while somebody writes them. */
 
 import { describe, expect, test } from "bun:test";
-import { WEEKDAYS } from "#oncall/handoff-rule.ts";
+import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import type { RotaDefinition, Turn } from "../../src/ui/oncall/answers.ts";
 import {
   afterMs,

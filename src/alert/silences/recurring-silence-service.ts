@@ -1,11 +1,11 @@
 /** Plans from the API's side, and the silences that come of them. */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { type EditResult, Edits, refused, saving } from "#lib/edits.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type { SharedChange, SharedTable } from "#lib/shared-records.ts";
-import { Edits, type OncallEdit, refused, saving } from "#oncall/edits.ts";
 import { SILENCE_PLANS_AHEAD_MS, SILENCE_PLANS_LOOK_MS } from "../limits.ts";
 import { readPlan, type SilencePlan, silencesOf } from "./recurring-silence.ts";
 import { silenceStatus } from "./silence.ts";
@@ -54,7 +54,7 @@ export class PlanService {
     return read.ok ? undefined : read.error;
   }
 
-  save(given: unknown): Promise<OncallEdit<SilencePlan>> {
+  save(given: unknown): Promise<EditResult<SilencePlan>> {
     const { plans } = this.#parts;
     return this.#edits.edit(readPlan(given), (plan) =>
       encodeJson(plans.get(plan.id)) === encodeJson(plan)
@@ -64,7 +64,7 @@ export class PlanService {
   }
 
   /** Ends what of it is in force. */
-  delete(id: string): Promise<OncallEdit<string>> {
+  delete(id: string): Promise<EditResult<string>> {
     const { plans } = this.#parts;
     return this.#edits.edit({ ok: true, value: id }, () =>
       plans.get(id) === undefined

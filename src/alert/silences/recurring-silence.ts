@@ -6,10 +6,6 @@
  */
 
 import { encodeJson } from "#lib/formats/json.ts";
-import { sharedRecord } from "#lib/shared-records.ts";
-import { localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
-import { readZone } from "#oncall/rota.ts";
-import { readHours } from "#oncall/rota-hours.ts";
 import {
   type Read,
   Refusal,
@@ -18,7 +14,11 @@ import {
   readList,
   readMap,
   textOf,
-} from "#oncall/validation.ts";
+} from "#lib/input/validation.ts";
+import { normalizeHours, parseWeeklyHours, upgradeStoredHours } from "#lib/input/weekly-hours.ts";
+import { readZone } from "#lib/input/zone.ts";
+import { sharedRecord } from "#lib/shared-records.ts";
+import { localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
 import { SILENCE_MATCHERS_MAX, SILENCE_PLAN_LENGTH_MAX, SILENCE_PLANS_MAX } from "../limits.ts";
 import { checkSilence, type Silence, type SilenceMatcher } from "./silence.ts";
 
@@ -51,11 +51,10 @@ export function readPlan(given: unknown): Read<SilencePlan> {
       id: readId("id", id, "backups"),
       matchers: list.map((one, at) => readMatcher(one, `matchers[${at}]`)),
       zone: readZone(zone),
-      hours: textOf(hours).trim(),
+      hours: normalizeHours(hours),
       author: textOf(author),
       comment: textOf(comment),
     };
-    readHours(hours);
     const [starts, ends] = [0, 1].map((ms) => ({ ms, ns: 0 })) as [
       Silence["starts"],
       Silence["ends"],
@@ -80,7 +79,14 @@ export const silencePlans = sharedRecord<SilencePlan>({
   countMax: SILENCE_PLANS_MAX,
   lengthMax: SILENCE_PLAN_LENGTH_MAX,
   decode({ id, matchers, zone, hours, author, comment }) {
-    const read = readPlan({ id, matchers, zone, hours, author, comment });
+    const read = readPlan({
+      id,
+      matchers,
+      zone,
+      hours: upgradeStoredHours(hours),
+      author,
+      comment,
+    });
     if (read.ok) return read.value;
     throw new Error(read.error);
   },
@@ -91,7 +97,7 @@ export function silencesOf(plan: SilencePlan, fromMs: number, untilMs: number): 
   const { zone, matchers, author, comment } = plan;
   const found: Silence[] = [];
   const [first, last] = [localTime(zone, fromMs).day - 2, localTime(zone, untilMs).day];
-  for (const range of readHours(plan.hours)) {
+  for (const range of parseWeeklyHours(plan.hours)) {
     for (let day = first; day <= last; day++) {
       if (range.days[weekday(day)] !== true) continue;
       const starts = momentOf(zone, day, range.from);

@@ -2,7 +2,7 @@
 
 import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { readMoment } from "../arguments/past-time.ts";
+import { readPastTime } from "../arguments/time-flag.ts";
 import { type CommandContext, UsageError } from "../command.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
@@ -28,7 +28,7 @@ export async function showHistory(flags: Flags, context: CommandContext): Promis
   const times = Object.fromEntries(
     (["since", "until"] as const).flatMap((name) => {
       const given = flags.text(name);
-      return given === undefined ? [] : [[name, readMoment(given, environment)]];
+      return given === undefined ? [] : [[name, readPastTime(given, environment)]];
     }),
   );
   const words = flags.text("text");

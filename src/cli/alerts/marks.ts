@@ -2,7 +2,7 @@
 
 import { pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { readMoment } from "../arguments/past-time.ts";
+import { readPastTime } from "../arguments/time-flag.ts";
 import { type CommandContext, UsageError } from "../command.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
@@ -18,7 +18,7 @@ export async function markMoment(flags: Flags, context: CommandContext): Promise
   const at = flags.text("at");
   const made = await api.post("/alerts/marks", {
     text: said,
-    time: at === undefined ? undefined : readMoment(at, environment),
+    time: at === undefined ? undefined : readPastTime(at, environment),
     user: flags.text("user") ?? userName(environment),
   });
   report(context, record(made), [text(record(made), "id")]);
@@ -33,7 +33,7 @@ export async function listMarks(flags: Flags, context: CommandContext): Promise<
   if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
   const { environment, api } = context;
   const since = flags.text("since");
-  const query = since === undefined ? {} : { since: readMoment(since, environment) };
+  const query = since === undefined ? {} : { since: readPastTime(since, environment) };
   const answer = await api.get("/alerts/marks", query);
   const rows = records(answer, "marks").map((mark) => [
     text(mark, "id"),

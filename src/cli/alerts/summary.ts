@@ -2,7 +2,7 @@
 
 import { records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { readMoment } from "../arguments/past-time.ts";
+import { readPastTime } from "../arguments/time-flag.ts";
 import { type CommandContext, UsageError } from "../command.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
@@ -13,8 +13,8 @@ export async function showSummary(flags: Flags, context: CommandContext): Promis
   if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
   const { environment, api } = context;
   const query = {
-    since: readMoment(flags.text("since") ?? "7d", environment),
-    until: readMoment(flags.text("until") ?? "0s", environment),
+    since: readPastTime(flags.text("since") ?? "7d", environment),
+    until: readPastTime(flags.text("until") ?? "0s", environment),
   };
   const answer = await api.get("/alerts/history/summary", query);
   const [since, until] = [text(answer, "since"), text(answer, "until")].map((time) =>

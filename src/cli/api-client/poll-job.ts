@@ -5,9 +5,11 @@
  */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
+import { errorMessage } from "#lib/errors.ts";
 import { neg } from "#lib/int64.ts";
-import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
+import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import type { Flags } from "../arguments/flags.ts";
+import { parseTimeFlag } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { report } from "../output/output.ts";
 import { Progress } from "../output/progress.ts";
@@ -63,11 +65,12 @@ export function readRange(
   if (start === "" && past === "") throw new Error("must set one of start or past flags.");
   if (start !== "" && past !== "") throw new Error("cannot set both start and past flags.");
   const stopText = flags.text("stop") ?? "";
-  const stop = stopText === "" ? timeOf(environment.nowMs()) : readTime("stop", stopText);
+  const stop =
+    stopText === "" ? timeOf(environment.nowMs()) : readTime("stop", stopText, environment);
   const from =
     start === ""
       ? addDuration(stop.ms, stop.ns, neg(readDuration(past)))
-      : readTime("start", start);
+      : readTime("start", start, environment);
   return { start: formatTime(from.ms, from.ns), stop: formatTime(stop.ms, stop.ns) };
 }
 
@@ -90,11 +93,13 @@ function timeOf(ms: number): Time {
   return { ms, ns: 0 };
 }
 
-function readTime(name: string, given: string): Time {
-  const time = parseTime(given);
-  if (time === undefined)
-    throw new Error(`invalid ${name} time ${JSON.stringify(given)}: not RFC 3339`);
-  return time;
+function readTime(name: string, given: string, environment: CommandContext["environment"]): Time {
+  try {
+    return parseTimeFlag(given, environment, "past");
+  } catch (error) {
+    // Not a `UsageError`: scripts rely on the exit code of a failed command here.
+    throw new Error(`-${name}: ${errorMessage(error)}`);
+  }
 }
 
 function readDuration(given: string) {

@@ -3,6 +3,7 @@
 import { readOncall } from "#lib/formats/definition-file.ts";
 import { type JsonRecord, record } from "../api-client/api.ts";
 import { type Definition, sortedDeep } from "./definition.ts";
+import { storedHours } from "./hours.ts";
 import { settingsText } from "./settings-text.ts";
 
 /** Reads the API's JSON, or a file that has the same members. Members that only repeat a default are left out. */
@@ -14,6 +15,7 @@ export function oncallOf(kind: "person" | "rota", given: JsonRecord): Definition
   const body = {
     ...said,
     id,
+    ...("hours" in said ? { hours: storedHours(said["hours"]) } : {}),
     ...(Array.isArray(said["ways"]) ? { ways: waysOf(said["ways"]) } : {}),
   };
   const order = (key: string): number =>

@@ -3,6 +3,7 @@
 import { readOncall } from "#lib/formats/definition-file.ts";
 import { type JsonRecord, text } from "../api-client/api.ts";
 import type { Definition } from "./definition.ts";
+import { storedHours } from "./hours.ts";
 import { settingsText } from "./settings-text.ts";
 import { matcherOf, written } from "./silences.ts";
 
@@ -13,7 +14,7 @@ export function planDefinition(given: JsonRecord, author = ""): Definition {
   const read = matchers.map(matcherOf);
   const more = {
     zone,
-    hours,
+    hours: storedHours(hours),
     author: by,
     ...(comment === undefined || comment === "" ? {} : { comment }),
     ...strange,

@@ -5,7 +5,8 @@
 
 import { readSilence } from "#lib/formats/definition-file.ts";
 import { compareBytes, encodeJson } from "#lib/formats/json.ts";
-import { formatTime, parseTime } from "#lib/time.ts";
+import { parseTypedTime, TimeError } from "#lib/input/time.ts";
+import { formatTime } from "#lib/time.ts";
 import { type JsonRecord, record, text } from "../api-client/api.ts";
 import type { Definition } from "./definition.ts";
 import { settingsText } from "./settings-text.ts";
@@ -62,10 +63,16 @@ export function completed(
   return silenceOf({ ...open, ...wanted.body }, nowMs) ?? wanted;
 }
 
+/** A file must mean the same on every machine and every day, so it needs a date and a time zone. */
 function timeOf(key: string, given: unknown): string {
-  const time = typeof given === "string" ? parseTime(given) : undefined;
-  if (time === undefined) throw new Error(`${key} must be a time such as "2026-11-22T06:00:00Z"`);
-  return formatTime(time.ms, time.ns);
+  const expected = `${key} must be a time such as "2026-11-22T06:00:00Z"`;
+  if (typeof given !== "string") throw new Error(expected);
+  try {
+    const { ms, ns } = parseTypedTime(given, {});
+    return formatTime(ms, ns);
+  } catch (error) {
+    throw error instanceof TimeError ? new Error(`${expected}: ${error.message}`) : error;
+  }
 }
 
 export function matcherOf(given: unknown): JsonRecord {

@@ -21,7 +21,7 @@ written. With -data it needs no server.
 Options:
   -recording ID     Use a recording of the server.
   -past DURATION    Use what the database holds of the last hours, e.g. 24h.
-  -start, -stop     The same with times in RFC 3339; default of -stop: now.
+  -start, -stop     The same with times, such as "2026-11-22 14:18"; default of -stop: now.
   -dbrp DB.RP       Database and retention policy, unless the script names them. Repeatable.
   -data FILE        Use the file of a recording. A batch task needs one for each query, in order.
   -vars FILE        Values of the script's vars, as for define -vars.

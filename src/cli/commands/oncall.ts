@@ -1,9 +1,11 @@
 /** `oncall`: who is on call now and next, and what people take over from each other. Ours. */
 
+import { parseClock } from "#lib/input/day-and-clock.ts";
 import { REPORT_FLAGS, showOncallReport } from "../alerts/oncall-report.ts";
 import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { NO_WORDS } from "../arguments/positionals.ts";
+import { readFutureTime } from "../arguments/time-flag.ts";
 import { type Command, type CommandContext, FaultsFound, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatLocalTime, report } from "../output/output.ts";
@@ -167,16 +169,16 @@ async function swap(
   flags: Flags,
   context: CommandContext,
 ): Promise<void> {
-  const { readComing } = await import("../arguments/future-time.ts");
-  const { nowMs, timeZone = Temporal.Now.timeZoneId() } = context.environment;
-  const [time = "09:00"] = /\d\d?:\d\d$/.exec(text(rota, "turn")) ?? [];
-  const day = { zone: text(rota, "zone"), time: time.padStart(5, "0") };
-  const read = (name: "from" | "until", afterMs: number): string | undefined => {
+  const [handoff = ""] = /\d\d?:\d\d$/.exec(text(rota, "turn")) ?? [];
+  const dayStart = { zone: text(rota, "zone"), second: parseClock(handoff) ?? 9 * 3600 };
+  const read = (name: "from" | "until", after?: string): string | undefined => {
     const given = flags.text(name);
-    return given === undefined ? undefined : readComing(given, { afterMs, zone: timeZone, day });
+    return given === undefined
+      ? undefined
+      : readFutureTime(given, context.environment, { after, dayStart });
   };
-  const from = read("from", nowMs());
-  const until = read("until", from === undefined ? nowMs() : Date.parse(from));
+  const from = read("from");
+  const until = read("until", from);
   const body = { ...said, from, until, duration: flags.text("for") };
   tell(record(await context.api.post("/oncall/swaps", body)), context);
 }

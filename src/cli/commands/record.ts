@@ -33,7 +33,7 @@ query    records the answer to one query, which names database and retention pol
 Options:
   -recording-id ID  ID of the recording; default: random.
   -no-wait          Print the ID at once.
-  -start, -stop     Times in RFC 3339; default of -stop: now.
+  -start, -stop     Times, such as "2026-11-22 14:18" or RFC 3339; default of -stop: now.
   -past DURATION    Time from start to -stop, e.g. 36h.
 
 Examples:

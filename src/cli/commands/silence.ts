@@ -3,6 +3,7 @@
 import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { NO_WORDS } from "../arguments/positionals.ts";
+import { readFutureTime } from "../arguments/time-flag.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatLocalTime, report } from "../output/output.ts";
@@ -38,7 +39,7 @@ remove-plan also ends the plan's silences.
 
 Options of add, before the matchers:
   -for DURATION     Length, such as 30m, 8h or 2d.
-  -ends TIME        End, such as 2026-11-22T06:00:00Z.
+  -ends TIME        End, such as 18:00, "friday 18:00" or 2026-11-22T06:00:00Z.
   -starts TIME      Begin; default: now.
   -author NAME      Default: USER of the environment.
   -comment TEXT     Reason.
@@ -73,11 +74,16 @@ Examples:
 async function addSilence(flags: Flags, context: CommandContext): Promise<void> {
   if (flags.rest.length === 0) throw new UsageError("Must provide at least one matcher.");
   const matchers = flags.rest.map(readMatcher);
+  const read = (name: "starts" | "ends", after?: string): string | undefined => {
+    const given = flags.text(name);
+    return given ? readFutureTime(given, context.environment, { after }) : undefined;
+  };
+  const starts = read("starts");
   const made = record(
     await context.api.post("/alerts/silences", {
       matchers,
-      starts: flags.text("starts"),
-      ends: flags.text("ends"),
+      starts,
+      ends: read("ends", starts),
       duration: flags.text("for"),
       author: flags.text("author") ?? userName(context.environment),
       comment: flags.text("comment"),

@@ -12,6 +12,7 @@ import { optionsSchema, textOption } from "#alert/options.ts";
 import { SENT } from "#alert/outcome.ts";
 import { CALL_LENGTH_MAX, readingTwice } from "#clients/twilio/twiml.ts";
 import { keyAddress } from "#lib/http/ack-path.ts";
+import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import { valueAt } from "../http/response.ts";
 import { SPOKEN_TEXT_MAX } from "../limits.ts";
 import { type SectionReader, sectionElements } from "../options/section-reader.ts";
@@ -112,7 +113,11 @@ export const twilio = defineHandler<Options>({
           const form = { To, ...senderOf(section), Body: messageText(event) };
           return requestOf(section, "Messages", form);
         }
-        const form = { To, From: section.text("from"), Twiml: callText(event, section) };
+        const form = {
+          To,
+          From: plainNumber(section.text("from")),
+          Twiml: callText(event, section),
+        };
         return requestOf(section, "Calls", form);
       },
     );
@@ -129,13 +134,17 @@ export const twilio = defineHandler<Options>({
   },
 });
 
-/** People write them in groups of digits. */
-const plainNumber = (number: string): string => number.replace(/[\s().\-/]/g, "");
+/** A sender may also be a short code or a name, which is sent as it is. */
+function plainNumber(text: string): string {
+  const number = parsePhoneNumber(text);
+  return number.ok ? number.value : text;
+}
 
 function numberProblem(key: string, number: string): string | undefined {
   if (number === "") return "twilio: write a number: {text: '+49…'} or {call: '+49…'}";
-  if (/^\+[1-9]\d{6,14}$/.test(plainNumber(number))) return undefined;
-  return `twilio: ${key}: ${JSON.stringify(number)} is no number with its country, as +49 170 1234567`;
+  const parsed = parsePhoneNumber(number);
+  if (parsed.ok) return undefined;
+  return `twilio: ${key}: ${JSON.stringify(number)} is not a phone number such as +49 170 1234567: ${parsed.error}`;
 }
 
 function requestOf(
@@ -161,7 +170,9 @@ function requestOf(
 
 function senderOf(section: SectionReader): Readonly<Record<string, string>> {
   const service = section.text("messaging-service-sid");
-  return service === "" ? { From: section.text("from") } : { MessagingServiceSid: service };
+  return service === ""
+    ? { From: plainNumber(section.text("from")) }
+    : { MessagingServiceSid: service };
 }
 
 /** The address is whole, whatever is cut. */

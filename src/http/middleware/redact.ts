@@ -12,6 +12,7 @@
 
 import { type Principal, seesKeys } from "#auth/permissions.ts";
 import { isKeyName, MASK, maskedAddress } from "#lib/http/redact-url.ts";
+import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 
 type Vars = Readonly<Record<string, unknown>>;
 
@@ -74,7 +75,10 @@ function namesSecret(item: unknown): boolean {
   return isKeyName(item) || /^(-u|--user|--?pass|--?pwd)$/.test(item);
 }
 
-const PHONE_NUMBER = /^\+\d[\d\s()./-]{6,30}$/;
+function isPhoneNumber(text: string): boolean {
+  return text.includes("+") && parsePhoneNumber(text).ok;
+}
+
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 function looksGenerated(text: string): boolean {
@@ -84,7 +88,7 @@ function looksGenerated(text: string): boolean {
 }
 
 function isRedactedWhole(text: string, isSecret: boolean): boolean {
-  return text !== "" && (isSecret || PHONE_NUMBER.test(text) || looksGenerated(text));
+  return text !== "" && (isSecret || isPhoneNumber(text) || looksGenerated(text));
 }
 
 // The bounds in these patterns keep the time linear in the length of the text.

@@ -1,8 +1,8 @@
 /** `/people`: who can be on call, and how these people are reached. Ours. */
 
 import type { Principal } from "#auth/permissions.ts";
+import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import type { OncallEdit } from "#oncall/edits.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
@@ -75,7 +75,7 @@ export async function definitionOf({ request, params }: Call, noun: string): Pro
   throw badRequest(`id: ${encodeJson(id)} is not the one of the path, ${params["id"]}`);
 }
 
-export function done<T>(edit: OncallEdit<T>): T {
+export function done<T>(edit: EditResult<T>): T {
   if (edit.kind === "done") return edit.value;
   switch (edit.reason) {
     case "invalid":

@@ -148,10 +148,13 @@ function checkPasted(content: string): void {
 const lineAt = (content: string, index: number): number =>
   content.slice(0, index).split("\n").length;
 
+/** Handler options that are strings of digits. As a YAML number, `+4930123` would lose its plus sign. */
+const NUMERIC_OPTIONS = ["text", "call", "chat-id", "message-thread-id"];
+
 function readYaml(path: string, content: string, texts = TEXTS): unknown {
   try {
     checkPasted(content);
-    return parseYaml(content, { texts });
+    return parseYaml(content, { texts, optionTexts: NUMERIC_OPTIONS });
   } catch (error) {
     throw new Error(`${path}: ${errorMessage(error)}`);
   }

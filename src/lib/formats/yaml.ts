@@ -15,6 +15,8 @@ const library = (): typeof import("yaml") => require("yaml");
 export interface YamlRules {
   /** Keys of the top level whose values are texts, so that `id: 0640` is not a number. */
   readonly texts: readonly string[];
+  /** The same for the keys of a map named `options`, at any depth. */
+  readonly optionTexts?: readonly string[];
 }
 
 /**
@@ -22,7 +24,11 @@ export interface YamlRules {
  * comment, as in `channel: #ops`.
  */
 export function parseYaml(text: string, rules?: YamlRules): unknown {
-  const { isScalar, parseDocument, visit } = library();
+  const { isPair, isScalar, parseDocument, visit } = library();
+  const isOption = (path: readonly unknown[]): boolean => {
+    const parent = path.at(-2);
+    return isPair(parent) && String(parent.key).toLowerCase() === "options";
+  };
   const document = parseDocument(text, {
     schema: "yaml-1.1",
     merge: true,
@@ -38,7 +44,10 @@ export function parseYaml(text: string, rules?: YamlRules): unknown {
       if (isScalar(key) && typeof key.value === "boolean") key.value = key.source;
       if (rules === undefined || !isScalar(key) || !isScalar(value)) return;
       checkComment(text, key, value);
-      const isText = path.length === 2 && rules.texts.includes(String(key.value).toLowerCase());
+      const name = String(key.value).toLowerCase();
+      const isText =
+        (isOption(path) && rules.optionTexts?.includes(name)) ||
+        (path.length === 2 && rules.texts.includes(name));
       if (isText && value.value !== null && typeof value.value !== "string")
         value.value = value.source;
     },

@@ -1,8 +1,8 @@
 /** People and rotas of the load directory. */
 
+import type { EditResult } from "#lib/edits.ts";
 import { readOncall } from "#lib/formats/definition-file.ts";
 import { idOfFile } from "#lib/formats/definition-names.ts";
-import type { OncallEdit } from "#oncall/edits.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { LoadFile } from "./load-files.ts";
 
@@ -46,7 +46,7 @@ export async function deleteOncall(
   resultOf(edit);
 }
 
-function resultOf<T>(edit: OncallEdit<T>): T {
+function resultOf<T>(edit: EditResult<T>): T {
   if (edit.kind === "done") return edit.value;
   throw new Error(edit.error);
 }

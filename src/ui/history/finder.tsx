@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { fieldTime } from "../components/format.ts";
 import type { Place } from "../components/route.ts";
+import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { changePlace } from "../components/use-route.ts";
 import { SPANS, type Span } from "./query.ts";
 
@@ -24,9 +25,10 @@ export function HistoryFinder({ place, span, now }: Props) {
         class="field"
         type="datetime-local"
         value={fieldTime(at)}
-        onChange={({ currentTarget: { value } }) =>
-          value !== "" && change({ [name]: new Date(value).toISOString() })
-        }
+        onChange={({ currentTarget: input }) => {
+          if (!checkTimeField(input) || input.value === "") return;
+          change({ [name]: new Date(parseTimeField(input.value).ms).toISOString() });
+        }}
       />
     </label>
   );

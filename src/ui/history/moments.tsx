@@ -8,6 +8,7 @@ import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
 import { fieldTime } from "../components/format.ts";
 import { Sign, Time } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
+import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 
 /** The person who makes silences and marks in this browser. */
 const AUTHOR_KEY = "kapacitor-author";
@@ -99,7 +100,7 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
   const [problem, setProblem] = useState("");
   const first = useRef<HTMLInputElement>(null);
   useFirstFocus(() => first.current);
-  const at = time === "" ? Date.now() : new Date(time).getTime();
+  const at = parseTimeField(time).ms || Date.now();
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
@@ -134,7 +135,10 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
           class="field"
           type="datetime-local"
           value={time}
-          onInput={({ currentTarget }) => setTime(currentTarget.value)}
+          onInput={({ currentTarget }) => {
+            checkTimeField(currentTarget);
+            setTime(currentTarget.value);
+          }}
         />
       </label>
       {!isKnown && (

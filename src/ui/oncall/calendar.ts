@@ -1,7 +1,8 @@
 /** The weeks that are shown, and where in them something lies. */
 
+import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 import type { Rota, Turn } from "./answers.ts";
-import { aheadOf, DAY, momentOf, wallAt, weekday } from "./zone.ts";
+import { DAY, momentOf, wallAt, weekday } from "./zone.ts";
 
 export const WEEKS = 4;
 
@@ -35,7 +36,7 @@ export function placeIn({ days }: Calendar, at: number): number {
 /** Days on which clocks change: by how many hours. */
 export function clockChanges({ zone, days }: Calendar): ReadonlyMap<number, number> {
   const found = days.slice(0, -1).flatMap((day, i) => {
-    const hours = (aheadOf(zone, days[i + 1] ?? day) - aheadOf(zone, day)) / 3_600_000;
+    const hours = (utcOffsetMs(zone, days[i + 1] ?? day) - utcOffsetMs(zone, day)) / 3_600_000;
     return hours === 0 ? [] : [[i, hours] as const];
   });
   return new Map(found);

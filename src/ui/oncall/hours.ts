@@ -1,9 +1,10 @@
 /** Counts how much each person carries: hours on call, and those of them at night or at a weekend. */
 
+import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 import type { Person, Rota } from "./answers.ts";
 import type { Calendar } from "./calendar.ts";
 import { beginOf, endOf } from "./calendar.ts";
-import { aheadOf, DAY, weekday } from "./zone.ts";
+import { DAY, weekday } from "./zone.ts";
 
 export interface Load {
   readonly all: number;
@@ -57,7 +58,7 @@ function hardHoursOf(zone: string, calendar: Calendar): readonly boolean[] {
   let ahead = 0;
   return Array.from({ length: count }, (_, i) => {
     const at = begin + i * HOUR;
-    if (i % 24 === 0) ahead = aheadOf(zone, at);
+    if (i % 24 === 0) ahead = utcOffsetMs(zone, at);
     const wall = at + ahead;
     const hour = Math.floor((((wall % DAY) + DAY) % DAY) / HOUR);
     return weekday(wall) >= 5 || hour < MORNING || hour >= NIGHT;

@@ -6,13 +6,14 @@ import type { Refusal } from "../api/api.ts";
 import { useFocusBack } from "../components/focus-back.ts";
 import { many } from "../components/format.ts";
 import { Name, visible } from "../components/name.tsx";
+import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { nameOf, type Person, type Rota, type Swap } from "./answers.ts";
 import { isAwayIn } from "./away.ts";
 import type { Bar, Calendar } from "./calendar.ts";
 import type { Self } from "./self.tsx";
 import { WhoAmI } from "./self.tsx";
 import { alertsOf, type Held, type Part, partsOf, swap, takeAlerts } from "./swapping.ts";
-import { fieldMoment, fieldText, longTime } from "./zone.ts";
+import { fieldText, longTime } from "./zone.ts";
 
 /** The most people that have a button; the others are in a list. */
 const BUTTONS_MAX = 6;
@@ -58,7 +59,7 @@ export function SwapForm(props: Props) {
   }, []);
 
   const chosen: Omit<Part, "name"> = isOther
-    ? { from: fieldMoment(zone, typed.from), until: fieldMoment(zone, typed.until) }
+    ? { from: parseTimeField(typed.from, zone).ms, until: parseTimeField(typed.until, zone).ms }
     : (parts[at] ?? { from: bar.from });
   const isWrong = Number.isNaN(chosen.from) || Number.isNaN(chosen.until);
   const give = async (who: string): Promise<void> => {
@@ -132,7 +133,10 @@ export function SwapForm(props: Props) {
                 class="field"
                 type="datetime-local"
                 value={typed[name]}
-                onInput={({ currentTarget }) => setTyped({ ...typed, [name]: currentTarget.value })}
+                onInput={({ currentTarget }) => {
+                  checkTimeField(currentTarget, zone);
+                  setTyped({ ...typed, [name]: currentTarget.value });
+                }}
               />
             </label>
           ))}

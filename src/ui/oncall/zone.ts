@@ -1,38 +1,25 @@
 /** Days and times on the clocks of a zone, as far as browsers know them: how far it is ahead of UTC. */
 
+import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
+
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 export const DAY = 24 * HOUR;
-
-const formats = new Map<string, Intl.DateTimeFormat>();
-
-/** The offset of a zone's clocks from UTC at a moment, ms; positive where they are ahead. */
-export function aheadOf(zone: string, at: number): number {
-  let format = formats.get(zone);
-  if (format === undefined) {
-    format = new Intl.DateTimeFormat("en-US", { timeZone: zone, timeZoneName: "longOffset" });
-    formats.set(zone, format);
-  }
-  const [, sign, hours = "0", minutes = "0", seconds = "0"] =
-    /GMT([+-])(\d\d):(\d\d)(?::(\d\d))?/.exec(format.format(at)) ?? [];
-  const ms = Number(hours) * HOUR + Number(minutes) * MINUTE + Number(seconds) * 1000;
-  return sign === "-" ? -ms : ms;
-}
 
 /**
  * The moment at which clocks in a zone show a time, given as ms since 1970 on their face. When the clocks skip that time, the
  * moment is later by the length of the gap; when they show it twice, the first one counts.
  */
 export function momentOf(zone: string, wall: number): number {
-  const near = wall - aheadOf(zone, wall);
-  const [before, after] = [aheadOf(zone, near - 3 * HOUR), aheadOf(zone, near + 3 * HOUR)];
+  const near = wall - utcOffsetMs(zone, wall);
+  const [before, after] = [utcOffsetMs(zone, near - 3 * HOUR), utcOffsetMs(zone, near + 3 * HOUR)];
   const [first, second] = [wall - before, wall - after];
-  if (aheadOf(zone, first) === before) return first;
-  return aheadOf(zone, second) === after ? second : first;
+  if (utcOffsetMs(zone, first) === before) return first;
+  return utcOffsetMs(zone, second) === after ? second : first;
 }
 
 /** The face of the clocks in a zone at a moment, as ms since 1970. */
-export const wallAt = (zone: string, at: number): number => at + aheadOf(zone, at);
+export const wallAt = (zone: string, at: number): number => at + utcOffsetMs(zone, at);
 
 /** 0 is Monday. */
 export const weekday = (wall: number): number => (((Math.floor(wall / DAY) + 3) % 7) + 7) % 7;
@@ -79,12 +66,6 @@ export const placeName = (zone: string): string =>
 /** As the browser's field for times has it. */
 export const fieldText = (zone: string, at: number): string =>
   new Date(wallAt(zone, at)).toISOString().slice(0, 16);
-
-/** And back; not a number for a field that is not filled in. */
-export const fieldMoment = (zone: string, text: string): number => {
-  const wall = Date.parse(`${text}:00Z`);
-  return Number.isNaN(wall) ? wall : momentOf(zone, wall);
-};
 
 /** The zone of whoever looks. */
 export const ownZone = (): string => new Intl.DateTimeFormat().resolvedOptions().timeZone;

@@ -1,6 +1,7 @@
 /** A rota while somebody writes its sentence. */
 
-import { readTurn, WEEKDAYS } from "#oncall/handoff-rule.ts";
+import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
+import { readTurn } from "#oncall/handoff-rule.ts";
 import type { RotaDefinition, Turn } from "../oncall/answers.ts";
 import { ownZone } from "../oncall/zone.ts";
 

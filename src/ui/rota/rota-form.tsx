@@ -1,7 +1,7 @@
 /** The form of a rota is the sentence that it means. */
 
 import type { ComponentChildren } from "preact";
-import { WEEKDAYS } from "#oncall/handoff-rule.ts";
+import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { visible } from "../components/name.tsx";
 import { nameOf, type Person, type RotaDefinition } from "../oncall/answers.ts";
 import { FieldFault, type Refused } from "../oncall/forms/field-fault.tsx";

@@ -1,6 +1,7 @@
 /** The choice of a silence's length: a usual one, or any end. */
 
 import { fieldTime } from "../components/format.ts";
+import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { endingAt, LENGTHS, type Length } from "./draft.ts";
 
 interface Props {
@@ -45,9 +46,10 @@ export function Lengths({ legend, begin, chosen, choose }: Props) {
             class="field"
             type="datetime-local"
             value={fieldTime(chosen.end(begin))}
-            onInput={({ currentTarget: { value } }) =>
-              value !== "" && choose(endingAt(new Date(value).getTime()))
-            }
+            onInput={({ currentTarget: input }) => {
+              if (!checkTimeField(input) || input.value === "") return;
+              choose(endingAt(parseTimeField(input.value).ms));
+            }}
           />
         </label>
       )}

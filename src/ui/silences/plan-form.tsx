@@ -54,7 +54,7 @@ export function PlanForm({ plan, matchers, onDone, onCancel, children }: Props) 
       : id === ""
         ? "A name is missing: what is the plan called?"
         : hours === ""
-          ? "Choose a day."
+          ? "Choose a day and both times."
           : "";
   const flags = ["-hours", hours, "-zone", zone, ...(comment === "" ? [] : ["-comment", comment])];
   const words = ["kapacitor", "silence", "plan", id, ...flags, ...matchers.map(matcherWord)];

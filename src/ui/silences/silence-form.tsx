@@ -7,6 +7,7 @@ import { post, type Refusal } from "../api/api.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
 import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
 import { coming, many } from "../components/format.ts";
+import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { LENGTHS, type Length, silenceCommand } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
 import { WhyFields } from "./reason-fields.tsx";
@@ -40,7 +41,7 @@ export function SilenceForm(props: Props) {
   const first = isOfAlert ? ".primary" : "input";
   useFirstFocus(() => form.current?.querySelector<HTMLElement>(first), [isOfAlert]);
 
-  const begin = starts === "" ? Date.now() : new Date(starts).getTime();
+  const begin = parseTimeField(starts).ms || Date.now();
   const by = user || typed.trim() || "browser";
   const later = starts === "" ? undefined : begin;
   const words = { length, author: by, comment, starts: later };
@@ -81,7 +82,10 @@ export function SilenceForm(props: Props) {
             class="field"
             type="datetime-local"
             value={starts}
-            onInput={({ currentTarget }) => setStarts(currentTarget.value)}
+            onInput={({ currentTarget }) => {
+              checkTimeField(currentTarget);
+              setStarts(currentTarget.value);
+            }}
           />
         </label>
       )}

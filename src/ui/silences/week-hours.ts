@@ -1,6 +1,11 @@
 /** Hours of a week as plans have them, for people who choose days and two times. */
 
-export const DAYS: readonly string[] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+import { formatClock, parseClock, WEEKDAYS } from "#lib/input/day-and-clock.ts";
+import { reading } from "#lib/input/validation.ts";
+import { formatWeeklyHours, parseWeeklyHours } from "#lib/input/weekly-hours.ts";
+import { DAY_MINUTES } from "#lib/zones/wall-time.ts";
+
+export const DAYS: readonly string[] = WEEKDAYS.map((day) => day.slice(0, 3));
 
 export interface WeekHours {
   /** For Monday to Sunday: does it begin on this day? */
@@ -11,33 +16,24 @@ export interface WeekHours {
   readonly until: string;
 }
 
-/** `mon-fri 22:00-06:00`; empty without a day. */
+/** Returns `mon-fri 22:00-06:00`. The text is empty if no day is chosen or a time is missing. */
 export function hoursText({ days, from, until }: WeekHours): string {
-  const ranges: [number, number][] = [];
-  for (const [day, isOn] of days.entries()) {
-    const last = ranges.at(-1);
-    if (!isOn) continue;
-    if (last?.[1] === day - 1) last[1] = day;
-    else ranges.push([day, day]);
-  }
-  const named = ranges.map(([a, b]) => (a === b ? DAYS[a] : `${DAYS[a]}-${DAYS[b]}`));
-  return named.map((name) => `${name} ${from}-${until}`).join(", ");
+  const [start, end] = [parseClock(from), parseClock(until)];
+  if (start === undefined || end === undefined) return "";
+  return formatWeeklyHours([{ days, from: start / 60, until: end / 60 }]);
 }
 
-const RANGE = /^([a-z]{3})(?:-([a-z]{3}))? (\d\d:\d\d)-(\d\d:\d\d)$/;
-
-/** `undefined` for what is more than some days with the same two times: it is shown as text. */
+/** Returns undefined unless all days have the same two times. Other hours are edited as text. */
 export function readWeekHours(text: string): WeekHours | undefined {
-  const days = DAYS.map(() => false);
-  const times = new Set<string>();
-  for (const part of text.split(", ")) {
-    const [, first = "", last = first, from, until] = RANGE.exec(part) ?? [];
-    const [a, b] = [first, last].map((name) => DAYS.indexOf(name));
-    if (a === undefined || b === undefined || a < 0 || b < a) return undefined;
-    days.fill(true, a, b + 1);
-    times.add(`${from} ${until}`);
-  }
-  const [time = "", more] = times;
-  const [from = "", until = ""] = time.split(" ");
-  return more === undefined ? { days, from, until } : undefined;
+  const read = reading(() => parseWeeklyHours(text));
+  const ranges = read.ok ? read.value : [];
+  const [first] = ranges;
+  if (first === undefined) return undefined;
+  const { from, until } = first;
+  if (ranges.some((range) => range.from !== from || range.until !== until)) return undefined;
+  return {
+    days: DAYS.map((_, day) => ranges.some(({ days }) => days[day])),
+    from: formatClock(from),
+    until: formatClock(until > DAY_MINUTES ? until - DAY_MINUTES : until),
+  };
 }

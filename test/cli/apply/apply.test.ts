@@ -101,7 +101,7 @@ test("files that cannot be read are all named, diff ends with 1 then", async () 
 tasks/a.yaml: it has no template-id, and there is no script with its name
 handlers/h.yaml: id must not be empty
 handlers/j.yaml: handlers/i.yaml defines the same handler
-silences/s.yaml: ends must be a time such as "2026-11-22T06:00:00Z"
+silences/s.yaml: ends must be a time such as "2026-11-22T06:00:00Z": the date is missing
 1`,
   );
   expect((await world.run("diff")).code).toBe(1);
@@ -223,4 +223,16 @@ warning: tasks/mem.tick.txt is not read: its name must end in .tick or .yaml
 warning: tasks/storage/disk.tick is not read: move it into the folder tasks itself
 0`,
   );
+});
+
+test("hours with a list of days show no difference once they are applied", async () => {
+  const hours = "zone: UTC\nhours: mon,wed 8-12, 13-17\n";
+  await using world = DefinitionWorld.lone();
+  world.write({
+    "people/anna.yaml": "zone: UTC\n",
+    "rotas/web.yaml": `${hours}people: [anna]\nturn: weekly\n`,
+    "silence-plans/backups.yaml": `${hours}matchers: [topic=disk]\n`,
+  });
+  expect((await world.run("apply DIR")).code).toBe(0);
+  expect((await world.run("diff DIR")).out).toBe("no difference\n");
 });

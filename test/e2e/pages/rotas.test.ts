@@ -120,7 +120,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.getByRole("textbox", { name: "Hours" }).fill("at night");
     await page
       .locator(".rota-sentence")
-      .getByText(/"at night" are no hours/)
+      .getByText(/"at" is not a weekday/)
       .waitFor();
     expect(await barriers(page)).toEqual([]);
     expect(faults.filter((fault) => !fault.includes("status of 400"))).toEqual([]);

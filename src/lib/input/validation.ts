@@ -1,7 +1,7 @@
-/** Reads what users write of people and rotas, key by key, or refuses it with the key and the right form. */
+/** Validates definitions key by key. An error names the key and shows the correct form. */
 
-import { nearestName } from "#lib/did-you-mean.ts";
-import { encodeJson } from "#lib/formats/json.ts";
+import { nearestName } from "../did-you-mean.ts";
+import { encodeJson } from "../formats/json.ts";
 
 /** The text names the key and the right form. */
 export class Refusal extends Error {

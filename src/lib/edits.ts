@@ -1,9 +1,9 @@
-/** The result of an edit of people, rotas and swaps. */
+/** Serializes edits of shared records (people, rotas, swaps, recurring silences), and their results. */
 
-import { type Saved, SharedRecordError } from "#lib/shared-records.ts";
-import type { Read } from "./validation.ts";
+import type { Read } from "./input/validation.ts";
+import { type Saved, SharedRecordError } from "./shared-records.ts";
 
-export type OncallEdit<T> =
+export type EditResult<T> =
   | {
       readonly kind: "done";
       readonly value: T;
@@ -38,7 +38,7 @@ export class Edits {
   async edit<Given, T>(
     read: Read<Given>,
     decide: (given: Given, nowMs: number) => Saving<T> | Refused,
-  ): Promise<OncallEdit<T>> {
+  ): Promise<EditResult<T>> {
     if (!read.ok) return refused("invalid", read.error);
     const { value: given } = read;
     const deciding = this.#last.then(async () => {

@@ -1,0 +1,52 @@
+/** Reads flags whose value is a time, in the time zone of the user. */
+
+import { parseTypedTime, type TimeContext, TimeError } from "#lib/input/time.ts";
+import { formatTime, type Time } from "#lib/time.ts";
+import { UsageError } from "../command.ts";
+import type { CliEnvironment } from "../environment.ts";
+
+type Clock = Pick<CliEnvironment, "nowMs" | "timeZone">;
+
+const EXAMPLES = {
+  past: '14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes ago',
+  future:
+    '18:00, "friday 18:00", "2027-04-02 18:00", 2027-04-02T18:00:00Z, or 4h for 4 hours later',
+} as const;
+
+interface Options extends Pick<TimeContext, "dayStart"> {
+  /** An RFC 3339 time to count from, in place of the present. */
+  readonly after?: string | undefined;
+}
+
+/** `14:18` is the last time that the clock showed it. Returns RFC 3339. Throws `UsageError`. */
+export function readPastTime(text: string, clock: Clock): string {
+  return rfc3339(parseTimeFlag(text, clock, "past"));
+}
+
+/** `14:18` is the next time that the clock shows it. Returns RFC 3339. Throws `UsageError`. */
+export function readFutureTime(text: string, clock: Clock, options: Options = {}): string {
+  return rfc3339(parseTimeFlag(text, clock, "future", options));
+}
+
+/** Throws `UsageError`. */
+export function parseTimeFlag(
+  text: string,
+  clock: Clock,
+  direction: "past" | "future",
+  { after, ...options }: Options = {},
+): Time {
+  const nowMs = clock.nowMs();
+  const zone = clock.timeZone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const relativeTo = { ms: after === undefined ? nowMs : Date.parse(after), direction };
+  try {
+    return parseTypedTime(text, { ...options, zone, nowMs, relativeTo });
+  } catch (error) {
+    if (!(error instanceof TimeError)) throw error;
+    const cause = `invalid time ${JSON.stringify(text)}: ${error.message}`;
+    throw new UsageError(`${cause}; write ${EXAMPLES[direction]}`);
+  }
+}
+
+function rfc3339({ ms, ns }: Time): string {
+  return formatTime(ms, ns);
+}

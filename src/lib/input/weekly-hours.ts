@@ -1,0 +1,161 @@
+/**
+ * Weekly hours of rotas and recurring silences: `mon-fri 08:00-12:00, 13:00-17:00, sat,sun 10am-2pm`.
+ *
+ * A list of days applies to all the ranges that follow it. Ranges before any day apply every day.
+ *
+ * Earlier releases read only one day or span of days per range, and take a range without days to
+ * mean every day. Hours are stored in that form, so that all members of a cluster agree.
+ */
+
+import { DAY_MINUTES, remainder } from "../zones/wall-time.ts";
+import { formatClock, parseClock, parseWeekday, plainText, WEEKDAYS } from "./day-and-clock.ts";
+import { Refusal, shown } from "./validation.ts";
+
+export type WeeklyHours = readonly HourRange[];
+
+export interface HourRange {
+  /** For Monday to Sunday: whether the range starts on that day. */
+  readonly days: readonly boolean[];
+  /** Minutes since midnight of the starting day. `until` may be on the next day. */
+  readonly from: number;
+  readonly until: number;
+}
+
+const RANGES_MAX = 20;
+const LENGTH_MAX = 2_000;
+const EVERY_DAY: readonly boolean[] = WEEKDAYS.map(() => true);
+
+/** Throws `Refusal` with the cause. */
+export function parseWeeklyHours(given: unknown): WeeklyHours {
+  if (typeof given !== "string") throw invalid(`${shown(given)} is not a string`);
+  if (given.length > LENGTH_MAX) throw invalid(`the text is longer than ${LENGTH_MAX} characters`);
+  const ranges: HourRange[] = [];
+  let days = EVERY_DAY;
+  let listed: readonly boolean[] | undefined;
+  for (const item of itemsOf(given)) {
+    if (/^\d/.test(item)) {
+      days = listed ?? days;
+      listed = undefined;
+      ranges.push({ days, ...parseRange(item) });
+    } else {
+      listed = parseDays(item).map((isOn, day) => isOn || listed?.[day] === true);
+    }
+  }
+  if (ranges.length === 0) throw invalid(`${shown(given)} has no range of hours`);
+  if (listed !== undefined) throw invalid(`${shown(given)} ends with days that have no hours`);
+  return ranges;
+}
+
+/** Returns the text to store: unchanged if earlier releases read it alike. Throws `Refusal`. */
+export function normalizeHours(given: unknown): string {
+  const hours = parseWeeklyHours(given);
+  const text = String(given).trim();
+  const isPortable = storedRanges(text) !== undefined && upgradeStoredHours(text) === text;
+  const stored = isPortable ? text : formatWeeklyHours(hours);
+  const count = stored.split(",").length;
+  if (count <= RANGES_MAX) return stored;
+  throw new Refusal(`hours: ${count} ranges are too many; at most ${RANGES_MAX}`);
+}
+
+/** Rewrites hours that an earlier release stored, so that they keep the meaning they had there. */
+export function upgradeStoredHours(stored: unknown): unknown {
+  const ranges = typeof stored === "string" ? storedRanges(stored) : undefined;
+  if (ranges === undefined) return stored;
+  const firstWithDays = ranges.findIndex(({ days }) => days !== "");
+  const upgraded = ranges.map(({ days, from, until }, i) => {
+    const needsDays = days === "" && firstWithDays !== -1 && i > firstWithDays;
+    const needsZero = mayBeAfternoon(from, until);
+    const text = `${needsDays ? "mon-sun " : days}${from}-${needsZero ? "0" : ""}${until}`;
+    return { text, isChanged: needsDays || needsZero };
+  });
+  if (!upgraded.some(({ isChanged }) => isChanged)) return stored;
+  return upgraded.map(({ text }) => text).join(", ");
+}
+
+/** Formats hours with one day or span of days per range: `mon-wed 22:00-06:00, fri 22:00-06:00`. */
+export function formatWeeklyHours(hours: WeeklyHours): string {
+  return hours
+    .flatMap(({ days, from, until }) => {
+      const end = until > DAY_MINUTES ? until - DAY_MINUTES : until;
+      return spansOf(days).map((span) => `${span} ${formatClock(from)}-${formatClock(end)}`);
+    })
+    .join(", ");
+}
+
+function spansOf(days: readonly boolean[]): readonly string[] {
+  const name = (day: number): string => WEEKDAYS[day]?.slice(0, 3) ?? "";
+  return days.flatMap((isOn, first) => {
+    if (!isOn || days[first - 1] === true) return [];
+    const last = [...days, false].indexOf(false, first) - 1;
+    return first === last ? name(first) : `${name(first)}-${name(last)}`;
+  });
+}
+
+const STORED_DAY = `(?:${WEEKDAYS.flatMap((day) => [day, day.slice(0, 3)]).join("|")})`;
+const STORED_RANGE = new RegExp(
+  String.raw`^(${STORED_DAY}(?: ?- ?${STORED_DAY})? )?(\d\d?:\d\d) ?- ?(\d\d?:\d\d)$`,
+);
+
+type StoredRange = Readonly<Record<"days" | "from" | "until", string>>;
+
+/** Returns undefined unless the text is in the form that earlier releases read. */
+function storedRanges(text: string): readonly StoredRange[] | undefined {
+  const ranges: StoredRange[] = [];
+  for (const part of text.toLowerCase().split(",")) {
+    const [, days = "", from, until] = STORED_RANGE.exec(part.trim().replace(/\s+/g, " ")) ?? [];
+    if (from === undefined || until === undefined) return undefined;
+    ranges.push({ days, from, until });
+  }
+  return ranges;
+}
+
+/** Splits the text into days, spans of days and ranges of hours. */
+function itemsOf(text: string): readonly string[] {
+  return plainText(text)
+    .toLowerCase()
+    .replace(/ ?- ?| to /g, "-")
+    .replace(/(?<=\d) (?=[ap]m\b)/g, "")
+    .split(/\band\b|[ ,;&]|(?<=[a-z]):/)
+    .filter((item) => item !== "");
+}
+
+function parseDays(item: string): readonly boolean[] {
+  if (item === "daily") return EVERY_DAY;
+  const [first = "", last = first, ...more] = item.split("-");
+  const [a, b] = [parseWeekday(first), parseWeekday(last)];
+  if (a === undefined || b === undefined || more.length > 0) {
+    throw invalid(`${shown(item)} is not a weekday or a range of weekdays`);
+  }
+  return WEEKDAYS.map((_, day) => remainder(day - a, 7) <= remainder(b - a, 7));
+}
+
+function parseRange(item: string): Pick<HourRange, "from" | "until"> {
+  const [first = "", last = "", ...more] = item.split("-");
+  const [from, until] = [minuteOf(first), minuteOf(last)];
+  if (from === undefined || until === undefined || from === DAY_MINUTES || more.length > 0) {
+    throw invalid(`${shown(item)} is not a range of hours`);
+  }
+  if (mayBeAfternoon(first, last) || first.endsWith("m") !== last.endsWith("m")) {
+    throw invalid(`${shown(item)} is ambiguous: use two-digit 24-hour times, or am and pm on both`);
+  }
+  return { from, until: until > from ? until : until + DAY_MINUTES };
+}
+
+/** In a range, a bare number is an hour: `8-18`. */
+function minuteOf(text: string): number | undefined {
+  const second = parseClock(/^\d+$/.test(text) ? `${text}:00` : text);
+  return second === undefined || second % 60 !== 0 ? undefined : second / 60;
+}
+
+/** `9:00-5:00` may end in the afternoon or on the next morning. `09:00-05:00` is 24-hour time. */
+function mayBeAfternoon(from: string, until: string): boolean {
+  if (!/^[1-9](?::\d\d)?$/.test(until) || from.endsWith("m")) return false;
+  const [start = 0, end = 0] = [minuteOf(from), minuteOf(until)];
+  return start < 13 * 60 && end <= start;
+}
+
+function invalid(cause: string): Refusal {
+  return new Refusal(
+    `hours: ${cause}; write hours: mon-fri 08:00-18:00, or several, as "mon-fri 08:00-18:00, sat 10:00-14:00"`,
+  );
+}

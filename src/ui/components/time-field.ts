@@ -1,0 +1,28 @@
+/** Reads `datetime-local` fields with the parser that flags and files use. */
+
+import { parseTypedTime, TimeError } from "#lib/input/time.ts";
+import { ownZone } from "../oncall/zone.ts";
+
+interface FieldTime {
+  /** NaN if the field is empty or invalid. */
+  readonly ms: number;
+  readonly error: string;
+}
+
+export function parseTimeField(value: string, zone = ownZone()): FieldTime {
+  if (value === "") return { ms: Number.NaN, error: "" };
+  try {
+    return { ms: parseTypedTime(value, { zone }).ms, error: "" };
+  } catch (error) {
+    if (!(error instanceof TimeError)) throw error;
+    return { ms: Number.NaN, error: `Choose another time: ${error.message}.` };
+  }
+}
+
+/** Returns whether the field is empty or valid. Otherwise it shows the cause and blocks its form. */
+export function checkTimeField(input: HTMLInputElement, zone = ownZone()): boolean {
+  const { error } = parseTimeField(input.value, zone);
+  input.setCustomValidity(error);
+  if (error !== "") input.reportValidity();
+  return error === "";
+}
