@@ -66,6 +66,7 @@ export const MOVED_SECTIONS: ReadonlyMap<string, string> = new Map([
   ["Text", "limits.md#text-encodings"],
   ["Templates", "message-templates.md"],
   ["The event as JSON", "message-templates.md#json-payload"],
+  ["The original's database", "migrate-from-kapacitor.md#migrate"],
   ["Move", "migrate-from-kapacitor.md#migrate"],
   ["Check these after moving", "migrate-from-kapacitor.md#differences-that-may-need-action"],
   ["Better here", "migrate-from-kapacitor.md#improvements"],

@@ -10,6 +10,7 @@ import dataSourcesPage from "../../docs/data-sources.md" with { type: "text" };
 import decisionsPage from "../../docs/decisions.md" with { type: "text" };
 import deliveryPage from "../../docs/delivery.md" with { type: "text" };
 import escalationPage from "../../docs/escalation.md" with { type: "text" };
+import formatsPage from "../../docs/formats.md" with { type: "text" };
 import functionsPage from "../../docs/functions.md" with { type: "text" };
 import gettingStartedPage from "../../docs/getting-started.md" with { type: "text" };
 import glossaryPage from "../../docs/glossary.md" with { type: "text" };
@@ -80,6 +81,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["decisions.md", decisionsPage],
   ["delivery.md", deliveryPage],
   ["escalation.md", escalationPage],
+  ["formats.md", formatsPage],
   ["functions.md", functionsPage],
   ["getting-started.md", gettingStartedPage],
   ["glossary.md", glossaryPage],

@@ -37,6 +37,8 @@ export const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
       "repeat interval",
     ],
   ],
+  ["formats.md#times", ["time format", "date format"]],
+  ["formats.md#id-patterns", ["glob", "wildcard"]],
   ["functions.md#time", ["time zone", "timezone"]],
   ["getting-started.md", ["tutorial", "quick start"]],
   ["handlers.md#post", ["webhook"]],
@@ -78,6 +80,7 @@ export const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ],
   ["testing.md#unit-tests", ["unit test", "promtool"]],
   ["troubleshooting.md", ["troubleshoot", "debugging"]],
+  ["troubleshooting.md#damaged-database", ["corruption", "corrupt database"]],
   ["troubleshooting.md#duplicate-notifications", ["duplicate", "duplicates"]],
   [
     "troubleshooting.md#missing-notifications",
