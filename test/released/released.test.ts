@@ -89,7 +89,9 @@ async function upgradeByMembers(version: string): Promise<void> {
       // The last one is named by the words for it: who still runs the released version.
       if (process === cluster.at(1).process)
         expect(doctor()).toMatch(
-          new RegExp(`same version: .*\\d+\\.\\d+\\.\\d+( \\(\\w+\\))? on ${cluster.at(2).process.host}`),
+          new RegExp(
+            `same version: .*\\d+\\.\\d+\\.\\d+( \\(\\w+\\))? on ${cluster.at(2).process.host}`,
+          ),
         );
     }
     expect(doctor()).toContain("nothing is wrong");
