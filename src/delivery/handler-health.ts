@@ -62,14 +62,18 @@ export class HandlerHealth {
     this.#log.warn("the receiver asks for a slower pace, events wait", { waiting, err: reason });
   }
 
-  failed(event: FailedEvent, error: string): void {
+  failed(
+    event: FailedEvent,
+    error: string,
+    next: "will retry" | "will not retry" = "will retry",
+  ): void {
     this.#reason = error;
     this.#failedAt = this.#clock.monoMs();
     this.#tried.add(event);
     this.#isOwnFailure = false;
     this.#lastError = error;
     if (this.#cancelLine === undefined) {
-      this.#log.error("failed to deliver event, will retry", { event: event.id, err: error });
+      this.#log.error(`failed to deliver event, ${next}`, { event: event.id, err: error });
       this.#armLine();
       return;
     }

@@ -244,7 +244,7 @@ export class HandlerQueue {
     if (outcome.kind === "failed") {
       this.#failures = 0;
       this.#counters.failed++;
-      this.health.failed(event, error);
+      this.health.failed(event, error, "will not retry");
       // Recorded as sent, so that neither a retry nor another owner repeats it.
       this.#end(job, { kind: "sent", note: error }, "failed");
       return;
