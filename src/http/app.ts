@@ -15,7 +15,12 @@ import { type Direct, DirectRoutes } from "./direct-routes.ts";
 import { ApiError, asCoded, badRequest, errorResponse, isUnexpected, notFound } from "./errors.ts";
 import { HEADERS_LENGTH_MAX, URL_LENGTH_MAX } from "./limits.ts";
 import { httpCounters } from "./metrics/http-counters.ts";
-import { authenticate, authorize, basicOfToken, isSecret } from "./middleware/authenticate.ts";
+import {
+  authenticate,
+  authorize,
+  basicOfToken,
+  isOpenForProfiling,
+} from "./middleware/authenticate.ts";
 import { ForeignPages } from "./middleware/csrf.ts";
 import { OwnHosts } from "./middleware/host-check.ts";
 import { isDirectToLoopback } from "./middleware/local-request.ts";
@@ -244,8 +249,7 @@ async function admit(
 ): Promise<Principal> {
   const { settings } = services;
   const path = belowRoot(target.path);
-  const isOpen = settings.pprofEnabled && path.startsWith("/debug/");
-  if (isOpen && !isSecret(path, target.query)) return NOBODY.user;
+  if (settings.pprofEnabled && isOpenForProfiling(path, target.query)) return NOBODY.user;
   if (request.method === "HEAD") return NOBODY.user;
   // Without credentials, a page may ask whether the server needs a login, and sign in.
   if (path === "/sessions" && !request.headers.has("authorization"))

@@ -223,7 +223,9 @@ describe("authentication", () => {
       return (await guarded.handle(new Request(root + path, headers && { headers }))).status;
     };
     expect(await ask("/debug/pprof/heap")).toBe(200);
-    for (const path of [snapshot, "/storage/backup", "/debug/pprof/cmdline"]) {
+    const cmdline = "/debug/pprof/cmdline";
+    expect([await ask(cmdline), await ask(cmdline, "reader")]).toEqual([401, 200]);
+    for (const path of [snapshot, "/storage/backup"]) {
       expect([await ask(path), await ask(path, "reader"), await ask(path, "root")]).toEqual([
         401, 403, 200,
       ]);

@@ -78,14 +78,19 @@ export function authorize(user: Principal, method: string, path: string, query: 
 }
 
 /**
- * True for responses that may contain secrets of the daemon: a backup, a heap snapshot and the
- * command line. Only an administrator gets them, even when `pprof-enabled` opens the rest of `debug/`.
+ * True for responses that contain every secret of the daemon: a backup and a heap snapshot. Only an
+ * administrator gets them.
  */
-export function isSecret(path: string, query: string): boolean {
-  if (path === "/storage/backup" || path === "/debug/pprof/cmdline") return true;
+function isSecret(path: string, query: string): boolean {
+  if (path === "/storage/backup") return true;
   return (
     path === "/debug/pprof/heap" && new URLSearchParams(query).get("format") === "heapsnapshot"
   );
+}
+
+/** True for the routes that `pprof-enabled` serves without credentials. */
+export function isOpenForProfiling(path: string, query: string): boolean {
+  return path.startsWith("/debug/") && path !== "/debug/pprof/cmdline" && !isSecret(path, query);
 }
 
 /** Throws 401 when the user may not write to this database. */
