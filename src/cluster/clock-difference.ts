@@ -29,15 +29,15 @@ const WHOLE_MS = 1;
 /**
  * Estimates the offset from a response that has just arrived. The request was sent at `askedAt`.
  */
-export function readClock(clock: Clock, theirNowMs: number, askedAt: MonoMs): ClockReading {
+export function readClock(clock: Clock, theirNowMs: number, sentAt: MonoMs): ClockReading {
   // Assume that the peer read its clock half a round trip ago.
-  const halfMs = (clock.monoMs() - askedAt) / 2;
+  const halfMs = (clock.monoMs() - sentAt) / 2;
   return { offsetMs: theirNowMs - (clock.now().ms - halfMs), errorMs: halfMs + WHOLE_MS };
 }
 
 /** Keeps the reading with the smaller error, unless the new reading contradicts the old one. */
-export function betterReading(known: ClockReading | undefined, heard: ClockReading): ClockReading {
-  if (known === undefined || known.errorMs >= heard.errorMs) return heard;
-  const apart = Math.abs(known.offsetMs - heard.offsetMs);
-  return apart > known.errorMs + heard.errorMs ? heard : known;
+export function betterReading(known: ClockReading | undefined, latest: ClockReading): ClockReading {
+  if (known === undefined || known.errorMs >= latest.errorMs) return latest;
+  const apart = Math.abs(known.offsetMs - latest.offsetMs);
+  return apart > known.errorMs + latest.errorMs ? latest : known;
 }

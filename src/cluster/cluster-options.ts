@@ -1,12 +1,12 @@
 /** A member's cluster options, and the SWIM options derived from them. */
 
 import type { Log } from "#lib/log.ts";
-import { rolesWithWords } from "./capabilities/peer-capabilities.ts";
-import { rolesWithData } from "./data-role.ts";
-import { BEAT_MS } from "./limits.ts";
+import { withCapabilityRole } from "./capabilities/peer-capabilities.ts";
+import { withDataRole } from "./data-role.ts";
+import { SHARED_TICK_MS } from "./limits.ts";
 import type { Address } from "./ports.ts";
-import { LAN, type SwimOptions, soundOptions } from "./swim/options.ts";
-import { rolesWithZone } from "./zone-role.ts";
+import { LAN, normalizeOptions, type SwimOptions } from "./swim/options.ts";
+import { withZoneRole } from "./zone-role.ts";
 
 /** Packet size for IPv6, whose minimum MTU is 1,280 bytes. */
 const PACKET_MAX_V6 = 1_200;
@@ -33,14 +33,14 @@ export interface ClusterOptions {
 }
 
 /** Returns the configured roles plus the pseudo-roles for zone, capabilities and data addresses. */
-export function rolesToTell({
+export function advertisedRoles({
   apiAdvertise,
   dataAddresses = [],
   roles,
   zone,
 }: ClusterOptions): readonly string[] {
-  const known = rolesWithWords(rolesWithZone(roles, zone));
-  return rolesWithData(known, dataAddresses, apiAdvertise);
+  const known = withCapabilityRole(withZoneRole(roles, zone));
+  return withDataRole(known, dataAddresses, apiAdvertise);
 }
 
 /** Combines the defaults with the configured overrides. */
@@ -49,16 +49,16 @@ export function swimOptions(options: ClusterOptions, log: Log): SwimOptions {
     (text) => text.includes("::") || text.startsWith("["),
   );
   const packetMax = v6 ? PACKET_MAX_V6 : LAN.packetMax;
-  const sound = soundOptions({
+  const normalized = normalizeOptions({
     ...LAN,
-    probeStepMs: BEAT_MS,
+    probeStepMs: SHARED_TICK_MS,
     packetMax,
     ...options.protocol,
   });
-  if (sound.raised) {
+  if (normalized.raised) {
     log.warn("probe-timeout is more than half of probe-interval; interval raised", {
-      probe_interval_ms: sound.options.probeIntervalMs,
+      probe_interval_ms: normalized.options.probeIntervalMs,
     });
   }
-  return sound.options;
+  return normalized.options;
 }

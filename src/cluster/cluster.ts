@@ -11,13 +11,13 @@
 
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { type ClusterOptions, rolesToTell, swimOptions } from "./cluster-options.ts";
-import { PathInquiry } from "./connectivity-check.ts";
+import { advertisedRoles, type ClusterOptions, swimOptions } from "./cluster-options.ts";
+import { ConnectivityCheck } from "./connectivity-check.ts";
 import { Join } from "./join.ts";
 import { HANDOVER_MS } from "./limits.ts";
 import { loadSwim, type SwimSetup } from "./load-swim.ts";
-import { clusterView, RANK_WORDS } from "./member-view.ts";
-import { StepWaits } from "./membership-waiters.ts";
+import { clusterView, STATUS_BY_RANK } from "./member-view.ts";
+import { MembershipWaiters } from "./membership-waiters.ts";
 import { splitHostPort } from "./messages/ip.ts";
 import { DEAD, REMOVED } from "./messages/message.ts";
 import { OwnAddress } from "./own-address.ts";
@@ -25,7 +25,7 @@ import type { ClusterView, MemberId, Membership, Rpc } from "./ports.ts";
 import type { Action, PathOutcome } from "./swim/io.ts";
 import type { KeyReport } from "./swim/packets/key-ring.ts";
 import type { Swim } from "./swim/swim.ts";
-import { Runner } from "./swim-driver.ts";
+import { SwimDriver } from "./swim-driver.ts";
 
 /** How long to wait for the LEFT messages to be sent. The core needs at most one second. */
 const DEPART_MS = 1_500;
@@ -49,7 +49,7 @@ export interface ClusterSetup extends SwimSetup {
    * Returns the reason for rejecting a join offer with this token, or `undefined` to accept it. By
    * default, all offers are accepted.
    */
-  readonly refusesJoin?: (token: string | undefined) => string | undefined;
+  readonly rejectJoin?: (token: string | undefined) => string | undefined;
   /**
    * Called before the view changes when this member is removed from a cluster that still has live
    * members.
@@ -66,7 +66,7 @@ export interface ClusterSetup extends SwimSetup {
    */
   readonly onDuplicate?: () => void;
   /** Called with a user event from another member. */
-  readonly onNote?: (kind: number, origin: MemberId, bytes: Uint8Array) => void;
+  readonly onUserEvent?: (kind: number, origin: MemberId, bytes: Uint8Array) => void;
 }
 
 export class Cluster implements Membership {
@@ -74,17 +74,17 @@ export class Cluster implements Membership {
   /** The boot number of this process, sent in the RPC handshake. */
   readonly boot: bigint;
   readonly #swim: Swim;
-  readonly #runner: Runner;
+  readonly #driver: SwimDriver;
   readonly #listeners: ((view: ClusterView) => void)[] = [];
   readonly #address: OwnAddress;
-  readonly #paths: PathInquiry;
-  readonly #waits: StepWaits;
+  readonly #connectivity: ConnectivityCheck;
+  readonly #waiters: MembershipWaiters;
   #view: ClusterView | undefined;
   #join: Join | undefined;
   /** Why this member cannot add others, or an empty string if it can. */
-  #closedBecause = "";
+  #addDisabledReason = "";
   #knownClusterId: string;
-  #cancelFollow: Cancel = () => {};
+  #cancelAddressWatch: Cancel = () => {};
   #listening: Promise<void> | undefined;
   #onGone: () => void = () => {};
   #state: "loaded" | "open" | "closed" = "loaded";
@@ -94,17 +94,17 @@ export class Cluster implements Membership {
     this.#swim = swim;
     this.boot = swim.boot;
     this.#knownClusterId = setup.identity.clusterId;
-    this.#runner = new Runner({
+    this.#driver = new SwimDriver({
       swim,
       clock: setup.clock,
       log: setup.log,
       store: setup.store,
       onAction: (action) => this.#onAction(action),
-      onStep: () => this.#waits.stepped(),
+      onStep: () => this.#waiters.check(),
     });
-    this.#waits = new StepWaits(setup.clock);
-    this.#paths = new PathInquiry(this.#runner, setup.clock);
-    this.#address = new OwnAddress(setup.options, swim, this.#runner, setup.log);
+    this.#waiters = new MembershipWaiters(setup.clock);
+    this.#connectivity = new ConnectivityCheck(this.#driver, setup.clock);
+    this.#address = new OwnAddress(setup.options, swim, this.#driver, setup.log);
   }
 
   /** Throws if the saved state is corrupt or cannot be written. */
@@ -139,27 +139,27 @@ export class Cluster implements Membership {
   async open(rpc: Rpc, unreachable?: Error): Promise<void> {
     try {
       if (unreachable !== undefined) throw unreachable;
-      if (await this.#isUnmet()) await this.#address.advertise();
+      if (await this.#canDeferBind()) await this.#address.advertise();
       else await this.#listen();
-      this.#openToOthers(rpc);
+      this.#enableJoins(rpc);
     } catch (error) {
       if (!this.isAlone) {
-        await this.#runner.stop();
+        await this.#driver.stop();
         throw error;
       }
-      this.#runner.unbind();
-      this.#closedBecause = errorMessage(error);
-      this.#setup.log.warn("no members can be added", { err: this.#closedBecause });
+      this.#driver.unbind();
+      this.#addDisabledReason = errorMessage(error);
+      this.#setup.log.warn("no members can be added", { err: this.#addDisabledReason });
     }
     this.#state = "open";
-    this.#runner.input({ kind: "start" });
+    this.#driver.input({ kind: "start" });
   }
 
   /**
    * True if binding can be postponed because no other member knows this one. Port 0 must be bound
    * right away to learn the actual port.
    */
-  async #isUnmet(): Promise<boolean> {
+  async #canDeferBind(): Promise<boolean> {
     const { options, store } = this.#setup;
     if (!this.isAlone || options.gossipBind.port === 0) return false;
     return (await store.load(MET_FILE)) === undefined;
@@ -172,7 +172,7 @@ export class Cluster implements Membership {
   #listen(): Promise<void> {
     this.#listening ??= this.#bind().catch((error: unknown) => {
       this.#listening = undefined;
-      this.#runner.unbind();
+      this.#driver.unbind();
       throw error;
     });
     return this.#listening;
@@ -184,7 +184,7 @@ export class Cluster implements Membership {
     await this.#setup.store.replace(MET_FILE, new Uint8Array());
   }
 
-  #openToOthers(rpc: Rpc): void {
+  #enableJoins(rpc: Rpc): void {
     const { clock } = this.#setup;
     this.#join = new Join({
       swim: this.#swim,
@@ -192,15 +192,15 @@ export class Cluster implements Membership {
       log: this.#setup.log,
       rpc,
       listen: () => this.#listen(),
-      input: (input) => this.#runner.input(input),
-      durable: (input) => this.#runner.durable(input),
-      until: (holds, waitMs) => this.#waits.until(holds, waitMs),
+      input: (input) => this.#driver.input(input),
+      durable: (input) => this.#driver.durable(input),
+      until: (holds, waitMs) => this.#waiters.until(holds, waitMs),
       clusterIdChanged: () => this.#clusterIdChanged(),
       caughtUp: async (member) => this.#setup.caughtUp?.(member),
       handOver: (why) => this.#handOver(why),
-      refuses: (token) => this.#setup.refusesJoin?.(token),
+      rejectJoin: (token) => this.#setup.rejectJoin?.(token),
     });
-    this.#cancelFollow = this.#address.follow(clock);
+    this.#cancelAddressWatch = this.#address.watch(clock);
   }
 
   /**
@@ -209,23 +209,23 @@ export class Cluster implements Membership {
    */
   async close(): Promise<void> {
     if (this.#state !== "open") return this.kill();
-    this.#runner.input({ kind: "leave" });
+    this.#driver.input({ kind: "leave" });
     await this.#handOver("leaving");
     let gone = false;
     this.#onGone = () => {
       gone = true;
     };
-    this.#runner.input({ kind: "depart" });
-    await this.#waits.until(() => gone, DEPART_MS);
+    this.#driver.input({ kind: "depart" });
+    await this.#waiters.until(() => gone, DEPART_MS);
     await this.kill();
   }
 
   /** Closes sockets and timers without notifying other members, like a crash. */
   async kill(): Promise<void> {
     this.#state = "closed";
-    this.#cancelFollow();
-    await this.#runner.stop();
-    this.#waits.end();
+    this.#cancelAddressWatch();
+    await this.#driver.stop();
+    this.#waiters.end();
   }
 
   view(): ClusterView {
@@ -241,15 +241,15 @@ export class Cluster implements Membership {
     if (splitHostPort(rpcAddress) === undefined) {
       throw new Error(`address ${JSON.stringify(rpcAddress)} is not host:port`);
     }
-    await this.#opened().add(rpcAddress, token);
+    await this.#requireJoin().add(rpcAddress, token);
   }
 
   async remove(id: string): Promise<void> {
-    await this.#opened().remove(id);
+    await this.#requireJoin().remove(id);
   }
 
   counters(): Readonly<Record<string, number>> {
-    return { ...this.#swim.counters, ...this.#runner.counters };
+    return { ...this.#swim.counters, ...this.#driver.counters };
   }
 
   /** True if the member was removed from this cluster. Used by the RPC handshake. */
@@ -262,23 +262,23 @@ export class Cluster implements Membership {
    * epoch.
    */
   checkRemoval(by: MemberId): void {
-    this.#runner.input({ kind: "sync", with: by });
+    this.#driver.input({ kind: "sync", with: by });
   }
 
   /** Tests UDP and TCP gossip connectivity to a member. Takes at most 1.5 s. */
   checkPath(member: MemberId): Promise<PathOutcome> {
-    return this.#paths.ask(member);
+    return this.#connectivity.run(member);
   }
 
   /** Milliseconds since the last UDP ping from the member, or `undefined` if none has arrived. */
   pingAgeMs(member: MemberId): number | undefined {
-    const at = this.#swim.pingHeardAt(member);
+    const at = this.#swim.lastPingAt(member);
     return at === undefined ? undefined : this.#setup.clock.monoMs() - at;
   }
 
   /** Broadcasts a user event of up to 512 bytes. Delivery is best effort. */
-  note(kind: number, bytes: Uint8Array): void {
-    this.#runner.input({ kind: "note", noteKind: kind, bytes });
+  broadcastUserEvent(kind: number, bytes: Uint8Array): void {
+    this.#driver.input({ kind: "note", noteKind: kind, bytes });
   }
 
   /** Reports the encryption keys that other members use for gossip. */
@@ -296,26 +296,26 @@ export class Cluster implements Membership {
     acceptPlain,
   }: Pick<ClusterOptions, "protocol" | "encryptionKeys" | "acceptPlain">): void {
     const { options, log } = this.#setup;
-    this.#runner.input({ kind: "options", options: swimOptions({ ...options, protocol }, log) });
-    this.#runner.input({ kind: "keys", keys, acceptPlain });
+    this.#driver.input({ kind: "options", options: swimOptions({ ...options, protocol }, log) });
+    this.#driver.input({ kind: "keys", keys, acceptPlain });
   }
 
   /** Advertises new addresses at which this member receives points from InfluxDB. */
-  tellDataAddresses(dataAddresses: readonly string[]): void {
-    const roles = rolesToTell({ ...this.#setup.options, dataAddresses });
+  advertiseDataAddresses(dataAddresses: readonly string[]): void {
+    const roles = advertisedRoles({ ...this.#setup.options, dataAddresses });
     if (Bun.deepEquals(roles, this.#swim.profile.roles)) return;
-    this.#runner.input({ kind: "profile", change: { roles } });
+    this.#driver.input({ kind: "profile", change: { roles } });
   }
 
-  #opened(): Join {
-    if (this.#closedBecause !== "")
-      throw new Error(`this member cannot add members: ${this.#closedBecause}`);
+  #requireJoin(): Join {
+    if (this.#addDisabledReason !== "")
+      throw new Error(`this member cannot add members: ${this.#addDisabledReason}`);
     if (this.#join === undefined || this.#state !== "open") throw new Error("cluster is not open");
     return this.#join;
   }
 
   #onAction(action: Action): void {
-    const { log, onRemoved, onStall, onNote } = this.#setup;
+    const { log, onRemoved, onStall, onUserEvent } = this.#setup;
     switch (action.kind) {
       case "view": {
         this.#view = undefined;
@@ -326,7 +326,7 @@ export class Cluster implements Membership {
       case "change":
         log.info("member changed", {
           member: action.id,
-          status: RANK_WORDS[action.to],
+          status: STATUS_BY_RANK[action.to],
           ...(action.to === DEAD ? { reason: action.reason } : {}),
         });
         return;
@@ -341,13 +341,13 @@ export class Cluster implements Membership {
         onStall?.(action.ms);
         return;
       case "note":
-        onNote?.(action.noteKind, action.origin, action.bytes);
+        onUserEvent?.(action.noteKind, action.origin, action.bytes);
         return;
       case "duplicate":
         this.#setup.onDuplicate?.();
         return;
       case "checked":
-        this.#paths.answered(action.check, action.outcome);
+        this.#connectivity.complete(action.check, action.outcome);
         return;
       case "gone":
         this.#onGone();

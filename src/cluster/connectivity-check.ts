@@ -3,30 +3,30 @@
 import type { Clock } from "#lib/clock.ts";
 import type { MemberId } from "./ports.ts";
 import type { PathOutcome } from "./swim/io.ts";
-import type { Runner } from "./swim-driver.ts";
+import type { SwimDriver } from "./swim-driver.ts";
 
 /** Timeout for the result. The core needs up to 1,200 ms. */
 const WAIT_MS = 1_500;
 
-export class PathInquiry {
-  readonly #runner: Runner;
+export class ConnectivityCheck {
+  readonly #driver: SwimDriver;
   readonly #clock: Clock;
   #last = 0;
   readonly #waiting = new Map<number, (outcome: PathOutcome) => void>();
 
-  constructor(runner: Runner, clock: Clock) {
-    this.#runner = runner;
+  constructor(driver: SwimDriver, clock: Clock) {
+    this.#driver = driver;
     this.#clock = clock;
   }
 
-  async ask(member: MemberId): Promise<PathOutcome> {
+  async run(member: MemberId): Promise<PathOutcome> {
     const check = ++this.#last;
     const { promise, resolve } = Promise.withResolvers<PathOutcome>();
     this.#waiting.set(check, resolve);
     const cancel = this.#clock.after(WAIT_MS, () =>
       resolve({ answered: 0, udpMs: 0, udpAddress: "", tcp: "timeout" }),
     );
-    this.#runner.input({ kind: "check", with: member, check });
+    this.#driver.input({ kind: "check", with: member, check });
     const outcome = await promise;
     cancel();
     this.#waiting.delete(check);
@@ -34,7 +34,7 @@ export class PathInquiry {
   }
 
   /** Called when the core has finished a check. */
-  answered(check: number, outcome: PathOutcome): void {
+  complete(check: number, outcome: PathOutcome): void {
     this.#waiting.get(check)?.(outcome);
   }
 }

@@ -6,7 +6,7 @@
 
 import type { MemberView } from "./ports.ts";
 
-const DATA = "data=";
+const DATA_ROLE_PREFIX = "data=";
 
 /**
  * Maximum length of the role. Addresses that do not fit are omitted, so peers will not know that
@@ -15,15 +15,15 @@ const DATA = "data=";
 const ROLE_BYTES_MAX = 200;
 
 /** Appends the data role. A role without addresses means the member's API address, `api`. */
-export function rolesWithData(
+export function withDataRole(
   roles: readonly string[],
   addresses: readonly string[],
   api: string,
 ): readonly string[] {
   const isUsual = addresses.every((address) => address === api.toLowerCase());
-  let role = DATA;
+  let role = DATA_ROLE_PREFIX;
   for (const address of isUsual ? [] : addresses) {
-    const longer = role === DATA ? role + address : `${role},${address}`;
+    const longer = role === DATA_ROLE_PREFIX ? role + address : `${role},${address}`;
     if (Buffer.byteLength(longer) <= ROLE_BYTES_MAX) role = longer;
   }
   return [...roles, role];
@@ -33,12 +33,15 @@ export function rolesWithData(
  * Separates the data addresses from the other roles. They are absent if the member has no data
  * role.
  */
-export function splitData(
+export function splitDataRole(
   roles: readonly string[],
   api: string,
 ): Pick<MemberView, "roles" | "dataAddresses"> {
-  const said = roles.find((role) => role.startsWith(DATA));
-  if (said === undefined) return { roles };
-  const addresses = said === DATA ? [api.toLowerCase()] : said.slice(DATA.length).split(",");
-  return { roles: roles.filter((role) => role !== said), dataAddresses: addresses };
+  const advertised = roles.find((role) => role.startsWith(DATA_ROLE_PREFIX));
+  if (advertised === undefined) return { roles };
+  const addresses =
+    advertised === DATA_ROLE_PREFIX
+      ? [api.toLowerCase()]
+      : advertised.slice(DATA_ROLE_PREFIX.length).split(",");
+  return { roles: roles.filter((role) => role !== advertised), dataAddresses: addresses };
 }

@@ -32,7 +32,7 @@ import type { Log } from "#lib/log.ts";
 import { put, type Store } from "#storage/store.ts";
 import type { ClusterView } from "./ports.ts";
 
-export interface EventStampsParts {
+export interface EventStampsDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly store: Store;
@@ -40,16 +40,16 @@ export interface EventStampsParts {
 }
 
 /** A topic deletion from another member, adjusted to the local clock. */
-export interface HeardDeletion extends TopicDeletion {
+export interface RemoteDeletion extends TopicDeletion {
   /**
    * False if that member's clock is too far ahead. The deletion then only covers events raised
    * until now, so that a wrong clock cannot suppress future events.
    */
-  readonly isBelieved: boolean;
+  readonly isTrusted: boolean;
 }
 
 export class EventStamps {
-  readonly #parts: EventStampsParts;
+  readonly #deps: EventStampsDeps;
   readonly #clock: HybridClock;
   /**
    * Deletion timestamps that are ahead of the local clock, by topic. New events of such a topic get
@@ -62,29 +62,29 @@ export class EventStamps {
   #warnedAt = Number.NEGATIVE_INFINITY;
 
   /** Loads the last reservation from disk. Throws `StorageError`. */
-  constructor(parts: EventStampsParts) {
-    this.#parts = parts;
-    this.#clock = new HybridClock(parts.store.table(hybridClock).get(HYBRID_CLOCK_ROW)?.untilMs);
+  constructor(deps: EventStampsDeps) {
+    this.#deps = deps;
+    this.#clock = new HybridClock(deps.store.table(hybridClock).get(HYBRID_CLOCK_ROW)?.untilMs);
   }
 
   /**
    * Adds a timestamp and this member's ID to the event. A standalone member returns it unchanged.
    */
   stamped(event: AlertEvent): AlertEvent {
-    const { localId, members } = this.#parts.membership.view();
+    const { localId, members } = this.#deps.membership.view();
     if (members.length <= 1) return event;
-    const tick = this.#kept(this.#clock.tick(this.#nowMs()));
+    const tick = this.#ensureReserved(this.#clock.tick(this.#nowMs()));
     const raisedAt = this.#floors.size === 0 ? tick : this.#aboveFloor(event.topic, tick);
     return { ...event, raisedAt, raisedBy: localId };
   }
 
   /** Clamps the timestamps in another member's batch. Returns the same object if none changes. */
   taken(batch: Batch, from: string): Batch {
-    const take = (event: AlertEvent): AlertEvent => this.#taken(event, from);
-    const events = changed(batch.events, take);
-    const notices = changed(batch.notices, (notice) => {
+    const clamp = (event: AlertEvent): AlertEvent => this.#clampEvent(event, from);
+    const events = mapIfChanged(batch.events, clamp);
+    const notices = mapIfChanged(batch.notices, (notice) => {
       if (notice.kind !== "pass") return notice;
-      const event = take(notice.event);
+      const event = clamp(notice.event);
       return event === notice.event ? notice : { ...notice, event };
     });
     const isSame = events === batch.events && notices === batch.notices;
@@ -92,12 +92,12 @@ export class EventStamps {
   }
 
   /** Advances the clock with a timestamp from another member, and returns the clamped timestamp. */
-  hear(stamp: HybridTime, from: string): HybridTime {
+  observe(stamp: HybridTime, from: string): HybridTime {
     if (stamp <= this.#clock.last) return stamp;
     const nowMs = this.#nowMs();
-    const believed = this.#clock.hear(stamp, nowMs);
-    if (believed < stamp) this.#warn(from, millisOf(stamp) - nowMs);
-    return believed;
+    const clamped = this.#clock.hear(stamp, nowMs);
+    if (clamped < stamp) this.#warn(from, millisOf(stamp) - nowMs);
+    return clamped;
   }
 
   /**
@@ -105,23 +105,23 @@ export class EventStamps {
    * millisecond.
    */
   deletion(): TopicDeletion & { readonly atMs: number } {
-    const before = this.#kept(this.#clock.close(this.#nowMs()));
-    return { atMs: millisOf(before), before, by: this.#parts.membership.view().localId };
+    const before = this.#ensureReserved(this.#clock.close(this.#nowMs()));
+    return { atMs: millisOf(before), before, by: this.#deps.membership.view().localId };
   }
 
   /** Converts a topic deletion that another member made at `atMs` on its own clock. */
-  deletedElsewhere(topic: string, atMs: number, by: string): HeardDeletion {
+  remoteDeletion(topic: string, atMs: number, by: string): RemoteDeletion {
     const before = lastOf(atMs);
-    if (this.hear(before, by) === before) return { before, by, isBelieved: true };
+    if (this.observe(before, by) === before) return { before, by, isTrusted: true };
     this.#setFloor(topic, before);
-    return { before: lastOf(this.#nowMs()), by, isBelieved: false };
+    return { before: lastOf(this.#nowMs()), by, isTrusted: false };
   }
 
   /**
    * Returns the cutoff of a deletion loaded from disk, or `undefined` if the deletion is in the
    * future. The time at which such a deletion arrived is not stored.
    */
-  deletedBefore(topic: string, atMs: number): HybridTime | undefined {
+  storedDeletion(topic: string, atMs: number): HybridTime | undefined {
     if (atMs < this.#nowMs()) return lastOf(atMs);
     this.#setFloor(topic, lastOf(atMs));
     return undefined;
@@ -132,14 +132,14 @@ export class EventStamps {
   }
 
   #nowMs(): number {
-    return this.#parts.clock.now().ms;
+    return this.#deps.clock.now().ms;
   }
 
-  #taken(event: AlertEvent, from: string): AlertEvent {
+  #clampEvent(event: AlertEvent, from: string): AlertEvent {
     const { raisedAt, raisedBy } = event;
     if (raisedAt === undefined || raisedAt <= this.#clock.last) return event;
-    const believed = this.hear(raisedAt, raisedBy ?? from);
-    return believed === raisedAt ? event : { ...event, raisedAt: believed };
+    const clamped = this.observe(raisedAt, raisedBy ?? from);
+    return clamped === raisedAt ? event : { ...event, raisedAt: clamped };
   }
 
   /**
@@ -165,13 +165,13 @@ export class EventStamps {
     return above;
   }
 
-  #kept(stamp: HybridTime): HybridTime {
+  #ensureReserved(stamp: HybridTime): HybridTime {
     if (stamp >= this.#renewFrom) this.#reserve(millisOf(stamp));
     return stamp;
   }
 
   #reserve(fromMs: number): void {
-    const { log, store } = this.#parts;
+    const { log, store } = this.#deps;
     const untilMs = fromMs + HLC_RESERVE_MS;
     this.#renewFrom = lastOf(fromMs + HLC_RESERVE_MS / 2);
     store.commit([put(hybridClock, HYBRID_CLOCK_ROW, { untilMs })]).catch((error: unknown) => {
@@ -182,7 +182,7 @@ export class EventStamps {
   }
 
   #warn(from: string, aheadMs: number): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const now = clock.monoMs();
     if (now - this.#warnedAt < HLC_WARN_EVERY_MS) return;
     this.#warnedAt = now;
@@ -192,7 +192,7 @@ export class EventStamps {
 }
 
 /** Like `Array.map`, but returns the original array if no item changes. */
-function changed<T>(all: readonly T[], change: (one: T) => T): readonly T[] {
+function mapIfChanged<T>(all: readonly T[], change: (one: T) => T): readonly T[] {
   let out: T[] | undefined;
   all.forEach((one, i) => {
     const now = change(one);

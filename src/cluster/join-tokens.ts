@@ -19,14 +19,14 @@ export interface JoinToken {
 
 export class JoinTokens {
   /** True if join offers without a valid token are rejected. */
-  readonly isNeeded: boolean;
+  readonly isRequired: boolean;
   readonly #clock: Clock;
   readonly #random: Random;
   /** The expiry of each token, in monotonic ms, and the user who requested it. */
   readonly #issued = new Map<string, { readonly untilMs: number; readonly user: string }>();
 
-  constructor(isNeeded: boolean, clock: Clock, random: Random) {
-    this.isNeeded = isNeeded;
+  constructor(isRequired: boolean, clock: Clock, random: Random) {
+    this.isRequired = isRequired;
     this.#clock = clock;
     this.#random = random;
   }

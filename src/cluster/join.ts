@@ -14,7 +14,7 @@ import { ADD_WAIT_MS, HANDOVER_MS } from "./limits.ts";
 import { ALIVE, DEAD, LEFT, REMOVED } from "./messages/message.ts";
 import type { MemberId, Rpc } from "./ports.ts";
 import type { Input } from "./swim/io.ts";
-import { decideJoin, idOf, type JoinAnswer, makeOffer, parseOffer } from "./swim/join-rules.ts";
+import { decideJoin, idOf, type JoinResponse, makeOffer, parseOffer } from "./swim/join-rules.ts";
 import { entryFromJson, entryToJson } from "./swim/snapshot.ts";
 import type { Swim } from "./swim/swim.ts";
 import { parseMemberId } from "./transport/hello.ts";
@@ -22,18 +22,18 @@ import { parseMemberId } from "./transport/hello.ts";
 /** Timeout for the target to persist the offer and respond. */
 const OFFER_MS = 10_000;
 /** Maximum number of concurrent offers. Further adds are queued. */
-const ADDS_AT_ONCE = 32;
+const CONCURRENT_ADDS_MAX = 32;
 /** Timeout for another member to record this member's removal, after the handoff. */
 const REMOVE_MS = 10_000;
 /** Timeout for other members to record a removal that is already recorded here. */
 const SHARE_MS = 2_000;
 /** How long to wait for gossip to confirm our removal after the RPC call has failed. */
-const NEWS_MS = 500;
+const GOSSIP_WAIT_MS = 500;
 /** Number of members that are asked to record a removal. */
-const TAKERS_MAX = 3;
+const RECORDERS_MAX = 3;
 const REMOVED_MEANWHILE = "this member was removed meanwhile";
 
-export interface JoinHost {
+export interface JoinDeps {
   readonly swim: Swim;
   readonly clock: Clock;
   readonly log: Log;
@@ -46,32 +46,34 @@ export interface JoinHost {
   /**
    * Resolves to true once the predicate holds after a step of the core, or to false after `waitMs`.
    */
-  until(holds: () => boolean, waitMs: number): Promise<boolean>;
+  until(predicate: () => boolean, waitMs: number): Promise<boolean>;
   /** Persists a changed cluster ID and updates whatever depends on it. */
   clusterIdChanged(): Promise<void>;
   /** Resolves when the new member has received all replicated data. Rejects on timeout. */
   caughtUp(member: MemberId): Promise<void>;
   /** Hands off pending work, with a timeout. Never rejects. */
   handOver(why: "leaving" | "removed"): Promise<void>;
-  /** See `ClusterSetup.refusesJoin`. */
-  refuses(token: string | undefined): string | undefined;
+  /** See `ClusterSetup.rejectJoin`. */
+  rejectJoin(token: string | undefined): string | undefined;
 }
 
 export class Join {
-  readonly #host: JoinHost;
+  readonly #deps: JoinDeps;
   /** Removals run sequentially, and never concurrently with adds. */
   #removals: Promise<void> = Promise.resolve();
   /** Adds are distributed over these queues. Each queue runs its adds sequentially. */
-  readonly #lanes: Promise<void>[] = Array.from({ length: ADDS_AT_ONCE }, () => Promise.resolve());
-  #nextLane = 0;
+  readonly #addQueues: Promise<void>[] = Array.from({ length: CONCURRENT_ADDS_MAX }, () =>
+    Promise.resolve(),
+  );
+  #nextQueue = 0;
   #adding = 0;
 
-  constructor(host: JoinHost) {
-    this.#host = host;
-    host.rpc.handle("join-offer", (_from, payload) => this.#answerOffer(payload));
-    host.rpc.handle("remove-member", (_from, payload) => this.#answerRemove(payload));
-    host.rpc.handle("hand-over", async () => {
-      await this.#host.handOver("removed");
+  constructor(deps: JoinDeps) {
+    this.#deps = deps;
+    deps.rpc.handle("join-offer", (_from, payload) => this.#handleOffer(payload));
+    deps.rpc.handle("remove-member", (_from, payload) => this.#handleRemove(payload));
+    deps.rpc.handle("hand-over", async () => {
+      await this.#deps.handOver("removed");
       return null;
     });
   }
@@ -79,16 +81,16 @@ export class Join {
   /** Errors have a one-line message for the operator. */
   async add(rpcAddress: string, token?: string): Promise<void> {
     this.#adding++;
-    const { initialized, clusterId } = this.#host.swim;
+    const { initialized, clusterId } = this.#deps.swim;
     try {
-      const lane = this.#nextLane++ % ADDS_AT_ONCE;
-      const admitted = Promise.all([this.#removals, this.#lanes[lane]]).then(() => {
+      const queue = this.#nextQueue++ % CONCURRENT_ADDS_MAX;
+      const admitted = Promise.all([this.#removals, this.#addQueues[queue]]).then(() => {
         // This member was removed while the add was queued. Do not start a new cluster by accident.
-        if (initialized && this.#host.swim.clusterId !== clusterId)
+        if (initialized && this.#deps.swim.clusterId !== clusterId)
           throw new Error(REMOVED_MEANWHILE);
         return this.#admit(rpcAddress, token);
       });
-      this.#lanes[lane] = admitted.then(
+      this.#addQueues[queue] = admitted.then(
         () => {},
         () => {},
       );
@@ -99,59 +101,61 @@ export class Join {
   }
 
   remove(id: string): Promise<void> {
-    const mine = Promise.all([this.#removals, ...this.#lanes]).then(() => this.#remove(id));
+    const mine = Promise.all([this.#removals, ...this.#addQueues]).then(() => this.#remove(id));
     this.#removals = mine.catch(() => {});
     return mine;
   }
 
   /** Persists the membership on both sides and returns the new member's ID. */
   async #admit(rpcAddress: string, token: string | undefined): Promise<string> {
-    const { swim, rpc } = this.#host;
-    await this.#host.listen().catch((error: unknown) => {
+    const { swim, rpc } = this.#deps;
+    await this.#deps.listen().catch((error: unknown) => {
       throw new Error(`this member cannot add members: [cluster] ${errorMessage(error)}`);
     });
     const cluster = swim.clusterId;
     const offer = makeOffer(cluster, swim.id, swim.table(), token);
-    let answer: JoinAnswer;
+    let response: JoinResponse;
     try {
-      answer = parseAnswer(await rpc.callAddress(rpcAddress, "join-offer", offer, OFFER_MS));
+      response = parseJoinResponse(
+        await rpc.callAddress(rpcAddress, "join-offer", offer, OFFER_MS),
+      );
     } catch (error) {
       throw new Error(`could not reach member at ${rpcAddress}: ${errorMessage(error)}`);
     }
-    if (!answer.ok) throw new Error(answer.error);
-    if ("yields" in answer) return answer.id;
-    const entry = entryFromJson(answer.member);
+    if (!response.ok) throw new Error(response.error);
+    if ("yields" in response) return response.id;
+    const entry = entryFromJson(response.member);
     if (entry.rank !== ALIVE) throw new Error(`member at ${rpcAddress} answered nonsense`);
     const { version, profile } = entry;
     // The target accepted the offered cluster, which this member may have left since.
     if (swim.clusterId !== cluster) throw new Error(REMOVED_MEANWHILE);
-    await this.#host.durable({ kind: "admit", version, profile });
+    await this.#deps.durable({ kind: "admit", version, profile });
     if (swim.clusterId !== cluster) throw new Error(REMOVED_MEANWHILE);
     return profile.id;
   }
 
   /** Waits until gossip has arrived directly from the new member and it has the same handlers. */
   async #awaitAlive(id: string): Promise<void> {
-    const { swim } = this.#host;
+    const { swim } = this.#deps;
     const member = parseMemberId(id);
     const entry = () => (member === undefined ? undefined : swim.entry(member));
     const heard = (): boolean => {
       const { rank, heardAt = Number.NEGATIVE_INFINITY } = entry() ?? {};
       return rank === REMOVED || (rank === ALIVE && heardAt > Number.NEGATIVE_INFINITY);
     };
-    if (!(await this.#host.until(heard, ADD_WAIT_MS))) {
+    if (!(await this.#deps.until(heard, ADD_WAIT_MS))) {
       const seconds = ADD_WAIT_MS / 1000;
       throw new Error(`member ${id} was added but is not alive after ${seconds}s`);
     }
     if (entry()?.rank === REMOVED) throw new Error(`member ${id} was removed meanwhile`);
-    if (member !== undefined) await this.#host.caughtUp(member);
+    if (member !== undefined) await this.#deps.caughtUp(member);
   }
 
-  async #answerOffer(payload: unknown): Promise<JoinAnswer> {
-    const { swim, log } = this.#host;
+  async #handleOffer(payload: unknown): Promise<JoinResponse> {
+    const { swim, log } = this.#deps;
     const { offer, entries } = parseOffer(payload);
     try {
-      await this.#host.listen();
+      await this.#deps.listen();
     } catch (error) {
       return { ok: false, error: `the member cannot be added: [cluster] ${errorMessage(error)}` };
     }
@@ -164,14 +168,14 @@ export class Join {
     if (decision.kind === "refuse") return { ok: false, error: decision.error };
     if (decision.kind === "yields") return { ok: true, yields: true, id };
     if (decision.kind === "adopt") {
-      const error = this.#host.refuses(offer.token);
+      const error = this.#deps.rejectJoin(offer.token);
       if (error !== undefined) {
         log.warn("did not join a cluster that asked for it", { member: offer.adder, err: error });
         return { ok: false, error };
       }
       log.info("joining cluster", { cluster: offer.clusterId, member: offer.adder });
-      await this.#host.durable({ kind: "adopt", offer: decision.adoption });
-      await this.#host.clusterIdChanged();
+      await this.#deps.durable({ kind: "adopt", offer: decision.adoption });
+      await this.#deps.clusterIdChanged();
     }
     const own = swim.table().find((entry) => idOf(entry) === id);
     if (own === undefined) return { ok: false, error: `member ${id} is not ready` };
@@ -179,7 +183,7 @@ export class Join {
   }
 
   async #remove(text: string): Promise<void> {
-    const { swim, rpc, log } = this.#host;
+    const { swim, rpc, log } = this.#deps;
     const id = parseMemberId(text);
     const entry = id === undefined ? undefined : swim.entry(id);
     if (id === undefined || entry === undefined || entry.rank === REMOVED) {
@@ -195,7 +199,7 @@ export class Join {
       }
     }
     if (swim.clusterId !== cluster) throw new Error(REMOVED_MEANWHILE);
-    if (swim.entry(id)?.rank !== REMOVED) await this.#host.durable({ kind: "remove", id });
+    if (swim.entry(id)?.rank !== REMOVED) await this.#deps.durable({ kind: "remove", id });
     await this.#shareRemoval(id);
     if (swim.clusterId !== cluster) throw new Error(REMOVED_MEANWHILE);
   }
@@ -205,28 +209,28 @@ export class Join {
    * is removed next.
    */
   async #shareRemoval(id: MemberId): Promise<void> {
-    const { swim, rpc } = this.#host;
+    const { swim, rpc } = this.#deps;
     const alive = [...swim.entries()].filter((e) => e.id !== swim.id && e.rank === ALIVE);
-    const told = alive
-      .slice(0, TAKERS_MAX)
+    const calls = alive
+      .slice(0, RECORDERS_MAX)
       .map((entry) => rpc.call(entry.id, "remove-member", { id }, SHARE_MS));
     // If no member is reachable, gossip delivers the removal later.
-    await Promise.any(told).catch(() => {});
+    await Promise.any(calls).catch(() => {});
   }
 
   async #removeSelf(): Promise<void> {
-    const { swim, log } = this.#host;
-    await this.#host.handOver("removed");
+    const { swim, log } = this.#deps;
+    await this.#deps.handOver("removed");
     const others = [...swim.entries()].filter((e) => e.id !== swim.id && e.rank !== REMOVED);
     const alive = others.filter((entry) => entry.rank < DEAD);
     const cluster = swim.clusterId;
     if (alive.length > 0) {
-      await this.#askOthers(
-        alive.slice(0, TAKERS_MAX).map((entry) => entry.id),
+      await this.#requestOwnRemoval(
+        alive.slice(0, RECORDERS_MAX).map((entry) => entry.id),
         cluster,
       );
-      const told = await this.#host.until(() => swim.clusterId !== cluster, REMOVE_MS);
-      if (!told) this.#host.input({ kind: "removed", epoch: swim.epoch });
+      const confirmed = await this.#deps.until(() => swim.clusterId !== cluster, REMOVE_MS);
+      if (!confirmed) this.#deps.input({ kind: "removed", epoch: swim.epoch });
       return;
     }
     if (others.length > 0) {
@@ -234,44 +238,44 @@ export class Join {
         member: swim.id,
       });
     }
-    await this.#host.durable({ kind: "remove", id: swim.id });
+    await this.#deps.durable({ kind: "remove", id: swim.id });
   }
 
-  async #askOthers(takers: readonly MemberId[], cluster: string): Promise<void> {
-    const { swim, rpc } = this.#host;
+  async #requestOwnRemoval(recorders: readonly MemberId[], cluster: string): Promise<void> {
+    const { swim, rpc } = this.#deps;
     let last = "no member answered";
-    for (const taker of takers) {
+    for (const recorder of recorders) {
       try {
-        await rpc.call(taker, "remove-member", { id: swim.id }, REMOVE_MS);
+        await rpc.call(recorder, "remove-member", { id: swim.id }, REMOVE_MS);
         return;
       } catch (error) {
         // Recording the removal closes the connection that would carry the response, so check
         // whether gossip confirms it.
-        if (await this.#host.until(() => swim.clusterId !== cluster, NEWS_MS)) return;
+        if (await this.#deps.until(() => swim.clusterId !== cluster, GOSSIP_WAIT_MS)) return;
         last = errorMessage(error);
       }
     }
     throw new Error(`could not remove member ${swim.id}: ${last}`);
   }
 
-  async #answerRemove(payload: unknown): Promise<null> {
-    const { swim } = this.#host;
+  async #handleRemove(payload: unknown): Promise<null> {
+    const { swim } = this.#deps;
     const text = (payload as { readonly id?: unknown } | null)?.id;
     const id = typeof text === "string" ? parseMemberId(text) : undefined;
     const entry = id === undefined ? undefined : swim.entry(id);
     if (id === undefined || entry === undefined || id === swim.id) {
       throw new Error(`unknown member ${String(text)}`);
     }
-    if (entry.rank !== REMOVED) await this.#host.durable({ kind: "remove", id });
+    if (entry.rank !== REMOVED) await this.#deps.durable({ kind: "remove", id });
     return null;
   }
 }
 
-function parseAnswer(input: unknown): JoinAnswer {
-  const answer = input as Partial<Record<string, unknown>> | null;
-  if (typeof answer !== "object" || answer === null) throw new Error("bad answer");
-  if (answer["ok"] === false) return { ok: false, error: String(answer["error"]) };
-  if (answer["yields"] === true) return { ok: true, yields: true, id: String(answer["id"]) };
+function parseJoinResponse(input: unknown): JoinResponse {
+  const response = input as Partial<Record<string, unknown>> | null;
+  if (typeof response !== "object" || response === null) throw new Error("bad answer");
+  if (response["ok"] === false) return { ok: false, error: String(response["error"]) };
+  if (response["yields"] === true) return { ok: true, yields: true, id: String(response["id"]) };
   // The caller validates the entry.
-  return { ok: true, member: answer["member"] as never };
+  return { ok: true, member: response["member"] as never };
 }

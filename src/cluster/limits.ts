@@ -5,7 +5,7 @@
  */
 export const MEMBERS_MAX = 10_000;
 /** Maximum number of unknown senders that have a replay window. */
-export const STRANGERS_MAX = 256;
+export const UNKNOWN_SENDERS_MAX = 256;
 /** Maximum datagram size in bytes. Larger datagrams are dropped and counted. */
 export const DATAGRAM_MAX = 9_000;
 /** Lower bound for path MTU discovery: the UDP payload size that every IPv4 host must accept. */
@@ -16,7 +16,7 @@ export const CONNECTIONS_PER_ADDRESS_MAX = 8;
 /** Maximum outbound gossip connections. Further dials fail immediately and are counted. */
 export const DIALS_MAX = 64;
 /** Maximum concurrent full syncs. Further requests are queued. */
-export const SYNCS_AT_ONCE_MAX = 4;
+export const CONCURRENT_SYNCS_MAX = 4;
 /**
  * Maximum queued full syncs, at most one per member. Further requests are dropped and left to the
  * periodic sync.
@@ -32,7 +32,7 @@ export const HELLO_MS = 5_000;
 /** Read timeout for each frame after the handshake. */
 export const FRAME_MS = 10_000;
 /** Read timeout for the persistent connection to a TCP-only peer, whose pings may be far apart. */
-export const IDLE_LINK_MS = 90_000;
+export const IDLE_CONNECTION_MS = 90_000;
 /**
  * The broadcast queue holds four entries per member plus this many. Beyond that, user events are
  * dropped.
@@ -50,7 +50,7 @@ export const PERSIST_EVERY_MS = 1_000;
  */
 export const INCARNATION_RESERVE = 8;
 /** Minimum interval between replies to a removed or superseded sender. */
-export const ANSWER_EVERY_MS = 1_000;
+export const REPLY_INTERVAL_MS = 1_000;
 /** How long `member add` waits for the new member to become alive. */
 export const ADD_WAIT_MS = 30_000;
 /** Timeout for a leaving or removed member to hand off its work. */
@@ -60,9 +60,9 @@ export const HANDOVER_MS = 10_000;
  * Periodic work is aligned to this shared tick, because waking the process costs more than the
  * work.
  */
-export const BEAT_MS = 250;
+export const SHARED_TICK_MS = 250;
 /** An idle SWIM timer may be delayed by this much to coincide with the shared tick. */
-export const BEAT_SLACK_MS = 60;
+export const SHARED_TICK_SLACK_MS = 60;
 
 /** Lifetime of a join token: long enough to copy it to another terminal. */
 export const JOIN_TOKEN_MS = 10 * 60 * 1000;
@@ -71,4 +71,4 @@ export const JOIN_TOKEN_MS = 10 * 60 * 1000;
 export const JOIN_TOKENS_MAX = 1_000;
 
 /** Maximum number of task and handler names that a member reports to the doctor. */
-export const HOLDINGS_MAX = 2_000;
+export const INVENTORY_MAX = 2_000;

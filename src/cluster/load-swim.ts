@@ -4,15 +4,15 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import { type ClusterOptions, rolesToTell, swimOptions } from "./cluster-options.ts";
+import { advertisedRoles, type ClusterOptions, swimOptions } from "./cluster-options.ts";
 import type { Profile } from "./messages/message.ts";
 import type { MemberId } from "./ports.ts";
 import type { Crypto } from "./swim/packets/crypto.ts";
 import {
-  decodeImage,
-  encodeImage,
-  type Image,
+  decodeSnapshot,
+  encodeSnapshot,
   nextStart,
+  type Snapshot,
   type StartNumbers,
 } from "./swim/snapshot.ts";
 import { Swim } from "./swim/swim.ts";
@@ -36,38 +36,38 @@ export interface SwimSetup {
  */
 export async function loadSwim(setup: SwimSetup): Promise<Swim> {
   const { store, identity, clock, random } = setup;
-  const image = await readImage(store);
+  const snapshot = await readSnapshot(store);
   if (parseMemberId(identity.serverId) === undefined) {
     throw new Error(`server ID ${identity.serverId} is not a UUID`);
   }
-  const swim = makeSwim(setup, image, nextStart(image, clock.now().ms, random));
-  await store.replace(MEMBERS_FILE, encodeImage(swim.image()));
+  const swim = makeSwim(setup, snapshot, nextStart(snapshot, clock.now().ms, random));
+  await store.replace(MEMBERS_FILE, encodeSnapshot(swim.snapshot()));
   return swim;
 }
 
-async function readImage(store: ClusterStore): Promise<Image | undefined> {
+async function readSnapshot(store: ClusterStore): Promise<Snapshot | undefined> {
   const bytes = await store.load(MEMBERS_FILE);
   try {
-    return bytes === undefined ? undefined : decodeImage(bytes);
+    return bytes === undefined ? undefined : decodeSnapshot(bytes);
   } catch (error) {
     throw new Error(`cannot read ${MEMBERS_FILE}: ${errorMessage(error)}`, { cause: error });
   }
 }
 
-function makeSwim(setup: SwimSetup, image: Image | undefined, start: StartNumbers): Swim {
+function makeSwim(setup: SwimSetup, snapshot: Snapshot | undefined, start: StartNumbers): Swim {
   const { options, identity, random, log, crypto = systemCrypto } = setup;
   const swim = new Swim(
     {
-      clusterId: image?.clusterId ?? identity.clusterId,
-      initialized: image?.initialized ?? false,
-      epoch: image?.epoch ?? 0,
+      clusterId: snapshot?.clusterId ?? identity.clusterId,
+      initialized: snapshot?.initialized ?? false,
+      epoch: snapshot?.epoch ?? 0,
       start,
-      profile: firstProfile(setup, start, image),
+      profile: firstProfile(setup, start, snapshot),
       options: swimOptions(options, log),
       random,
       crypto,
     },
-    image?.entries ?? [],
+    snapshot?.entries ?? [],
   );
   const { encryptionKeys: keys, acceptPlain } = options;
   if (keys.length > 0) swim.step({ kind: "keys", keys, acceptPlain }, 0);
@@ -75,7 +75,11 @@ function makeSwim(setup: SwimSetup, image: Image | undefined, start: StartNumber
 }
 
 /** Builds the initial profile. `Cluster.open` fills in the gossip address later. */
-function firstProfile(setup: SwimSetup, start: StartNumbers, image: Image | undefined): Profile {
+function firstProfile(
+  setup: SwimSetup,
+  start: StartNumbers,
+  snapshot: Snapshot | undefined,
+): Profile {
   const { options, identity } = setup;
   const id = parseMemberId(identity.serverId) ?? (identity.serverId as MemberId);
   return {
@@ -85,11 +89,11 @@ function firstProfile(setup: SwimSetup, start: StartNumbers, image: Image | unde
     gossipText: options.gossipAdvertise,
     rpc: options.rpcAdvertise,
     api: options.apiAdvertise,
-    roles: rolesToTell(options),
+    roles: advertisedRoles(options),
     protocolMin: PROTOCOL_MIN,
     protocolMax: PROTOCOL_MAX,
     redundancy: options.redundancy,
-    joined: image?.joined ?? 1,
+    joined: snapshot?.joined ?? 1,
     tcpOnly: false,
     leaving: false,
     reclaimed: false,

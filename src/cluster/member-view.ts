@@ -1,14 +1,14 @@
 /** Converts the SWIM member table to the `ClusterView` that the rest of the daemon uses. */
 
-import { splitWords } from "./capabilities/peer-capabilities.ts";
-import { splitData } from "./data-role.ts";
+import { splitCapabilityRole } from "./capabilities/peer-capabilities.ts";
+import { splitDataRole } from "./data-role.ts";
 import { ALIVE, DEAD, LEFT, type Rank, REMOVED } from "./messages/message.ts";
 import type { ClusterView, MemberStatus, MemberView } from "./ports.ts";
 import type { Swim } from "./swim/swim.ts";
 import type { Entry } from "./swim/table.ts";
-import { splitRoles } from "./zone-role.ts";
+import { splitZoneRole } from "./zone-role.ts";
 
-export const RANK_WORDS: Readonly<Record<Rank, MemberStatus>> = {
+export const STATUS_BY_RANK: Readonly<Record<Rank, MemberStatus>> = {
   0: "alive",
   1: "suspect",
   2: "dead",
@@ -32,8 +32,8 @@ export function clusterView(swim: Swim): ClusterView {
 export function memberView(entry: Entry): MemberView | undefined {
   const { profile, rank } = entry;
   if (profile === undefined || rank === REMOVED) return undefined;
-  const { roles, ...zone } = splitRoles(profile.roles);
-  const { roles: others, ...data } = splitData(roles, profile.api);
+  const { roles, ...zone } = splitZoneRole(profile.roles);
+  const { roles: others, ...data } = splitDataRole(roles, profile.api);
   return {
     id: entry.id,
     gossipAddress: profile.gossipText,
@@ -41,8 +41,8 @@ export function memberView(entry: Entry): MemberView | undefined {
     apiAddress: profile.api,
     ...zone,
     ...data,
-    ...splitWords(others, zone.zone !== undefined),
-    status: rank === ALIVE && profile.leaving ? "leaving" : RANK_WORDS[rank],
+    ...splitCapabilityRole(others, zone.zone !== undefined),
+    status: rank === ALIVE && profile.leaving ? "leaving" : STATUS_BY_RANK[rank],
     joined: profile.joined,
     redundancy: profile.redundancy,
     crashEvidence: (rank === DEAD || rank === LEFT) && entry.reason === "refused",

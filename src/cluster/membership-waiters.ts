@@ -3,12 +3,12 @@
 import type { Cancel, Clock } from "#lib/clock.ts";
 
 interface Waiter {
-  readonly holds: () => boolean;
-  readonly resolve: (held: boolean) => void;
+  readonly predicate: () => boolean;
+  readonly resolve: (satisfied: boolean) => void;
   readonly cancel: Cancel;
 }
 
-export class StepWaits {
+export class MembershipWaiters {
   readonly #clock: Clock;
   readonly #waiters = new Set<Waiter>();
 
@@ -17,21 +17,21 @@ export class StepWaits {
   }
 
   /** Resolves to true once the predicate holds, or to false after `waitMs` or `end`. */
-  until(holds: () => boolean, waitMs: number): Promise<boolean> {
-    if (holds()) return Promise.resolve(true);
+  until(predicate: () => boolean, waitMs: number): Promise<boolean> {
+    if (predicate()) return Promise.resolve(true);
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const waiter: Waiter = {
-      holds,
+      predicate,
       resolve,
-      cancel: this.#clock.after(waitMs, () => this.#settle(waiter, holds())),
+      cancel: this.#clock.after(waitMs, () => this.#settle(waiter, predicate())),
     };
     this.#waiters.add(waiter);
     return promise;
   }
 
   /** Called after every step of the core. */
-  stepped(): void {
-    for (const waiter of this.#waiters) if (waiter.holds()) this.#settle(waiter, true);
+  check(): void {
+    for (const waiter of this.#waiters) if (waiter.predicate()) this.#settle(waiter, true);
   }
 
   /** Resolves all pending waits to false. */
@@ -39,9 +39,9 @@ export class StepWaits {
     for (const waiter of this.#waiters) this.#settle(waiter, false);
   }
 
-  #settle(waiter: Waiter, held: boolean): void {
+  #settle(waiter: Waiter, satisfied: boolean): void {
     waiter.cancel();
     this.#waiters.delete(waiter);
-    waiter.resolve(held);
+    waiter.resolve(satisfied);
   }
 }

@@ -11,9 +11,9 @@ import type { Log } from "#lib/log.ts";
 import type { ClusterOptions } from "./cluster-options.ts";
 import { formatHostPort, isWildcard, splitHostPort } from "./messages/ip.ts";
 import type { Address } from "./ports.ts";
-import { addressProblem } from "./swim/join-rules.ts";
+import { addressError } from "./swim/join-rules.ts";
 import type { Swim } from "./swim/swim.ts";
-import type { Runner } from "./swim-driver.ts";
+import type { SwimDriver } from "./swim-driver.ts";
 import { nearestAddress, resolveAll } from "./transport/tcp.ts";
 
 const RESOLVE_EVERY_MS = 60_000;
@@ -26,16 +26,16 @@ interface Advertised {
 export class OwnAddress {
   readonly #options: ClusterOptions;
   readonly #swim: Swim;
-  readonly #runner: Runner;
+  readonly #driver: SwimDriver;
   readonly #log: Log;
   #port = 0;
   /** The host that the gossip sockets are bound to. Empty before `bind`. */
   #boundHost = "";
 
-  constructor(options: ClusterOptions, swim: Swim, runner: Runner, log: Log) {
+  constructor(options: ClusterOptions, swim: Swim, driver: SwimDriver, log: Log) {
     this.#options = options;
     this.#swim = swim;
-    this.#runner = runner;
+    this.#driver = driver;
     this.#log = log;
   }
 
@@ -48,7 +48,7 @@ export class OwnAddress {
   async bind(): Promise<void> {
     const text = formatHostPort(this.#options.gossipBind);
     const bind = await this.#resolve(text, "bind-address");
-    this.#port = await this.#runner.bind(bind);
+    this.#port = await this.#driver.bind(bind);
     this.#boundHost = bind.host;
   }
 
@@ -57,18 +57,18 @@ export class OwnAddress {
     const change = await this.#advertised();
     const others = this.#swim.table();
     const own = { id: this.#swim.id, gossip: change.gossip };
-    const problem = others.length > 1 ? addressProblem(own, others) : undefined;
+    const problem = others.length > 1 ? addressError(own, others) : undefined;
     if (problem !== undefined) throw new Error(problem);
     if (isWildcard(change.gossip.host)) {
       throw new Error(
         `gossip advertise address ${change.gossipText} is a wildcard: set hostname or [cluster] advertise-address`,
       );
     }
-    this.#runner.input({ kind: "profile", change });
+    this.#driver.input({ kind: "profile", change });
   }
 
   /** Periodically resolves the host name and advertises the new address if it has changed. */
-  follow(clock: Clock): Cancel {
+  watch(clock: Clock): Cancel {
     return every(clock, RESOLVE_EVERY_MS, () => {
       this.#lookUp().catch((error: unknown) =>
         this.#log.warn("own address does not resolve", { err: errorMessage(error) }),
@@ -81,7 +81,7 @@ export class OwnAddress {
     const { gossip } = this.#swim.profile;
     if (change.gossip.host === gossip.host && change.gossip.port === gossip.port) return;
     this.#log.info("own address changed", { address: formatHostPort(change.gossip) });
-    this.#runner.input({ kind: "profile", change });
+    this.#driver.input({ kind: "profile", change });
   }
 
   async #advertised(): Promise<Advertised> {

@@ -40,7 +40,7 @@ export interface MemberView {
   /** The member's `[cluster] zone`, or empty if unset. Absent for releases without zones. */
   readonly zone?: string;
   /** How many entries of `CAPABILITIES` the member supports. Absent means none. */
-  readonly words?: number;
+  readonly capabilityCount?: number;
   /**
    * The `host:port` addresses to which InfluxDB sends the member's points. Absent for older
    * releases.
@@ -98,10 +98,10 @@ export interface Rpc {
   /** Registers the handler for a call type. */
   handle(
     type: string,
-    answer: (from: MemberId, payload: unknown) => unknown | Promise<unknown>,
+    handler: (from: MemberId, payload: unknown) => unknown | Promise<unknown>,
   ): void;
   /** Reports connection state changes. `refused` means that the member's process is not running. */
-  onLink(listener: (member: MemberId, state: "up" | "lost" | "refused") => void): void;
+  onConnectionChange(listener: (member: MemberId, state: "up" | "lost" | "refused") => void): void;
 }
 
 /** Invalid data from another member. Local state is unchanged. */

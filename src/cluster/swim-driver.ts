@@ -9,12 +9,12 @@ import { binding } from "#lib/bind-error.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { BEAT_MS, BEAT_SLACK_MS } from "./limits.ts";
+import { SHARED_TICK_MS, SHARED_TICK_SLACK_MS } from "./limits.ts";
 import type { Address, MonoMs } from "./ports.ts";
 import type { Action, Input } from "./swim/io.ts";
-import { encodeImage } from "./swim/snapshot.ts";
+import { encodeSnapshot } from "./swim/snapshot.ts";
 import type { Swim } from "./swim/swim.ts";
-import { TcpHost } from "./transport/tcp.ts";
+import { TcpTransport } from "./transport/tcp.ts";
 import { openUdp, type UdpSocket } from "./transport/udp.ts";
 
 /** Durable file storage in the data directory, provided by the daemon. */
@@ -28,7 +28,7 @@ export interface ClusterStore {
 /** Name of the membership snapshot in the data directory. */
 export const MEMBERS_FILE = "cluster.members";
 
-export interface RunnerOptions {
+export interface SwimDriverOptions {
   readonly swim: Swim;
   readonly clock: Clock;
   readonly log: Log;
@@ -47,20 +47,20 @@ interface Waiter {
 /** Number of attempts to find a port that is free for both UDP and TCP. */
 const FREE_PORT_TRIES = 20;
 
-export class Runner {
-  readonly #options: RunnerOptions;
+export class SwimDriver {
+  readonly #options: SwimDriverOptions;
   readonly #inputs: Input[] = [];
   #stepping = false;
   #stopped = false;
   #udp: UdpSocket | undefined;
-  #tcp: TcpHost | undefined;
+  #tcp: TcpTransport | undefined;
   #cancelWake: Cancel | undefined;
   /** Callers waiting for the next snapshot write. */
   #waiters: Waiter[] = [];
   #writing: Promise<void> = Promise.resolve();
   readonly counters: Record<string, number> = {};
 
-  constructor(options: RunnerOptions) {
+  constructor(options: SwimDriverOptions) {
     this.#options = options;
   }
 
@@ -88,7 +88,7 @@ export class Runner {
     );
     this.#udp = udp;
     const bind = { host: address.host, port: udp.port };
-    const tcp = new TcpHost({
+    const tcp = new TcpTransport({
       bind,
       input: (input) => this.input(input),
       count: (reason) => this.#count(reason),
@@ -200,7 +200,7 @@ export class Runner {
     this.#cancelWake = undefined;
     if (at === undefined) return;
     const { clock, swim } = this.#options;
-    const due = swim.hasNews ? at : inStep(at);
+    const due = swim.hasBroadcasts ? at : alignToTick(at);
     this.#cancelWake = clock.after(Math.max(0, due - clock.monoMs()), () =>
       this.input({ kind: "wake" }),
     );
@@ -208,7 +208,7 @@ export class Runner {
 
   #persist(ticket: number): void {
     const { swim, store } = this.#options;
-    const bytes = encodeImage(swim.image());
+    const bytes = encodeSnapshot(swim.snapshot());
     const waiters = this.#waiters.splice(0);
     this.#writing = store.replace(MEMBERS_FILE, bytes).then(
       () => {
@@ -229,7 +229,7 @@ export class Runner {
 }
 
 /** Delays a wake-up to the next shared tick if that tick is close. */
-function inStep(at: MonoMs): MonoMs {
-  const beat = Math.ceil(at / BEAT_MS) * BEAT_MS;
-  return beat - at <= BEAT_SLACK_MS ? beat : at;
+function alignToTick(at: MonoMs): MonoMs {
+  const tick = Math.ceil(at / SHARED_TICK_MS) * SHARED_TICK_MS;
+  return tick - at <= SHARED_TICK_SLACK_MS ? tick : at;
 }

@@ -6,15 +6,18 @@
 
 import type { MemberView } from "./ports.ts";
 
-const ZONE = "zone=";
+const ZONE_ROLE_PREFIX = "zone=";
 
-export function rolesWithZone(roles: readonly string[], zone: string): readonly string[] {
-  return [...new Set(roles), ZONE + zone];
+export function withZoneRole(roles: readonly string[], zone: string): readonly string[] {
+  return [...new Set(roles), ZONE_ROLE_PREFIX + zone];
 }
 
 /** Separates the zone from the other roles. `zone` is absent if the member advertises none. */
-export function splitRoles(roles: readonly string[]): Pick<MemberView, "roles" | "zone"> {
-  const said = roles.find((role) => role.startsWith(ZONE));
-  if (said === undefined) return { roles };
-  return { roles: roles.filter((role) => role !== said), zone: said.slice(ZONE.length) };
+export function splitZoneRole(roles: readonly string[]): Pick<MemberView, "roles" | "zone"> {
+  const advertised = roles.find((role) => role.startsWith(ZONE_ROLE_PREFIX));
+  if (advertised === undefined) return { roles };
+  return {
+    roles: roles.filter((role) => role !== advertised),
+    zone: advertised.slice(ZONE_ROLE_PREFIX.length),
+  };
 }

@@ -14,7 +14,7 @@ import { collapse, type Permission } from "#auth/permissions.ts";
 import { userKind } from "#auth/user-service.ts";
 import { handlerKey } from "#cluster/calls/payloads/handler-payloads.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { handlerDefinitions } from "#cluster/replication/kinds.ts";
+import { handlerDefinitions } from "#cluster/replication/tables.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { decodeGob, type GobStruct, type GobValue } from "#lib/formats/gob.ts";

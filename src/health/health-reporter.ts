@@ -8,7 +8,7 @@
 import { reportTroubles } from "#cluster/calls/report-troubles.ts";
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
-import { ask, serve } from "#cluster/rpc/typed-calls.ts";
+import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
 import { type BoardChange, type RaisedTrouble, TroubleBoard } from "./health-aggregator.ts";
 import { TROUBLES_MAX, type Trouble } from "./health-issue.ts";
@@ -106,7 +106,7 @@ export class ClusterTroubles {
     const { clock, rpc } = this.#parts;
     if (this.#deaf.has(to)) this.#deaf.set(to, clock.monoMs() + DEAF_MS);
     try {
-      await ask(rpc, reportTroubles, to, { payload: troubles, timeoutMs: REPORT_TIMEOUT_MS });
+      await callPeer(rpc, reportTroubles, to, { payload: troubles, timeoutMs: REPORT_TIMEOUT_MS });
       this.#deaf.delete(to);
     } catch (error) {
       // The next report says the same; a member that has no such call is passed over.

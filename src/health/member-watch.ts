@@ -39,7 +39,9 @@ export interface MemberWatchParts {
     onChange(listener: (view: ClusterView) => void): void;
   };
   readonly rpc: {
-    onLink(listener: (member: MemberId, state: "up" | "lost" | "refused") => void): void;
+    onConnectionChange(
+      listener: (member: MemberId, state: "up" | "lost" | "refused") => void,
+    ): void;
     onClock(listener: (member: MemberId, reading: ClockReading) => void): void;
   };
 }
@@ -60,7 +62,7 @@ export class MemberWatch {
   /** Call it before RPC connects. */
   open(): void {
     const { clock, membership, rpc } = this.#parts;
-    rpc.onLink((member, state) => {
+    rpc.onConnectionChange((member, state) => {
       if (state === "up") this.#connected.add(member);
       else this.#connected.delete(member);
       this.#follow();

@@ -218,7 +218,7 @@ export interface HttpServices {
   readonly store: Store;
   readonly config: ConfigService;
   /** Passes changes of the configuration on to the other members. */
-  readonly settingsChanges: Pick<SettingsChanges, "tellOthers">;
+  readonly settingsChanges: Pick<SettingsChanges, "forwardToOthers">;
   /** Present when `[auth]` is enabled or users are stored; without it names prove nothing. */
   readonly users?: UserService | undefined;
   readonly subscriptions: Subscriptions;

@@ -64,7 +64,7 @@ export interface TaskServices {
   /** Absent: the inline topics of a task are deleted with it, and its handlers get no recovery. */
   readonly deleted?: Pick<DeletedTasks, "record" | "retire">;
   /** Brings copies of topic states up to date before a task reads its levels; bounded; absent: they always are. */
-  readonly freshStates?: () => Promise<void>;
+  readonly refreshStates?: () => Promise<void>;
   /**
    * Reads what the nodes of a script look up, and keeps it until the answer is called; then the task has it. Rejects when
    * it cannot be read. Absent: nodes read for themselves.
@@ -94,7 +94,7 @@ export interface SharedTable {
   /** Of what is not deleted. */
   keys(): readonly string[];
   /** The reason why a definition with these words would be refused: a member does not know one. Calls `used` only if needed. */
-  unknown(used: () => readonly string[]): string | undefined;
+  capabilityError(used: () => readonly string[]): string | undefined;
   /** Durable here when it resolves, together with `more`. */
   save(
     edits: readonly { readonly key: string; readonly value: SharedFields }[],
@@ -142,7 +142,7 @@ export interface TaskRunners {
   decide(task: string): "run" | "keep" | "stop";
   runners(task: string): readonly TaskMember[];
   /** Other members that can answer for it: those that run it, or else those that were to. */
-  witnesses(task: string): readonly TaskMember[];
+  membersToQuery(task: string): readonly TaskMember[];
   /** This member, and the others that may answer. */
   present(): { readonly self: TaskMember; readonly others: readonly TaskMember[] };
   /** Reports to the others what runs here, if that has changed. */
@@ -152,5 +152,5 @@ export interface TaskRunners {
   /** Rejects when the member does not answer. */
   ask(member: string, question: TaskQuestion): Promise<string | undefined>;
   /** Resolves when this member knows the levels of topics as others do, or after a second. */
-  freshStates(): Promise<void>;
+  refreshStates(): Promise<void>;
 }

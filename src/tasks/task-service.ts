@@ -352,7 +352,7 @@ export class TaskService {
     const writes = renamed ? [remove(taskKind, id), putTask(task)] : [putTask(task)];
     await this.#services.store.commit(writes);
     // Before it stops, so that little happens between its two lives.
-    if (renamed) await this.#services.freshStates?.();
+    if (renamed) await this.#services.refreshStates?.();
     if (renamed) await this.#leave(old, true);
     else if (restarts || task.status === "disabled") await this.#rows.stop(id);
     const starts = task.status === "enabled" && (renamed || again || old.status === "disabled");
@@ -455,7 +455,7 @@ export class TaskService {
    */
   async #start(task: StoredTask, check: StartCheck, script?: ScriptResult): Promise<string> {
     this.#rows.noteStart(task);
-    await this.#services.freshStates?.();
+    await this.#services.refreshStates?.();
     const outcome = await this.#startWithSources(task, check, script);
     const error = outcome.kind === "refused" ? outcome.error : "";
     if (task.error !== error) await this.#saveError(task, error);
@@ -516,7 +516,7 @@ export class TaskService {
       await pace.step();
       if (task.status !== "enabled") continue;
       if (task.cluster !== undefined && !this.#rows.isStarted(task.id)) continue;
-      await this.#services.freshStates?.();
+      await this.#services.refreshStates?.();
       await this.#services.engine.stop(task.id);
       const error = await this.#start(task, check);
       if (error !== "") return { id: task.id, error };

@@ -180,7 +180,7 @@ function noRpc(): Rpc {
     callAddress: () => Promise.reject(new Error("alone")),
     notify: () => false,
     handle: () => {},
-    onLink: () => {},
+    onConnectionChange: () => {},
   };
 }
 

@@ -9,25 +9,25 @@ import { SeededRandom } from "#lib/random.ts";
 test("a token admits once, and not for ever", () => {
   const clock = new VirtualClock();
   const tokens = new JoinTokens(true, clock, new SeededRandom(1));
-  expect([tokens.admits(undefined), tokens.admits(""), tokens.admits("made-up")]).toEqual([
+  expect([tokens.consume(undefined), tokens.consume(""), tokens.consume("made-up")]).toEqual([
     false,
     false,
     false,
   ]);
   const { token } = tokens.issue();
-  expect([tokens.admits(token), tokens.admits(token)]).toEqual([true, false]);
+  expect([tokens.consume(token), tokens.consume(token)]).toEqual([true, false]);
   const late = tokens.issue();
   clock.advance(JOIN_TOKEN_MS);
-  expect(tokens.admits(late.token)).toBe(false);
+  expect(tokens.consume(late.token)).toBe(false);
 });
 
 test("beyond the bound the oldest token is no longer good", () => {
   const tokens = new JoinTokens(true, new VirtualClock(), new SeededRandom(1));
   const issued = Array.from({ length: JOIN_TOKENS_MAX + 1 }, () => tokens.issue().token);
-  expect([tokens.admits(issued[0]), tokens.admits(issued[1])]).toEqual([false, true]);
+  expect([tokens.consume(issued[0]), tokens.consume(issued[1])]).toEqual([false, true]);
 });
 
 test("where keys or certificates prove who calls, no token is asked for", () => {
   const tokens = new JoinTokens(false, new VirtualClock(), new SeededRandom(1));
-  expect(tokens.admits(undefined)).toBe(true);
+  expect(tokens.consume(undefined)).toBe(true);
 });

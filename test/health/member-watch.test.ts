@@ -21,7 +21,7 @@ function watching(states: Readonly<Record<number, MemberStatus>> = {}) {
     clock,
     membership: member,
     rpc: {
-      onLink: (listener) => member.onLink(listener),
+      onConnectionChange: (listener) => member.onConnectionChange(listener),
       onClock: (listener) => {
         read = listener;
       },

@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { isNewWord } from "#cluster/capabilities/peer-capabilities.ts";
+import { isListedCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { LoadFeed, outcomeOf } from "../../scripts/benches/load-feed.ts";
 import { TestCluster } from "../../scripts/lab/cluster-lab.ts";
 import { cli } from "../../scripts/lab/lab.ts";
@@ -36,9 +36,9 @@ test("what definitions may say that members of the released version do not know 
   const released = surfaceOf("0ee3ea4").filter((line) => !NAMES_ONLY.test(line));
   const said = surface().filter((line) => /^(handler|handler-key|node|function) /.test(line));
   expect(said.length).toBeGreaterThan(500);
-  expect(said.filter((line) => !released.includes(line) && !isNewWord(line))).toEqual([]);
+  expect(said.filter((line) => !released.includes(line) && !isListedCapability(line))).toEqual([]);
   // A line for what they do know would refuse definitions for nothing.
-  expect(released.filter(isNewWord)).toEqual([]);
+  expect(released.filter(isListedCapability)).toEqual([]);
 });
 
 test.each(RELEASED)("everything in the data directory of release %s is found", (version) => {

@@ -9,7 +9,7 @@
  */
 
 import { describe, expect, test } from "bun:test";
-import type { PlantedBug } from "#cluster/swim/core.ts";
+import type { InjectedBug } from "#cluster/swim/core.ts";
 import type { PlantedAlertBug } from "#delivery/ownership/injected-bugs.ts";
 import { sized } from "#test/support/full.ts";
 import { runBatch } from "./batch.ts";
@@ -150,7 +150,7 @@ test.each(stories())(
 describe("planted bugs are found", () => {
   // Each with the seed that found it last, which is tried first.
   // `stops-probing-on-local-error` needs a lasting fault at one member only; its story is in stories.test.ts.
-  const membership: readonly (readonly [PlantedBug, number])[] = [
+  const membership: readonly (readonly [InjectedBug, number])[] = [
     ["no-refute", 2],
     ["removed-can-return", 16],
     ["suspect-beats-newer", 2],

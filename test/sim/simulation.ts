@@ -8,7 +8,7 @@
 import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
 import { ALIVE, REMOVED } from "#cluster/messages/message.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import type { PlantedBug } from "#cluster/swim/core.ts";
+import type { InjectedBug } from "#cluster/swim/core.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
 import { LAN, type SwimOptions } from "#cluster/swim/options.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
@@ -23,7 +23,7 @@ import { CALM, Network, pair } from "./world/network.ts";
 import { Scheduler } from "./world/scheduler.ts";
 import { SimMember, type World } from "./world/sim-member.ts";
 
-export type AnyBug = PlantedBug | PlantedAlertBug;
+export type AnyBug = InjectedBug | PlantedAlertBug;
 
 export interface RunOptions {
   readonly planted?: ReadonlySet<AnyBug>;
@@ -115,7 +115,7 @@ class Simulation {
       options: { ...LAN, packetMax: plan.packetMax ?? LAN.packetMax },
       keys: plan.sealed ? [random.bytes(32)] : [],
       seed,
-      planted: planted as ReadonlySet<PlantedBug>,
+      planted: planted as ReadonlySet<InjectedBug>,
       disks: true,
       onStep: (member, input, actions) => this.#onStep(member, input, actions),
       ...(plan.mischief ? { mischief: () => mischief(plan.seed) } : {}),

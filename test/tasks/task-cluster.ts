@@ -42,7 +42,7 @@ export class TaskMemberSite {
     const base = { clock, random, log, store, rpc: member, membership: member };
     this.table = new TaskReplication(base, { fullSyncMs: 60_000 });
     this.runners = new TaskRunners(
-      { ...base, takeStates: async () => {} },
+      { ...base, fetchStates: async () => {} },
       { goneMs: GONE_MS, returnMs: RETURN_MS },
     );
     this.table.open();

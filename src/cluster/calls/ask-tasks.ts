@@ -34,7 +34,7 @@ export interface TaskReport {
   readonly leaving: boolean;
 }
 
-export type TaskQuestion =
+export type TaskQuery =
   /** Asks whether the member has a local task with this ID. */
   | { readonly what: "own"; readonly task: string }
   /** Asks which alerts of a deleted task the member has resolved. Older releases reject this. */
@@ -49,14 +49,14 @@ export type TaskQuestion =
    */
   | { readonly what: "runs"; readonly tasks: readonly string[] };
 
-export type TaskRequest = { readonly what: "report"; readonly report: TaskReport } | TaskQuestion;
+export type TaskRequest = { readonly what: "report"; readonly report: TaskReport } | TaskQuery;
 
-export type TaskAnswer =
+export type TaskResponse =
   | { readonly kind: "report"; readonly report: TaskReport }
   /** `text` is `undefined` if the member has no such task or endpoint. */
   | { readonly kind: "text"; readonly text: string | undefined };
 
-export const askTasks = defineCall<TaskRequest, TaskAnswer>({
+export const askTasks = defineCall<TaskRequest, TaskResponse>({
   number: 16,
   name: "ask-tasks",
   parseRequest(input) {
@@ -84,8 +84,8 @@ export const askTasks = defineCall<TaskRequest, TaskAnswer>({
   },
 });
 
-export function encodeTaskAnswer(answer: TaskAnswer): unknown {
-  return answer.kind === "report" ? { report: answer.report } : { text: answer.text ?? null };
+export function encodeTaskResponse(response: TaskResponse): unknown {
+  return response.kind === "report" ? { report: response.report } : { text: response.text ?? null };
 }
 
 function readReport(input: unknown): TaskReport {

@@ -14,11 +14,11 @@ export interface SettingsChange {
 }
 
 /** `error` says why the member rejected the change. It is empty on success. */
-export interface SettingsAnswer {
+export interface SettingsResponse {
   readonly error: string;
 }
 
-export const changeSettings = defineCall<SettingsChange, SettingsAnswer>({
+export const changeSettings = defineCall<SettingsChange, SettingsResponse>({
   number: 27,
   name: "change-settings",
   parseRequest: (input) => {

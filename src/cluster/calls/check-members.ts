@@ -5,7 +5,7 @@
 
 import type { Holdings } from "#health/doctor/inventory.ts";
 import { FAULTS, type MemberReport, PATH_CHECKS, type PathCheck } from "#health/doctor/report.ts";
-import { HOLDINGS_MAX } from "../limits.ts";
+import { INVENTORY_MAX } from "../limits.ts";
 import { type MemberStatus, WireError } from "../ports.ts";
 import {
   defineCall,
@@ -54,19 +54,19 @@ export const checkMembers = defineCall<null, MemberReport>({
         };
       }),
       heard: wireList(raw["heard"], "heard", MEMBERS_MAX).map(readFacts),
-      ...(raw["holdings"] === undefined ? {} : { holdings: readHoldings(raw["holdings"]) }),
+      ...(raw["holdings"] === undefined ? {} : { holdings: readInventory(raw["holdings"]) }),
     };
   },
 });
 
-function readHoldings(input: unknown): Holdings {
+function readInventory(input: unknown): Holdings {
   const raw = wireRecord(input, "holdings");
-  const texts = (name: string): readonly string[] =>
-    wireList(raw[name], name, HOLDINGS_MAX).map((item) => wireText(item, name));
+  const strings = (name: string): readonly string[] =>
+    wireList(raw[name], name, INVENTORY_MAX).map((item) => wireText(item, name));
   const sections = Object.entries(wireRecord(raw["sections"], "sections"));
   return {
-    ...(raw["tasks"] === undefined ? {} : { tasks: texts("tasks") }),
-    ...(raw["handlers"] === undefined ? {} : { handlers: texts("handlers") }),
+    ...(raw["tasks"] === undefined ? {} : { tasks: strings("tasks") }),
+    ...(raw["handlers"] === undefined ? {} : { handlers: strings("handlers") }),
     sections: Object.fromEntries(sections.map(([name, value]) => [name, wireText(value, name)])),
     waiting: texts("waiting"),
     ...(raw["mistakes"] === undefined ? {} : { mistakes: texts("mistakes") }),
@@ -79,8 +79,8 @@ function readHoldings(input: unknown): Holdings {
     ...(raw["lacksAdmin"] === true ? { lacksAdmin: true as const } : {}),
     ...(raw["isOpen"] === true ? { isOpen: true as const } : {}),
     ...(raw["keyless"] === undefined ? {} : { keyless: wireText(raw["keyless"], "keyless") }),
-    ...(raw["contested"] === undefined ? {} : { contested: texts("contested") }),
-    ...(raw["silent"] === undefined ? {} : { silent: texts("silent") }),
+    ...(raw["contested"] === undefined ? {} : { contested: strings("contested") }),
+    ...(raw["silent"] === undefined ? {} : { silent: strings("silent") }),
   };
 }
 
@@ -98,8 +98,12 @@ function readCheck(input: unknown): PathCheck {
 }
 
 /** Throws `WireError` unless the input is one of the allowed values. */
-function oneOf<Word extends string>(words: readonly Word[], input: unknown, what: string): Word {
-  const word = words.find((known) => known === input);
-  if (word === undefined) throw new WireError(`${what}: ${String(input).slice(0, 40)} is unknown`);
-  return word;
+function oneOf<Value extends string>(
+  allowed: readonly Value[],
+  input: unknown,
+  what: string,
+): Value {
+  const value = allowed.find((known) => known === input);
+  if (value === undefined) throw new WireError(`${what}: ${String(input).slice(0, 40)} is unknown`);
+  return value;
 }

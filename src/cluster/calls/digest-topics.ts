@@ -10,7 +10,7 @@ export interface DigestRequest {
   readonly after: string;
 }
 
-export interface DigestAnswer {
+export interface DigestResponse {
   readonly topics: readonly (readonly [topic: string, digest: string])[];
   /** The number of collected events for each entry of `topics`. Absent if unknown. */
   readonly collected?: readonly number[];
@@ -20,7 +20,7 @@ export interface DigestAnswer {
 
 const TOPICS_MAX = 100_000;
 
-export const digestTopics = defineCall<DigestRequest, DigestAnswer>({
+export const digestTopics = defineCall<DigestRequest, DigestResponse>({
   number: 6,
   name: "digest-topics",
   parseRequest: (input) => ({ after: wireText(wireRecord(input, "digests")["after"], "after") }),

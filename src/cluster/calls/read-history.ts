@@ -32,14 +32,14 @@ export interface HistoryRequest {
 }
 
 /** `undefined` means that the page equals the caller's. */
-export type HistoryAnswer =
+export type HistoryResponse =
   | (HistoryPage & {
       /** The callee's wall clock in ms. Older releases omit it. */
       readonly now?: number | undefined;
     })
   | undefined;
 
-export const readHistory = defineCall<HistoryRequest, HistoryAnswer>({
+export const readHistory = defineCall<HistoryRequest, HistoryResponse>({
   number: 22,
   name: "read-history",
   parseRequest(input) {
@@ -53,8 +53,8 @@ export const readHistory = defineCall<HistoryRequest, HistoryAnswer>({
       ids: texts("ids"),
       match: wireText(raw["match"], "match"),
       levels: wireList(raw["levels"], "levels", NAMES_MAX).map(readLevel),
-      sinceMs: readMoment(raw["since"], Number.NEGATIVE_INFINITY),
-      untilMs: readMoment(raw["until"], Number.POSITIVE_INFINITY),
+      sinceMs: readBound(raw["since"], Number.NEGATIVE_INFINITY),
+      untilMs: readBound(raw["until"], Number.POSITIVE_INFINITY),
       limit,
     };
     const digest = wireText(raw["digest"], "digest");
@@ -79,8 +79,8 @@ export function encodeHistoryRequest({ query, digest }: HistoryRequest): unknown
     ids,
     levels,
     match,
-    since: moment(sinceMs),
-    until: moment(untilMs),
+    since: encodeBound(sinceMs),
+    until: encodeBound(untilMs),
     limit,
     digest,
     ...(after === undefined
@@ -89,9 +89,9 @@ export function encodeHistoryRequest({ query, digest }: HistoryRequest): unknown
   };
 }
 
-export function encodeHistoryAnswer(answer: HistoryAnswer): unknown {
-  if (answer === undefined) return { same: true };
-  const { events, isWhole, now } = answer;
+export function encodeHistoryResponse(response: HistoryResponse): unknown {
+  if (response === undefined) return { same: true };
+  const { events, isWhole, now } = response;
   return { events: events.map(eventLines), whole: isWhole, ...(now === undefined ? {} : { now }) };
 }
 
@@ -123,11 +123,11 @@ function readEvent(input: unknown): HistoryEvent {
 }
 
 /** JSON cannot represent Infinity, so an unbounded end of the range is sent as null. */
-function moment(ms: number): number | null {
+function encodeBound(ms: number): number | null {
   return Number.isFinite(ms) ? Math.trunc(ms) : null;
 }
 
-function readMoment(input: unknown, open: number): number {
+function readBound(input: unknown, open: number): number {
   if (input === null) return open;
   if (typeof input !== "number") throw new WireError("time: a number expected");
   return input;

@@ -10,14 +10,14 @@ import { HANDLER_CONDITIONS } from "#delivery/active-handler.ts";
 import { WireError } from "../ports.ts";
 import { defineCall, wireCount, wireList, wireRecord, wireText } from "../rpc/define-call.ts";
 import { readLevel } from "./payloads/alert-payloads.ts";
-import { encodePlanned, encodeStory, withPlanned } from "./payloads/story-payloads.ts";
+import { encodePlanned, encodeTimeline, withPlanned } from "./payloads/story-payloads.ts";
 import {
-  encodeBeside,
+  encodeExtras,
   encodeState,
   encodeTopic,
   readState,
   readTopic,
-  withBeside,
+  withExtras,
 } from "./payloads/topic-payloads.ts";
 
 const ITEMS_MAX = 1_000_000;
@@ -46,7 +46,7 @@ export interface InlineTopic {
 }
 
 /** `known` is false if the member does not have the topic or event. */
-export interface ReadAnswer {
+export interface ReadResponse {
   readonly known: boolean;
   readonly topics: readonly TopicInfo[];
   readonly states: readonly EventState[];
@@ -60,7 +60,7 @@ export interface ReadAnswer {
   readonly inline?: readonly InlineTopic[];
 }
 
-export const readTopics = defineCall<ReadRequest, ReadAnswer>({
+export const readTopics = defineCall<ReadRequest, ReadResponse>({
   number: 8,
   name: "read-topics",
   parseRequest(input) {
@@ -84,7 +84,7 @@ export const readTopics = defineCall<ReadRequest, ReadAnswer>({
     return {
       known: raw["known"] === true,
       topics: wireList(raw["topics"], "topics", ITEMS_MAX).map(readTopic),
-      states: withBeside(wireList(raw["states"], "states", ITEMS_MAX).map(readState), raw),
+      states: withExtras(wireList(raw["states"], "states", ITEMS_MAX).map(readState), raw),
       ...(raw["duties"] === undefined ? {} : { duties: readDuties(raw["duties"]) }),
       ...(raw["stories"] === undefined
         ? {}
@@ -99,15 +99,15 @@ export const readTopics = defineCall<ReadRequest, ReadAnswer>({
   },
 });
 
-export function encodeReadAnswer(answer: ReadAnswer): unknown {
-  const { known, topics, states, duties, stories, health, inline } = answer;
+export function encodeReadResponse(response: ReadResponse): unknown {
+  const { known, topics, states, duties, stories, health, inline } = response;
   return {
     known,
     topics: topics.map(encodeTopic),
     states: states.map(encodeState),
-    ...encodeBeside(states),
+    ...encodeExtras(states),
     ...(duties === undefined ? {} : { duties }),
-    ...(stories === undefined ? {} : { stories: [...stories].map(encodeStory) }),
+    ...(stories === undefined ? {} : { stories: [...stories].map(encodeTimeline) }),
     ...encodePlanned(stories),
     ...(health === undefined ? {} : { health }),
     ...(inline === undefined ? {} : { inline: inline.map(encodeInline) }),
@@ -116,7 +116,7 @@ export function encodeReadAnswer(answer: ReadAnswer): unknown {
 
 function encodeInline({ id, collected, states, isClosed }: InlineTopic): unknown {
   const closed = isClosed === true ? { closed: true } : {};
-  return { id, collected, states: states.map(encodeState), ...encodeBeside(states), ...closed };
+  return { id, collected, states: states.map(encodeState), ...encodeExtras(states), ...closed };
 }
 
 function readInline(input: unknown): InlineTopic {
@@ -125,7 +125,7 @@ function readInline(input: unknown): InlineTopic {
   return {
     id: wireText(id, "topic"),
     collected: wireCount(collected, "collected"),
-    states: withBeside(wireList(states, "states", ITEMS_MAX).map(readState), raw),
+    states: withExtras(wireList(states, "states", ITEMS_MAX).map(readState), raw),
     isClosed: closed === true,
   };
 }

@@ -5,7 +5,7 @@
 
 import type { EventState } from "#alert/event.ts";
 import { defineCall, wireList, wireRecord, wireText } from "../rpc/define-call.ts";
-import { encodeBeside, encodeState, readState, withBeside } from "./payloads/topic-payloads.ts";
+import { encodeExtras, encodeState, readState, withExtras } from "./payloads/topic-payloads.ts";
 
 /** Number of buckets that event IDs are hashed into. */
 export const BUCKETS = 256;
@@ -19,13 +19,13 @@ export interface SyncTopicRequest {
   readonly after: string;
 }
 
-export interface SyncTopicAnswer {
+export interface SyncTopicResponse {
   readonly states: readonly EventState[];
   /** Cursor for the next page. Empty on the last page. */
   readonly next: string;
 }
 
-export const syncTopic = defineCall<SyncTopicRequest, SyncTopicAnswer>({
+export const syncTopic = defineCall<SyncTopicRequest, SyncTopicResponse>({
   number: 7,
   name: "sync-topic",
   parseRequest(input) {
@@ -39,12 +39,12 @@ export const syncTopic = defineCall<SyncTopicRequest, SyncTopicAnswer>({
   parseAnswer(input) {
     const raw = wireRecord(input, "topic states");
     return {
-      states: withBeside(wireList(raw["states"], "states", STATES_MAX).map(readState), raw),
+      states: withExtras(wireList(raw["states"], "states", STATES_MAX).map(readState), raw),
       next: wireText(raw["next"], "next"),
     };
   },
 });
 
-export function encodeSyncTopicAnswer({ states, next }: SyncTopicAnswer): unknown {
-  return { states: states.map(encodeState), next, ...encodeBeside(states) };
+export function encodeSyncTopicResponse({ states, next }: SyncTopicResponse): unknown {
+  return { states: states.map(encodeState), next, ...encodeExtras(states) };
 }

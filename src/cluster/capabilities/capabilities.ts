@@ -10,7 +10,7 @@
  * An entry also covers its children: `handler KIND` includes all options of that kind. The tests in
  * `test/released/` report features that have no entry yet.
  */
-export const NEW_WORDS: readonly string[] = [
+export const CAPABILITIES: readonly string[] = [
   "handler alertmanager",
   "handler googlechat",
   "handler jsm",
@@ -62,4 +62,4 @@ export const NEW_WORDS: readonly string[] = [
 /**
  * Number of capabilities assumed for the release that advertises a zone but no capability count.
  */
-export const KNOWN_WITH_ZONES = 23;
+export const CAPABILITY_COUNT_WITH_ZONES = 23;

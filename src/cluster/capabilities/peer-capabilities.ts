@@ -6,74 +6,78 @@
  */
 
 import type { MemberView } from "../ports.ts";
-import { KNOWN_WITH_ZONES, NEW_WORDS } from "./capabilities.ts";
+import { CAPABILITIES, CAPABILITY_COUNT_WITH_ZONES } from "./capabilities.ts";
 
-const KNOWS = "knows=";
+const CAPABILITY_ROLE_PREFIX = "knows=";
 
-export function rolesWithWords(roles: readonly string[]): readonly string[] {
-  return [...roles, KNOWS + NEW_WORDS.length];
+export function withCapabilityRole(roles: readonly string[]): readonly string[] {
+  return [...roles, CAPABILITY_ROLE_PREFIX + CAPABILITIES.length];
 }
 
 /**
  * Separates the capability count from the other roles. `hasZone` is true if the member advertises a
  * zone.
  */
-export function splitWords(
+export function splitCapabilityRole(
   roles: readonly string[],
   hasZone: boolean,
-): Required<Pick<MemberView, "roles" | "words">> {
-  const said = roles.find((role) => role.startsWith(KNOWS));
-  if (said === undefined) return { roles, words: hasZone ? KNOWN_WITH_ZONES : 0 };
-  const count = Number(said.slice(KNOWS.length));
+): Required<Pick<MemberView, "roles" | "capabilityCount">> {
+  const advertised = roles.find((role) => role.startsWith(CAPABILITY_ROLE_PREFIX));
+  if (advertised === undefined)
+    return { roles, capabilityCount: hasZone ? CAPABILITY_COUNT_WITH_ZONES : 0 };
+  const count = Number(advertised.slice(CAPABILITY_ROLE_PREFIX.length));
   return {
-    roles: roles.filter((role) => role !== said),
-    words: Number.isSafeInteger(count) ? count : 0,
+    roles: roles.filter((role) => role !== advertised),
+    capabilityCount: Number.isSafeInteger(count) ? count : 0,
   };
 }
 
 /** True if the member lacks any capability of this release. */
-export function isBehind(member: MemberView): boolean {
-  return wordsOf(member) < NEW_WORDS.length;
+export function lacksCapabilities(member: MemberView): boolean {
+  return capabilityCountOf(member) < CAPABILITIES.length;
 }
 
 /** Returns the first capability in `used` that the member lacks. */
-export function firstUnknown(member: MemberView, used: readonly string[]): string | undefined {
-  const unknown = NEW_WORDS.slice(wordsOf(member));
+export function firstMissingCapability(
+  member: MemberView,
+  used: readonly string[],
+): string | undefined {
+  const unknown = CAPABILITIES.slice(capabilityCountOf(member));
   return unknown.length === 0
     ? undefined
-    : used.find((word) => unknown.some((entry) => covers(entry, word)));
+    : used.find((capability) => unknown.some((entry) => covers(entry, capability)));
 }
 
 /**
  * Returns an error message that names a member lacking one of the capabilities, or `undefined` if
  * all members support them.
  */
-export function wordsProblem(
+export function missingCapabilityError(
   members: readonly MemberView[],
   used: () => readonly string[],
 ): string | undefined {
-  const behind = members.filter(isBehind);
-  if (behind.length === 0) return undefined;
-  const words = used();
-  for (const member of behind) {
-    const word = firstUnknown(member, words);
-    if (word === undefined) continue;
-    return `member ${member.id} (${member.apiAddress}) does not know ${word}; upgrade all members first`;
+  const outdated = members.filter(lacksCapabilities);
+  if (outdated.length === 0) return undefined;
+  const required = used();
+  for (const member of outdated) {
+    const capability = firstMissingCapability(member, required);
+    if (capability === undefined) continue;
+    return `member ${member.id} (${member.apiAddress}) does not know ${capability}; upgrade all members first`;
   }
   return undefined;
 }
 
 /** True if `CAPABILITIES` lists the capability or one of its parents. */
-export function isNewWord(word: string): boolean {
-  return NEW_WORDS.some((entry) => covers(entry, word));
+export function isListedCapability(capability: string): boolean {
+  return CAPABILITIES.some((entry) => covers(entry, capability));
 }
 
-function wordsOf({ words = 0 }: MemberView): number {
-  return words;
+function capabilityCountOf({ capabilityCount = 0 }: MemberView): number {
+  return capabilityCount;
 }
 
 /** Option names are case-insensitive. */
-function covers(entry: string, word: string): boolean {
-  const [whole, part] = [entry.toLowerCase(), word.toLowerCase()];
+function covers(entry: string, capability: string): boolean {
+  const [whole, part] = [entry.toLowerCase(), capability.toLowerCase()];
   return part === whole || part.startsWith(`${whole} `) || part.startsWith(`${whole}.`);
 }

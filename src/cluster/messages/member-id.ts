@@ -28,11 +28,11 @@ export interface KnownId {
   /** Dense index for array lookups, assigned in the order of interning. */
   readonly slot: number;
   readonly hash: number;
-  described: Described | undefined;
+  cached: CachedProfile | undefined;
 }
 
 /** A profile and its encoding. */
-export interface Described {
+export interface CachedProfile {
   readonly profile: Profile;
   readonly bytes: Uint8Array;
 }
@@ -44,12 +44,12 @@ export class IdTable {
   readonly #byId = new Map<MemberId, KnownId>();
   readonly #byHash = new Map<number, KnownId[]>();
 
-  learn(id: MemberId): KnownId {
+  intern(id: MemberId): KnownId {
     const known = this.#byId.get(id);
     if (known !== undefined) return known;
     const bytes = uuidToBytes(id);
     const hash = hashAt(bytes, 0);
-    const entry = { id, bytes, slot: this.#byId.size, hash, described: undefined };
+    const entry = { id, bytes, slot: this.#byId.size, hash, cached: undefined };
     this.#byId.set(id, entry);
     const bucket = this.#byHash.get(hash);
     if (bucket === undefined) this.#byHash.set(hash, [entry]);

@@ -20,24 +20,24 @@ const RECLAIMED = 4;
 
 export function writeProfile(to: ByteWriter, profile: Profile, ids: IdTable): void {
   const known = ids.known(profile.id);
-  if (known?.described?.profile === profile) {
-    to.raw(known.described.bytes);
+  if (known?.cached?.profile === profile) {
+    to.raw(known.cached.bytes);
     return;
   }
   const start = to.at;
   encode(to, profile, ids);
-  if (known !== undefined) known.described = { profile, bytes: to.copy(start) };
+  if (known !== undefined) known.cached = { profile, bytes: to.copy(start) };
 }
 
 export function readProfile(from: ByteReader, ids: IdTable): Profile {
   const start = from.at;
   const known = from.left < 16 ? undefined : ids.knownAt(from.bytes, start);
   if (known === undefined) return decode(from, ids);
-  if (known.described !== undefined && from.skipIfNext(known.described.bytes)) {
-    return known.described.profile;
+  if (known.cached !== undefined && from.skipIfNext(known.cached.bytes)) {
+    return known.cached.profile;
   }
   const profile = decode(from, ids);
-  known.described = { profile, bytes: from.bytes.slice(start, from.at) };
+  known.cached = { profile, bytes: from.bytes.slice(start, from.at) };
   return profile;
 }
 

@@ -18,13 +18,13 @@ import {
 import type { HistoryPage, HistoryQuery, HistoryReads } from "#alert/history/ports.ts";
 import { digestOf } from "#delivery/ownership/owners/ranking.ts";
 import type { Clock } from "#lib/clock.ts";
-import { encodeHistoryAnswer, encodeHistoryRequest, readHistory } from "../calls/read-history.ts";
+import { encodeHistoryRequest, encodeHistoryResponse, readHistory } from "../calls/read-history.ts";
 import { aheadMs } from "../clock-difference.ts";
 import type { ClusterView, MemberId, Rpc } from "../ports.ts";
-import { ask, serve } from "../rpc/typed-calls.ts";
+import { callPeer, serve } from "../rpc/typed-calls.ts";
 import { READ_TIMEOUT_MS } from "./limits.ts";
 
-export interface ClusterHistoryParts {
+export interface ClusterHistoryDeps {
   readonly clock: Clock;
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
@@ -33,23 +33,23 @@ export interface ClusterHistoryParts {
 }
 
 export class ClusterHistory implements HistoryReads {
-  readonly #parts: ClusterHistoryParts;
+  readonly #deps: ClusterHistoryDeps;
 
-  constructor(parts: ClusterHistoryParts) {
-    this.#parts = parts;
+  constructor(deps: ClusterHistoryDeps) {
+    this.#deps = deps;
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
-    serve(this.#parts.rpc, readHistory, async (_from, { query, digest }) => {
-      const page = await this.#parts.history.read(query);
-      const now = this.#parts.clock.now().ms;
-      return encodeHistoryAnswer(digest === digestOfPage(page) ? undefined : { ...page, now });
+    serve(this.#deps.rpc, readHistory, async (_from, { query, digest }) => {
+      const page = await this.#deps.history.read(query);
+      const now = this.#deps.clock.now().ms;
+      return encodeHistoryResponse(digest === digestOfPage(page) ? undefined : { ...page, now });
     });
   }
 
   async read(query: HistoryQuery): Promise<HistoryPage> {
-    const { membership, history } = this.#parts;
+    const { membership, history } = this.#deps;
     const own = await history.read(query);
     const { members, localId } = membership.view();
     const others = members.filter(
@@ -58,7 +58,7 @@ export class ClusterHistory implements HistoryReads {
     if (others.length === 0) return own;
     const digest = digestOfPage(own);
     const theirs = await Promise.all(
-      others.map(async ({ id }) => ({ id, page: await this.#ask(id, query, digest) })),
+      others.map(async ({ id }) => ({ id, page: await this.#fetchPage(id, query, digest) })),
     );
     const differing = theirs.filter(({ page }) => page !== undefined);
     if (differing.length === 0) return own;
@@ -84,22 +84,22 @@ export class ClusterHistory implements HistoryReads {
   }
 
   /** Returns `undefined` if the member's page equals ours or the call fails. */
-  async #ask(
+  async #fetchPage(
     member: MemberId,
     query: HistoryQuery,
     digest: string,
   ): Promise<HistoryPage | undefined> {
-    const { clock, rpc } = this.#parts;
+    const { clock, rpc } = this.#deps;
     const payload = encodeHistoryRequest({ query, digest });
-    const how = { payload, timeoutMs: READ_TIMEOUT_MS };
-    const page = await ask(rpc, readHistory, member, how).catch(() => undefined);
+    const options = { payload, timeoutMs: READ_TIMEOUT_MS };
+    const page = await callPeer(rpc, readHistory, member, options).catch(() => undefined);
     const ahead = aheadMs(page?.now, clock.now().ms);
-    return page === undefined || ahead === 0 ? page : inOurTime(page, ahead);
+    return page === undefined || ahead === 0 ? page : toLocalClock(page, ahead);
   }
 }
 
 /** Converts a peer's wall-clock times to the local clock. Data timestamps need no correction. */
-function inOurTime({ events, isWhole }: HistoryPage, ahead: number): HistoryPage {
+function toLocalClock({ events, isWhole }: HistoryPage, ahead: number): HistoryPage {
   const ours = <T extends { readonly atMs: number }>(one: T): T => ({
     ...one,
     atMs: one.atMs - ahead,

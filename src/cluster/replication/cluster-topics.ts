@@ -22,18 +22,18 @@ import type { Clock } from "#lib/clock.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
 import {
-  encodeReadAnswer,
-  type ReadAnswer,
+  encodeReadResponse,
   type ReadRequest,
+  type ReadResponse,
   readTopics,
 } from "../calls/read-topics.ts";
 import type { ClusterView, MemberId, Rpc } from "../ports.ts";
-import { ask, serve } from "../rpc/typed-calls.ts";
+import { callPeer, serve } from "../rpc/typed-calls.ts";
 import { shownStatus } from "../shown-status.ts";
-import { InlineTopics } from "./inline-topic-reads.ts";
+import { InlineTopicReads } from "./inline-topic-reads.ts";
 import { READ_EVENTS_MAX, READ_TIMEOUT_MS } from "./limits.ts";
 
-export interface ClusterTopicsParts {
+export interface ClusterTopicsDeps {
   readonly clock: Clock;
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
@@ -58,38 +58,43 @@ export interface ClusterTopicsParts {
 }
 
 export class ClusterTopics implements TopicReads {
-  readonly #parts: ClusterTopicsParts;
-  readonly #inline: InlineTopics;
+  readonly #deps: ClusterTopicsDeps;
+  readonly #inline: InlineTopicReads;
 
-  constructor(parts: ClusterTopicsParts) {
-    this.#parts = parts;
-    this.#inline = new InlineTopics({
-      ...parts,
+  constructor(deps: ClusterTopicsDeps) {
+    this.#deps = deps;
+    this.#inline = new InlineTopicReads({
+      ...deps,
       others: () => this.#others(),
-      ask: (member, request) => this.#ask(member, request),
+      call: (member, request) => this.#call(member, request),
     });
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
-    serve(this.#parts.rpc, readTopics, (_from, request) => encodeReadAnswer(this.#answer(request)));
+    serve(this.#deps.rpc, readTopics, (_from, request) =>
+      encodeReadResponse(this.#handle(request)),
+    );
   }
 
   async list(pattern: string, minLevel: Level): Promise<readonly TopicInfo[]> {
     const matches = compileGlob(pattern);
-    const { isShared, local } = this.#parts;
+    const { isShared, local } = this.#deps;
     const own = local.list("", OK).filter(({ id }) => isShared(id));
     const known = new Map(own.map((topic) => [topic.id, topic]));
-    const [inline, answers] = await Promise.all([
+    const [inline, responses] = await Promise.all([
       this.#inline.list(),
       Promise.all(
-        this.#others().map(async (id) => ({ id, answer: await this.#ask(id, { what: "topics" }) })),
+        this.#others().map(async (id) => ({
+          id,
+          answer: await this.#call(id, { what: "topics" }),
+        })),
       ),
     ]);
     for (const topic of inline) known.set(topic.id, topic);
-    for (const { id, answer } of answers) {
-      for (const topic of answer?.topics ?? []) {
-        const isFirst = this.#parts.acting(topic.id)[0] === id;
+    for (const { id, answer: response } of responses) {
+      for (const topic of response?.topics ?? []) {
+        const isFirst = this.#deps.acting(topic.id)[0] === id;
         if (isFirst || !known.has(topic.id)) known.set(topic.id, topic);
       }
     }
@@ -99,23 +104,23 @@ export class ClusterTopics implements TopicReads {
   }
 
   async get(topic: string): Promise<TopicInfo | undefined> {
-    if (!this.#parts.isShared(topic)) {
+    if (!this.#deps.isShared(topic)) {
       return this.#inline.get(topic);
     }
-    const answer = await this.#fromOwner(topic, { what: "topic", topic });
-    return answer?.topics[0] ?? this.#parts.local.get(topic);
+    const response = await this.#fromOwner(topic, { what: "topic", topic });
+    return response?.topics[0] ?? this.#deps.local.get(topic);
   }
 
   async events(topic: string, minLevel: Level): Promise<readonly EventState[] | undefined> {
-    if (!this.#parts.isShared(topic)) return this.#inline.events(topic, minLevel);
-    const answer = await this.#fromOwner(topic, { what: "events", topic, minLevel });
-    return answer?.states ?? this.#parts.local.events(topic, minLevel);
+    if (!this.#deps.isShared(topic)) return this.#inline.events(topic, minLevel);
+    const response = await this.#fromOwner(topic, { what: "events", topic, minLevel });
+    return response?.states ?? this.#deps.local.events(topic, minLevel);
   }
 
   async event(topic: string, id: string): Promise<EventState | undefined> {
-    if (!this.#parts.isShared(topic) && !(await this.#inline.isKnown(topic))) return undefined;
-    const answer = await this.#fromOwner(topic, { what: "event", topic, id });
-    return answer?.states[0] ?? this.#parts.local.event(topic, id);
+    if (!this.#deps.isShared(topic) && !(await this.#inline.isKnown(topic))) return undefined;
+    const response = await this.#fromOwner(topic, { what: "event", topic, id });
+    return response?.states[0] ?? this.#deps.local.event(topic, id);
   }
 
   async stories(topic: string, id?: string): Promise<ReadonlyMap<string, AlertStory> | undefined> {
@@ -124,7 +129,7 @@ export class ClusterTopics implements TopicReads {
   }
 
   async owners(topic: string): Promise<readonly OwnerReport[]> {
-    const { membership, ranked, duties } = this.#parts;
+    const { membership, ranked, duties } = this.#deps;
     const { members, localId } = membership.view();
     const { ranking = [], home = [], acting = [] } = ranked?.(topic) ?? {};
     // Acting owners come first, followed by the other members in rank order.
@@ -140,29 +145,32 @@ export class ClusterTopics implements TopicReads {
           acting: acting.includes(id),
         };
         const own = id === localId ? duties?.(topic) : undefined;
-        const told = own ?? (await this.#ask(id, { what: "duties", topic }))?.duties;
-        return told === undefined ? known : { ...known, duties: told };
+        const reported = own ?? (await this.#call(id, { what: "duties", topic }))?.duties;
+        return reported === undefined ? known : { ...known, duties: reported };
       }),
     );
   }
 
   async health(): Promise<readonly HandlerHealth[]> {
-    const answers = await Promise.all(
-      this.#others().map((id) => this.#ask(id, { what: "health" })),
+    const responses = await Promise.all(
+      this.#others().map((id) => this.#call(id, { what: "health" })),
     );
     const worst = new Map<string, HandlerHealth>();
-    for (const one of [this.#parts.health?.(), ...answers.map((answer) => answer?.health)].flat()) {
+    for (const one of [
+      this.#deps.health?.(),
+      ...responses.map((response) => response?.health),
+    ].flat()) {
       if (one === undefined) continue;
       const key = JSON.stringify([one.topic, one.id]);
       const known = worst.get(key);
-      if (known === undefined || badnessOf(one) > badnessOf(known)) worst.set(key, one);
+      if (known === undefined || severityOf(one) > severityOf(known)) worst.set(key, one);
     }
     return [...worst.values()];
   }
 
   /** Returns the other members that are not dead and have not left. */
   #others(): readonly MemberId[] {
-    const { members, localId } = this.#parts.membership.view();
+    const { members, localId } = this.#deps.membership.view();
     return members
       .filter(({ id, status }) => id !== localId && status !== "left" && status !== "dead")
       .map(({ id }) => id);
@@ -172,12 +180,12 @@ export class ClusterTopics implements TopicReads {
    * Reads from an owner. Returns `undefined` if this member is an owner, or if no owner returns
    * data in time.
    */
-  async #fromOwner(topic: string, request: ReadRequest): Promise<ReadAnswer | undefined> {
-    const { acting, clock, isShared, membership } = this.#parts;
+  async #fromOwner(topic: string, request: ReadRequest): Promise<ReadResponse | undefined> {
+    const { acting, clock, isShared, membership } = this.#deps;
     if (!isShared(topic)) {
       const id = request.what === "event" ? request.id : undefined;
-      const holder = await this.#inline.holder(topic, id);
-      return holder === undefined ? undefined : this.#ask(holder, request);
+      const source = await this.#inline.memberWithNewest(topic, id);
+      return source === undefined ? undefined : this.#call(source, request);
     }
     const owners = acting(topic);
     if (owners.includes(membership.view().localId)) return undefined;
@@ -185,40 +193,40 @@ export class ClusterTopics implements TopicReads {
     for (const owner of owners) {
       const left = end - clock.monoMs();
       if (left <= 0) return undefined;
-      const answer = await this.#ask(owner, request, left);
-      if (answer?.known === true) return answer;
+      const response = await this.#call(owner, request, left);
+      if (response?.known === true) return response;
     }
     return undefined;
   }
 
-  #ask(
+  #call(
     member: MemberId,
     request: ReadRequest,
     timeoutMs = READ_TIMEOUT_MS,
-  ): Promise<ReadAnswer | undefined> {
-    const how = { payload: request, timeoutMs };
-    return ask(this.#parts.rpc, readTopics, member, how).catch(() => undefined);
+  ): Promise<ReadResponse | undefined> {
+    const options = { payload: request, timeoutMs };
+    return callPeer(this.#deps.rpc, readTopics, member, options).catch(() => undefined);
   }
 
-  #answer(request: ReadRequest): ReadAnswer {
-    const { local, isShared } = this.#parts;
-    const nothing: ReadAnswer = { known: false, topics: [], states: [] };
+  #handle(request: ReadRequest): ReadResponse {
+    const { local, isShared } = this.#deps;
+    const nothing: ReadResponse = { known: false, topics: [], states: [] };
     if (request.what === "topics") {
       const topics = local.list("", OK).filter(({ id }) => isShared(id));
       return { ...nothing, known: true, topics };
     }
     if (request.what === "health") {
-      const health = this.#parts.health?.();
+      const health = this.#deps.health?.();
       return health === undefined ? nothing : { ...nothing, known: true, health };
     }
     if (request.what === "inline") return { ...nothing, known: true, inline: this.#inline.local() };
     const { topic } = request;
     if (request.what === "duties") {
-      const duties = this.#parts.duties?.(topic);
+      const duties = this.#deps.duties?.(topic);
       return duties === undefined ? nothing : { ...nothing, known: true, duties };
     }
     if (request.what === "stories") {
-      const stories = this.#parts.stories?.(topic, request.id);
+      const stories = this.#deps.stories?.(topic, request.id);
       return stories === undefined ? nothing : { ...nothing, known: true, stories };
     }
     if (request.what === "topic") {
@@ -235,6 +243,6 @@ export class ClusterTopics implements TopicReads {
   }
 }
 
-function badnessOf({ health }: HandlerHealth): number {
+function severityOf({ health }: HandlerHealth): number {
   return HANDLER_CONDITIONS.indexOf(health);
 }

@@ -22,21 +22,21 @@ import {
 import { probeOwner } from "../calls/probe-owner.ts";
 import { pushHandlers } from "../calls/push-handlers.ts";
 import { syncHandlers } from "../calls/sync-handlers.ts";
-import { wordsProblem } from "../capabilities/peer-capabilities.ts";
+import { missingCapabilityError } from "../capabilities/peer-capabilities.ts";
 import type { EventStamps } from "../event-stamps.ts";
 import type { MemberId } from "../ports.ts";
-import { ask, serve } from "../rpc/typed-calls.ts";
+import { callPeer, serve } from "../rpc/typed-calls.ts";
 import { shownStatus } from "../shown-status.ts";
 import {
   DefinitionReplication,
   type ReplicationOptions,
 } from "./definitions/definition-replication.ts";
-import type { ReplicatedKind, ReplicationBase } from "./definitions/replicated-kind.ts";
-import { handlerDefinitions, handlerState } from "./kinds.ts";
+import type { ReplicatedKind, ReplicationDeps } from "./definitions/replicated-kind.ts";
 import { PROBE_TIMEOUT_MS, PUSH_TRIES } from "./limits.ts";
+import { handlerDefinitions, handlerState } from "./tables.ts";
 import { isAway } from "./task-placement.ts";
 
-export interface ReplicationParts extends ReplicationBase {
+export interface HandlerReplicationDeps extends ReplicationDeps {
   readonly table: HandlerTable;
   /** Returns a topic's home owners, which must be reachable for its handlers to be edited. */
   readonly owners: (topic: string) => readonly MemberId[];
@@ -46,12 +46,12 @@ export interface ReplicationParts extends ReplicationBase {
    */
   readonly deleteTopic: (topic: string, deletion?: TopicDeletion) => Promise<void>;
   /** Restores the cutoff of a deletion that was applied before a restart. */
-  readonly recallDeletion?: (topic: string, before: number) => void;
+  readonly restoreDeletion?: (topic: string, before: number) => void;
   /**
    * The hybrid clock. Without it, a deletion drops the current states but does not discard late
    * events.
    */
-  readonly stamps?: Pick<EventStamps, "deletion" | "deletedElsewhere" | "deletedBefore">;
+  readonly stamps?: Pick<EventStamps, "deletion" | "remoteDeletion" | "storedDeletion">;
 }
 
 const DONE: HandlerEdit = { kind: "done" };
@@ -63,7 +63,7 @@ const HANDLERS: ReplicatedKind<HandlerSpec> = {
   push: pushHandlers,
   sync: syncHandlers,
   encode: encodeHandler,
-  named(key) {
+  logFields(key) {
     const { topic, id } = handlerOfKey(key);
     return { topic, handler: id };
   },
@@ -71,14 +71,14 @@ const HANDLERS: ReplicatedKind<HandlerSpec> = {
 };
 
 export class HandlerReplication implements HandlerDefinitions {
-  readonly #parts: ReplicationParts;
+  readonly #deps: HandlerReplicationDeps;
   readonly #replication: DefinitionReplication<HandlerSpec>;
   #edits: Promise<unknown> = Promise.resolve();
 
   /** Loads the definitions from disk and activates the handlers. Throws `StorageError`. */
-  constructor(parts: ReplicationParts, options: ReplicationOptions) {
-    this.#parts = parts;
-    this.#replication = new DefinitionReplication(parts, HANDLERS, options, {
+  constructor(deps: HandlerReplicationDeps, options: ReplicationOptions) {
+    this.#deps = deps;
+    this.#replication = new DefinitionReplication(deps, HANDLERS, options, {
       merged: (changes) => {
         for (const { now, before } of changes) this.#attach(now, before);
       },
@@ -86,13 +86,13 @@ export class HandlerReplication implements HandlerDefinitions {
         for (const { key, value } of definitions) {
           if (value === null) continue;
           const { topic, id } = handlerOfKey(key);
-          this.#parts.table.remove(topic, id);
+          this.#deps.table.remove(topic, id);
         }
       },
     });
     for (const definition of this.#replication.all()) {
-      if (definition.value !== null) parts.table.set(definition.value);
-      else this.#recall(definition);
+      if (definition.value !== null) deps.table.set(definition.value);
+      else this.#restoreDeletion(definition);
     }
   }
 
@@ -101,7 +101,7 @@ export class HandlerReplication implements HandlerDefinitions {
    * connections.
    */
   open(): void {
-    serve(this.#parts.rpc, probeOwner, () => null);
+    serve(this.#deps.rpc, probeOwner, () => null);
     this.#replication.open();
   }
 
@@ -129,14 +129,14 @@ export class HandlerReplication implements HandlerDefinitions {
     force: boolean,
     old = this.get(spec.topic, spec.id),
   ): string | undefined {
-    return this.#parts.table.check(spec, force) ?? this.#unknown(spec, force, old);
+    return this.#deps.table.check(spec, force) ?? this.#capabilityError(spec, force, old);
   }
 
   create(spec: HandlerSpec, force: boolean): Promise<HandlerEdit> {
     return this.#edit(spec.topic, force, () => {
       if (this.get(spec.topic, spec.id) !== undefined) return refused(alreadyExists(spec.id));
-      const wrong = this.check(spec, force);
-      return wrong === undefined ? [{ id: spec.id, spec }] : refused(wrong);
+      const invalid = this.check(spec, force);
+      return invalid === undefined ? [{ id: spec.id, spec }] : refused(invalid);
     });
   }
 
@@ -147,8 +147,8 @@ export class HandlerReplication implements HandlerDefinitions {
       if (spec.topic !== topic) return refused("a handler cannot move to another topic");
       const renamed = spec.id !== id;
       if (renamed && this.get(topic, spec.id) !== undefined) return refused(alreadyExists(spec.id));
-      const wrong = this.check(spec, force, old);
-      if (wrong !== undefined) return refused(wrong);
+      const invalid = this.check(spec, force, old);
+      if (invalid !== undefined) return refused(invalid);
       if (!renamed && Bun.deepEquals(old, spec)) return [];
       const set = { id: spec.id, spec };
       return renamed ? [{ id, spec: null }, set] : [set];
@@ -166,7 +166,7 @@ export class HandlerReplication implements HandlerDefinitions {
    * return.
    */
   async deleteTopic(topic: string): Promise<void> {
-    const { deleteTopic, stamps } = this.#parts;
+    const { deleteTopic, stamps } = this.#deps;
     const others = this.#replication.others();
     const deletion = others.length === 0 ? undefined : stamps?.deletion();
     await deleteTopic(topic, deletion);
@@ -221,9 +221,9 @@ export class HandlerReplication implements HandlerDefinitions {
       if ("kind" in changes) return changes;
       if (changes.length === 0) return DONE;
       const edits = changes.map(({ id, spec }) => ({ key: handlerKey(topic, id), value: spec }));
-      const made = await this.#replication.save(edits);
-      for (const definition of made) this.#attach(definition);
-      return this.#spread(topic, made, force);
+      const saved = await this.#replication.save(edits);
+      for (const definition of saved) this.#attach(definition);
+      return this.#replicate(topic, saved, force);
     };
     const result = this.#edits.then(run);
     this.#edits = result.catch(() => {});
@@ -234,30 +234,34 @@ export class HandlerReplication implements HandlerDefinitions {
    * Checks that every member supports the handler, because any member may have to run it.
    * Capabilities that the `old` definition already used are not checked.
    */
-  #unknown(spec: HandlerSpec, force: boolean, old: HandlerSpec | undefined): string | undefined {
-    const { members } = this.#parts.membership.view();
-    const asked = force ? members.filter(({ status }) => !isAway(status)) : members;
+  #capabilityError(
+    spec: HandlerSpec,
+    force: boolean,
+    old: HandlerSpec | undefined,
+  ): string | undefined {
+    const { members } = this.#deps.membership.view();
+    const checked = force ? members.filter(({ status }) => !isAway(status)) : members;
     const known = old === undefined ? [] : handlerWords(old);
-    const wrong = wordsProblem(asked, () =>
+    const invalid = missingCapabilityError(checked, () =>
       handlerWords(spec).filter((word) => !known.includes(word)),
     );
-    if (wrong !== undefined) this.#replication.count("edits_refused_unknown");
-    return wrong;
+    if (invalid !== undefined) this.#replication.count("edits_refused_unknown");
+    return invalid;
   }
 
   /** Rejects the edit unless all home owners respond. */
   async #probeOwners(topic: string): Promise<HandlerEdit> {
-    const { rpc, membership, owners } = this.#parts;
+    const { rpc, membership, owners } = this.#deps;
     const self = membership.view().localId;
     const probes = owners(topic)
       .filter((id) => id !== self)
       .map(async (id) => {
-        const how = { payload: null, timeoutMs: PROBE_TIMEOUT_MS };
-        const isThere = await ask(rpc, probeOwner, id, how).then(
+        const options = { payload: null, timeoutMs: PROBE_TIMEOUT_MS };
+        const isReachable = await callPeer(rpc, probeOwner, id, options).then(
           () => true,
           () => false,
         );
-        return isThere ? undefined : id;
+        return isReachable ? undefined : id;
       });
     const missing = (await Promise.all(probes)).find((id) => id !== undefined);
     if (missing === undefined) return DONE;
@@ -272,22 +276,22 @@ export class HandlerReplication implements HandlerDefinitions {
    * alive, it is reported as suspect.
    */
   #statusOf(member: MemberId): string {
-    const { members } = this.#parts.membership.view();
+    const { members } = this.#deps.membership.view();
     const status = members.find(({ id }) => id === member)?.status ?? "removed";
     return status === "alive" ? "suspect" : shownStatus(status);
   }
 
   /** Pushes an edit to all members and resolves when all owners have it on disk. */
-  async #spread(
+  async #replicate(
     topic: string,
-    made: readonly HandlerDefinition[],
+    saved: readonly HandlerDefinition[],
     force: boolean,
   ): Promise<HandlerEdit> {
-    const owners = new Set(this.#parts.owners(topic));
+    const owners = new Set(this.#deps.owners(topic));
     const waits: Promise<MemberId | undefined>[] = [];
     for (const member of this.#replication.others()) {
       const isAwaited = owners.has(member) && !force;
-      const pushed = this.#replication.push(member, made, isAwaited ? PUSH_TRIES : 1);
+      const pushed = this.#replication.push(member, saved, isAwaited ? PUSH_TRIES : 1);
       if (isAwaited) waits.push(pushed.then((ok) => (ok ? undefined : member)));
     }
     const missing = (await Promise.all(waits)).find((id) => id !== undefined);
@@ -298,26 +302,26 @@ export class HandlerReplication implements HandlerDefinitions {
   }
 
   /** Restores a topic deletion's cutoff at startup, so that older events are still discarded. */
-  #recall({ key, at }: HandlerDefinition): void {
+  #restoreDeletion({ key, at }: HandlerDefinition): void {
     const { topic, id } = handlerOfKey(key);
-    const before = id === "" ? this.#parts.stamps?.deletedBefore(topic, at) : undefined;
-    if (before !== undefined) this.#parts.recallDeletion?.(topic, before);
+    const before = id === "" ? this.#deps.stamps?.storedDeletion(topic, at) : undefined;
+    if (before !== undefined) this.#deps.restoreDeletion?.(topic, before);
   }
 
   #attach(definition: HandlerDefinition, before?: HandlerDefinition): void {
     const { key, value, version, at } = definition;
     const { topic, id } = handlerOfKey(key);
     if (id === "") {
-      const { deleteTopic, recallDeletion, stamps } = this.#parts;
-      const deletion = stamps?.deletedElsewhere(topic, at, version.member);
-      const isBelieved = deletion?.isBelieved === true;
-      if (deletion !== undefined && !isBelieved) recallDeletion?.(topic, deletion.before);
-      void deleteTopic(topic, isBelieved ? deletion : undefined).catch((error) => {
-        this.#parts.log.error("topic not deleted", { topic, err: errorMessage(error) });
+      const { deleteTopic, restoreDeletion, stamps } = this.#deps;
+      const deletion = stamps?.remoteDeletion(topic, at, version.member);
+      const isTrusted = deletion?.isTrusted === true;
+      if (deletion !== undefined && !isTrusted) restoreDeletion?.(topic, deletion.before);
+      void deleteTopic(topic, isTrusted ? deletion : undefined).catch((error) => {
+        this.#deps.log.error("topic not deleted", { topic, err: errorMessage(error) });
       });
-    } else if (value === null) this.#parts.table.remove(topic, id);
+    } else if (value === null) this.#deps.table.remove(topic, id);
     else if (before === undefined || !Bun.deepEquals(before.value, value)) {
-      this.#parts.table.set(value);
+      this.#deps.table.set(value);
     }
   }
 }

@@ -12,49 +12,49 @@ import { type Level, OK } from "#alert/level.ts";
 import type { TopicInfo, Topics } from "#alert/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { compareTime } from "#lib/time.ts";
-import type { InlineTopic, ReadAnswer, ReadRequest } from "../calls/read-topics.ts";
+import type { InlineTopic, ReadRequest, ReadResponse } from "../calls/read-topics.ts";
 import type { MemberId } from "../ports.ts";
 import { INLINE_FRESH_MS, READ_EVENTS_MAX } from "./limits.ts";
 
-export interface InlineTopicsParts {
+export interface InlineTopicsDeps {
   readonly clock: Clock;
   readonly local: Topics;
   readonly isShared: (topic: string) => boolean;
   readonly others: () => readonly MemberId[];
-  readonly ask: (member: MemberId, request: ReadRequest) => Promise<ReadAnswer | undefined>;
+  readonly call: (member: MemberId, request: ReadRequest) => Promise<ReadResponse | undefined>;
 }
 
 /** An event state and the member that has it. `member` is `undefined` for the local member. */
-interface Held {
+interface LocatedState {
   readonly state: EventState;
   readonly member: MemberId | undefined;
 }
 
-interface Known {
+interface MergedTopic {
   collected: number;
-  readonly states: Map<string, Held>;
+  readonly states: Map<string, LocatedState>;
   /** The newest state in the topic. */
-  newest: Held | undefined;
+  newest: LocatedState | undefined;
 }
 
 /** The inline topics of another member, by ID. */
-interface Told {
+interface PeerTopics {
   readonly member: MemberId;
   readonly topics: ReadonlyMap<string, InlineTopic>;
 }
 
-export class InlineTopics {
-  readonly #parts: InlineTopicsParts;
-  #last: { readonly at: number; readonly told: Promise<readonly Told[]> } | undefined;
+export class InlineTopicReads {
+  readonly #deps: InlineTopicsDeps;
+  #last: { readonly at: number; readonly peers: Promise<readonly PeerTopics[]> } | undefined;
 
-  constructor(parts: InlineTopicsParts) {
-    this.#parts = parts;
+  constructor(deps: InlineTopicsDeps) {
+    this.#deps = deps;
   }
 
   /** Returns the local inline topics with their firing and resolved alerts. */
   local(): readonly InlineTopic[] {
     let free = READ_EVENTS_MAX;
-    const { isShared, local } = this.#parts;
+    const { isShared, local } = this.#deps;
     return local
       .list("", OK)
       .filter(({ id }) => !isShared(id))
@@ -69,27 +69,27 @@ export class InlineTopics {
   }
 
   async list(): Promise<readonly TopicInfo[]> {
-    const { isShared, local } = this.#parts;
-    const told = await this.#told();
+    const { isShared, local } = this.#deps;
+    const peers = await this.#peerTopics();
     const own = local.list("", OK).map(({ id }) => id);
-    const ids = new Set([...own, ...told.flatMap(({ topics }) => [...topics.keys()])]);
+    const ids = new Set([...own, ...peers.flatMap(({ topics }) => [...topics.keys()])]);
     return [...ids].flatMap((id) => {
-      const known = isShared(id) ? undefined : this.#joined(id, told);
+      const known = isShared(id) ? undefined : this.#merge(id, peers);
       return known === undefined ? [] : [infoOf(id, known)];
     });
   }
 
   async get(topic: string): Promise<TopicInfo | undefined> {
-    const known = await this.#known(topic);
+    const known = await this.#mergedTopic(topic);
     return known && infoOf(topic, known);
   }
 
   async isKnown(topic: string): Promise<boolean> {
-    return (await this.#known(topic)) !== undefined;
+    return (await this.#mergedTopic(topic)) !== undefined;
   }
 
   async events(topic: string, minLevel: Level): Promise<readonly EventState[] | undefined> {
-    const known = await this.#known(topic);
+    const known = await this.#mergedTopic(topic);
     if (known === undefined) return undefined;
     return [...known.states.values()]
       .map(({ state }) => state)
@@ -100,26 +100,26 @@ export class InlineTopics {
    * Returns the member with the newest state of an alert, or `undefined` if that is the local
    * member or the alert is unknown.
    */
-  async holder(topic: string, id?: string): Promise<MemberId | undefined> {
-    const known = await this.#known(topic);
+  async memberWithNewest(topic: string, id?: string): Promise<MemberId | undefined> {
+    const known = await this.#mergedTopic(topic);
     return (id === undefined ? known?.newest : known?.states.get(id))?.member;
   }
 
-  async #known(topic: string): Promise<Known | undefined> {
-    return this.#joined(topic, await this.#told());
+  async #mergedTopic(topic: string): Promise<MergedTopic | undefined> {
+    return this.#merge(topic, await this.#peerTopics());
   }
 
   /** Merges all members' copies of a topic. Returns `undefined` if its task runs nowhere. */
-  #joined(id: string, told: readonly Told[]): Known | undefined {
-    const { local } = this.#parts;
-    const known: Known = { collected: 0, states: new Map(), newest: undefined };
+  #merge(id: string, peers: readonly PeerTopics[]): MergedTopic | undefined {
+    const { local } = this.#deps;
+    const known: MergedTopic = { collected: 0, states: new Map(), newest: undefined };
     let isOpen = false;
     const own = local.get(id);
     if (own !== undefined) {
       isOpen = local.isClosed?.(id) !== true;
       add(known, { ...own, states: local.events(id, OK) ?? [] }, undefined);
     }
-    for (const { member, topics } of told) {
+    for (const { member, topics } of peers) {
       const topic = topics.get(id);
       if (topic === undefined) continue;
       isOpen ||= topic.isClosed !== true;
@@ -129,41 +129,41 @@ export class InlineTopics {
   }
 
   /** Caches the peers' topics briefly, so that concurrent reads share one round of calls. */
-  #told(): Promise<readonly Told[]> {
-    const now = this.#parts.clock.monoMs();
+  #peerTopics(): Promise<readonly PeerTopics[]> {
+    const now = this.#deps.clock.monoMs();
     if (this.#last === undefined || now - this.#last.at > INLINE_FRESH_MS) {
-      this.#last = { at: now, told: this.#ask() };
+      this.#last = { at: now, peers: this.#fetchPeerTopics() };
     }
-    return this.#last.told;
+    return this.#last.peers;
   }
 
-  async #ask(): Promise<readonly Told[]> {
-    const { ask, others } = this.#parts;
+  async #fetchPeerTopics(): Promise<readonly PeerTopics[]> {
+    const { call, others } = this.#deps;
     return Promise.all(
       others().map(async (member) => {
-        const answer = await ask(member, { what: "inline" });
-        return { member, topics: new Map(answer?.inline?.map((topic) => [topic.id, topic])) };
+        const response = await call(member, { what: "inline" });
+        return { member, topics: new Map(response?.inline?.map((topic) => [topic.id, topic])) };
       }),
     );
   }
 }
 
-function infoOf(id: string, { collected, states }: Known): TopicInfo {
+function infoOf(id: string, { collected, states }: MergedTopic): TopicInfo {
   const levels = [...states.values()].map(({ state }) => state.level);
   return { id, collected, level: levels.reduce<Level>((a, b) => (b > a ? b : a), OK) };
 }
 
 function add(
-  known: Known,
+  known: MergedTopic,
   { collected, states }: Pick<InlineTopic, "collected" | "states">,
   member: MemberId | undefined,
 ): void {
   known.collected = Math.max(known.collected, collected);
   for (const state of states) {
-    const held = { state, member };
+    const located = { state, member };
     const before = known.states.get(state.id);
-    if (before === undefined || isNewer(state, before.state)) known.states.set(state.id, held);
-    if (known.newest === undefined || isNewer(state, known.newest.state)) known.newest = held;
+    if (before === undefined || isNewer(state, before.state)) known.states.set(state.id, located);
+    if (known.newest === undefined || isNewer(state, known.newest.state)) known.newest = located;
   }
 }
 

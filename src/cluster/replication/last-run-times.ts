@@ -8,40 +8,40 @@
 
 import { SHARED_TIMES_MAX, shareTimes } from "../calls/share-times.ts";
 import type { ClusterView, MemberId, Rpc } from "../ports.ts";
-import { ask, serve } from "../rpc/typed-calls.ts";
+import { callPeer, serve } from "../rpc/typed-calls.ts";
 import { READ_TIMEOUT_MS } from "./limits.ts";
 
-export interface DutyTimesParts {
+export interface LastRunTimesDeps {
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
 }
 
-interface Noted {
+interface LastRun {
   readonly duty: string;
   readonly what: string;
   readonly at: number;
 }
 
-export class DutyTimes {
-  readonly #parts: DutyTimesParts;
+export class LastRunTimes {
+  readonly #deps: LastRunTimesDeps;
   /** Keyed by duty and action, in order of last update. */
-  readonly #noted = new Map<string, Noted>();
+  readonly #runs = new Map<string, LastRun>();
 
-  constructor(parts: DutyTimesParts) {
-    this.#parts = parts;
+  constructor(deps: LastRunTimesDeps) {
+    this.#deps = deps;
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
-    serve(this.#parts.rpc, shareTimes, (_from, { duty, times }) => {
-      for (const [what, at] of times) this.#note({ duty, what, at });
+    serve(this.#deps.rpc, shareTimes, (_from, { duty, times }) => {
+      for (const [what, at] of times) this.#record({ duty, what, at });
       return { duty, times: [...this.#of(duty)] };
     });
   }
 
   /** Records that this member has performed an action, and informs the peers. */
   done(duty: string, what: string, at: number): void {
-    this.#note({ duty, what, at });
+    this.#record({ duty, what, at });
     for (const member of this.#others()) void this.#share(member, duty, [[what, at]]);
   }
 
@@ -59,31 +59,33 @@ export class DutyTimes {
     duty: string,
     times: readonly (readonly [what: string, at: number])[],
   ): Promise<void> {
-    const how = { payload: { duty, times }, timeoutMs: READ_TIMEOUT_MS };
+    const options = { payload: { duty, times }, timeoutMs: READ_TIMEOUT_MS };
     // Ignore members that are down or too old to have this call.
-    const answer = await ask(this.#parts.rpc, shareTimes, member, how).catch(() => undefined);
-    for (const [what, at] of answer?.times ?? []) this.#note({ duty, what, at });
+    const response = await callPeer(this.#deps.rpc, shareTimes, member, options).catch(
+      () => undefined,
+    );
+    for (const [what, at] of response?.times ?? []) this.#record({ duty, what, at });
   }
 
-  #note(noted: Noted): void {
-    const key = JSON.stringify([noted.duty, noted.what]);
-    const known = this.#noted.get(key);
-    if (known !== undefined && known.at >= noted.at) return;
-    this.#noted.delete(key);
-    this.#noted.set(key, noted);
-    for (const oldest of this.#noted.keys()) {
-      if (this.#noted.size <= SHARED_TIMES_MAX) break;
-      this.#noted.delete(oldest);
+  #record(run: LastRun): void {
+    const key = JSON.stringify([run.duty, run.what]);
+    const known = this.#runs.get(key);
+    if (known !== undefined && known.at >= run.at) return;
+    this.#runs.delete(key);
+    this.#runs.set(key, run);
+    for (const oldest of this.#runs.keys()) {
+      if (this.#runs.size <= SHARED_TIMES_MAX) break;
+      this.#runs.delete(oldest);
     }
   }
 
   #of(duty: string): ReadonlyMap<string, number> {
-    const own = [...this.#noted.values()].filter((noted) => noted.duty === duty);
+    const own = [...this.#runs.values()].filter((run) => run.duty === duty);
     return new Map(own.map(({ what, at }) => [what, at]));
   }
 
   #others(): readonly MemberId[] {
-    const { members, localId } = this.#parts.membership.view();
+    const { members, localId } = this.#deps.membership.view();
     return members
       .filter(({ id, status }) => id !== localId && status !== "left" && status !== "dead")
       .map(({ id }) => id);

@@ -58,7 +58,7 @@ export const CLUSTER_TASKS_MAX = 10_000;
 /** Maximum encoded length of one cluster task or template, in characters. */
 export const CLUSTER_TASK_LENGTH_MAX = 4 * 1024 * 1024;
 /** How long an edit of a cluster task or shared record waits for all live members to apply it. */
-export const SPREAD_MS = 2000;
+export const REPLICATE_WAIT_MS = 2000;
 /**
  * Maximum number of shared records of all kinds, including tombstones. A sync transfers the whole
  * table if any record differs, which is tens of megabytes at this limit.

@@ -11,23 +11,23 @@ import { pushMarks } from "../calls/push-marks.ts";
 import { pushSilences } from "../calls/push-silences.ts";
 import { syncMarks } from "../calls/sync-marks.ts";
 import { syncSilences } from "../calls/sync-silences.ts";
-import type { RecordForm } from "./record-replication.ts";
+import type { RecordCodec } from "./record-replication.ts";
 
-export const SILENCES: RecordForm<SilenceChange> = {
+export const SILENCES: RecordCodec<SilenceChange> = {
   name: "silence",
   push: pushSilences,
   sync: syncSilences,
   records: silenceRecords,
-  inOurTime: ({ silence, version }, ahead) => ({ silence: inOurTime(silence, ahead), version }),
+  toLocalClock: ({ silence, version }, ahead) => ({ silence: inOurTime(silence, ahead), version }),
   versionOf: ({ version }) => version,
 };
 
-export const MARKS: RecordForm<MarkChange> = {
+export const MARKS: RecordCodec<MarkChange> = {
   name: "mark",
   push: pushMarks,
   sync: syncMarks,
   records: markRecords,
-  inOurTime: ({ mark, isRemoved }, ahead) => ({ mark: markInOurTime(mark, ahead), isRemoved }),
+  toLocalClock: ({ mark, isRemoved }, ahead) => ({ mark: markInOurTime(mark, ahead), isRemoved }),
   // A mark has only two versions: created and removed.
   versionOf: ({ isRemoved }) => ({ counter: isRemoved ? 1 : 0, member: "" }),
 };

@@ -15,15 +15,15 @@ import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type {
   RecordPush,
-  RecordSyncAnswer,
   RecordSyncRequest,
+  RecordSyncResponse,
   WireRecords,
 } from "../calls/payloads/record-payloads.ts";
 import { aheadMs } from "../clock-difference.ts";
 import type { ClusterView, MemberId, Rpc } from "../ports.ts";
 import type { Call } from "../rpc/define-call.ts";
 import { isUnknownCall } from "../rpc/rpc-error.ts";
-import { ask, serve } from "../rpc/typed-calls.ts";
+import { callPeer, serve } from "../rpc/typed-calls.ts";
 import { PROBE_TIMEOUT_MS, SYNC_TIMEOUT_MS } from "./limits.ts";
 
 /** The local store of one kind of record. */
@@ -37,19 +37,19 @@ export interface RecordTable<Change> {
 }
 
 /** The calls and rules by which records of one kind are replicated. */
-export interface RecordForm<Change> {
+export interface RecordCodec<Change> {
   /** Used in log messages and counter names, such as `silence`. */
   readonly name: string;
   readonly push: Call<RecordPush<Change>, null>;
-  readonly sync: Call<RecordSyncRequest, RecordSyncAnswer<Change>>;
+  readonly sync: Call<RecordSyncRequest, RecordSyncResponse<Change>>;
   readonly records: WireRecords<Change>;
   /** Converts the times in a change to the local clock. The sender's clock is `aheadMs` ahead. */
-  inOurTime(change: Change, aheadMs: number): Change;
+  toLocalClock(change: Change, aheadMs: number): Change;
   /** The higher counter is newer. Ties are broken by member ID. */
   versionOf(change: Change): { readonly counter: number; readonly member: string };
 }
 
-export interface RecordReplicationParts {
+export interface RecordReplicationDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly rpc: Rpc;
@@ -57,31 +57,31 @@ export interface RecordReplicationParts {
 }
 
 export class RecordReplication<Change> {
-  readonly #parts: RecordReplicationParts;
+  readonly #deps: RecordReplicationDeps;
   readonly #table: RecordTable<Change>;
-  readonly #form: RecordForm<Change>;
+  readonly #codec: RecordCodec<Change>;
   readonly #syncing = new Set<MemberId>();
-  readonly #linked = new Set<MemberId>();
+  readonly #connected = new Set<MemberId>();
   readonly #counters = { pushed: 0, pushesFailed: 0, taken: 0, syncs: 0, syncsFailed: 0 };
 
-  constructor(parts: RecordReplicationParts, table: RecordTable<Change>, form: RecordForm<Change>) {
-    this.#parts = parts;
+  constructor(deps: RecordReplicationDeps, table: RecordTable<Change>, codec: RecordCodec<Change>) {
+    this.#deps = deps;
     this.#table = table;
-    this.#form = form;
+    this.#codec = codec;
   }
 
   /** Registers the RPC handlers. Call it before RPC accepts connections. */
   open(): void {
-    const { rpc } = this.#parts;
-    const { push, sync } = this.#form;
+    const { rpc } = this.#deps;
+    const { push, sync } = this.#codec;
     serve(rpc, push, async (_from, pushed) => {
-      await this.#takeAll(this.#inOurTime(pushed));
+      await this.#mergeAll(this.#toLocalClock(pushed));
       return null;
     });
-    serve(rpc, sync, (_from, request) => this.#answer(request));
-    rpc.onLink((member, state) => {
-      if (state === "up") this.#linked.add(member);
-      else this.#linked.delete(member);
+    serve(rpc, sync, (_from, request) => this.#handleSync(request));
+    rpc.onConnectionChange((member, state) => {
+      if (state === "up") this.#connected.add(member);
+      else this.#connected.delete(member);
     });
     this.#table.onChange(async (change) => {
       await Promise.all(this.#reachable().map((member) => this.#push(member, [change])));
@@ -95,14 +95,14 @@ export class RecordReplication<Change> {
     try {
       const theirs = await this.#pullAll(member);
       if (theirs !== "same") {
-        await this.#takeAll(theirs);
-        await this.#giveBack(member, theirs);
+        await this.#mergeAll(theirs);
+        await this.#pushMissing(member, theirs);
       }
       this.#counters.syncs++;
     } catch (error) {
       if (isUnknownCall(error)) return;
       this.#counters.syncsFailed++;
-      this.#parts.log.debug(`${this.#form.name}s not synced`, { member, err: errorMessage(error) });
+      this.#deps.log.debug(`${this.#codec.name}s not synced`, { member, err: errorMessage(error) });
     } finally {
       this.#syncing.delete(member);
     }
@@ -110,7 +110,7 @@ export class RecordReplication<Change> {
 
   counters(): Readonly<Record<string, number>> {
     const { pushed, pushesFailed, taken, syncs, syncsFailed } = this.#counters;
-    const { name } = this.#form;
+    const { name } = this.#codec;
     return {
       [`${name}s_pushed`]: pushed,
       [`${name}_pushes_failed`]: pushesFailed,
@@ -122,15 +122,15 @@ export class RecordReplication<Change> {
 
   /** Returns the connected members. The others sync when they reconnect. */
   #reachable(): readonly MemberId[] {
-    const { members, localId } = this.#parts.membership.view();
-    return members.map(({ id }) => id).filter((id) => id !== localId && this.#linked.has(id));
+    const { members, localId } = this.#deps.membership.view();
+    return members.map(({ id }) => id).filter((id) => id !== localId && this.#connected.has(id));
   }
 
   async #push(member: MemberId, changes: readonly Change[]): Promise<void> {
-    const { rpc, log } = this.#parts;
-    const { name, push, records } = this.#form;
+    const { rpc, log } = this.#deps;
+    const { name, push, records } = this.#codec;
     try {
-      await ask(rpc, push, member, {
+      await callPeer(rpc, push, member, {
         payload: { ...records.encode(changes), now: this.#nowMs() },
         timeoutMs: PROBE_TIMEOUT_MS,
       });
@@ -147,15 +147,15 @@ export class RecordReplication<Change> {
   }
 
   #nowMs(): number {
-    return this.#parts.clock.now().ms;
+    return this.#deps.clock.now().ms;
   }
 
-  #inOurTime({ records, now }: RecordPush<Change>): readonly Change[] {
+  #toLocalClock({ records, now }: RecordPush<Change>): readonly Change[] {
     const ahead = aheadMs(now, this.#nowMs());
-    return records.map((one) => this.#form.inOurTime(one, ahead));
+    return records.map((one) => this.#codec.toLocalClock(one, ahead));
   }
 
-  async #takeAll(changes: readonly Change[]): Promise<void> {
+  async #mergeAll(changes: readonly Change[]): Promise<void> {
     const taken = await Promise.all(changes.map((one) => this.#table.apply(one)));
     this.#counters.taken += taken.filter(Boolean).length;
   }
@@ -166,17 +166,17 @@ export class RecordReplication<Change> {
     let after = "";
     do {
       const payload: RecordSyncRequest = { digest, after };
-      const how = { payload, timeoutMs: SYNC_TIMEOUT_MS };
-      const answer = await ask(this.#parts.rpc, this.#form.sync, member, how);
-      if (answer.same) return "same";
-      all.push(...this.#inOurTime(answer));
-      after = answer.next;
+      const options = { payload, timeoutMs: SYNC_TIMEOUT_MS };
+      const response = await callPeer(this.#deps.rpc, this.#codec.sync, member, options);
+      if (response.same) return "same";
+      all.push(...this.#toLocalClock(response));
+      after = response.next;
     } while (after !== "");
     return all;
   }
 
-  async #giveBack(member: MemberId, theirs: readonly Change[]): Promise<void> {
-    const { versionOf, records } = this.#form;
+  async #pushMissing(member: MemberId, theirs: readonly Change[]): Promise<void> {
+    const { versionOf, records } = this.#codec;
     const { pageMax, kind } = records;
     const known = new Map(theirs.map((one) => [kind.idOf(one), versionOf(one).counter]));
     const missing = this.#table
@@ -187,8 +187,8 @@ export class RecordReplication<Change> {
     }
   }
 
-  #answer({ digest, after }: RecordSyncRequest): unknown {
-    const { kind, pageMax, encode } = this.#form.records;
+  #handleSync({ digest, after }: RecordSyncRequest): unknown {
+    const { kind, pageMax, encode } = this.#codec.records;
     const { idOf } = kind;
     if (after === "" && digest === this.#digest()) return { same: true, ...encode([]), next: "" };
     const rest = this.#table
@@ -203,7 +203,7 @@ export class RecordReplication<Change> {
 
   /** Order-independent checksum of all record IDs and versions. */
   #digest(): string {
-    const { versionOf, records } = this.#form;
+    const { versionOf, records } = this.#codec;
     let digest = 0n;
     for (const change of this.#table.changes()) {
       const { counter, member } = versionOf(change);

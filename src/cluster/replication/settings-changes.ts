@@ -7,10 +7,10 @@ import { errorMessage } from "#lib/errors.ts";
 import { changeSettings, type SettingsChange } from "../calls/change-settings.ts";
 import type { ClusterView, MemberView, Rpc } from "../ports.ts";
 import { isUnknownCall } from "../rpc/rpc-error.ts";
-import { ask, serve } from "../rpc/typed-calls.ts";
+import { callPeer, serve } from "../rpc/typed-calls.ts";
 import { SETTINGS_TIMEOUT_MS } from "./limits.ts";
 
-export interface SettingsParts {
+export interface SettingsDeps {
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
   /**
@@ -20,40 +20,42 @@ export interface SettingsParts {
   readonly change: (change: SettingsChange) => Promise<string>;
 }
 
-export interface NotChanged {
+export interface FailedChange {
   /** The member's API address. */
   readonly member: string;
   readonly error: string;
 }
 
 export class SettingsChanges {
-  readonly #parts: SettingsParts;
+  readonly #deps: SettingsDeps;
 
-  constructor(parts: SettingsParts) {
-    this.#parts = parts;
+  constructor(deps: SettingsDeps) {
+    this.#deps = deps;
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
-    const { rpc, change } = this.#parts;
-    serve(rpc, changeSettings, async (_from, asked) => ({ error: await change(asked) }));
+    const { rpc, change } = this.#deps;
+    serve(rpc, changeSettings, async (_from, request) => ({ error: await change(request) }));
   }
 
   /** Sends the change to the other members and returns those that did not apply it. */
-  async tellOthers(change: SettingsChange): Promise<readonly NotChanged[]> {
-    const { members, localId } = this.#parts.membership.view();
+  async forwardToOthers(change: SettingsChange): Promise<readonly FailedChange[]> {
+    const { members, localId } = this.#deps.membership.view();
     const others = members.filter(({ id, status }) => id !== localId && status !== "left");
-    const answers = await Promise.all(others.map((member) => this.#tell(member, change)));
-    return answers.filter(({ error }) => error !== "");
+    const results = await Promise.all(others.map((member) => this.#forward(member, change)));
+    return results.filter(({ error }) => error !== "");
   }
 
-  async #tell({ id, apiAddress }: MemberView, payload: SettingsChange): Promise<NotChanged> {
-    const how = { payload, timeoutMs: SETTINGS_TIMEOUT_MS };
-    const { error } = await ask(this.#parts.rpc, changeSettings, id, how).catch((reason) => ({
-      error: isUnknownCall(reason)
-        ? "it is of an earlier release: change its configuration itself"
-        : errorMessage(reason),
-    }));
+  async #forward({ id, apiAddress }: MemberView, payload: SettingsChange): Promise<FailedChange> {
+    const options = { payload, timeoutMs: SETTINGS_TIMEOUT_MS };
+    const { error } = await callPeer(this.#deps.rpc, changeSettings, id, options).catch(
+      (reason) => ({
+        error: isUnknownCall(reason)
+          ? "it is of an earlier release: change its configuration itself"
+          : errorMessage(reason),
+      }),
+    );
     return { member: apiAddress, error };
   }
 }

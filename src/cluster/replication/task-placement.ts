@@ -18,8 +18,8 @@ export interface PlacementOptions {
   readonly returnMs: number;
 }
 
-interface Standing {
-  isOut: boolean;
+interface PlacementState {
+  isExcluded: boolean;
   /** Start of the pending transition into or out of placement, in monotonic ms. */
   since: number | undefined;
 }
@@ -27,7 +27,7 @@ interface Standing {
 export class TaskPlacement {
   readonly #options: PlacementOptions;
   readonly #rankings = new Rankings();
-  readonly #standings = new Map<MemberId, Standing>();
+  readonly #states = new Map<MemberId, PlacementState>();
   #view: ClusterView | undefined;
   #redundancy = 1;
 
@@ -47,17 +47,17 @@ export class TaskPlacement {
     this.#rankings.update(view, new Set());
     changed ||= places !== this.#rankings.places;
     const present = new Set(view.members.map(({ id }) => id));
-    for (const id of this.#standings.keys()) if (!present.has(id)) this.#standings.delete(id);
+    for (const id of this.#states.keys()) if (!present.has(id)) this.#states.delete(id);
     for (const { id, status } of view.members) {
       const isGone = id !== view.localId && isAway(status);
-      changed = this.#step(this.#standing(id), isGone, now) || changed;
+      changed = this.#step(this.#stateOf(id), isGone, now) || changed;
     }
     return changed;
   }
 
   /** Resets all state, after the cluster ID has changed. */
-  forget(): void {
-    this.#standings.clear();
+  reset(): void {
+    this.#states.clear();
     this.#view = undefined;
   }
 
@@ -65,16 +65,16 @@ export class TaskPlacement {
    * Excludes a member because a peer reports it as excluded. Used at startup, when there are no
    * local observations yet.
    */
-  putOut(member: MemberId, now: number): void {
-    const standing = this.#standings.get(member);
-    if (standing === undefined || standing.isOut) return;
-    standing.isOut = true;
-    standing.since = this.#isAway(member) ? undefined : now;
+  exclude(member: MemberId, now: number): void {
+    const state = this.#states.get(member);
+    if (state === undefined || state.isExcluded) return;
+    state.isExcluded = true;
+    state.since = this.#isAway(member) ? undefined : now;
   }
 
   /** Returns the members that are currently excluded from placement. */
-  out(): readonly MemberId[] {
-    return [...this.#standings].filter(([, { isOut }]) => isOut).map(([id]) => id);
+  excluded(): readonly MemberId[] {
+    return [...this.#states].filter(([, { isExcluded }]) => isExcluded).map(([id]) => id);
   }
 
   /** Returns all members in rank order for the task. */
@@ -86,52 +86,52 @@ export class TaskPlacement {
    * Returns the members that should run the task, in rank order: either all of them or as many as
    * the redundancy requires. `cannot` filters out ineligible members.
    */
-  wanted(
+  assignees(
     task: string,
     cannot: (member: MemberId) => boolean,
     many: "all" | "redundant" = "redundant",
   ): readonly MemberId[] {
-    const able = this.ranking(task).filter((member) => !cannot(member));
-    const isOut = (member: MemberId): boolean => this.#standings.get(member)?.isOut === true;
-    const first = able.filter((member) => !isOut(member));
-    const standIns = able.filter((member) => isOut(member) && !this.#isAway(member));
-    const order = [...this.#rankings.spread(first), ...standIns];
+    const eligible = this.ranking(task).filter((member) => !cannot(member));
+    const isExcluded = (member: MemberId): boolean => this.#states.get(member)?.isExcluded === true;
+    const first = eligible.filter((member) => !isExcluded(member));
+    const fallbacks = eligible.filter((member) => isExcluded(member) && !this.#isAway(member));
+    const order = [...this.#rankings.spread(first), ...fallbacks];
     return order.slice(0, many === "all" ? undefined : this.#redundancy);
   }
 
   /** Returns when the next pending transition is due, or `undefined` if there is none. */
   nextAt(): number | undefined {
     let next: number | undefined;
-    for (const { isOut, since } of this.#standings.values()) {
+    for (const { isExcluded, since } of this.#states.values()) {
       if (since === undefined) continue;
-      const at = since + this.#wait(isOut);
+      const at = since + this.#wait(isExcluded);
       if (next === undefined || at < next) next = at;
     }
     return next;
   }
 
-  #standing(member: MemberId): Standing {
-    const known = this.#standings.get(member);
+  #stateOf(member: MemberId): PlacementState {
+    const known = this.#states.get(member);
     if (known !== undefined) return known;
-    const standing: Standing = { isOut: false, since: undefined };
-    this.#standings.set(member, standing);
-    return standing;
+    const state: PlacementState = { isExcluded: false, since: undefined };
+    this.#states.set(member, state);
+    return state;
   }
 
-  #step(standing: Standing, isGone: boolean, now: number): boolean {
-    if (isGone === standing.isOut) {
-      standing.since = undefined;
+  #step(state: PlacementState, isGone: boolean, now: number): boolean {
+    if (isGone === state.isExcluded) {
+      state.since = undefined;
       return false;
     }
-    standing.since ??= now;
-    if (now < standing.since + this.#wait(standing.isOut)) return false;
-    standing.isOut = isGone;
-    standing.since = undefined;
+    state.since ??= now;
+    if (now < state.since + this.#wait(state.isExcluded)) return false;
+    state.isExcluded = isGone;
+    state.since = undefined;
     return true;
   }
 
-  #wait(isOut: boolean): number {
-    return isOut ? this.#options.returnMs : this.#options.goneMs;
+  #wait(isExcluded: boolean): number {
+    return isExcluded ? this.#options.returnMs : this.#options.goneMs;
   }
 
   #isAway(member: MemberId): boolean {

@@ -11,17 +11,17 @@ import { encodeDefinition } from "../calls/payloads/definition-payloads.ts";
 import type { TaskDefinition, TaskFields } from "../calls/payloads/task-payloads.ts";
 import { pushTasks } from "../calls/push-tasks.ts";
 import { syncTasks } from "../calls/sync-tasks.ts";
-import { wordsProblem } from "../capabilities/peer-capabilities.ts";
+import { missingCapabilityError } from "../capabilities/peer-capabilities.ts";
 import type { MemberId } from "../ports.ts";
 import { encodePayload } from "../rpc/codec.ts";
 import {
   DefinitionReplication,
   type ReplicationOptions,
 } from "./definitions/definition-replication.ts";
-import { spread } from "./definitions/push.ts";
-import type { ReplicatedKind, ReplicationBase } from "./definitions/replicated-kind.ts";
-import { taskDefinitions, taskState } from "./kinds.ts";
+import { pushToLiveMembers } from "./definitions/push.ts";
+import type { ReplicatedKind, ReplicationDeps } from "./definitions/replicated-kind.ts";
 import { CLUSTER_TASK_LENGTH_MAX, CLUSTER_TASKS_MAX } from "./limits.ts";
+import { taskDefinitions, taskState } from "./tables.ts";
 
 /** A `null` value deletes the key. */
 export interface TaskEdit {
@@ -33,7 +33,7 @@ export interface TaskEdit {
  * Pushes saved edits to the live members. Resolves when all have applied them, or after two
  * seconds. Never rejects.
  */
-export type Spread = () => Promise<void>;
+export type Replicate = () => Promise<void>;
 
 /** Called with keys that were changed remotely. The RPC response waits for the returned promise. */
 type Follower = (keys: readonly string[]) => Promise<void>;
@@ -45,17 +45,17 @@ const TASKS: ReplicatedKind<TaskFields> = {
   push: pushTasks,
   sync: syncTasks,
   encode: encodeDefinition,
-  named: (key) => ({ definition: key }),
+  logFields: (key) => ({ definition: key }),
   staysWhenRemoved: false,
 };
 
 export class TaskReplication {
-  readonly #base: ReplicationBase;
+  readonly #base: ReplicationDeps;
   readonly #replication: DefinitionReplication<TaskFields>;
   #follower: Follower = () => Promise.resolve();
 
   /** Reads the definitions from disk. Throws `StorageError`. */
-  constructor(base: ReplicationBase, options: ReplicationOptions) {
+  constructor(base: ReplicationDeps, options: ReplicationOptions) {
     this.#base = base;
     this.#replication = new DefinitionReplication(base, TASKS, options, {
       merged: (changes) => this.#follower(changes.map(({ now }) => now.key)),
@@ -101,17 +101,17 @@ export class TaskReplication {
    * Commits edits in one transaction with `more`, and returns a function that pushes them. Rejects
    * with `StorageError`, or with `Error` if a size or count limit is exceeded.
    */
-  async save(edits: readonly TaskEdit[], more: readonly Write[]): Promise<Spread> {
+  async save(edits: readonly TaskEdit[], more: readonly Write[]): Promise<Replicate> {
     for (const edit of edits) this.#check(edit);
     const made = await this.#replication.save(edits, more);
-    return () => this.#spread(made);
+    return () => this.#replicate(made);
   }
 
   /** Returns an error message if any member lacks one of the `used` capabilities. */
-  unknown(used: () => readonly string[]): string | undefined {
-    const wrong = wordsProblem(this.#base.membership.view().members, used);
-    if (wrong !== undefined) this.#replication.count("edits_refused_unknown");
-    return wrong;
+  capabilityError(used: () => readonly string[]): string | undefined {
+    const error = missingCapabilityError(this.#base.membership.view().members, used);
+    if (error !== undefined) this.#replication.count("edits_refused_unknown");
+    return error;
   }
 
   /**
@@ -129,9 +129,9 @@ export class TaskReplication {
     return this.#replication.counters();
   }
 
-  async #spread(saved: readonly TaskDefinition[]): Promise<void> {
+  async #replicate(saved: readonly TaskDefinition[]): Promise<void> {
     if (saved.length === 0) return;
-    const { live, missing } = await spread(this.#base, this.#replication, saved);
+    const { live, missing } = await pushToLiveMembers(this.#base, this.#replication, saved);
     if (live === 0) return;
     const definitions = saved.map(({ key }) => key).join(" ");
     const acknowledged = live - missing.length;

@@ -12,14 +12,14 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import {
   askTasks,
-  encodeTaskAnswer,
-  type TaskAnswer,
-  type TaskQuestion,
+  encodeTaskResponse,
+  type TaskQuery,
   type TaskReport,
   type TaskRequest,
+  type TaskResponse,
 } from "../calls/ask-tasks.ts";
 import type { ClusterView, MemberId, MemberView, Rpc } from "../ports.ts";
-import { ask, serve } from "../rpc/typed-calls.ts";
+import { callPeer, serve } from "../rpc/typed-calls.ts";
 import {
   FRESH_STATES_MS,
   REMOVAL_FORGOTTEN_MS,
@@ -54,7 +54,7 @@ export interface LocalTasks {
   resolvedOf?(task: string): string | undefined;
 }
 
-export interface TaskRunnersParts {
+export interface TaskRunnersDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly rpc: Rpc;
@@ -63,7 +63,7 @@ export interface TaskRunnersParts {
     onChange(listener: (view: ClusterView) => void): void;
   };
   /** Fetches topic states from a member. Never rejects. */
-  readonly takeStates: (member: MemberId) => Promise<void>;
+  readonly fetchStates: (member: MemberId) => Promise<void>;
 }
 
 /**
@@ -79,7 +79,7 @@ export interface TaskMember {
   readonly address: string;
 }
 
-const NOBODY: LocalTasks = {
+const NO_TASKS: LocalTasks = {
   running: () => [],
   blocked: () => [],
   runs: () => false,
@@ -88,7 +88,7 @@ const NOBODY: LocalTasks = {
   endpoint: () => undefined,
 };
 
-interface Heard {
+interface PeerReport {
   readonly number: number;
   readonly running: ReadonlySet<string>;
   readonly blocked: ReadonlySet<string>;
@@ -96,16 +96,16 @@ interface Heard {
 }
 
 export class TaskRunners {
-  readonly #parts: TaskRunnersParts;
+  readonly #deps: TaskRunnersDeps;
   readonly #placement: TaskPlacement;
-  readonly #heard = new Map<MemberId, Heard>();
-  readonly #linked = new Set<MemberId>();
+  readonly #reports = new Map<MemberId, PeerReport>();
+  readonly #connected = new Set<MemberId>();
   /** The number of the last report that each member has received. */
-  readonly #told = new Map<MemberId, number>();
-  readonly #telling = new Set<MemberId>();
+  readonly #acked = new Map<MemberId, number>();
+  readonly #sending = new Set<MemberId>();
   readonly #listeners = new Set<() => void>();
   readonly #counters = { task_reports: 0, task_reports_failed: 0 };
-  #local: LocalTasks = NOBODY;
+  #local: LocalTasks = NO_TASKS;
   #number = 0;
   #lastReport = "";
   #isLeaving = false;
@@ -115,27 +115,27 @@ export class TaskRunners {
   #clusterId = "";
   #closed = false;
 
-  constructor(parts: TaskRunnersParts, options: PlacementOptions) {
-    this.#parts = parts;
+  constructor(deps: TaskRunnersDeps, options: PlacementOptions) {
+    this.#deps = deps;
     this.#placement = new TaskPlacement(options);
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
-    const { rpc, membership } = this.#parts;
-    serve(rpc, askTasks, (from, request) => encodeTaskAnswer(this.#answer(from, request)));
-    rpc.onLink((member, state) => {
+    const { rpc, membership } = this.#deps;
+    serve(rpc, askTasks, (from, request) => encodeTaskResponse(this.#handle(from, request)));
+    rpc.onConnectionChange((member, state) => {
       if (state === "up") {
-        this.#linked.add(member);
-        this.#told.delete(member);
-        void this.#tell(member);
+        this.#connected.add(member);
+        this.#acked.delete(member);
+        void this.#sendReport(member);
       } else {
-        this.#linked.delete(member);
-        if (this.#heard.delete(member)) this.#changed();
+        this.#connected.delete(member);
+        if (this.#reports.delete(member)) this.#changed();
       }
     });
-    membership.onChange(() => this.#look());
-    this.#look();
+    membership.onChange(() => this.#reconcile());
+    this.#reconcile();
   }
 
   close(): void {
@@ -150,13 +150,13 @@ export class TaskRunners {
    */
   async join(local: LocalTasks): Promise<void> {
     this.#local = local;
-    const told = this.#others().map(({ id }) => this.#exchange(id, RUNNERS_TIMEOUT_MS));
-    const reports = await Promise.all(told);
-    const now = this.#parts.clock.monoMs();
+    const exchanges = this.#others().map(({ id }) => this.#exchange(id, RUNNERS_TIMEOUT_MS));
+    const reports = await Promise.all(exchanges);
+    const now = this.#deps.clock.monoMs();
     for (const report of reports) {
-      for (const member of report?.out ?? []) this.#placement.putOut(member, now);
+      for (const member of report?.out ?? []) this.#placement.exclude(member, now);
     }
-    this.#look();
+    this.#reconcile();
   }
 
   /** Registers a listener for any change that may affect `decide`. */
@@ -165,75 +165,73 @@ export class TaskRunners {
   }
 
   decide(task: string): TaskDecision {
-    const wanted = this.#wanted(task);
-    const { localId } = this.#parts.membership.view();
-    if (wanted.includes(localId)) return "run";
-    const isCovered = wanted.length > 0 && wanted.every((id) => this.#runs(id, task));
+    const assignees = this.#assignees(task);
+    const { localId } = this.#deps.membership.view();
+    if (assignees.includes(localId)) return "run";
+    const isCovered = assignees.length > 0 && assignees.every((id) => this.#runs(id, task));
     return isCovered ? "stop" : "keep";
   }
 
   /** Returns the members that report running the task, in rank order. */
   runners(task: string): readonly TaskMember[] {
-    return this.#named(this.#placement.ranking(task).filter((id) => this.#runs(id, task)));
+    return this.#toTaskMembers(this.#placement.ranking(task).filter((id) => this.#runs(id, task)));
   }
 
   /**
    * Returns the other members to query about a task: those that run it, or else those assigned to
    * it.
    */
-  witnesses(task: string): readonly TaskMember[] {
-    const { localId } = this.#parts.membership.view();
+  membersToQuery(task: string): readonly TaskMember[] {
+    const { localId } = this.#deps.membership.view();
     const running = this.runners(task);
-    const able = running.length > 0 ? running : this.#named(this.#wanted(task));
+    const able = running.length > 0 ? running : this.#toTaskMembers(this.#assignees(task));
     return able.filter(({ id }) => id !== localId);
   }
 
   /** Returns this member and the other members that are not down. */
   present(): { readonly self: TaskMember; readonly others: readonly TaskMember[] } {
-    const { members, localId } = this.#parts.membership.view();
+    const { members, localId } = this.#deps.membership.view();
     const address = members.find(({ id }) => id === localId)?.apiAddress ?? "";
-    return { self: { id: localId, address }, others: this.#others().map(named) };
+    return { self: { id: localId, address }, others: this.#others().map(toTaskMember) };
   }
 
   /** Sends the local report to all connected members if it has changed. */
   report(): void {
-    if (this.#refresh()) for (const member of this.#linked) void this.#tell(member);
+    if (this.#refresh()) for (const member of this.#connected) void this.#sendReport(member);
   }
 
   /**
    * Returns the live members that have a local task with this ID. Unresponsive members are skipped.
    */
   async owners(task: string): Promise<readonly TaskMember[]> {
-    const question = { what: "own", task } as const;
-    const answers = await Promise.all(
+    const query = { what: "own", task } as const;
+    const responses = await Promise.all(
       this.#others().map(async (member) => {
-        const text = await this.#question(member.id, question, RUNNERS_TIMEOUT_MS).catch(
-          () => undefined,
-        );
-        return text === undefined ? [] : [named(member)];
+        const text = await this.#query(member.id, query, RUNNERS_TIMEOUT_MS).catch(() => undefined);
+        return text === undefined ? [] : [toTaskMember(member)];
       }),
     );
-    return answers.flat();
+    return responses.flat();
   }
 
   /** Queries a member about a task. Rejects if the member does not respond. */
-  ask(member: string, question: TaskQuestion): Promise<string | undefined> {
-    const known = this.#parts.membership.view().members.find(({ id }) => id === member);
+  ask(member: string, query: TaskQuery): Promise<string | undefined> {
+    const known = this.#deps.membership.view().members.find(({ id }) => id === member);
     if (known === undefined) return Promise.reject(new Error(`unknown member ${member}`));
-    return this.#question(known.id, question, TASK_READ_TIMEOUT_MS);
+    return this.#query(known.id, query, TASK_READ_TIMEOUT_MS);
   }
 
   /**
    * Refreshes topic states from the peers, for at most one second. Call it before starting a task.
    */
-  async freshStates(): Promise<void> {
-    const { clock, takeStates } = this.#parts;
+  async refreshStates(): Promise<void> {
+    const { clock, fetchStates } = this.#deps;
     const now = clock.monoMs();
-    if (this.#linked.size === 0 || now - this.#statesAt < FRESH_STATES_MS) return;
+    if (this.#connected.size === 0 || now - this.#statesAt < FRESH_STATES_MS) return;
     this.#statesAt = now;
     const late = Promise.withResolvers<void>();
     const cancel = clock.after(RUNNERS_TIMEOUT_MS, late.resolve);
-    await Promise.race([Promise.all([...this.#linked].map(takeStates)), late.promise]);
+    await Promise.race([Promise.all([...this.#connected].map(fetchStates)), late.promise]);
     cancel();
   }
 
@@ -243,7 +241,7 @@ export class TaskRunners {
    */
   async leave(): Promise<void> {
     if (this.#others().length === 0) return;
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     this.#isLeaving = true;
     // Take the tasks back if the removal does not happen.
     this.#cancelLeaving = clock.after(REMOVAL_FORGOTTEN_MS, () => {
@@ -253,72 +251,72 @@ export class TaskRunners {
     });
     this.report();
     const taken = Promise.withResolvers<void>();
-    const look = (): void => {
+    const check = (): void => {
       if (this.#local.running().every((task) => this.decide(task) === "stop")) taken.resolve();
     };
-    this.onChange(look);
-    look();
+    this.onChange(check);
+    check();
     const cancel = clock.after(TASK_HANDOVER_MS, taken.resolve);
     await taken.promise;
     cancel();
-    this.#listeners.delete(look);
+    this.#listeners.delete(check);
   }
 
   counters(): Readonly<Record<string, number>> {
-    return { ...this.#counters, task_members_out: this.#placement.out().length };
+    return { ...this.#counters, task_members_out: this.#placement.excluded().length };
   }
 
-  #wanted(task: string): readonly MemberId[] {
-    const { localId } = this.#parts.membership.view();
+  #assignees(task: string): readonly MemberId[] {
+    const { localId } = this.#deps.membership.view();
     const cannot = (member: MemberId): boolean => {
       if (member === localId) return this.#isLeaving || this.#local.owns(task);
-      const heard = this.#heard.get(member);
-      return heard !== undefined && (heard.leaving || heard.blocked.has(task));
+      const peerReport = this.#reports.get(member);
+      return peerReport !== undefined && (peerReport.leaving || peerReport.blocked.has(task));
     };
     const isEverywhere = this.#local.isDivided?.(task) === true;
-    return this.#placement.wanted(task, cannot, isEverywhere ? "all" : "redundant");
+    return this.#placement.assignees(task, cannot, isEverywhere ? "all" : "redundant");
   }
 
   #runs(member: MemberId, task: string): boolean {
-    const { members, localId } = this.#parts.membership.view();
+    const { members, localId } = this.#deps.membership.view();
     if (member === localId) return this.#local.runs(task);
-    if (this.#heard.get(member)?.running.has(task) !== true) return false;
+    if (this.#reports.get(member)?.running.has(task) !== true) return false;
     return members.some(({ id, status }) => id === member && !isAway(status));
   }
 
-  #named(ids: readonly MemberId[]): readonly TaskMember[] {
-    const { members } = this.#parts.membership.view();
+  #toTaskMembers(ids: readonly MemberId[]): readonly TaskMember[] {
+    const { members } = this.#deps.membership.view();
     return ids.flatMap((id) => {
       const member = members.find((each) => each.id === id);
-      return member === undefined ? [] : [named(member)];
+      return member === undefined ? [] : [toTaskMember(member)];
     });
   }
 
   /** Returns the other members that are not down. */
   #others(): readonly MemberView[] {
-    const { members, localId } = this.#parts.membership.view();
+    const { members, localId } = this.#deps.membership.view();
     return members.filter(({ id, status }) => id !== localId && !isAway(status));
   }
 
-  #look(): void {
+  #reconcile(): void {
     if (this.#closed) return;
-    const { clock, membership } = this.#parts;
+    const { clock, membership } = this.#deps;
     const view = membership.view();
     if (view.clusterId !== this.#clusterId) {
       // This member has joined or left a cluster, so the placement state is obsolete.
       this.#clusterId = view.clusterId;
       this.#cancelLeaving();
       this.#isLeaving = false;
-      this.#placement.forget();
+      this.#placement.reset();
     }
     const changed = this.#placement.update(view, clock.monoMs());
     const present = new Set(view.members.map(({ id }) => id));
-    for (const id of this.#heard.keys()) if (!present.has(id)) this.#heard.delete(id);
+    for (const id of this.#reports.keys()) if (!present.has(id)) this.#reports.delete(id);
     this.#cancelTimer();
     const next = this.#placement.nextAt();
     if (next !== undefined) {
       const wait = Math.max(1, next - clock.monoMs());
-      this.#cancelTimer = clock.after(wait, () => this.#look());
+      this.#cancelTimer = clock.after(wait, () => this.#reconcile());
     }
     if (!changed) return;
     this.report();
@@ -329,12 +327,12 @@ export class TaskRunners {
     for (const listener of this.#listeners) listener();
   }
 
-  #answer(from: MemberId, request: TaskRequest): TaskAnswer {
+  #handle(from: MemberId, request: TaskRequest): TaskResponse {
     const local = this.#local;
     switch (request.what) {
       case "report":
-        this.#hear(from, request.report);
-        return { kind: "report", report: this.#own() };
+        this.#applyReport(from, request.report);
+        return { kind: "report", report: this.#localReport() };
       case "own":
         return { kind: "text", text: local.owns(request.task) ? "" : undefined };
       case "show":
@@ -348,19 +346,19 @@ export class TaskRunners {
     }
   }
 
-  #own(): TaskReport {
+  #localReport(): TaskReport {
     return {
       number: this.#number,
       running: this.#local.running(),
       blocked: this.#local.blocked(),
-      out: this.#placement.out(),
+      out: this.#placement.excluded(),
       leaving: this.#isLeaving,
     };
   }
 
   /** Increments the report number and returns true if the report has changed. */
   #refresh(): boolean {
-    const { number: _, ...content } = this.#own();
+    const { number: _, ...content } = this.#localReport();
     const text = JSON.stringify(content);
     if (text === this.#lastReport) return false;
     this.#lastReport = text;
@@ -372,32 +370,32 @@ export class TaskRunners {
    * Sends the current report to a member. Repeats after a failure or if the report has changed
    * meanwhile.
    */
-  async #tell(member: MemberId): Promise<void> {
-    if (this.#telling.has(member)) return;
-    this.#telling.add(member);
+  async #sendReport(member: MemberId): Promise<void> {
+    if (this.#sending.has(member)) return;
+    this.#sending.add(member);
     try {
-      while (this.#linked.has(member) && !this.#closed) {
+      while (this.#connected.has(member) && !this.#closed) {
         const number = this.#number;
-        if (this.#told.get(member) === number) return;
+        if (this.#acked.get(member) === number) return;
         if ((await this.#exchange(member, TASK_READ_TIMEOUT_MS)) !== undefined) {
-          this.#told.set(member, number);
+          this.#acked.set(member, number);
         } else await this.#pause(SYNC_RETRY_MS);
       }
     } finally {
-      this.#telling.delete(member);
+      this.#sending.delete(member);
     }
   }
 
   /** Sends the local report and returns the member's report, or `undefined` on failure. */
   async #exchange(member: MemberId, timeoutMs: number): Promise<TaskReport | undefined> {
-    const { rpc, log } = this.#parts;
+    const { rpc, log } = this.#deps;
     this.#counters.task_reports++;
     try {
-      const payload = { what: "report", report: this.#own() };
-      const answer = await ask(rpc, askTasks, member, { payload, timeoutMs });
-      if (answer.kind !== "report") return undefined;
-      this.#hear(member, answer.report);
-      return answer.report;
+      const payload = { what: "report", report: this.#localReport() };
+      const response = await callPeer(rpc, askTasks, member, { payload, timeoutMs });
+      if (response.kind !== "report") return undefined;
+      this.#applyReport(member, response.report);
+      return response.report;
     } catch (error) {
       this.#counters.task_reports_failed++;
       log.debug("tasks not reported", { member, err: errorMessage(error) });
@@ -405,29 +403,25 @@ export class TaskRunners {
     }
   }
 
-  #hear(member: MemberId, { number, running, blocked, leaving }: TaskReport): void {
-    const before = this.#heard.get(member);
+  #applyReport(member: MemberId, { number, running, blocked, leaving }: TaskReport): void {
+    const before = this.#reports.get(member);
     if (before !== undefined && number <= before.number) return;
-    const heard = { number, running: new Set(running), blocked: new Set(blocked), leaving };
-    this.#heard.set(member, heard);
-    if (!Bun.deepEquals({ ...heard, number: 0 }, { ...before, number: 0 })) this.#changed();
+    const peerReport = { number, running: new Set(running), blocked: new Set(blocked), leaving };
+    this.#reports.set(member, peerReport);
+    if (!Bun.deepEquals({ ...peerReport, number: 0 }, { ...before, number: 0 })) this.#changed();
   }
 
-  async #question(
-    member: MemberId,
-    question: TaskQuestion,
-    timeoutMs: number,
-  ): Promise<string | undefined> {
-    const how = { payload: question, timeoutMs };
-    const answer = await ask(this.#parts.rpc, askTasks, member, how);
-    return answer.kind === "text" ? answer.text : undefined;
+  async #query(member: MemberId, query: TaskQuery, timeoutMs: number): Promise<string | undefined> {
+    const options = { payload: query, timeoutMs };
+    const response = await callPeer(this.#deps.rpc, askTasks, member, options);
+    return response.kind === "text" ? response.text : undefined;
   }
 
   #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#parts.clock.after(ms, resolve));
+    return new Promise((resolve) => void this.#deps.clock.after(ms, resolve));
   }
 }
 
-function named({ id, apiAddress }: MemberView): TaskMember {
+function toTaskMember({ id, apiAddress }: MemberView): TaskMember {
   return { id, address: apiAddress };
 }

@@ -18,7 +18,7 @@ import { COMPARED_FOR_MS } from "./limits.ts";
  * excluded from checksums, and are merged only by a member that still has the alert. The cutoff is
  * rounded to the hour so that members almost always agree on it.
  */
-export function isLongOver({ level, raisedAt, time }: EventState, nowMs: number): boolean {
+export function isLongResolved({ level, raisedAt, time }: EventState, nowMs: number): boolean {
   if (level !== OK) return false;
   const hour = 60 * 60 * 1000;
   const before = Math.floor(nowMs / hour) * hour - COMPARED_FOR_MS;
@@ -26,7 +26,7 @@ export function isLongOver({ level, raisedAt, time }: EventState, nowMs: number)
 }
 
 /** Returns one checksum per bucket, or an empty string for an empty bucket. */
-export function bucketDigests(states: Iterable<EventState>): readonly string[] {
+export function bucketChecksums(states: Iterable<EventState>): readonly string[] {
   const sums = new Map<number, bigint>();
   for (const state of states) {
     const bucket = bucketOf(state.id);
@@ -35,7 +35,7 @@ export function bucketDigests(states: Iterable<EventState>): readonly string[] {
   return Array.from({ length: BUCKETS }, (_, bucket) => sums.get(bucket)?.toString(16) ?? "");
 }
 
-export function topicDigest(states: Iterable<EventState>): string {
+export function topicChecksum(states: Iterable<EventState>): string {
   let sum = 0n;
   for (const state of states) sum ^= hashOf(state);
   return sum.toString(16);

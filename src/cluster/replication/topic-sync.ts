@@ -19,16 +19,16 @@ import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import { type DigestAnswer, digestTopics } from "../calls/digest-topics.ts";
+import { type DigestResponse, digestTopics } from "../calls/digest-topics.ts";
 import {
-  encodeSyncTopicAnswer,
-  type SyncTopicAnswer,
+  encodeSyncTopicResponse,
   type SyncTopicRequest,
+  type SyncTopicResponse,
   syncTopic,
 } from "../calls/sync-topic.ts";
 import type { EventStamps } from "../event-stamps.ts";
 import type { ClusterView, MemberId, Rpc } from "../ports.ts";
-import { ask, serve } from "../rpc/typed-calls.ts";
+import { callPeer, serve } from "../rpc/typed-calls.ts";
 import {
   DIGEST_PAGE_MAX,
   READ_TIMEOUT_MS,
@@ -38,9 +38,9 @@ import {
   STATE_PAGES_MAX,
   STATE_TIMEOUT_MS,
 } from "./limits.ts";
-import { bucketDigests, bucketOf, isLongOver, topicDigest } from "./topic-checksums.ts";
+import { bucketChecksums, bucketOf, isLongResolved, topicChecksum } from "./topic-checksums.ts";
 
-export interface TopicSyncParts {
+export interface TopicSyncDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -50,11 +50,11 @@ export interface TopicSyncParts {
   /** False for inline topics, which are not synced. */
   readonly isShared: (topic: string) => boolean;
   /** Clamps timestamps from other members. If absent, they are accepted unchanged. */
-  readonly stamps?: Pick<EventStamps, "hear">;
+  readonly stamps?: Pick<EventStamps, "observe">;
 }
 
 /** The progress of one sync with a member. */
-interface Walk {
+interface SyncProgress {
   /** The number of pages that may still be read. */
   pages: number;
   /** The peer has all recoveries that we had before this time, in monotonic ms. */
@@ -62,7 +62,7 @@ interface Walk {
 }
 
 export class TopicSync {
-  readonly #parts: TopicSyncParts;
+  readonly #deps: TopicSyncDeps;
   readonly #syncing = new Map<MemberId, Promise<void>>();
   readonly #unreachable = new Set<MemberId>();
   /** For each member, the time before which it has all our recoveries, in monotonic ms. */
@@ -77,16 +77,16 @@ export class TopicSync {
   #paged: { readonly topic: string; readonly own: readonly string[] } | undefined;
   #closed = false;
 
-  constructor(parts: TopicSyncParts) {
-    this.#parts = parts;
+  constructor(deps: TopicSyncDeps) {
+    this.#deps = deps;
   }
 
   /** Registers the RPC handlers. Call it before RPC accepts connections. */
   open(): void {
-    const { rpc } = this.#parts;
+    const { rpc } = this.#deps;
     serve(rpc, digestTopics, (_from, { after }) => this.#digests(after));
-    serve(rpc, syncTopic, (_from, request) => encodeSyncTopicAnswer(this.#page(request)));
-    rpc.onLink((member, state) => {
+    serve(rpc, syncTopic, (_from, request) => encodeSyncTopicResponse(this.#page(request)));
+    rpc.onConnectionChange((member, state) => {
       if (state === "refused") this.#unreachable.add(member);
       else this.#unreachable.delete(member);
       if (this.#isAlone()) this.#wake();
@@ -102,7 +102,7 @@ export class TopicSync {
   settled(): Promise<void> {
     if (this.#closed || this.#counters.topic_syncs > 0 || this.#isAlone()) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
-    const cancel: Cancel = this.#parts.clock.after(READ_TIMEOUT_MS, resolve);
+    const cancel: Cancel = this.#deps.clock.after(READ_TIMEOUT_MS, resolve);
     this.#settled.push(() => {
       cancel();
       resolve();
@@ -115,7 +115,7 @@ export class TopicSync {
    * start together share one refresh.
    */
   async refresh(): Promise<void> {
-    const { clock, membership, random } = this.#parts;
+    const { clock, membership, random } = this.#deps;
     const now = clock.monoMs();
     if (this.#closed || this.#isAlone() || now - this.#refreshedAt < REFRESH_MIN_MS) return;
     this.#refreshedAt = now;
@@ -143,7 +143,7 @@ export class TopicSync {
 
   /** Returns the time before which all members have all our recoveries, in monotonic ms. */
   knownUntil(): number {
-    const { clock, membership } = this.#parts;
+    const { clock, membership } = this.#deps;
     const { members, localId } = membership.view();
     const others = members.filter(({ id }) => id !== localId);
     for (const id of this.#knownUntil.keys())
@@ -153,17 +153,20 @@ export class TopicSync {
   }
 
   async #sync(member: MemberId): Promise<void> {
-    const walk: Walk = { pages: STATE_PAGES_MAX, knownUntil: this.#parts.clock.monoMs() };
+    const progress: SyncProgress = {
+      pages: STATE_PAGES_MAX,
+      knownUntil: this.#deps.clock.monoMs(),
+    };
     try {
       for (const topic of this.#shuffled(await this.#differing(member))) {
-        await this.#take(member, topic, walk);
+        await this.#fetchTopic(member, topic, progress);
       }
-      if (!this.#closed && walk.pages > 0) this.#knownUntil.set(member, walk.knownUntil);
+      if (!this.#closed && progress.pages > 0) this.#knownUntil.set(member, progress.knownUntil);
       this.#counters.topic_syncs++;
       this.#wake();
     } catch (error) {
       this.#counters.topic_syncs_failed++;
-      this.#parts.log.debug("topic states not synced", { member, err: errorMessage(error) });
+      this.#deps.log.debug("topic states not synced", { member, err: errorMessage(error) });
     } finally {
       this.#syncing.delete(member);
     }
@@ -178,71 +181,72 @@ export class TopicSync {
   }
 
   #isAlone(): boolean {
-    const { members, localId } = this.#parts.membership.view();
+    const { members, localId } = this.#deps.membership.view();
     return members.every(({ id }) => id === localId || this.#unreachable.has(id));
   }
 
   async #differing(member: MemberId): Promise<readonly string[]> {
-    const { rpc, isShared } = this.#parts;
+    const { rpc, isShared } = this.#deps;
     const differing: string[] = [];
     let after = "";
     do {
-      const how = { payload: { after }, timeoutMs: STATE_TIMEOUT_MS };
-      const { topics, collected, next } = await ask(rpc, digestTopics, member, how);
+      const options = { payload: { after }, timeoutMs: STATE_TIMEOUT_MS };
+      const { topics, collected, next } = await callPeer(rpc, digestTopics, member, options);
       for (const [i, [topic, digest]] of topics.entries()) {
-        if (isShared(topic)) this.#parts.states.mergeCollected?.(topic, collected?.[i] ?? 0);
-        if (isShared(topic) && topicDigest(this.#compared(topic)) !== digest) differing.push(topic);
+        if (isShared(topic)) this.#deps.states.mergeCollected?.(topic, collected?.[i] ?? 0);
+        if (isShared(topic) && topicChecksum(this.#compared(topic)) !== digest)
+          differing.push(topic);
       }
       after = next;
     } while (after !== "" && !this.#closed);
     return differing;
   }
 
-  async #take(member: MemberId, topic: string, walk: Walk): Promise<void> {
-    const { rpc } = this.#parts;
-    const buckets = bucketDigests(this.#compared(topic));
+  async #fetchTopic(member: MemberId, topic: string, progress: SyncProgress): Promise<void> {
+    const { rpc } = this.#deps;
+    const buckets = bucketChecksums(this.#compared(topic));
     let after = "";
     do {
-      if (this.#closed || walk.pages <= 0) return;
-      walk.pages--;
+      if (this.#closed || progress.pages <= 0) return;
+      progress.pages--;
       const payload: SyncTopicRequest = { topic, buckets, after };
-      const how = { payload, timeoutMs: STATE_TIMEOUT_MS };
-      const answer = await ask(rpc, syncTopic, member, how);
-      for (const state of answer.states) this.#merge(topic, this.#believed(state, member), walk);
-      after = answer.next;
+      const options = { payload, timeoutMs: STATE_TIMEOUT_MS };
+      const response = await callPeer(rpc, syncTopic, member, options);
+      for (const state of response.states) this.#merge(topic, this.#clamp(state, member), progress);
+      after = response.next;
     } while (after !== "");
   }
 
-  #merge(topic: string, state: EventState, walk: Walk): void {
-    const { clock, states } = this.#parts;
+  #merge(topic: string, state: EventState, progress: SyncProgress): void {
+    const { clock, states } = this.#deps;
     const isKnown = states.event(topic, state.id) !== undefined;
-    if (!isKnown && isLongOver(state, clock.now().ms)) return;
+    if (!isKnown && isLongResolved(state, clock.now().ms)) return;
     if (states.mergeState(topic, state)) {
       this.#counters.topic_states_merged++;
     } else if (state.level !== OK) {
       // The peer still considers the alert firing.
       const since = states.recoveredSince?.(topic, state.id) ?? Number.POSITIVE_INFINITY;
-      walk.knownUntil = Math.min(walk.knownUntil, since);
+      progress.knownUntil = Math.min(progress.knownUntil, since);
     }
   }
 
-  #believed(state: EventState, member: MemberId): EventState {
-    const { stamps } = this.#parts;
+  #clamp(state: EventState, member: MemberId): EventState {
+    const { stamps } = this.#deps;
     const { raisedAt, raisedBy } = state;
     if (stamps === undefined || raisedAt === undefined) return state;
-    const believed = stamps.hear(raisedAt, raisedBy ?? member);
-    return believed === raisedAt ? state : { ...state, raisedAt: believed };
+    const clamped = stamps.observe(raisedAt, raisedBy ?? member);
+    return clamped === raisedAt ? state : { ...state, raisedAt: clamped };
   }
 
-  #digests(after: string): DigestAnswer {
-    const { states, isShared } = this.#parts;
+  #digests(after: string): DigestResponse {
+    const { states, isShared } = this.#deps;
     const all = states.list("", OK).filter(({ id }) => isShared(id) && isAfter(id, after));
     const chosen = all.slice(0, DIGEST_PAGE_MAX);
-    const told = chosen
+    const nonEmpty = chosen
       .filter(({ id }) => this.#statesOf(id).length > 0)
-      .map(({ id, collected }) => ({ id, collected, digest: topicDigest(this.#compared(id)) }));
-    const topics = told.map(({ id, digest }) => [id, digest] as const);
-    const collected = told.map((one) => one.collected);
+      .map(({ id, collected }) => ({ id, collected, digest: topicChecksum(this.#compared(id)) }));
+    const topics = nonEmpty.map(({ id, digest }) => [id, digest] as const);
+    const collected = nonEmpty.map((one) => one.collected);
     return {
       topics,
       collected,
@@ -250,10 +254,10 @@ export class TopicSync {
     };
   }
 
-  #page({ topic, buckets, after }: SyncTopicRequest): SyncTopicAnswer {
-    if (!this.#parts.isShared(topic)) return { states: [], next: "" };
+  #page({ topic, buckets, after }: SyncTopicRequest): SyncTopicResponse {
+    if (!this.#deps.isShared(topic)) return { states: [], next: "" };
     if (after === "" || this.#paged?.topic !== topic) {
-      this.#paged = { topic, own: bucketDigests(this.#compared(topic)) };
+      this.#paged = { topic, own: bucketChecksums(this.#compared(topic)) };
     }
     const { own } = this.#paged;
     const wanted = this.#statesOf(topic)
@@ -273,17 +277,17 @@ export class TopicSync {
   }
 
   #statesOf(topic: string) {
-    return this.#parts.states.events(topic, OK) ?? [];
+    return this.#deps.states.events(topic, OK) ?? [];
   }
 
   #compared(topic: string): readonly EventState[] {
-    const nowMs = this.#parts.clock.now().ms;
-    return this.#statesOf(topic).filter((state) => !isLongOver(state, nowMs));
+    const nowMs = this.#deps.clock.now().ms;
+    return this.#statesOf(topic).filter((state) => !isLongResolved(state, nowMs));
   }
 
   #shuffled(topics: readonly string[]): readonly string[] {
     return topics
-      .map((topic) => ({ topic, place: this.#parts.random.float() }))
+      .map((topic) => ({ topic, place: this.#deps.random.float() }))
       .sort((a, b) => a.place - b.place)
       .map(({ topic }) => topic);
   }

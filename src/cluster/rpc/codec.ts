@@ -116,7 +116,7 @@ export class EncodedPayload {
  * Return this from an RPC handler to send an empty response lazily, with the next frame to that
  * member or on the next tick.
  */
-export const PATIENT = Symbol("patient");
+export const DELAYED_ACK = Symbol("patient");
 
 /**
  * Encodes a payload as JSON, with bigints at full precision. Throws `WireError` if that is

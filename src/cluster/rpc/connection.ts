@@ -8,7 +8,7 @@
 import type { Clock } from "#lib/clock.ts";
 import { type ClockReading, readClock } from "../clock-difference.ts";
 import { WireError } from "../ports.ts";
-import { FrameCutter, RPC_FRAMES } from "../transport/frame.ts";
+import { FrameSplitter, RPC_FRAMES } from "../transport/frame.ts";
 import type { Hello } from "../transport/hello.ts";
 import {
   DONE_SINCE_VERSION,
@@ -27,7 +27,7 @@ import { ServedCalls } from "./served-calls.ts";
 import { type ByteSink, WriteQueue } from "./write-queue.ts";
 
 /** Callbacks to the owner of a connection. */
-export interface ConnectionHost {
+export interface ConnectionDeps {
   readonly clock: Clock;
   callByNumber(number: number): Call | undefined;
   /** Receives frames until the handshake is complete. Throws `WireError` to reject the peer. */
@@ -35,7 +35,7 @@ export interface ConnectionHost {
   /** Handles a parsed request. Throwing or rejecting sends an error response. */
   onCall(connection: RpcConnection, call: Call, payload: unknown): unknown | Promise<unknown>;
   /** Called when there is capacity for another call. */
-  onRoom(connection: RpcConnection): void;
+  onCapacity(connection: RpcConnection): void;
   /** Called with a new measurement of the peer's clock offset. */
   onClock(connection: RpcConnection, reading: ClockReading): void;
   /** Called when a frame cannot be decrypted. */
@@ -47,9 +47,9 @@ export interface ConnectionHost {
 
 export class RpcConnection {
   readonly dialled: boolean;
-  readonly #host: ConnectionHost;
+  readonly #deps: ConnectionDeps;
   readonly #sink: ByteSink;
-  readonly #cutter = new FrameCutter({
+  readonly #splitter = new FrameSplitter({
     firstMax: RPC_FRAMES.firstMax,
     max: RPC_FRAMES.max + FRAME_SEAL_BYTES,
   });
@@ -58,31 +58,31 @@ export class RpcConnection {
   readonly #served: ServedCalls;
   #peer: Hello | undefined;
   #seal: FrameSeal | undefined;
-  #heardAt: number;
+  #receivedAt: number;
   #pinged = false;
   /** The last ping sent. Only the pong with the same number gives a valid round-trip time. */
   #ping: { readonly number: number; readonly sentAt: number };
   #closed = false;
 
-  constructor(host: ConnectionHost, sink: ByteSink, dialled: boolean) {
-    this.#host = host;
+  constructor(deps: ConnectionDeps, sink: ByteSink, dialled: boolean) {
+    this.#deps = deps;
     this.#sink = sink;
     this.dialled = dialled;
-    this.#heardAt = host.clock.monoMs();
-    this.#ping = { number: 0, sentAt: this.#heardAt };
+    this.#receivedAt = deps.clock.monoMs();
+    this.#ping = { number: 0, sentAt: this.#receivedAt };
     this.#writes = new WriteQueue(sink);
-    const { clock } = host;
+    const { clock } = deps;
     const send = (frame: Uint8Array): boolean => this.sendFrame(frame);
-    const count = (counter: string): void => host.count(counter);
-    const onRoom = (): void => host.onRoom(this);
-    this.#pending = new PendingCalls({ clock, send, count, onRoom });
+    const count = (counter: string): void => deps.count(counter);
+    const onCapacity = (): void => deps.onCapacity(this);
+    this.#pending = new PendingCalls({ clock, send, count, onCapacity });
     this.#served = new ServedCalls({
       clock,
       send,
       count,
-      callByNumber: (number) => host.callByNumber(number),
-      answer: (call, payload) => host.onCall(this, call, payload),
-      readsDone: () => (this.#peer?.versionMax ?? 0) >= DONE_SINCE_VERSION,
+      callByNumber: (number) => deps.callByNumber(number),
+      handle: (call, payload) => deps.onCall(this, call, payload),
+      supportsDone: () => (this.#peer?.versionMax ?? 0) >= DONE_SINCE_VERSION,
     });
   }
 
@@ -99,10 +99,10 @@ export class RpcConnection {
    * Marks the handshake as complete. If `seal` is given, all further frames are encrypted in both
    * directions.
    */
-  greet(peer: Hello, seal: FrameSeal | undefined): void {
+  establish(peer: Hello, seal: FrameSeal | undefined): void {
     this.#peer = peer;
     this.#seal = seal;
-    this.#cutter.trust();
+    this.#splitter.trust();
   }
 
   get isOpen(): boolean {
@@ -110,8 +110,8 @@ export class RpcConnection {
   }
 
   /** True if another call can be sent. */
-  get hasRoom(): boolean {
-    return this.#pending.hasRoom;
+  get hasCapacity(): boolean {
+    return this.#pending.hasCapacity;
   }
 
   /** True if no call is in flight in either direction. */
@@ -120,7 +120,7 @@ export class RpcConnection {
   }
 
   get silentMs(): number {
-    return this.#host.clock.monoMs() - this.#heardAt;
+    return this.#deps.clock.monoMs() - this.#receivedAt;
   }
 
   /**
@@ -129,8 +129,8 @@ export class RpcConnection {
   sendFrame(plain: Uint8Array): boolean {
     this.#served.sendDone();
     if (this.#closed) return false;
-    if (!this.#writes.hasRoomFor(plain.length)) {
-      this.#host.count("rpc_write_queue_full");
+    if (!this.#writes.hasCapacityFor(plain.length)) {
+      this.#deps.count("rpc_write_queue_full");
       return false;
     }
     // Encrypt only after the capacity check, because each encryption advances the nonce.
@@ -154,14 +154,14 @@ export class RpcConnection {
 
   received(chunk: Uint8Array): void {
     if (this.#closed) return;
-    this.#heardAt = this.#host.clock.monoMs();
+    this.#receivedAt = this.#deps.clock.monoMs();
     this.#pinged = false;
     try {
-      this.#cutter.push(chunk, (body) => this.#frame(body));
+      this.#splitter.push(chunk, (body) => this.#frame(body));
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       if (this.#closed) return;
-      this.#host.count("rpc_bad_frames");
+      this.#deps.count("rpc_bad_frames");
       const tls = this.#peer === undefined && isTlsRecord(chunk);
       this.close(tls ? "it talks TLS ([rpc] tls-ca), this member does not" : error.message);
     }
@@ -178,12 +178,12 @@ export class RpcConnection {
    */
   tick(slept: boolean): void {
     if (this.#closed) return;
-    if (slept) this.#heardAt = this.#host.clock.monoMs();
+    if (slept) this.#receivedAt = this.#deps.clock.monoMs();
     this.#served.sendDone();
     this.#served.expire();
     const silent = this.silentMs;
     if (silent >= SILENCE_MAX_MS) {
-      this.#host.count("rpc_silent_connections");
+      this.#deps.count("rpc_silent_connections");
       this.close("silent for too long");
       this.#sink.abort();
     } else if (
@@ -200,31 +200,31 @@ export class RpcConnection {
     this.#served.sendDone();
     this.#writes.end();
     this.#closed = true;
-    this.#served.forget();
+    this.#served.clear();
     this.#pending.fail(why);
     this.#sink.end();
-    this.#host.onClosed(this, why);
+    this.#deps.onClosed(this, why);
   }
 
   #frame(body: Uint8Array): void {
     if (this.#closed) return;
     if (this.#peer === undefined) {
-      this.#host.onHello(this, body);
+      this.#deps.onHello(this, body);
       return;
     }
     const plain = this.#seal === undefined ? body : this.#seal.open(body);
     if (typeof plain === "string") {
-      this.#host.onBadSeal(this, plain);
+      this.#deps.onBadSeal(this, plain);
       this.close(`sealed frame dropped: ${plain}`);
       return;
     }
     const frame = decodeRpcFrame(plain);
     switch (frame.kind) {
       case "call":
-        this.#served.take(frame);
+        this.#served.handleCall(frame);
         return;
       case "one-way":
-        this.#served.takeOneWay(frame);
+        this.#served.handleOneWay(frame);
         return;
       case "cancel":
         this.#served.cancel(frame.call);
@@ -235,44 +235,44 @@ export class RpcConnection {
         return;
       case "done":
         for (const call of decodeDoneCalls(frame.payload)) {
-          this.#pending.settle(call, "answer", NOTHING);
+          this.#pending.settle(call, "answer", EMPTY_PAYLOAD);
         }
         return;
       case "ping":
         this.#sendPong(frame.call);
         return;
       case "pong":
-        this.#takePong(frame);
+        this.#handlePong(frame);
         return;
     }
   }
 
   get #isClockOld(): boolean {
-    return this.#host.clock.monoMs() - this.#ping.sentAt >= CLOCK_AFTER_MS;
+    return this.#deps.clock.monoMs() - this.#ping.sentAt >= CLOCK_AFTER_MS;
   }
 
   #sendPing(): void {
     this.#pinged = true;
     const number = this.#ping.number === 0xffffffff ? 1 : this.#ping.number + 1;
-    this.#ping = { number, sentAt: this.#host.clock.monoMs() };
+    this.#ping = { number, sentAt: this.#deps.clock.monoMs() };
     this.sendFrame(encodeRpcFrame({ kind: "ping", call: number, type: 0, deadlineMs: 0 }, ""));
   }
 
   /** The pong carries our wall clock in Unix ms. Older releases neither send nor read it. */
   #sendPong(call: number): void {
-    const nowMs = encodePayload(this.#host.clock.now().ms);
+    const nowMs = encodePayload(this.#deps.clock.now().ms);
     this.sendFrame(encodeRpcFrame({ kind: "pong", call, type: 0, deadlineMs: 0 }, nowMs));
   }
 
-  #takePong({ call, payload }: RpcFrame): void {
+  #handlePong({ call, payload }: RpcFrame): void {
     if (payload.length === 0 || call !== this.#ping.number) return;
     const theirNowMs = wireNumber(decodePayload(payload, false), "clock");
-    this.#host.onClock(this, readClock(this.#host.clock, theirNowMs, this.#ping.sentAt));
+    this.#deps.onClock(this, readClock(this.#deps.clock, theirNowMs, this.#ping.sentAt));
   }
 }
 
 /** An empty payload, which decodes to `null`. */
-const NOTHING = new Uint8Array();
+const EMPTY_PAYLOAD = new Uint8Array();
 
 /**
  * True if the chunk starts with a TLS handshake or alert record. A valid HELLO frame never starts

@@ -15,9 +15,9 @@ import { KeyWarnings } from "../swim/packets/key-warnings.ts";
 import { clusterTag } from "../transport/cluster-tag.ts";
 import { systemCrypto } from "../transport/crypto.ts";
 import { type Hello, NO_CLUSTER } from "../transport/hello.ts";
-import { type ConnectionHost, RpcConnection } from "./connection.ts";
+import { type ConnectionDeps, RpcConnection } from "./connection.ts";
 import type { Call } from "./define-call.ts";
-import { type GreetingHost, PeerGreeting } from "./handshake.ts";
+import { type HandshakeDeps, RpcHandshake } from "./handshake.ts";
 import { ACCEPTED_MAX, HELLO_TIMEOUT_MS } from "./limits.ts";
 import type { OutgoingCall } from "./pending-calls.ts";
 import { RpcError } from "./rpc-error.ts";
@@ -25,7 +25,7 @@ import { CLOSED_BY_PEER, type Listening, type RpcSockets } from "./sockets.ts";
 import type { ByteSink } from "./write-queue.ts";
 
 /** Dependencies and callbacks provided by the peer pool. */
-export interface ConnectionsHost {
+export interface ConnectionsDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -36,15 +36,15 @@ export interface ConnectionsHost {
   isRemoved(member: MemberId): boolean;
   onRemoved(by: MemberId): void;
   callByNumber(number: number): Call | undefined;
-  answer(from: MemberId, call: Call, payload: unknown): unknown | Promise<unknown>;
+  handle(from: MemberId, call: Call, payload: unknown): unknown | Promise<unknown>;
   /** Called when the handshake is complete and the connection can carry calls. */
-  greeted(connection: RpcConnection, hello: Hello): void;
+  onEstablished(connection: RpcConnection, hello: Hello): void;
   /** Called when a connection to the member has capacity for another call. */
-  onRoom(member: MemberId): void;
+  onCapacity(member: MemberId): void;
   /** Called with a new measurement of a member's clock offset. */
-  clockRead(member: MemberId, reading: ClockReading): void;
+  onClock(member: MemberId, reading: ClockReading): void;
   /** Called when an inbound or outbound connection to the member has closed. */
-  closed(connection: RpcConnection, member: MemberId): void;
+  onClosed(connection: RpcConnection, member: MemberId): void;
   count(counter: string): void;
 }
 
@@ -55,26 +55,26 @@ type Purpose =
 
 interface State {
   readonly purpose: Purpose;
-  readonly greeting: PeerGreeting;
+  readonly handshake: RpcHandshake;
   readonly cancelTimer: Cancel;
 }
 
 export class Connections {
-  readonly #host: ConnectionsHost;
+  readonly #deps: ConnectionsDeps;
   readonly #open = new Map<RpcConnection, State>();
   readonly #ring = new KeyRing(systemCrypto);
-  readonly #connectionHost: ConnectionHost;
-  readonly #greetingHost: GreetingHost;
+  readonly #connectionDeps: ConnectionDeps;
+  readonly #handshakeDeps: HandshakeDeps;
   #tag: { readonly clusterId: string; readonly bytes: Uint8Array } = {
     clusterId: "",
     bytes: NO_CLUSTER,
   };
   #closed = false;
 
-  constructor(host: ConnectionsHost) {
-    this.#host = host;
-    this.#connectionHost = this.#makeConnectionHost();
-    this.#greetingHost = this.#makeGreetingHost();
+  constructor(host: ConnectionsDeps) {
+    this.#deps = host;
+    this.#connectionDeps = this.#makeConnectionDeps();
+    this.#handshakeDeps = this.#makeHandshakeDeps();
   }
 
   get size(): number {
@@ -83,7 +83,7 @@ export class Connections {
 
   /** Throws when the address cannot be bound. */
   listen(bind: { readonly host: string; readonly port: number }): Listening {
-    return this.#host.sockets.listen(bind, (sink) => this.#accept(sink));
+    return this.#deps.sockets.listen(bind, (sink) => this.#accept(sink));
   }
 
   /**
@@ -107,16 +107,16 @@ export class Connections {
     this.#ring.set(keys, acceptPlain);
     for (const connection of [...this.#open.keys()]) {
       if (connection.peer === undefined) continue;
-      const fits = connection.isSealed ? this.#ring.sealing : this.#ring.takesPlain;
+      const fits = connection.isSealed ? this.#ring.sealing : this.#ring.acceptsPlain;
       if (fits) continue;
-      this.#host.count("rpc_connections_closed_keys_changed");
+      this.#deps.count("rpc_connections_closed_keys_changed");
       connection.close("the keys were changed");
     }
   }
 
   /** Reports the encryption keys that other members use for calls. */
   keyReport(): KeyReport {
-    return this.#ring.report(this.#host.clock.monoMs());
+    return this.#ring.report(this.#deps.clock.monoMs());
   }
 
   /** `slept` is true if this process was paused since the last tick. */
@@ -130,20 +130,20 @@ export class Connections {
   }
 
   #accept(sink: ByteSink): RpcConnection {
-    this.#host.count("rpc_connections_accepted");
-    const connection = new RpcConnection(this.#connectionHost, sink, false);
+    this.#deps.count("rpc_connections_accepted");
+    const connection = new RpcConnection(this.#connectionDeps, sink, false);
     this.#register(connection, { kind: "accepted" });
     if (this.#open.size > ACCEPTED_MAX) {
-      this.#host.count("rpc_connections_refused_full");
+      this.#deps.count("rpc_connections_refused_full");
       connection.close("too many connections");
     }
     return connection;
   }
 
   async #dial(address: string, purpose: Purpose): Promise<RpcConnection> {
-    const { sockets, clock } = this.#host;
+    const { sockets, clock } = this.#deps;
     const connection = await sockets.dial(clock, address, (sink) => {
-      const made = new RpcConnection(this.#connectionHost, sink, true);
+      const made = new RpcConnection(this.#connectionDeps, sink, true);
       this.#register(made, purpose);
       return made;
     });
@@ -151,13 +151,13 @@ export class Connections {
       connection.close("shutting down");
       throw new RpcError("closed", "shutting down");
     }
-    this.#open.get(connection)?.greeting.start();
+    this.#open.get(connection)?.handshake.start();
     return connection;
   }
 
   #register(connection: RpcConnection, purpose: Purpose): void {
-    const cancelTimer = this.#host.clock.after(HELLO_TIMEOUT_MS, () => {
-      this.#host.count("rpc_hello_timeouts");
+    const cancelTimer = this.#deps.clock.after(HELLO_TIMEOUT_MS, () => {
+      this.#deps.count("rpc_hello_timeouts");
       connection.close("no hello in time");
     });
     const dialled =
@@ -166,30 +166,30 @@ export class Connections {
         : purpose.kind === "join"
           ? ({ purpose: "join" } as const)
           : ({ purpose: "rpc", member: purpose.member } as const);
-    const greeting = new PeerGreeting(this.#greetingHost, connection, dialled);
-    this.#open.set(connection, { purpose, greeting, cancelTimer });
+    const handshake = new RpcHandshake(this.#handshakeDeps, connection, dialled);
+    this.#open.set(connection, { purpose, handshake, cancelTimer });
   }
 
   /** Handles a frame received before the handshake is complete. */
-  #greet(connection: RpcConnection, body: Uint8Array): void {
+  #onHandshakeFrame(connection: RpcConnection, body: Uint8Array): void {
     const state = this.#open.get(connection);
-    const hello = state?.greeting.take(body);
+    const hello = state?.handshake.handleFrame(body);
     if (state === undefined || hello === undefined) return;
     state.cancelTimer();
     const { purpose } = state;
     if (purpose.kind === "join") connection.sendCall(purpose.out);
     else if (purpose.kind === "link" || hello.purpose === "rpc") {
-      this.#host.greeted(connection, hello);
+      this.#deps.onEstablished(connection, hello);
     }
   }
 
-  #answer(connection: RpcConnection, call: Call, payload: unknown): unknown | Promise<unknown> {
+  #handle(connection: RpcConnection, call: Call, payload: unknown): unknown | Promise<unknown> {
     const { peer } = connection;
     if (peer === undefined) throw new WireError("no hello");
     if (peer.purpose === "join" && !call.joining) {
       throw new WireError(`${call.name} needs a common cluster`);
     }
-    return this.#host.answer(peer.memberId, call, payload);
+    return this.#deps.handle(peer.memberId, call, payload);
   }
 
   #ended(connection: RpcConnection, why: string): void {
@@ -200,43 +200,43 @@ export class Connections {
     const { purpose } = state;
     const byPeer = why.startsWith(CLOSED_BY_PEER);
     if (byPeer && purpose.kind === "accepted") {
-      this.#host.count(connection.peer === undefined ? "rpc_closed_before_greeting" : "rpc_closed");
+      this.#deps.count(connection.peer === undefined ? "rpc_closed_before_greeting" : "rpc_closed");
     }
     if (purpose.kind === "join" && connection.peer === undefined) {
-      const text = byPeer ? state.greeting.silence : why;
+      const text = byPeer ? state.handshake.peerClosedMessage : why;
       purpose.out.reject(new RpcError("unreachable", text));
     }
     const member = purpose.kind === "link" ? purpose.member : connection.peer?.memberId;
     if (member === undefined || connection.peer?.purpose === "join") return;
-    this.#host.closed(connection, member);
+    this.#deps.onClosed(connection, member);
   }
 
-  #makeConnectionHost(): ConnectionHost {
-    const host = this.#host;
+  #makeConnectionDeps(): ConnectionDeps {
+    const host = this.#deps;
     return {
       clock: host.clock,
       callByNumber: (number) => host.callByNumber(number),
-      onHello: (connection, body) => this.#greet(connection, body),
-      onCall: (connection, call, payload) => this.#answer(connection, call, payload),
-      onRoom: (connection) => {
+      onHello: (connection, body) => this.#onHandshakeFrame(connection, body),
+      onCall: (connection, call, payload) => this.#handle(connection, call, payload),
+      onCapacity: (connection) => {
         const member = connection.peer?.memberId;
-        if (member !== undefined) host.onRoom(member);
+        if (member !== undefined) host.onCapacity(member);
       },
       onClock: ({ peer }, reading) => {
-        if (peer?.purpose === "rpc") host.clockRead(peer.memberId, reading);
+        if (peer?.purpose === "rpc") host.onClock(peer.memberId, reading);
       },
       onBadSeal: (connection, reason) => {
         host.count(`rpc_dropped_frame_${reason.replaceAll("-", "_")}`);
         const from = connection.peer?.memberId ?? "";
-        this.#greetingHost.warnings.dropped(reason, from, host.clock.monoMs());
+        this.#handshakeDeps.warnings.dropped(reason, from, host.clock.monoMs());
       },
       onClosed: (connection, why) => this.#ended(connection, why),
       count: (counter) => host.count(counter),
     };
   }
 
-  #makeGreetingHost(): GreetingHost {
-    const host = this.#host;
+  #makeHandshakeDeps(): HandshakeDeps {
+    const host = this.#deps;
     return {
       crypto: systemCrypto,
       ring: this.#ring,
@@ -254,7 +254,7 @@ export class Connections {
   }
 
   #clusterTag(): Uint8Array {
-    const { clusterId } = this.#host.view();
+    const { clusterId } = this.#deps.view();
     if (this.#tag.clusterId !== clusterId) this.#tag = { clusterId, bytes: clusterTag(clusterId) };
     return this.#tag.bytes;
   }

@@ -9,20 +9,20 @@
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { MemberId } from "../ports.ts";
 import {
-  MEET_AT_ONCE,
-  MEET_MAX_MS,
-  MEET_PACE_MS,
-  MEET_QUIET_EACH_MS,
-  MEET_QUIET_MS,
+  DIAL_BURST_MAX,
+  DIAL_DELAY_MAX_MS,
+  DIAL_INTERVAL_MS,
+  DIAL_QUIET_MS,
+  DIAL_QUIET_PER_MEMBER_MS,
 } from "./limits.ts";
 
-export class Newcomers {
+export class DialThrottle {
   readonly #clock: Clock;
   readonly #onReady: () => void;
   readonly #waiting = new Set<MemberId>();
   #waitingSince = 0;
   /** When the last new member was discovered. */
-  #metAt = Number.NEGATIVE_INFINITY;
+  #lastAddedAt = Number.NEGATIVE_INFINITY;
   #cancel: Cancel = () => {};
 
   /** `onReady` is called each time a member is released for dialling. */
@@ -40,17 +40,17 @@ export class Newcomers {
   }
 
   /** Registers newly discovered members. A small number outside of a burst is not delayed. */
-  meet(fresh: readonly MemberId[]): void {
+  add(fresh: readonly MemberId[]): void {
     if (fresh.length === 0) return;
     const now = this.#clock.monoMs();
-    const isCalm = now - this.#metAt > MEET_QUIET_MS && this.#waiting.size === 0;
-    this.#metAt = now;
-    if (isCalm && fresh.length <= MEET_AT_ONCE) return;
+    const isCalm = now - this.#lastAddedAt > DIAL_QUIET_MS && this.#waiting.size === 0;
+    this.#lastAddedAt = now;
+    if (isCalm && fresh.length <= DIAL_BURST_MAX) return;
     if (this.#waiting.size === 0) this.#waitingSince = now;
     for (const id of fresh) this.#waiting.add(id);
     this.#cancel();
-    const left = this.#waitingSince + MEET_MAX_MS - now;
-    const quietMs = MEET_QUIET_MS + MEET_QUIET_EACH_MS * this.#waiting.size;
+    const left = this.#waitingSince + DIAL_DELAY_MAX_MS - now;
+    const quietMs = DIAL_QUIET_MS + DIAL_QUIET_PER_MEMBER_MS * this.#waiting.size;
     this.#releaseIn(Math.max(0, Math.min(quietMs, left)));
   }
 
@@ -63,7 +63,7 @@ export class Newcomers {
       const [next] = this.#waiting;
       if (next === undefined) return;
       this.#waiting.delete(next);
-      if (this.#waiting.size > 0) this.#releaseIn(MEET_PACE_MS);
+      if (this.#waiting.size > 0) this.#releaseIn(DIAL_INTERVAL_MS);
       this.#onReady();
     });
   }

@@ -42,7 +42,7 @@ export class FrameSeal {
   /** Encrypts a length-prefixed frame. Returns `undefined` if no key is configured any more. */
   seal(frame: Uint8Array): Uint8Array | undefined {
     const { crypto, ring, channels } = this.#options;
-    const key = ring.first;
+    const key = ring.primary;
     if (key === undefined) return undefined;
     const plain = frame.subarray(FRAME_PREFIX);
     this.#aad[0] = key.hint;
@@ -66,7 +66,7 @@ export class FrameSeal {
       hinted = true;
       const plain = crypto.open(channels.opening.keyOf(key), nonce, this.#aad, body.subarray(1));
       if (plain === undefined) continue;
-      ring.saw(key, now());
+      ring.recordUse(key, now());
       return plain;
     }
     return hinted ? "bad-seal" : "unknown-key";

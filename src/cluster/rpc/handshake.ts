@@ -13,11 +13,11 @@ import type { KeyRing } from "../swim/packets/key-ring.ts";
 import type { KeyWarnings } from "../swim/packets/key-warnings.ts";
 import { encodeFrame } from "../transport/frame.ts";
 import {
-  AcceptedGreeting,
+  AcceptorHandshake,
   type Channels,
-  DialledGreeting,
-  type GreetingOptions,
-  type GreetingRefusal,
+  DiallerHandshake,
+  type HandshakeOptions,
+  type HandshakeRejection,
 } from "../transport/handshake.ts";
 import {
   commonVersion,
@@ -33,7 +33,7 @@ import type { RpcConnection } from "./connection.ts";
 import { FrameSeal } from "./frame-seal.ts";
 
 /** Dependencies shared by all handshakes of a member. */
-export interface GreetingHost {
+export interface HandshakeDeps {
   readonly crypto: Crypto;
   readonly ring: KeyRing;
   readonly warnings: KeyWarnings;
@@ -51,31 +51,31 @@ export interface GreetingHost {
 type Purpose = "rpc" | "join";
 
 /** Error messages for the operator of the dialling member. */
-const REFUSALS: Readonly<Record<GreetingRefusal, string>> = {
+const REJECTION_MESSAGES: Readonly<Record<HandshakeRejection, string>> = {
   "plain-with-keys": "it has no [cluster] encryption-keys, this member has",
   "sealed-without-keys": "it has [cluster] encryption-keys, this member has none",
   "unknown-key": "it seals with a key that is not in [cluster] encryption-keys here",
   "bad-seal": "its proof of a common key is wrong",
 };
 
-export class PeerGreeting {
-  readonly #host: GreetingHost;
+export class RpcHandshake {
+  readonly #deps: HandshakeDeps;
   readonly #connection: RpcConnection;
   /** The purpose of an outbound connection. `undefined` for an inbound one. */
   readonly #dialledFor: Purpose | undefined;
   /** The expected peer of an outbound connection, if known. */
   readonly #member: MemberId | undefined;
-  #dialled: DialledGreeting | undefined;
-  #accepted: AcceptedGreeting | undefined;
+  #dialled: DiallerHandshake | undefined;
+  #accepted: AcceptorHandshake | undefined;
   #peer: Hello | undefined;
   #clusterId = "";
 
   constructor(
-    host: GreetingHost,
+    deps: HandshakeDeps,
     connection: RpcConnection,
     dialled: { readonly purpose: Purpose; readonly member?: MemberId } | undefined,
   ) {
-    this.#host = host;
+    this.#deps = deps;
     this.#connection = connection;
     this.#dialledFor = dialled?.purpose;
     this.#member = dialled?.member;
@@ -84,7 +84,7 @@ export class PeerGreeting {
   /** Sends the first HELLO. Called on the dialling side only. */
   start(): void {
     const purpose = this.#dialledFor ?? "rpc";
-    this.#dialled = new DialledGreeting(this.#options(purpose), this.#hello(purpose, false));
+    this.#dialled = new DiallerHandshake(this.#options(purpose), this.#hello(purpose, false));
     this.#connection.sendFrame(encodeFrame(this.#dialled.hello));
   }
 
@@ -92,91 +92,91 @@ export class PeerGreeting {
    * Handles a handshake frame, and returns the peer's HELLO once the handshake is complete. Throws
    * `WireError` to reject the peer.
    */
-  take(body: Uint8Array): Hello | undefined {
-    if (this.#accepted !== undefined) return this.#prove(this.#accepted, body);
+  handleFrame(body: Uint8Array): Hello | undefined {
+    if (this.#accepted !== undefined) return this.#verifyProof(this.#accepted, body);
     const hello = decodeHello(body);
     return this.#dialled === undefined
-      ? this.#answer(hello, body)
-      : this.#meet(this.#dialled, hello, body);
+      ? this.#handleHello(hello, body)
+      : this.#handleReply(this.#dialled, hello, body);
   }
 
   /** The error message to use if the peer closes the connection during the handshake. */
-  get silence(): string {
-    return this.#host.ring.sealing
+  get peerClosedMessage(): string {
+    return this.#deps.ring.sealing
       ? "it closed the connection while greeting: it may hold no common key ([cluster] encryption-keys)"
       : "it closed the connection while greeting: it may have [cluster] encryption-keys, this member has none";
   }
 
-  #meet(greeting: DialledGreeting, hello: Hello, body: Uint8Array): Hello {
+  #handleReply(handshake: DiallerHandshake, hello: Hello, body: Uint8Array): Hello {
     const purpose = this.#dialledFor ?? "rpc";
     this.#check(hello, purpose);
-    const met = greeting.meet(hello, body);
-    if (typeof met === "string") throw this.#refused(met, hello.memberId);
+    const result = handshake.handleReply(hello, body);
+    if (typeof result === "string") throw this.#rejection(result, hello.memberId);
     if (hello.removed) {
-      this.#host.count("rpc_told_removed");
-      this.#host.onRemoved(hello.memberId);
+      this.#deps.count("rpc_told_removed");
+      this.#deps.onRemoved(hello.memberId);
       throw new WireError("we were removed from the cluster");
     }
     if (this.#member !== undefined && hello.memberId !== this.#member) {
-      this.#host.count("rpc_wrong_member");
+      this.#deps.count("rpc_wrong_member");
       throw new WireError(`member ${hello.memberId} answers for ${this.#member}`);
     }
-    if (met.proof !== undefined) this.#connection.sendFrame(encodeFrame(met.proof));
-    return this.#done(hello, met.channels);
+    if (result.proof !== undefined) this.#connection.sendFrame(encodeFrame(result.proof));
+    return this.#done(hello, result.channels);
   }
 
-  #answer(hello: Hello, body: Uint8Array): Hello | undefined {
+  #handleHello(hello: Hello, body: Uint8Array): Hello | undefined {
     const purpose = hello.purpose === "join" ? "join" : "rpc";
-    const removed = purpose === "rpc" && this.#host.isRemoved(hello.memberId);
+    const removed = purpose === "rpc" && this.#deps.isRemoved(hello.memberId);
     if (!removed) this.#check(hello, purpose);
     const own = this.#hello(purpose, removed);
-    const greeting = new AcceptedGreeting(this.#options(purpose), own, hello, body);
-    const { refusal } = greeting;
-    if (refusal === undefined || refusal === "sealed-without-keys") {
-      this.#connection.sendFrame(encodeFrame(greeting.answer));
+    const handshake = new AcceptorHandshake(this.#options(purpose), own, hello, body);
+    const { rejection } = handshake;
+    if (rejection === undefined || rejection === "sealed-without-keys") {
+      this.#connection.sendFrame(encodeFrame(handshake.reply));
     }
-    if (refusal !== undefined) throw this.#refused(refusal, hello.memberId);
+    if (rejection !== undefined) throw this.#rejection(rejection, hello.memberId);
     if (removed) {
-      this.#host.count("rpc_removed_members");
+      this.#deps.count("rpc_removed_members");
       throw new WireError("the member was removed from the cluster");
     }
-    if (!greeting.awaitsProof) return this.#done(hello, undefined);
-    this.#accepted = greeting;
+    if (!handshake.awaitsProof) return this.#done(hello, undefined);
+    this.#accepted = handshake;
     this.#peer = hello;
     return undefined;
   }
 
-  #prove(greeting: AcceptedGreeting, body: Uint8Array): Hello | undefined {
+  #verifyProof(handshake: AcceptorHandshake, body: Uint8Array): Hello | undefined {
     const hello = this.#peer;
     if (hello === undefined) return undefined;
-    const greeted = greeting.check(body);
-    if (typeof greeted === "string") throw this.#refused(greeted, hello.memberId);
-    return this.#done(hello, greeted.channels);
+    const session = handshake.check(body);
+    if (typeof session === "string") throw this.#rejection(session, hello.memberId);
+    return this.#done(hello, session.channels);
   }
 
   #done(hello: Hello, channels: Channels | undefined): Hello {
-    const { crypto, ring } = this.#host;
-    const now = (): number => this.#host.monoMs();
+    const { crypto, ring } = this.#deps;
+    const now = (): number => this.#deps.monoMs();
     const clusterId = this.#clusterId;
-    if (channels === undefined) ring.saw(undefined, now());
+    if (channels === undefined) ring.recordUse(undefined, now());
     const seal =
       channels === undefined
         ? undefined
         : new FrameSeal({ crypto, ring, channels, clusterId, now });
-    this.#connection.greet(hello, seal);
+    this.#connection.establish(hello, seal);
     return hello;
   }
 
-  #refused(reason: GreetingRefusal, member: MemberId): WireError {
-    const { count, warnings } = this.#host;
+  #rejection(reason: HandshakeRejection, member: MemberId): WireError {
+    const { count, warnings } = this.#deps;
     count(`rpc_dropped_hello_${reason.replaceAll("-", "_")}`);
-    warnings.dropped(reason, member, this.#host.monoMs());
-    return new WireError(REFUSALS[reason]);
+    warnings.dropped(reason, member, this.#deps.monoMs());
+    return new WireError(REJECTION_MESSAGES[reason]);
   }
 
-  #options(purpose: Purpose): GreetingOptions {
-    const { crypto, ring } = this.#host;
-    this.#clusterId = purpose === "join" ? "" : this.#host.clusterId();
+  #options(purpose: Purpose): HandshakeOptions {
+    const { crypto, ring } = this.#deps;
+    this.#clusterId = purpose === "join" ? "" : this.#deps.clusterId();
     return { crypto, ring, label: "rpc 1", clusterId: this.#clusterId };
   }
 
@@ -186,16 +186,16 @@ export class PeerGreeting {
       versionMax: PROTOCOL_MAX,
       purpose,
       removed,
-      memberId: this.#host.localId(),
-      boot: this.#host.boot,
-      nonce: this.#host.nonce(),
-      clusterTag: purpose === "join" ? NO_CLUSTER : this.#host.clusterTag(),
+      memberId: this.#deps.localId(),
+      boot: this.#deps.boot,
+      nonce: this.#deps.nonce(),
+      clusterTag: purpose === "join" ? NO_CLUSTER : this.#deps.clusterTag(),
     };
   }
 
   /** Validates the peer's HELLO. Throws `WireError`, which closes the connection. */
   #check(hello: Hello, purpose: Purpose): void {
-    const { count } = this.#host;
+    const { count } = this.#deps;
     if (hello.purpose !== purpose) {
       count("rpc_wrong_purpose");
       throw new WireError(`hello with purpose ${hello.purpose}`);
@@ -212,11 +212,11 @@ export class PeerGreeting {
     }
     // A join connection may reach this same member. The response to the join offer reports that
     // case.
-    if (purpose === "rpc" && hello.memberId === this.#host.localId()) {
+    if (purpose === "rpc" && hello.memberId === this.#deps.localId()) {
       count("rpc_own_identity");
       throw new WireError("the peer claims our own member ID");
     }
-    if (!sameTag(hello.clusterTag, purpose === "join" ? NO_CLUSTER : this.#host.clusterTag())) {
+    if (!sameTag(hello.clusterTag, purpose === "join" ? NO_CLUSTER : this.#deps.clusterTag())) {
       count("rpc_foreign_cluster");
       throw new WireError("the peer belongs to another cluster");
     }

@@ -1,6 +1,6 @@
 /** Limits and timeouts of RPC between members. */
 
-import { BEAT_MS } from "../limits.ts";
+import { SHARED_TICK_MS } from "../limits.ts";
 
 /**
  * Maximum in-flight calls per connection and direction. The caller queues further calls, and the
@@ -18,7 +18,7 @@ export const WRITE_QUEUE_MAX = 64 * 1024 * 1024;
  * Delayed empty responses are batched. The batch is sent at this size, with the next frame, or on
  * the next tick.
  */
-export const PATIENT_MAX = 4;
+export const DELAYED_ACKS_MAX = 4;
 /** Small frames are coalesced into writes of up to this many bytes. */
 export const WRITE_JOIN_MAX = 256 * 1024;
 /** Maximum open connections. Further inbound connections are closed. */
@@ -42,7 +42,7 @@ export const SILENCE_MAX_MS = 4000;
  * Interval of the keepalive check. A tick that is late by more than one interval means that this
  * process was paused.
  */
-export const TICK_MS = BEAT_MS;
+export const TICK_MS = SHARED_TICK_MS;
 /**
  * If two members dial each other, the redundant connection is closed once it is idle, or at the
  * latest after this time.
@@ -55,18 +55,18 @@ export const DRAIN_MAX_MS = 10_000;
 export const DRAIN_MIN_MS = 1000;
 
 /** Up to this many new members are dialled without delay, unless others have just joined. */
-export const MEET_AT_ONCE = 4;
+export const DIAL_BURST_MAX = 4;
 /** A burst of joins is over when no new member has appeared for this long. */
-export const MEET_QUIET_MS = 300;
+export const DIAL_QUIET_MS = 300;
 /**
  * Added to the quiet period for each waiting member, because large groups that share CPUs join with
  * longer gaps.
  */
-export const MEET_QUIET_EACH_MS = 25;
+export const DIAL_QUIET_PER_MEMBER_MS = 25;
 /** Maximum delay before the members of a burst are dialled. */
-export const MEET_MAX_MS = 5000;
+export const DIAL_DELAY_MAX_MS = 5000;
 /** Interval between dials after a burst, because each new connection starts several syncs. */
-export const MEET_PACE_MS = 25;
+export const DIAL_INTERVAL_MS = 25;
 /**
  * Delays of the first two redials after a lost connection. If both are refused, the process is
  * known to be gone.

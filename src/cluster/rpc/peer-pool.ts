@@ -24,20 +24,20 @@ import { encodePayload } from "./codec.ts";
 import type { RpcConnection } from "./connection.ts";
 import { Connections } from "./connections.ts";
 import type { Call } from "./define-call.ts";
-import { Newcomers } from "./dial-throttle.ts";
+import { DialThrottle } from "./dial-throttle.ts";
 import { TICK_MS } from "./limits.ts";
-import { Link, type LinkHost } from "./peer.ts";
+import { Peer, type PeerDeps } from "./peer.ts";
 import { RpcError } from "./rpc-error.ts";
 import { type Listening, type RpcSockets, systemSockets } from "./sockets.ts";
 import { type RpcTls, tlsSockets } from "./tls-sockets.ts";
 
 /** The part of the membership that the pool needs. The view may change at any time. */
-export interface LinkMembership {
+export interface PoolMembership {
   view(): ClusterView;
   onChange(listener: (view: ClusterView) => void): void;
 }
 
-export interface RpcLinksOptions {
+export interface PeerPoolOptions {
   /** The listen address. Port 0 picks a free port, which `port` then returns. */
   readonly bind: { readonly host: string; readonly port: number };
   /** Boot number of this process. */
@@ -59,30 +59,30 @@ export interface RpcLinksOptions {
   readonly acceptPlain?: boolean;
 }
 
-type LinkListener = (member: MemberId, state: "up" | "lost" | "refused") => void;
+type ConnectionListener = (member: MemberId, state: "up" | "lost" | "refused") => void;
 type ClockListener = (member: MemberId, reading: ClockReading) => void;
-type Answerer = (from: MemberId, payload: unknown) => unknown | Promise<unknown>;
+type CallHandler = (from: MemberId, payload: unknown) => unknown | Promise<unknown>;
 
-export class RpcLinks implements Rpc {
+export class PeerPool implements Rpc {
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #options: RpcLinksOptions;
+  readonly #options: PeerPoolOptions;
   readonly #byName = new Map<string, Call>();
   readonly #byNumber = new Map<number, Call>();
-  readonly #answerers = new Map<string, Answerer>();
-  readonly #listeners: LinkListener[] = [];
+  readonly #handlers = new Map<string, CallHandler>();
+  readonly #listeners: ConnectionListener[] = [];
   readonly #clockListeners: ClockListener[] = [];
-  readonly #links = new Map<MemberId, Link>();
+  readonly #peers = new Map<MemberId, Peer>();
   readonly #connections: Connections;
-  readonly #linkHost: LinkHost;
-  readonly #newcomers: Newcomers;
+  readonly #peerDeps: PeerDeps;
+  readonly #throttle: DialThrottle;
   readonly #counters: Record<string, number> = {};
   readonly #closers = new Closers();
-  #membership: LinkMembership | undefined;
+  #membership: PoolMembership | undefined;
   #listening: Listening | undefined;
   #closed = false;
 
-  constructor(clock: Clock, random: Random, log: Log, options: RpcLinksOptions) {
+  constructor(clock: Clock, random: Random, log: Log, options: PeerPoolOptions) {
     this.#clock = clock;
     this.#log = log;
     this.#options = options;
@@ -92,8 +92,8 @@ export class RpcLinks implements Rpc {
     }
     this.#connections = this.#makeConnections(random);
     this.#connections.setKeys(options.encryptionKeys ?? [], options.acceptPlain ?? false);
-    this.#linkHost = this.#makeLinkHost(random);
-    this.#newcomers = new Newcomers(clock, () => this.#follow());
+    this.#peerDeps = this.#makePeerDeps(random);
+    this.#throttle = new DialThrottle(clock, () => this.#reconcile());
   }
 
   /** The port listened on; 0 before `open`. */
@@ -106,7 +106,7 @@ export class RpcLinks implements Rpc {
    * itself. Throws if the address cannot be bound, unless `onUnbound` is given, in which case the
    * pool runs without a listener.
    */
-  open(membership: LinkMembership, onUnbound?: (error: Error) => void): void {
+  open(membership: PoolMembership, onUnbound?: (error: Error) => void): void {
     this.#membership = membership;
     const { bind } = this.#options;
     try {
@@ -124,14 +124,14 @@ export class RpcLinks implements Rpc {
         const slept = now - last > 2 * TICK_MS;
         last = now;
         this.#connections.tick(slept);
-        for (const link of this.#links.values()) link.tick();
+        for (const peer of this.#peers.values()) peer.tick();
       }),
     );
-    this.#closers.push(() => this.#newcomers.close());
-    this.#follow();
+    this.#closers.push(() => this.#throttle.close());
+    this.#reconcile();
     membership.onChange(() => {
-      this.#meet();
-      this.#follow();
+      this.#throttleNewMembers();
+      this.#reconcile();
     });
   }
 
@@ -140,7 +140,7 @@ export class RpcLinks implements Rpc {
    */
   async close(): Promise<void> {
     this.#closed = true;
-    for (const link of this.#links.values()) link.close();
+    for (const peer of this.#peers.values()) peer.close();
     this.#connections.close();
     await this.#closers.close();
   }
@@ -151,7 +151,7 @@ export class RpcLinks implements Rpc {
       const { resolve, reject } = started;
       const call = this.#callNamed(type);
       const text = encodePayload(payload);
-      this.#linkTo(to).call({ call, payload: text, timeoutMs, resolve, reject });
+      this.#peerFor(to).call({ call, payload: text, timeoutMs, resolve, reject });
     });
     return started.promise;
   }
@@ -179,7 +179,7 @@ export class RpcLinks implements Rpc {
   notify(to: MemberId, type: string, payload: unknown): boolean {
     if (this.#closed || this.#memberView(to) === undefined) return false;
     try {
-      return this.#linkTo(to).notify(this.#callNamed(type), encodePayload(payload));
+      return this.#peerFor(to).notify(this.#callNamed(type), encodePayload(payload));
     } catch (error) {
       this.#log.debug("notice not sent", { member: to, err: errorMessage(error) });
       this.#count("rpc_notices_refused");
@@ -187,11 +187,11 @@ export class RpcLinks implements Rpc {
     }
   }
 
-  handle(type: string, answer: Answerer): void {
-    this.#answerers.set(this.#callNamed(type).name, answer);
+  handle(type: string, handler: CallHandler): void {
+    this.#handlers.set(this.#callNamed(type).name, handler);
   }
 
-  onLink(listener: LinkListener): void {
+  onConnectionChange(listener: ConnectionListener): void {
     this.#listeners.push(listener);
   }
 
@@ -215,7 +215,7 @@ export class RpcLinks implements Rpc {
 
   counters(): Readonly<Record<string, number>> {
     let up = 0;
-    for (const link of this.#links.values()) if (link.isUp) up++;
+    for (const peer of this.#peers.values()) if (peer.isUp) up++;
     return { ...this.#counters, rpc_connections: this.#connections.size, rpc_links_up: up };
   }
 
@@ -255,51 +255,51 @@ export class RpcLinks implements Rpc {
     return this.#view().members.find((other) => other.id === member);
   }
 
-  #linkTo(member: MemberId): Link {
-    const known = this.#links.get(member);
+  #peerFor(member: MemberId): Peer {
+    const known = this.#peers.get(member);
     if (known !== undefined) return known;
     if (this.#memberView(member) === undefined || member === this.#view().localId) {
       throw new RpcError("unreachable", `member ${member} is not in the cluster`);
     }
-    return this.#newLink(member);
+    return this.#newPeer(member);
   }
 
-  #newLink(member: MemberId): Link {
-    const link = new Link(this.#linkHost, member);
-    this.#links.set(member, link);
-    return link;
+  #newPeer(member: MemberId): Peer {
+    const peer = new Peer(this.#peerDeps, member);
+    this.#peers.set(member, peer);
+    return peer;
   }
 
   /** Passes new members to the dial throttle. Must run before their peers are created. */
-  #meet(): void {
+  #throttleNewMembers(): void {
     if (this.#closed) return;
     const { localId, members } = this.#view();
     const isNew = (id: MemberId): boolean =>
-      id !== localId && !this.#links.has(id) && !this.#newcomers.has(id);
-    this.#newcomers.meet(members.map(({ id }) => id).filter(isNew));
+      id !== localId && !this.#peers.has(id) && !this.#throttle.has(id);
+    this.#throttle.add(members.map(({ id }) => id).filter(isNew));
   }
 
   /**
    * Reconciles the peers with the view: dials members that are not throttled, and drops removed
    * members.
    */
-  #follow(): void {
+  #reconcile(): void {
     if (this.#closed) return;
     const view = this.#view();
     const present = new Set<MemberId>();
     for (const member of view.members) {
       if (member.id === view.localId) continue;
       present.add(member.id);
-      const link = this.#links.get(member.id) ?? this.#newLink(member.id);
-      if (this.#newcomers.has(member.id)) continue;
-      link.setWanted(view.localId < member.id && member.status !== "left", member.status);
+      const peer = this.#peers.get(member.id) ?? this.#newPeer(member.id);
+      if (this.#throttle.has(member.id)) continue;
+      peer.setWanted(view.localId < member.id && member.status !== "left", member.status);
     }
-    for (const [id, link] of this.#links) {
+    for (const [id, peer] of this.#peers) {
       if (present.has(id)) continue;
       // Close the peer before deleting it, so that listeners see its connection as lost.
-      link.close();
-      this.#links.delete(id);
-      this.#newcomers.delete(id);
+      peer.close();
+      this.#peers.delete(id);
+      this.#throttle.delete(id);
     }
   }
 
@@ -318,18 +318,18 @@ export class RpcLinks implements Rpc {
       isRemoved: (member) => options.isRemoved?.(member) === true,
       onRemoved: (by) => options.onRemoved?.(by),
       callByNumber: (number) => this.#byNumber.get(number),
-      answer: (from, call, payload) => this.#answer(from, call, payload),
-      greeted: (connection, hello) => this.#greeted(connection, hello),
-      onRoom: (member) => this.#links.get(member)?.pump(),
-      clockRead: (member, reading) => {
+      handle: (from, call, payload) => this.#handle(from, call, payload),
+      onEstablished: (connection, hello) => this.#onEstablished(connection, hello),
+      onCapacity: (member) => this.#peers.get(member)?.pump(),
+      onClock: (member, reading) => {
         for (const listener of this.#clockListeners) listener(member, reading);
       },
-      closed: (connection, member) => this.#connectionClosed(connection, member),
+      onClosed: (connection, member) => this.#connectionClosed(connection, member),
       count,
     });
   }
 
-  #makeLinkHost(random: Random): LinkHost {
+  #makePeerDeps(random: Random): PeerDeps {
     return {
       clock: this.#clock,
       random,
@@ -346,25 +346,25 @@ export class RpcLinks implements Rpc {
     };
   }
 
-  #answer(from: MemberId, call: Call, payload: unknown): unknown | Promise<unknown> {
-    const answerer = this.#answerers.get(call.name);
-    if (answerer === undefined) throw new RpcError("busy", `${call.name} is not served here`);
-    return answerer(from, payload);
+  #handle(from: MemberId, call: Call, payload: unknown): unknown | Promise<unknown> {
+    const handler = this.#handlers.get(call.name);
+    if (handler === undefined) throw new RpcError("busy", `${call.name} is not served here`);
+    return handler(from, payload);
   }
 
-  #greeted(connection: RpcConnection, hello: Hello): void {
+  #onEstablished(connection: RpcConnection, hello: Hello): void {
     const { memberId } = hello;
     // A new member may connect before gossip has added it to our view.
-    const link =
-      this.#links.get(memberId) ?? (connection.dialled ? undefined : this.#newLink(memberId));
-    link?.adopt(connection, hello);
+    const peer =
+      this.#peers.get(memberId) ?? (connection.dialled ? undefined : this.#newPeer(memberId));
+    peer?.adopt(connection, hello);
   }
 
   #connectionClosed(connection: RpcConnection, member: MemberId): void {
-    const link = this.#links.get(member);
-    link?.connectionClosed(connection);
-    if (link === undefined || this.#closed || this.#memberView(member) !== undefined) return;
-    this.#links.delete(member);
-    link.close();
+    const peer = this.#peers.get(member);
+    peer?.connectionClosed(connection);
+    if (peer === undefined || this.#closed || this.#memberView(member) !== undefined) return;
+    this.#peers.delete(member);
+    peer.close();
   }
 }

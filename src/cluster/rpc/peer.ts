@@ -28,7 +28,7 @@ import {
 import type { OutgoingCall } from "./pending-calls.ts";
 import { RpcError } from "./rpc-error.ts";
 
-export interface LinkHost {
+export interface PeerDeps {
   readonly clock: Clock;
   readonly random: Random;
   /**
@@ -50,9 +50,9 @@ type Waiting =
 const STALE_AFTER_MS = PING_AFTER_MS + 2 * TICK_MS;
 const REFUSALS_FOR_PROOF = 2;
 
-export class Link {
+export class Peer {
   readonly member: MemberId;
-  readonly #host: LinkHost;
+  readonly #deps: PeerDeps;
   #primary: RpcConnection | undefined;
   readonly #draining = new Map<RpcConnection, number>();
   #waiting: Waiting[] = [];
@@ -60,16 +60,16 @@ export class Link {
   #status: MemberStatus | undefined;
   /** True while connecting or waiting for the peer's HELLO. */
   #dialling = false;
-  #greeting: RpcConnection | undefined;
+  #handshaking: RpcConnection | undefined;
   #dials = 0;
   #refusals = 0;
-  #toldRefused = false;
+  #refusalReported = false;
   #cancelRedial: Cancel = () => {};
   #redialSet = false;
   #closed = false;
 
-  constructor(host: LinkHost, member: MemberId) {
-    this.#host = host;
+  constructor(deps: PeerDeps, member: MemberId) {
+    this.#deps = deps;
     this.member = member;
   }
 
@@ -91,16 +91,16 @@ export class Link {
   }
 
   call(out: OutgoingCall): void {
-    if (this.#primary?.hasRoom === true && this.#waiting.length === 0) {
+    if (this.#primary?.hasCapacity === true && this.#waiting.length === 0) {
       this.#primary.sendCall(out);
       return;
     }
     if (this.#waiting.length >= WAITING_MAX) {
-      this.#host.count("rpc_waiting_full");
+      this.#deps.count("rpc_waiting_full");
       out.reject(new RpcError("full", `${out.call.name}: too many calls are waiting`));
       return;
     }
-    const until = this.#host.clock.monoMs() + out.timeoutMs;
+    const until = this.#deps.clock.monoMs() + out.timeoutMs;
     this.#waiting.push({ kind: "call", out, until });
     if (this.#primary === undefined) this.#dialNow();
   }
@@ -110,7 +110,7 @@ export class Link {
       return this.#primary.sendOneWay(call, payload);
     }
     if (this.#waiting.length >= WAITING_MAX) {
-      this.#host.count("rpc_waiting_full");
+      this.#deps.count("rpc_waiting_full");
       return false;
     }
     this.#waiting.push({ kind: "one-way", call, payload });
@@ -125,8 +125,8 @@ export class Link {
     let sent = 0;
     for (const next of this.#waiting) {
       if (next.kind === "one-way") primary.sendOneWay(next.call, next.payload);
-      else if (!primary.hasRoom) break;
-      else primary.sendCall({ ...next.out, timeoutMs: this.#left(next.until) });
+      else if (!primary.hasCapacity) break;
+      else primary.sendCall({ ...next.out, timeoutMs: this.#remainingMs(next.until) });
       sent++;
     }
     if (sent > 0) this.#waiting.splice(0, sent);
@@ -137,41 +137,41 @@ export class Link {
    * keep.
    */
   adopt(connection: RpcConnection, hello: Hello): void {
-    if (this.#greeting === connection) {
-      this.#greeting = undefined;
+    if (this.#handshaking === connection) {
+      this.#handshaking = undefined;
       this.#dialling = false;
     }
     const old = this.#primary;
     if (old === undefined || old.peer === undefined) {
-      this.#takeUp(connection);
+      this.#setPrimary(connection);
       return;
     }
     const verdict = this.#compare(old, connection, hello);
     if (verdict === "drain-new") {
-      this.#draining.set(connection, this.#host.clock.monoMs());
+      this.#draining.set(connection, this.#deps.clock.monoMs());
     } else if (verdict === "close-new") {
-      this.#letGo(connection, "an older start of the member");
+      this.#release(connection, "an older start of the member");
     } else if (verdict === "drain-old") {
       this.#primary = connection;
-      this.#draining.set(old, this.#host.clock.monoMs());
+      this.#draining.set(old, this.#deps.clock.monoMs());
       this.pump();
     } else {
-      this.#letGo(old, "replaced by a newer connection");
-      this.#takeUp(connection);
+      this.#release(old, "replaced by a newer connection");
+      this.#setPrimary(connection);
     }
   }
 
   connectionClosed(connection: RpcConnection): void {
     this.#draining.delete(connection);
-    if (this.#greeting === connection) {
-      this.#greeting = undefined;
+    if (this.#handshaking === connection) {
+      this.#handshaking = undefined;
       this.#dialling = false;
       this.#dialFailed(new RpcError("unreachable", "the peer closed before its hello"));
       return;
     }
     if (this.#primary !== connection) return;
     this.#primary = undefined;
-    this.#host.emit(this.member, "lost");
+    this.#deps.emit(this.member, "lost");
     if (this.#closed) return;
     this.#dials = 0;
     this.#refusals = 0;
@@ -179,11 +179,11 @@ export class Link {
   }
 
   tick(): void {
-    const now = this.#host.clock.monoMs();
+    const now = this.#deps.clock.monoMs();
     for (const [connection, since] of this.#draining) {
       const age = now - since;
       if (age >= DRAIN_MAX_MS || (age >= DRAIN_MIN_MS && connection.isIdle)) {
-        this.#letGo(connection, "another connection is used");
+        this.#release(connection, "another connection is used");
       }
     }
     this.#expire(now);
@@ -193,27 +193,27 @@ export class Link {
     this.#closed = true;
     this.#cancelRedial();
     this.#failWaiting(new RpcError("closed", "the link was closed"));
-    this.#greeting?.close("the link was closed");
+    this.#handshaking?.close("the link was closed");
     this.#primary?.close("the link was closed");
     for (const connection of [...this.#draining.keys()]) {
-      this.#letGo(connection, "the link was closed");
+      this.#release(connection, "the link was closed");
     }
   }
 
   /** Closes a healthy connection that is no longer needed. */
-  #letGo(connection: RpcConnection, why: string): void {
-    this.#host.count("rpc_connections_let_go");
+  #release(connection: RpcConnection, why: string): void {
+    this.#deps.count("rpc_connections_let_go");
     connection.close(why);
   }
 
-  #takeUp(connection: RpcConnection): void {
+  #setPrimary(connection: RpcConnection): void {
     this.#primary = connection;
     this.#cancelRedial();
     this.#redialSet = false;
     this.#dials = 0;
     this.#refusals = 0;
-    this.#toldRefused = false;
-    this.#host.emit(this.member, "up");
+    this.#refusalReported = false;
+    this.#deps.emit(this.member, "up");
     this.pump();
   }
 
@@ -226,12 +226,12 @@ export class Link {
     if (hello.boot > oldBoot) return "replace";
     if (hello.boot < oldBoot) return "close-new";
     if (old.dialled === connection.dialled || old.silentMs > STALE_AFTER_MS) return "replace";
-    const bySmaller = connection.dialled === this.#host.isSmaller(this.member);
+    const bySmaller = connection.dialled === this.#deps.isSmaller(this.member);
     return bySmaller ? "drain-old" : "drain-new";
   }
 
-  #left(until: number): number {
-    return Math.max(1, until - this.#host.clock.monoMs());
+  #remainingMs(until: number): number {
+    return Math.max(1, until - this.#deps.clock.monoMs());
   }
 
   #expire(now: number): void {
@@ -240,7 +240,7 @@ export class Link {
     this.#waiting = this.#waiting.filter((item) => item.kind !== "call" || item.until > now);
     for (const item of late) {
       if (item.kind !== "call") continue;
-      this.#host.count("rpc_calls_timed_out");
+      this.#deps.count("rpc_calls_timed_out");
       item.out.reject(new RpcError("timeout", `${item.out.call.name}: no connection in time`));
     }
   }
@@ -250,7 +250,7 @@ export class Link {
     this.#waiting = [];
     for (const item of failed) {
       if (item.kind === "call") item.out.reject(error);
-      else this.#host.count("rpc_notices_dropped");
+      else this.#deps.count("rpc_notices_dropped");
     }
   }
 
@@ -260,7 +260,7 @@ export class Link {
     this.#redialSet = false;
     this.#dialling = true;
     this.#dials++;
-    this.#host.dial(this.member).then(
+    this.#deps.dial(this.member).then(
       (connection) => this.#connected(connection),
       (error) => {
         this.#dialling = false;
@@ -285,7 +285,7 @@ export class Link {
       return;
     }
     if (connection.isOpen) {
-      this.#greeting = connection;
+      this.#handshaking = connection;
       return;
     }
     this.#dialling = false;
@@ -294,25 +294,25 @@ export class Link {
 
   #dialFailed(error: RpcError): void {
     if (this.#closed || this.#primary !== undefined) return;
-    this.#host.count(`rpc_dials_${error.reason}`);
+    this.#deps.count(`rpc_dials_${error.reason}`);
     this.#refusals = error.reason === "refused" ? this.#refusals + 1 : 0;
     this.#failWaiting(error);
-    if (this.#refusals >= REFUSALS_FOR_PROOF && !this.#toldRefused) {
-      this.#toldRefused = true;
-      this.#host.emit(this.member, "refused");
+    if (this.#refusals >= REFUSALS_FOR_PROOF && !this.#refusalReported) {
+      this.#refusalReported = true;
+      this.#deps.emit(this.member, "refused");
     }
     if (this.#dials < REFUSALS_FOR_PROOF) this.#redialIn(REDIAL_SECOND_MS);
-    else if (this.#wanted) this.#redialIn(this.#backOff());
+    else if (this.#wanted) this.#redialIn(this.#backoffMs());
   }
 
-  #backOff(): number {
+  #backoffMs(): number {
     const doubled = REDIAL_START_MS * 2 ** Math.min(10, this.#dials - REFUSALS_FOR_PROOF);
-    return Math.min(REDIAL_MAX_MS, doubled) * (0.7 + 0.6 * this.#host.random.float());
+    return Math.min(REDIAL_MAX_MS, doubled) * (0.7 + 0.6 * this.#deps.random.float());
   }
 
   #redialIn(delayMs: number): void {
     this.#cancelRedial();
     this.#redialSet = true;
-    this.#cancelRedial = this.#host.clock.after(delayMs, () => this.#dialNow());
+    this.#cancelRedial = this.#deps.clock.after(delayMs, () => this.#dialNow());
   }
 }

@@ -11,7 +11,7 @@ export interface OutgoingCall {
   readonly call: Call;
   readonly payload: string;
   readonly timeoutMs: number;
-  readonly resolve: (answer: unknown) => void;
+  readonly resolve: (response: unknown) => void;
   readonly reject: (error: RpcError) => void;
 }
 
@@ -20,32 +20,32 @@ interface InFlight extends Pick<OutgoingCall, "call" | "resolve" | "reject"> {
   readonly until: number;
 }
 
-export interface PendingCallsHost {
+export interface PendingCallsDeps {
   readonly clock: Clock;
   /** False when the frame could not be queued. */
   send(frame: Uint8Array): boolean;
   /** Called when a call has ended, which frees capacity for another. */
-  onRoom(): void;
+  onCapacity(): void;
   count(counter: string): void;
 }
 
 export class PendingCalls {
-  readonly #host: PendingCallsHost;
+  readonly #deps: PendingCallsDeps;
   readonly #inFlight = new Map<number, InFlight>();
   #nextCall = 1;
   /** When the timeout timer fires next, in monotonic ms. Never later than the earliest deadline. */
-  #lookAt = Number.POSITIVE_INFINITY;
-  #cancelLook: Cancel = () => {};
+  #timerAt = Number.POSITIVE_INFINITY;
+  #cancelTimer: Cancel = () => {};
 
-  constructor(host: PendingCallsHost) {
-    this.#host = host;
+  constructor(deps: PendingCallsDeps) {
+    this.#deps = deps;
   }
 
   get isEmpty(): boolean {
     return this.#inFlight.size === 0;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#inFlight.size < IN_FLIGHT_MAX;
   }
 
@@ -61,40 +61,40 @@ export class PendingCalls {
       reject(new RpcError("too-large", errorMessage(error)));
       return;
     }
-    if (!this.#host.send(frame)) {
+    if (!this.#deps.send(frame)) {
       reject(new RpcError("full", `${call.name}: too many bytes are waiting`));
       return;
     }
-    const until = this.#host.clock.monoMs() + deadlineMs;
+    const until = this.#deps.clock.monoMs() + deadlineMs;
     this.#inFlight.set(number, { call, resolve, reject, until });
-    this.#lookBy(until);
+    this.#armTimer(until);
   }
 
   /** Completes a call with the peer's response. */
-  settle(number: number, kind: "answer" | "refusal", answer: Uint8Array): void {
+  settle(number: number, kind: "answer" | "refusal", response: Uint8Array): void {
     const waiting = this.#inFlight.get(number);
     if (waiting === undefined) {
-      this.#host.count("rpc_answers_late");
+      this.#deps.count("rpc_answers_late");
       return;
     }
     this.#inFlight.delete(number);
     const { call, resolve, reject } = waiting;
     try {
-      const payload = decodePayload(answer, call.exact);
-      if (kind === "refusal") reject(refusalOf(payload));
+      const payload = decodePayload(response, call.exact);
+      if (kind === "refusal") reject(errorFromResponse(payload));
       else resolve(call.parseAnswer(payload));
     } catch (error) {
-      this.#host.count("rpc_bad_answers");
+      this.#deps.count("rpc_bad_answers");
       reject(new RpcError("answered", `${call.name}: bad answer: ${errorMessage(error)}`));
     }
-    this.#host.onRoom();
+    this.#deps.onCapacity();
   }
 
   /** Rejects all in-flight calls because the connection has closed. */
   fail(why: string): void {
     const failed = [...this.#inFlight.values()];
     this.#inFlight.clear();
-    this.#cancelLook();
+    this.#cancelTimer();
     for (const { call, reject } of failed) {
       reject(new RpcError("lost", `${call.name}: connection lost: ${why}`));
     }
@@ -104,31 +104,31 @@ export class PendingCalls {
    * All calls share one timer. It is not cancelled on a response, because almost all calls finish
    * long before their deadline.
    */
-  #lookBy(at: number): void {
-    if (at >= this.#lookAt) return;
-    this.#cancelLook();
-    this.#lookAt = at;
-    const wait = Math.max(0, at - this.#host.clock.monoMs());
-    this.#cancelLook = this.#host.clock.after(wait, () => this.#expireCalls());
+  #armTimer(at: number): void {
+    if (at >= this.#timerAt) return;
+    this.#cancelTimer();
+    this.#timerAt = at;
+    const wait = Math.max(0, at - this.#deps.clock.monoMs());
+    this.#cancelTimer = this.#deps.clock.after(wait, () => this.#expireCalls());
   }
 
   #expireCalls(): void {
-    this.#lookAt = Number.POSITIVE_INFINITY;
-    const now = this.#host.clock.monoMs();
+    this.#timerAt = Number.POSITIVE_INFINITY;
+    const now = this.#deps.clock.monoMs();
     for (const [number, { until }] of [...this.#inFlight]) if (until <= now) this.#expire(number);
     let next = Number.POSITIVE_INFINITY;
     for (const { until } of this.#inFlight.values()) next = Math.min(next, until);
-    if (next < Number.POSITIVE_INFINITY) this.#lookBy(next);
+    if (next < Number.POSITIVE_INFINITY) this.#armTimer(next);
   }
 
   #expire(number: number): void {
     const waiting = this.#inFlight.get(number);
     if (waiting === undefined) return;
     this.#inFlight.delete(number);
-    this.#host.count("rpc_calls_timed_out");
-    this.#host.send(encodeRpcFrame({ kind: "cancel", call: number, type: 0, deadlineMs: 0 }, ""));
+    this.#deps.count("rpc_calls_timed_out");
+    this.#deps.send(encodeRpcFrame({ kind: "cancel", call: number, type: 0, deadlineMs: 0 }, ""));
     waiting.reject(new RpcError("timeout", `${waiting.call.name}: no answer in time`));
-    this.#host.onRoom();
+    this.#deps.onCapacity();
   }
 
   #takeNumber(): number {
@@ -143,7 +143,7 @@ export class PendingCalls {
   }
 }
 
-function refusalOf(payload: unknown): RpcError {
+function errorFromResponse(payload: unknown): RpcError {
   if (typeof payload !== "object" || payload === null || !("error" in payload)) {
     return new RpcError("answered", "refused without a reason");
   }

@@ -9,62 +9,62 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { WireError } from "../ports.ts";
 import {
+  DELAYED_ACK,
   decodePayload,
   encodeDoneFrame,
   encodePayload,
   encodeRpcFrame,
-  PATIENT,
   type RpcFrame,
   type RpcHeader,
 } from "./codec.ts";
 import type { Call } from "./define-call.ts";
-import { DEADLINE_MAX_MS, IN_FLIGHT_MAX, PATIENT_MAX } from "./limits.ts";
+import { DEADLINE_MAX_MS, DELAYED_ACKS_MAX, IN_FLIGHT_MAX } from "./limits.ts";
 import { RpcError, UNKNOWN_CALL } from "./rpc-error.ts";
 
-export interface ServedCallsHost {
+export interface ServedCallsDeps {
   readonly clock: Clock;
   callByNumber(number: number): Call | undefined;
   /** Handles a request. Throwing or rejecting sends an error response. */
-  answer(call: Call, payload: unknown): unknown | Promise<unknown>;
+  handle(call: Call, payload: unknown): unknown | Promise<unknown>;
   send(frame: Uint8Array): void;
   /** True if the peer supports `done` frames, which respond to several calls at once. */
-  readsDone(): boolean;
+  supportsDone(): boolean;
   count(counter: string): void;
 }
 
 export class ServedCalls {
-  readonly #host: ServedCallsHost;
+  readonly #deps: ServedCallsDeps;
   /** Deadlines of the calls being handled, by call number. Cancelled calls are deleted. */
-  readonly #answering = new Map<number, number>();
+  readonly #inFlight = new Map<number, number>();
   /** Finished calls whose empty response has not been sent yet. */
   #done: number[] = [];
 
-  constructor(host: ServedCallsHost) {
-    this.#host = host;
+  constructor(deps: ServedCallsDeps) {
+    this.#deps = deps;
   }
 
   get isIdle(): boolean {
-    return this.#answering.size === 0 && this.#done.length === 0;
+    return this.#inFlight.size === 0 && this.#done.length === 0;
   }
 
   /** Throws `WireError` if the peer reuses the number of an in-flight call. */
-  take(frame: RpcFrame): void {
-    if (this.#answering.has(frame.call)) throw new WireError(`call ${frame.call} is repeated`);
-    const call = this.#host.callByNumber(frame.type);
+  handleCall(frame: RpcFrame): void {
+    if (this.#inFlight.has(frame.call)) throw new WireError(`call ${frame.call} is repeated`);
+    const call = this.#deps.callByNumber(frame.type);
     if (call === undefined) {
-      this.#refuse(frame.call, new WireError(`${UNKNOWN_CALL} ${frame.type}`));
+      this.#sendError(frame.call, new WireError(`${UNKNOWN_CALL} ${frame.type}`));
       return;
     }
-    if (this.#answering.size >= IN_FLIGHT_MAX) {
-      this.#host.count("rpc_calls_refused_full");
-      this.#refuse(frame.call, new RpcError("busy", `${call.name}: too many calls in flight`));
+    if (this.#inFlight.size >= IN_FLIGHT_MAX) {
+      this.#deps.count("rpc_calls_refused_full");
+      this.#sendError(frame.call, new RpcError("busy", `${call.name}: too many calls in flight`));
       return;
     }
-    const patience = frame.deadlineMs === 0 ? DEADLINE_MAX_MS : frame.deadlineMs;
-    this.#answering.set(frame.call, this.#host.clock.monoMs() + patience);
+    const timeoutMs = frame.deadlineMs === 0 ? DEADLINE_MAX_MS : frame.deadlineMs;
+    this.#inFlight.set(frame.call, this.#deps.clock.monoMs() + timeoutMs);
     let result: unknown;
     try {
-      result = this.#answer(call, frame);
+      result = this.#handle(call, frame);
     } catch (error) {
       this.#finish(frame.call, "refusal", error);
       return;
@@ -80,23 +80,23 @@ export class ServedCalls {
   }
 
   /** Handles a one-way message, which gets no response. */
-  takeOneWay(frame: RpcFrame): void {
-    const call = this.#host.callByNumber(frame.type);
+  handleOneWay(frame: RpcFrame): void {
+    const call = this.#deps.callByNumber(frame.type);
     if (call === undefined) {
-      this.#host.count("rpc_unknown_one_way");
+      this.#deps.count("rpc_unknown_one_way");
       return;
     }
     try {
-      const result = this.#answer(call, frame);
-      if (result instanceof Promise) result.catch(() => this.#host.count("rpc_one_way_failed"));
+      const result = this.#handle(call, frame);
+      if (result instanceof Promise) result.catch(() => this.#deps.count("rpc_one_way_failed"));
     } catch {
-      this.#host.count("rpc_one_way_failed");
+      this.#deps.count("rpc_one_way_failed");
     }
   }
 
   /** Called when the peer cancels a call. */
   cancel(call: number): void {
-    this.#answering.delete(call);
+    this.#inFlight.delete(call);
   }
 
   /**
@@ -104,18 +104,18 @@ export class ServedCalls {
    * arrived.
    */
   expire(): void {
-    if (this.#answering.size === 0) return;
-    const now = this.#host.clock.monoMs();
-    for (const [call, until] of this.#answering) {
+    if (this.#inFlight.size === 0) return;
+    const now = this.#deps.clock.monoMs();
+    for (const [call, until] of this.#inFlight) {
       if (until > now) continue;
-      this.#answering.delete(call);
-      this.#host.count("rpc_answers_expired");
+      this.#inFlight.delete(call);
+      this.#deps.count("rpc_answers_expired");
     }
   }
 
   /** Called when the connection has closed. */
-  forget(): void {
-    this.#answering.clear();
+  clear(): void {
+    this.#inFlight.clear();
   }
 
   /** Sends the batched empty responses. */
@@ -123,41 +123,41 @@ export class ServedCalls {
     if (this.#done.length === 0) return;
     const calls = this.#done;
     this.#done = [];
-    if (this.#host.readsDone()) {
-      this.#host.send(encodeDoneFrame(calls));
+    if (this.#deps.supportsDone()) {
+      this.#deps.send(encodeDoneFrame(calls));
       return;
     }
     for (const call of calls) {
-      this.#host.send(encodeRpcFrame({ kind: "answer", call, type: 0, deadlineMs: 0 }, "null"));
+      this.#deps.send(encodeRpcFrame({ kind: "answer", call, type: 0, deadlineMs: 0 }, "null"));
     }
   }
 
-  #answer(call: Call, frame: RpcFrame): unknown | Promise<unknown> {
-    return this.#host.answer(call, call.parseRequest(decodePayload(frame.payload, call.exact)));
+  #handle(call: Call, frame: RpcFrame): unknown | Promise<unknown> {
+    return this.#deps.handle(call, call.parseRequest(decodePayload(frame.payload, call.exact)));
   }
 
   /** Sends the result of a call, unless the call was cancelled or has expired. */
   #finish(call: number, kind: "answer" | "refusal", result: unknown): void {
-    if (!this.#answering.delete(call)) {
-      this.#host.count("rpc_answers_unwanted");
+    if (!this.#inFlight.delete(call)) {
+      this.#deps.count("rpc_answers_unwanted");
       return;
     }
     if (kind === "refusal") {
-      this.#refuse(call, result);
+      this.#sendError(call, result);
       return;
     }
-    const isPatient = result === PATIENT;
-    if (isPatient || result == null) {
+    const isDelayed = result === DELAYED_ACK;
+    if (isDelayed || result == null) {
       this.#done.push(call);
       // A delayed ack is otherwise sent with the next frame or on the next tick.
-      if (!isPatient || this.#done.length >= PATIENT_MAX) this.sendDone();
+      if (!isDelayed || this.#done.length >= DELAYED_ACKS_MAX) this.sendDone();
       return;
     }
     try {
       const header: RpcHeader = { kind, call, type: 0, deadlineMs: 0 };
-      this.#host.send(encodeRpcFrame(header, encodePayload(result)));
+      this.#deps.send(encodeRpcFrame(header, encodePayload(result)));
     } catch (error) {
-      this.#refuse(call, error);
+      this.#sendError(call, error);
     }
   }
 
@@ -165,11 +165,11 @@ export class ServedCalls {
    * Sends an error response. An invalid payload is a permanent error, while other handler errors
    * are retryable.
    */
-  #refuse(call: number, error: unknown): void {
-    this.#host.count("rpc_calls_refused");
+  #sendError(call: number, error: unknown): void {
+    this.#deps.count("rpc_calls_refused");
     const busy =
       error instanceof RpcError ? error.reason === "busy" : !(error instanceof WireError);
     const header: RpcHeader = { kind: "refusal", call, type: 0, deadlineMs: 0 };
-    this.#host.send(encodeRpcFrame(header, encodePayload({ error: errorMessage(error), busy })));
+    this.#deps.send(encodeRpcFrame(header, encodePayload({ error: errorMessage(error), busy })));
   }
 }

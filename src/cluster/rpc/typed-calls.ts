@@ -12,17 +12,17 @@ import type { Call } from "./define-call.ts";
 export function serve<Request>(
   rpc: Rpc,
   call: Call<Request, unknown>,
-  answer: (from: MemberId, request: Request) => unknown | Promise<unknown>,
+  handler: (from: MemberId, request: Request) => unknown | Promise<unknown>,
 ): void {
-  rpc.handle(call.name, (from, payload) => answer(from, payload as Request));
+  rpc.handle(call.name, (from, payload) => handler(from, payload as Request));
 }
 
 /** Calls a member and returns the parsed response. `payload` must already be in wire format. */
-export function ask<Answer>(
+export function callPeer<Response>(
   rpc: Rpc,
-  call: Call<unknown, Answer>,
+  call: Call<unknown, Response>,
   to: MemberId,
   options: { readonly payload: unknown; readonly timeoutMs: number },
-): Promise<Answer> {
-  return rpc.call(to, call.name, options.payload, options.timeoutMs) as Promise<Answer>;
+): Promise<Response> {
+  return rpc.call(to, call.name, options.payload, options.timeoutMs) as Promise<Response>;
 }

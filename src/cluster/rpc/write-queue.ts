@@ -33,7 +33,7 @@ export class WriteQueue {
     return this.#frames.length === 0;
   }
 
-  hasRoomFor(bytes: number): boolean {
+  hasCapacityFor(bytes: number): boolean {
     return this.#bytes + bytes <= WRITE_QUEUE_MAX;
   }
 

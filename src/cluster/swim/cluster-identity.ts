@@ -8,9 +8,9 @@ import { DEAD, LEFT, type Profile, REMOVED, SUSPECT, type Version } from "../mes
 import type { SyncEntry } from "../messages/sync.ts";
 import type { MemberId } from "../ports.ts";
 import type { Core } from "./core.ts";
-import type { Syncer } from "./dissemination/push-pull.ts";
+import type { PushPull } from "./dissemination/push-pull.ts";
 import type { Adoption } from "./io.ts";
-import type { Facts } from "./merge-rules.ts";
+import type { Merger } from "./merge-rules.ts";
 
 /**
  * Controls the background work (probing, gossip, sync) that runs while the cluster has other
@@ -24,16 +24,16 @@ export interface Activity {
   stop(): void;
 }
 
-export class Affiliation {
+export class ClusterIdentity {
   readonly #core: Core;
-  readonly #facts: Facts;
-  readonly #syncer: Syncer;
+  readonly #merger: Merger;
+  readonly #pushPull: PushPull;
   readonly #activity: Activity;
 
-  constructor(core: Core, facts: Facts, syncer: Syncer, activity: Activity) {
+  constructor(core: Core, merger: Merger, pushPull: PushPull, activity: Activity) {
     this.#core = core;
-    this.#facts = facts;
-    this.#syncer = syncer;
+    this.#merger = merger;
+    this.#pushPull = pushPull;
     this.#activity = activity;
   }
 
@@ -41,11 +41,11 @@ export class Affiliation {
   admit(version: Version, profile: Profile): void {
     const core = this.#core;
     core.initialized = true;
-    this.#facts.alive(version, profile);
+    this.#merger.alive(version, profile);
     core.viewChanged = true;
     core.persist(true);
     const entry = core.table.get(profile.id);
-    if (entry !== undefined) this.#syncer.request(entry, "join");
+    if (entry !== undefined) this.#pushPull.request(entry, "join");
   }
 
   /** Joins the cluster of the member whose offer we have accepted. */
@@ -66,19 +66,19 @@ export class Affiliation {
     );
     core.setIncarnation(incarnation + 1);
     core.viewChanged = true;
-    if (known) for (const entry of offer.entries) this.#facts.merge(entry, offer.adder);
-    else this.remember(offer.entries);
+    if (known) for (const entry of offer.entries) this.#merger.merge(entry, offer.adder);
+    else this.restore(offer.entries);
     core.persist(true);
     if (!this.#activity.hasStarted()) return;
     this.#activity.resume();
-    this.#facts.announceSelf();
+    this.#merger.announceSelf();
   }
 
   /** Removes a member, which may be this one, at an operator's request. */
   remove(id: MemberId): void {
     const core = this.#core;
     if (id === core.id) {
-      this.#tellRemoval();
+      this.#announceRemoval();
       this.selfRemoved();
       return;
     }
@@ -88,12 +88,12 @@ export class Affiliation {
     const { epoch, profile } = entry;
     const gossip = profile?.gossip;
     const record = { kind: "removed", epoch, id, remover: core.id } as const;
-    this.#facts.removed(record);
+    this.#merger.removed(record);
     if (gossip !== undefined) core.sendUdp(gossip, [record], undefined, false);
   }
 
   /** Broadcasts this member's own removal, which no other member has recorded. */
-  #tellRemoval(): void {
+  #announceRemoval(): void {
     const core = this.#core;
     const { id, epoch } = core.self;
     const record = { kind: "removed", epoch, id, remover: id } as const;
@@ -129,7 +129,7 @@ export class Affiliation {
   }
 
   /** Loads entries from disk or from a join offer without gossiping them. */
-  remember(entries: readonly SyncEntry[]): void {
+  restore(entries: readonly SyncEntry[]): void {
     const core = this.#core;
     for (const entry of entries) {
       const id = entry.rank === REMOVED ? entry.id : entry.profile.id;
@@ -147,7 +147,7 @@ export class Affiliation {
     }
     if (!this.#activity.hasStarted()) return;
     for (const entry of core.table.all()) {
-      if (entry.rank === DEAD || entry.rank === LEFT) this.#syncer.heal(entry);
+      if (entry.rank === DEAD || entry.rank === LEFT) this.#pushPull.heal(entry);
     }
   }
 }

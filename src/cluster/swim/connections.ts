@@ -13,17 +13,17 @@ import {
   DIALS_MAX,
   FRAME_MS,
   HELLO_MS,
-  IDLE_LINK_MS,
+  IDLE_CONNECTION_MS,
 } from "../limits.ts";
 import { formatHostPort } from "../messages/ip.ts";
 import type { GossipRecord } from "../messages/registry.ts";
 import { type Address, type MemberId, WireError } from "../ports.ts";
-import { encodeFrame, FrameCutter, GOSSIP_FRAMES } from "../transport/frame.ts";
+import { encodeFrame, FrameSplitter, GOSSIP_FRAMES } from "../transport/frame.ts";
 import {
-  AcceptedGreeting,
+  AcceptorHandshake,
   type Channels,
-  DialledGreeting,
-  type GreetingOptions,
+  DiallerHandshake,
+  type HandshakeOptions,
 } from "../transport/handshake.ts";
 import {
   commonVersion,
@@ -37,18 +37,18 @@ import {
 import type { Core } from "./core.ts";
 import type { EndReason } from "./io.ts";
 import type { RingKey } from "./packets/key-ring.ts";
-import type { Opened } from "./packets/packet.ts";
+import type { VerifiedPacket } from "./packets/packet.ts";
 import type { Entry } from "./table.ts";
 import type { Timer } from "./timers.ts";
 
 /** Why a connection ended: a network error, a protocol error, or `done` for a normal close. */
-export type LinkEnd = EndReason | "not-the-member" | "protocol" | "full" | "done";
+export type CloseReason = EndReason | "not-the-member" | "protocol" | "full" | "done";
 
 /**
  * One gossip connection. Only `GossipConnections` may modify fields other than `onReady` and
  * `onEnd`.
  */
-export interface Link {
+export interface GossipConnection {
   readonly id: number;
   readonly inbound: boolean;
   readonly from: Address | undefined;
@@ -57,18 +57,18 @@ export interface Link {
   peer: MemberId | undefined;
   /** `proof` means that we have replied to HELLO and are waiting for the dialler's proof. */
   state: "dialling" | "hello" | "proof" | "ready";
-  readonly cutter: FrameCutter;
+  readonly splitter: FrameSplitter;
   readonly nonce: Uint8Array;
-  greeting: DialledGreeting | AcceptedGreeting | undefined;
+  handshake: DiallerHandshake | AcceptorHandshake | undefined;
   peerBoot: bigint;
   /** `undefined` if the connection is not encrypted. */
   channels: Channels | undefined;
   sent: number;
   received: number;
   timer: Timer | undefined;
-  kept: boolean;
-  onReady: (link: Link) => void;
-  onEnd: (why: LinkEnd) => void;
+  persistent: boolean;
+  onReady: (conn: GossipConnection) => void;
+  onEnd: (why: CloseReason) => void;
 }
 
 /** Rejection reasons that mean that the peer is not the expected member. */
@@ -84,140 +84,140 @@ export interface DialOptions {
   readonly peer: MemberId;
   /** `host:port`, where the host may be a name. */
   readonly to: string;
-  onReady(link: Link): void;
-  onEnd(why: LinkEnd): void;
+  onReady(conn: GossipConnection): void;
+  onEnd(why: CloseReason): void;
 }
 
-export class Links {
+export class GossipConnections {
   readonly #core: Core;
-  readonly #receive: (packet: Opened, link: Link) => void;
-  readonly #links = new Map<number, Link>();
+  readonly #receive: (packet: VerifiedPacket, conn: GossipConnection) => void;
+  readonly #connections = new Map<number, GossipConnection>();
   /** Persistent connections to TCP-only peers. */
-  readonly #kept = new Map<MemberId, Link>();
+  readonly #persistent = new Map<MemberId, GossipConnection>();
   #next = 1;
   #inbound = 0;
 
-  constructor(core: Core, receive: (packet: Opened, link: Link) => void) {
+  constructor(core: Core, receive: (packet: VerifiedPacket, conn: GossipConnection) => void) {
     this.#core = core;
     this.#receive = receive;
-    core.tcpSend = (entry, first) => this.#sendKept(entry, first);
+    core.tcpSend = (entry, first) => this.#sendPersistent(entry, first);
   }
 
   get open(): number {
-    return this.#links.size;
+    return this.#connections.size;
   }
 
   /**
    * Dials a member. `onEnd` is called exactly once, and synchronously with `full` if the dial limit
    * is reached.
    */
-  dial(options: DialOptions): Link | undefined {
+  dial(options: DialOptions): GossipConnection | undefined {
     const core = this.#core;
-    if (this.#links.size - this.#inbound >= DIALS_MAX) {
+    if (this.#connections.size - this.#inbound >= DIALS_MAX) {
       core.count("dials-refused-full");
       options.onEnd("full");
       return undefined;
     }
-    const link = this.#make(this.#next++, false, undefined, options.purpose);
-    link.peer = options.peer;
-    link.onReady = options.onReady;
-    link.onEnd = options.onEnd;
+    const conn = this.#make(this.#next++, false, undefined, options.purpose);
+    conn.peer = options.peer;
+    conn.onReady = options.onReady;
+    conn.onEnd = options.onEnd;
     core.count(`dials-${options.purpose}`);
-    core.out.push({ kind: "open", connection: link.id, to: options.to });
-    return link;
+    core.out.push({ kind: "open", connection: conn.id, to: options.to });
+    return conn;
   }
 
   accepted(connection: number, from: Address): void {
     const core = this.#core;
     core.count("connections-accepted");
     let same = 0;
-    for (const link of this.#links.values()) if (link.from?.host === from.host) same++;
+    for (const conn of this.#connections.values()) if (conn.from?.host === from.host) same++;
     if (this.#inbound >= CONNECTIONS_MAX || same >= CONNECTIONS_PER_ADDRESS_MAX || core.halted) {
       core.count("connections-refused-full");
       core.out.push({ kind: "close", connection, how: "reset" });
       return;
     }
-    const link = this.#make(connection, true, from, "ping");
-    link.state = "hello";
+    const conn = this.#make(connection, true, from, "ping");
+    conn.state = "hello";
     this.#inbound++;
   }
 
   opened(connection: number): void {
-    const link = this.#links.get(connection);
-    if (link === undefined || link.state !== "dialling") return;
-    link.state = "hello";
-    const greeting = new DialledGreeting(this.#greetingOptions(), this.#hello(link));
-    link.greeting = greeting;
-    this.#write(link, encodeFrame(greeting.hello));
+    const conn = this.#connections.get(connection);
+    if (conn === undefined || conn.state !== "dialling") return;
+    conn.state = "hello";
+    const handshake = new DiallerHandshake(this.#handshakeOptions(), this.#hello(conn));
+    conn.handshake = handshake;
+    this.#write(conn, encodeFrame(handshake.hello));
   }
 
   data(connection: number, bytes: Uint8Array): void {
-    const link = this.#links.get(connection);
-    if (link === undefined || link.state === "dialling") return;
+    const conn = this.#connections.get(connection);
+    if (conn === undefined || conn.state === "dialling") return;
     try {
-      link.cutter.push(bytes, (body) => {
-        if (this.#links.get(connection) === link) this.#frame(link, body);
+      conn.splitter.push(bytes, (body) => {
+        if (this.#connections.get(connection) === conn) this.#frame(conn, body);
       });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       // Do not count trailing bytes as malformed if the connection was already rejected.
-      if (this.#links.get(connection) !== link) return;
+      if (this.#connections.get(connection) !== conn) return;
       this.#core.count("dropped-frame-malformed");
-      this.#fail(link, "protocol");
+      this.#fail(conn, "protocol");
     }
   }
 
   ended(connection: number, why: EndReason): void {
-    const link = this.#links.get(connection);
-    if (link === undefined) return;
-    if (link.inbound) {
+    const conn = this.#connections.get(connection);
+    if (conn === undefined) return;
+    if (conn.inbound) {
       this.#core.count(
-        link.state === "ready" ? "connections-ended" : "connections-ended-before-hello",
+        conn.state === "ready" ? "connections-ended" : "connections-ended-before-hello",
       );
     }
-    this.#forget(link, why);
+    this.#forget(conn, why);
   }
 
-  send(link: Link, records: readonly GossipRecord[], news: boolean): void {
-    if (link.state !== "ready" || this.#links.get(link.id) !== link) return;
-    this.#write(link, this.#core.frame(records, ++link.sent, link.channels?.sealing, news));
+  send(conn: GossipConnection, records: readonly GossipRecord[], news: boolean): void {
+    if (conn.state !== "ready" || this.#connections.get(conn.id) !== conn) return;
+    this.#write(conn, this.#core.frame(records, ++conn.sent, conn.channels?.sealing, news));
   }
 
   /** Sends pre-encoded records that are too large for a datagram, preceded by a BIG record. */
-  sendRaw(link: Link, records: readonly Uint8Array[]): void {
-    if (link.state !== "ready" || this.#links.get(link.id) !== link) return;
+  sendRaw(conn: GossipConnection, records: readonly Uint8Array[]): void {
+    if (conn.state !== "ready" || this.#connections.get(conn.id) !== conn) return;
     const big = { kind: "big", records: records.length } as const;
-    const sealing = link.channels?.sealing;
-    this.#write(link, this.#core.frame([big], ++link.sent, sealing, false, records));
+    const sealing = conn.channels?.sealing;
+    this.#write(conn, this.#core.frame([big], ++conn.sent, sealing, false, records));
   }
 
   /** Closes a connection gracefully. */
-  finish(link: Link): void {
-    if (this.#links.get(link.id) !== link) return;
-    this.#core.out.push({ kind: "close", connection: link.id, how: "finish" });
-    this.#forget(link, "done");
+  finish(conn: GossipConnection): void {
+    if (this.#connections.get(conn.id) !== conn) return;
+    this.#core.out.push({ kind: "close", connection: conn.id, how: "finish" });
+    this.#forget(conn, "done");
   }
 
   /** Closes connections whose negotiated encryption is no longer allowed by the keys. */
   keysChanged(): void {
     const { ring } = this.#core.codec;
-    for (const link of [...this.#links.values()]) {
-      if (link.state !== "ready") continue;
-      const fits = link.channels === undefined ? ring.takesPlain : ring.sealing;
+    for (const conn of [...this.#connections.values()]) {
+      if (conn.state !== "ready") continue;
+      const fits = conn.channels === undefined ? ring.acceptsPlain : ring.sealing;
       if (fits) continue;
       this.#core.count("connections-closed-keys-changed");
-      this.#fail(link, "reset");
+      this.#fail(conn, "reset");
     }
   }
 
   /** Closes everything without calling `onEnd`. */
   reset(): void {
-    for (const link of this.#links.values()) {
-      link.onEnd = () => {};
-      this.#core.out.push({ kind: "close", connection: link.id, how: "reset" });
+    for (const conn of this.#connections.values()) {
+      conn.onEnd = () => {};
+      this.#core.out.push({ kind: "close", connection: conn.id, how: "reset" });
     }
-    this.#links.clear();
-    this.#kept.clear();
+    this.#connections.clear();
+    this.#persistent.clear();
     this.#inbound = 0;
   }
 
@@ -225,208 +225,213 @@ export class Links {
    * Sends records and pending broadcasts to a TCP-only peer, dialling its persistent connection if
    * necessary.
    */
-  #sendKept(entry: Entry, first: readonly GossipRecord[]): void {
-    const kept = this.#kept.get(entry.id);
-    if (kept !== undefined) {
-      if (kept.state === "ready") this.send(kept, first, true);
+  #sendPersistent(entry: Entry, first: readonly GossipRecord[]): void {
+    const existing = this.#persistent.get(entry.id);
+    if (existing !== undefined) {
+      if (existing.state === "ready") this.send(existing, first, true);
       else {
-        const onReady = kept.onReady;
-        kept.onReady = (link) => {
-          onReady(link);
-          this.send(link, first, true);
+        const onReady = existing.onReady;
+        existing.onReady = (conn) => {
+          onReady(conn);
+          this.send(conn, first, true);
         };
       }
       return;
     }
     if (entry.profile === undefined) return;
-    const link = this.dial({
+    const conn = this.dial({
       purpose: "ping",
       peer: entry.id,
       to: formatHostPort(entry.profile.gossip),
       onReady: (ready) => this.send(ready, first, true),
-      onEnd: () => this.#kept.delete(entry.id),
+      onEnd: () => this.#persistent.delete(entry.id),
     });
-    if (link === undefined) return;
-    link.kept = true;
-    this.#kept.set(entry.id, link);
+    if (conn === undefined) return;
+    conn.persistent = true;
+    this.#persistent.set(entry.id, conn);
   }
 
-  #make(id: number, inbound: boolean, from: Address | undefined, purpose: HelloPurpose): Link {
+  #make(
+    id: number,
+    inbound: boolean,
+    from: Address | undefined,
+    purpose: HelloPurpose,
+  ): GossipConnection {
     const core = this.#core;
-    const link: Link = {
+    const conn: GossipConnection = {
       id,
       inbound,
       from,
       purpose,
       peer: undefined,
       state: "dialling",
-      cutter: new FrameCutter(GOSSIP_FRAMES),
+      splitter: new FrameSplitter(GOSSIP_FRAMES),
       nonce: core.random.bytes(16),
-      greeting: undefined,
+      handshake: undefined,
       peerBoot: 0n,
       channels: undefined,
       sent: 0,
       received: 0,
       timer: undefined,
-      kept: false,
+      persistent: false,
       onReady: () => {},
       onEnd: () => {},
     };
-    this.#links.set(id, link);
-    this.#allow(link, HELLO_MS);
-    return link;
+    this.#connections.set(id, conn);
+    this.#setTimeout(conn, HELLO_MS);
+    return conn;
   }
 
-  #frame(link: Link, body: Uint8Array): void {
-    if (link.state === "hello") this.#greet(link, body);
-    else if (link.state === "proof") this.#proof(link, body);
-    else this.#packet(link, body);
+  #frame(conn: GossipConnection, body: Uint8Array): void {
+    if (conn.state === "hello") this.#onHello(conn, body);
+    else if (conn.state === "proof") this.#proof(conn, body);
+    else this.#packet(conn, body);
   }
 
   /** Handles the peer's HELLO. */
-  #greet(link: Link, body: Uint8Array): void {
+  #onHello(conn: GossipConnection, body: Uint8Array): void {
     const hello = decodeHello(body);
-    const refusal = this.#refusalOf(link, hello);
+    const refusal = this.#rejectionOf(conn, hello);
     if (refusal !== undefined) {
-      this.#turnAway(link, refusal);
+      this.#reject(conn, refusal);
       return;
     }
-    link.peerBoot = hello.boot;
-    if (link.inbound) this.#answer(link, hello, body);
-    else this.#meet(link, hello, body);
+    conn.peerBoot = hello.boot;
+    if (conn.inbound) this.#onInboundHello(conn, hello, body);
+    else this.#onHelloReply(conn, hello, body);
   }
 
-  #answer(link: Link, hello: Hello, body: Uint8Array): void {
-    link.peer = hello.memberId;
-    link.purpose = hello.purpose;
-    const own = this.#hello(link);
-    const greeting = new AcceptedGreeting(this.#greetingOptions(), own, hello, body);
-    link.greeting = greeting;
-    if (greeting.refusal !== undefined) {
-      this.#turnAway(link, greeting.refusal);
+  #onInboundHello(conn: GossipConnection, hello: Hello, body: Uint8Array): void {
+    conn.peer = hello.memberId;
+    conn.purpose = hello.purpose;
+    const own = this.#hello(conn);
+    const handshake = new AcceptorHandshake(this.#handshakeOptions(), own, hello, body);
+    conn.handshake = handshake;
+    if (handshake.rejection !== undefined) {
+      this.#reject(conn, handshake.rejection);
       return;
     }
-    this.#write(link, encodeFrame(greeting.answer));
-    if (greeting.awaitsProof) link.state = "proof";
-    else this.#ready(link, undefined, undefined);
+    this.#write(conn, encodeFrame(handshake.reply));
+    if (handshake.awaitsProof) conn.state = "proof";
+    else this.#ready(conn, undefined, undefined);
   }
 
-  #meet(link: Link, hello: Hello, body: Uint8Array): void {
-    if (!(link.greeting instanceof DialledGreeting)) return;
-    const met = link.greeting.meet(hello, body);
-    if (typeof met === "string") {
-      this.#turnAway(link, met);
+  #onHelloReply(conn: GossipConnection, hello: Hello, body: Uint8Array): void {
+    if (!(conn.handshake instanceof DiallerHandshake)) return;
+    const result = conn.handshake.handleReply(hello, body);
+    if (typeof result === "string") {
+      this.#reject(conn, result);
       return;
     }
-    link.peer = hello.memberId;
-    if (met.proof !== undefined) this.#write(link, encodeFrame(met.proof));
+    conn.peer = hello.memberId;
+    if (result.proof !== undefined) this.#write(conn, encodeFrame(result.proof));
     const gossip = this.#core.table.get(hello.memberId)?.profile?.gossip;
-    if (gossip !== undefined) this.#core.codec.heard(gossip, hello.keys === undefined);
-    this.#ready(link, met.channels, met.key);
+    if (gossip !== undefined) this.#core.codec.recordPeerKeys(gossip, hello.keys === undefined);
+    this.#ready(conn, result.channels, result.key);
   }
 
-  #proof(link: Link, body: Uint8Array): void {
-    if (!(link.greeting instanceof AcceptedGreeting)) return;
-    const greeted = link.greeting.check(body);
-    if (typeof greeted === "string") this.#turnAway(link, greeted);
-    else this.#ready(link, greeted.channels, greeted.key);
+  #proof(conn: GossipConnection, body: Uint8Array): void {
+    if (!(conn.handshake instanceof AcceptorHandshake)) return;
+    const session = conn.handshake.check(body);
+    if (typeof session === "string") this.#reject(conn, session);
+    else this.#ready(conn, session.channels, session.key);
   }
 
-  #ready(link: Link, channels: Channels | undefined, key: RingKey | undefined): void {
+  #ready(conn: GossipConnection, channels: Channels | undefined, key: RingKey | undefined): void {
     const core = this.#core;
-    link.channels = channels;
-    link.greeting = undefined;
-    link.state = "ready";
-    link.cutter.trust();
-    core.codec.ring.saw(key, core.now);
-    this.#allow(link, link.kept ? IDLE_LINK_MS : FRAME_MS);
-    link.onReady(link);
+    conn.channels = channels;
+    conn.handshake = undefined;
+    conn.state = "ready";
+    conn.splitter.trust();
+    core.codec.ring.recordUse(key, core.now);
+    this.#setTimeout(conn, conn.persistent ? IDLE_CONNECTION_MS : FRAME_MS);
+    conn.onReady(conn);
   }
 
-  #turnAway(link: Link, reason: string): void {
+  #reject(conn: GossipConnection, reason: string): void {
     const core = this.#core;
     core.count(`dropped-hello-${reason}`);
-    core.keyWarnings.dropped(reason, link.from ?? link.peer ?? "", core.now);
-    this.#fail(link, WRONG_PEER.has(reason) ? "not-the-member" : "protocol");
+    core.keyWarnings.dropped(reason, conn.from ?? conn.peer ?? "", core.now);
+    this.#fail(conn, WRONG_PEER.has(reason) ? "not-the-member" : "protocol");
   }
 
-  #greetingOptions(): GreetingOptions {
+  #handshakeOptions(): HandshakeOptions {
     const { crypto, codec, clusterId } = this.#core;
     return { crypto, ring: codec.ring, label: "tcp 1", clusterId };
   }
 
-  #refusalOf(link: Link, hello: Hello): string | undefined {
+  #rejectionOf(conn: GossipConnection, hello: Hello): string | undefined {
     const core = this.#core;
     if (!sameTag(hello.clusterTag, core.clusterTag)) return "foreign-cluster";
     if (hello.memberId === core.id) return "own-id";
-    if (link.peer !== undefined && link.peer !== hello.memberId) return "other-member";
+    if (conn.peer !== undefined && conn.peer !== hello.memberId) return "other-member";
     if (hello.purpose === "rpc" || hello.purpose === "join") return "purpose";
     const own = { versionMin: PROTOCOL_MIN, versionMax: PROTOCOL_MAX };
     return commonVersion(own, hello) === undefined ? "protocol" : undefined;
   }
 
-  #packet(link: Link, body: Uint8Array): void {
+  #packet(conn: GossipConnection, body: Uint8Array): void {
     const core = this.#core;
-    const opened = core.codec.openFrame(body, GOSSIP_FRAMES.max, link.channels?.opening);
+    const opened = core.codec.openFrame(body, GOSSIP_FRAMES.max, conn.channels?.opening);
     if (typeof opened === "string") {
       core.count(`dropped-frame-${opened}`);
-      core.keyWarnings.dropped(opened, link.from ?? link.peer ?? "", core.now);
-      this.#fail(link, "protocol");
+      core.keyWarnings.dropped(opened, conn.from ?? conn.peer ?? "", core.now);
+      this.#fail(conn, "protocol");
       return;
     }
     // Every frame must come from the process that sent HELLO, with the next counter value.
     if (
-      opened.sender !== link.peer ||
-      opened.boot !== link.peerBoot ||
-      opened.counter !== ++link.received
+      opened.sender !== conn.peer ||
+      opened.boot !== conn.peerBoot ||
+      opened.counter !== ++conn.received
     ) {
       core.count("dropped-frame-out-of-step");
-      this.#fail(link, "protocol");
+      this.#fail(conn, "protocol");
       return;
     }
-    core.codec.ring.saw(opened.key, core.now);
-    const idle = link.purpose === "ping" && link.received > 1 ? IDLE_LINK_MS : FRAME_MS;
-    this.#allow(link, idle);
-    this.#receive(opened, link);
+    core.codec.ring.recordUse(opened.key, core.now);
+    const idle = conn.purpose === "ping" && conn.received > 1 ? IDLE_CONNECTION_MS : FRAME_MS;
+    this.#setTimeout(conn, idle);
+    this.#receive(opened, conn);
   }
 
-  #allow(link: Link, ms: number): void {
+  #setTimeout(conn: GossipConnection, ms: number): void {
     const core = this.#core;
-    core.timers.cancel(link.timer);
-    link.timer = core.timers.add(core.now + ms, () => {
-      if (this.#links.get(link.id) !== link) return;
-      core.count(link.state === "ready" ? "connections-idle" : "connections-hello-timeout");
-      this.#fail(link, "timeout");
+    core.timers.cancel(conn.timer);
+    conn.timer = core.timers.add(core.now + ms, () => {
+      if (this.#connections.get(conn.id) !== conn) return;
+      core.count(conn.state === "ready" ? "connections-idle" : "connections-hello-timeout");
+      this.#fail(conn, "timeout");
     });
   }
 
-  #fail(link: Link, why: LinkEnd): void {
-    if (this.#links.get(link.id) !== link) return;
-    this.#core.out.push({ kind: "close", connection: link.id, how: "reset" });
-    this.#forget(link, why);
+  #fail(conn: GossipConnection, why: CloseReason): void {
+    if (this.#connections.get(conn.id) !== conn) return;
+    this.#core.out.push({ kind: "close", connection: conn.id, how: "reset" });
+    this.#forget(conn, why);
   }
 
-  #forget(link: Link, why: LinkEnd): void {
-    this.#links.delete(link.id);
-    if (link.inbound) this.#inbound--;
-    this.#core.timers.cancel(link.timer);
-    link.onEnd(why);
+  #forget(conn: GossipConnection, why: CloseReason): void {
+    this.#connections.delete(conn.id);
+    if (conn.inbound) this.#inbound--;
+    this.#core.timers.cancel(conn.timer);
+    conn.onEnd(why);
   }
 
-  #write(link: Link, bytes: Uint8Array): void {
-    this.#core.out.push({ kind: "write", connection: link.id, bytes });
+  #write(conn: GossipConnection, bytes: Uint8Array): void {
+    this.#core.out.push({ kind: "write", connection: conn.id, bytes });
   }
 
-  #hello(link: Link): Hello {
+  #hello(conn: GossipConnection): Hello {
     const core = this.#core;
     return {
       versionMin: PROTOCOL_MIN,
       versionMax: PROTOCOL_MAX,
-      purpose: link.purpose,
+      purpose: conn.purpose,
       removed: false,
       memberId: core.id,
       boot: core.boot,
-      nonce: link.nonce,
+      nonce: conn.nonce,
       clusterTag: core.clusterTag,
     };
   }

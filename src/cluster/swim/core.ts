@@ -16,7 +16,7 @@ import { type GossipRecord, writeRecord } from "../messages/registry.ts";
 import type { Address, MemberId, MonoMs } from "../ports.ts";
 import { writeFrameLength } from "../transport/frame.ts";
 import type { Channel } from "../transport/handshake.ts";
-import { BroadcastQueue, type NewsKind, sendLimit } from "./dissemination/broadcast-queue.ts";
+import { type BroadcastKind, BroadcastQueue, sendLimit } from "./dissemination/broadcast-queue.ts";
 import type { Action } from "./io.ts";
 import type { SwimOptions } from "./options.ts";
 import type { Crypto } from "./packets/crypto.ts";
@@ -28,7 +28,7 @@ import { type Entry, INCARNATION_MAX, MemberTable, pathOf } from "./table.ts";
 import { Timers } from "./timers.ts";
 
 /** Bugs that tests inject to verify that the simulator detects them. Never set in production. */
-export type PlantedBug =
+export type InjectedBug =
   | "no-refute"
   | "removed-can-return"
   | "suspect-beats-newer"
@@ -54,15 +54,15 @@ export interface CoreSetup {
   readonly crypto: Crypto;
   /** Lets simulated members share one ID table to save memory. */
   readonly ids?: IdTable;
-  readonly planted?: ReadonlySet<PlantedBug>;
+  readonly injected?: ReadonlySet<InjectedBug>;
   /**
    * Lets the simulator trigger rare but valid behaviour at named points. Never set in production.
    */
-  readonly mischief?: (name: MischiefPoint) => boolean;
+  readonly chaos?: (name: ChaosPoint) => boolean;
 }
 
 /** Points at which the simulator can trigger rare but valid behaviour. */
-export type MischiefPoint =
+export type ChaosPoint =
   /** Use the minimum packet size. */
   | "smallest-packet"
   /** Persist the state immediately, even if it is not urgent. */
@@ -103,9 +103,9 @@ export class Core {
    * Incremented when the cluster changes, so that loops can stop processing input from the previous
    * cluster.
    */
-  life = 0;
-  readonly #planted: ReadonlySet<PlantedBug> | undefined;
-  readonly #mischief: ((name: MischiefPoint) => boolean) | undefined;
+  generation = 0;
+  readonly #injected: ReadonlySet<InjectedBug> | undefined;
+  readonly #chaos: ((name: ChaosPoint) => boolean) | undefined;
   readonly #writer = new ByteWriter(16 * 1024);
   readonly #recordWriter = new ByteWriter(2 * 1024);
   #counter = 0;
@@ -124,8 +124,8 @@ export class Core {
     this.random = setup.random;
     this.crypto = setup.crypto;
     this.options = setup.options;
-    this.#planted = setup.planted;
-    this.#mischief = setup.mischief;
+    this.#injected = setup.injected;
+    this.#chaos = setup.chaos;
     this.clusterId = setup.clusterId;
     this.clusterTag = this.#tagOf(setup.clusterId);
     this.initialized = setup.initialized;
@@ -154,12 +154,12 @@ export class Core {
     return this.self.profile as Profile;
   }
 
-  mischief(name: MischiefPoint): boolean {
-    return this.#mischief?.(name) === true;
+  chaos(name: ChaosPoint): boolean {
+    return this.#chaos?.(name) === true;
   }
 
-  planted(bug: PlantedBug): boolean {
-    return this.#planted?.has(bug) === true;
+  injected(bug: InjectedBug): boolean {
+    return this.#injected?.has(bug) === true;
   }
 
   count(reason: string, by = 1): void {
@@ -180,7 +180,7 @@ export class Core {
   becomeAlone(clusterId: string, initialized: boolean, epoch: number): void {
     const { incarnation } = this.self;
     const profile = { ...this.profile, joined: 1, leaving: false, tcpOnly: false };
-    this.life++;
+    this.generation++;
     this.table.clear();
     this.queue.clear();
     this.awareness.reset();
@@ -231,7 +231,7 @@ export class Core {
 
   /** Returns the maximum packet size for a member, in bytes. */
   packetMax(entry: Entry): number {
-    if (this.mischief("smallest-packet")) return PACKET_MIN;
+    if (this.chaos("smallest-packet")) return PACKET_MIN;
     return Math.min(entry.path?.packetMax ?? this.options.packetMax, this.options.packetMax);
   }
 
@@ -254,18 +254,18 @@ export class Core {
     to: Address,
     first: readonly GossipRecord[],
     max = this.options.packetMax,
-    news = true,
+    piggyback = true,
   ): number {
     const writer = this.#writer;
     this.codec.begin(writer, ++this.#counter, this.codec.isKeyless(to));
     for (const record of first) writeRecord(writer, record, this.ids);
     const room = max - (this.codec.overhead - 44);
-    const rode = news ? this.#fill(writer, room) : 0;
+    const piggybacked = piggyback ? this.#fill(writer, room) : 0;
     const bytes = this.codec.finish(writer);
     this.count("datagrams-sent");
     this.count("datagram-bytes-sent", bytes.length);
     this.out.push({ kind: "datagram", to, bytes });
-    return rode;
+    return piggybacked;
   }
 
   /**
@@ -276,14 +276,14 @@ export class Core {
     records: readonly GossipRecord[],
     counter: number,
     channel: Channel | undefined,
-    news: boolean,
+    piggyback: boolean,
     encoded: readonly Uint8Array[] = [],
   ): Uint8Array {
     const writer = this.#writer;
     this.codec.begin(writer, counter, channel === undefined);
     for (const record of records) writeRecord(writer, record, this.ids);
     for (const record of encoded) writer.raw(record);
-    if (news) this.#fill(writer, Math.max(writer.at, this.options.packetMax));
+    if (piggyback) this.#fill(writer, Math.max(writer.at, this.options.packetMax));
     const packet = this.codec.finish(writer, channel);
     const out = new Uint8Array(packet.length + 4);
     writeFrameLength(out, 0, packet.length);
@@ -293,7 +293,7 @@ export class Core {
   }
 
   /** Queues a broadcast, replacing any earlier one about the same subject. */
-  enqueue(subject: string, record: GossipRecord, kind: NewsKind): void {
+  enqueue(subject: string, record: GossipRecord, kind: BroadcastKind): void {
     const writer = this.#recordWriter;
     writer.at = 0;
     writeRecord(writer, record, this.ids);
@@ -311,7 +311,7 @@ export class Core {
     this.#urgent ||= urgent;
     if (this.#outstanding !== undefined) return;
     const due = this.#persistedAt + PERSIST_EVERY_MS;
-    if (urgent || due <= this.now || this.mischief("early-write")) this.#flush();
+    if (urgent || due <= this.now || this.chaos("early-write")) this.#flush();
     else this.#armPersist(due);
   }
 

@@ -28,7 +28,7 @@ export interface JoinOffer {
  * The target's response. `yields` means that the target is concurrently adding the caller, and has
  * the smaller cluster ID.
  */
-export type JoinAnswer =
+export type JoinResponse =
   | { readonly ok: true; readonly member: EntryJson }
   | { readonly ok: true; readonly yields: true; readonly id: string }
   | { readonly ok: false; readonly error: string };
@@ -118,7 +118,7 @@ export function decideJoin(
   // epoch.
   const unaware = own?.rank === REMOVED && own.epoch >= target.epoch;
   if (target.initialized && !unaware) return { kind: "already" };
-  const address = addressProblem(target, entries);
+  const address = addressError(target, entries);
   if (address !== undefined) return refuse(address);
   if (target.adding && target.clusterId < offer.clusterId) return { kind: "yields" };
   return { kind: "adopt", adoption: adoptionOf(target, offer, own, entries) };
@@ -132,7 +132,7 @@ export function idOf(entry: SyncEntry): MemberId {
  * Returns an error message if a wildcard or loopback address would make a member unreachable for
  * the others.
  */
-export function addressProblem(
+export function addressError(
   own: { readonly id: MemberId; readonly gossip: Address },
   others: readonly SyncEntry[],
 ): string | undefined {

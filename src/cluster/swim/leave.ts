@@ -6,7 +6,7 @@
 import { shuffle } from "#lib/random.ts";
 import type { MonoMs } from "../ports.ts";
 import type { Core } from "./core.ts";
-import type { Facts } from "./merge-rules.ts";
+import type { Merger } from "./merge-rules.ts";
 import type { Entry } from "./table.ts";
 
 /** Time limit for sending LEFT. */
@@ -17,20 +17,20 @@ const DEPART_MS = 1_000;
  */
 const BATCH_MS = 50;
 
-export class Departure {
+export class Leave {
   readonly #core: Core;
-  readonly #facts: Facts;
+  readonly #merger: Merger;
 
-  constructor(core: Core, facts: Facts) {
+  constructor(core: Core, merger: Merger) {
     this.#core = core;
-    this.#facts = facts;
+    this.#merger = merger;
   }
 
   leave(): void {
     const core = this.#core;
     if (core.leaving) return;
     core.leaving = true;
-    this.#facts.updateSelf({ ...core.profile, leaving: true });
+    this.#merger.updateSelf({ ...core.profile, leaving: true });
     core.count("leaves");
   }
 

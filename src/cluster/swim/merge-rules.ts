@@ -25,12 +25,12 @@ import type { Suspect } from "../messages/suspect.ts";
 import type { SyncEntry } from "../messages/sync.ts";
 import type { MemberId } from "../ports.ts";
 import type { Core } from "./core.ts";
-import type { Spreader } from "./dissemination/gossip.ts";
+import type { Gossip } from "./dissemination/gossip.ts";
 import { refusedTimeoutMs, suspicionTimeoutMs, suspicionTimes } from "./probing/suspicion.ts";
 import { type Entry, INCARNATION_MAX } from "./table.ts";
 
 /** Callbacks for accepted updates. */
-export interface FactListeners {
+export interface MergeListeners {
   /** A member is new, or is alive again after being dead or having left. */
   turnedAlive(entry: Entry, isNew: boolean): void;
   /** A member died or left. */
@@ -47,14 +47,14 @@ export interface FactListeners {
  */
 type AliveSource = "gossip" | "table" | "before-worse";
 
-export class Facts {
+export class Merger {
   readonly #core: Core;
-  readonly #spreader: Spreader;
-  readonly #listeners: FactListeners;
+  readonly #gossip: Gossip;
+  readonly #listeners: MergeListeners;
 
-  constructor(core: Core, spreader: Spreader, listeners: FactListeners) {
+  constructor(core: Core, gossip: Gossip, listeners: MergeListeners) {
     this.#core = core;
-    this.#spreader = spreader;
+    this.#gossip = gossip;
     this.#listeners = listeners;
   }
 
@@ -62,7 +62,7 @@ export class Facts {
   announceSelf(): void {
     const { self, profile } = this.#core;
     const version = { epoch: self.epoch, incarnation: self.incarnation };
-    this.#spreader.spread({ kind: "alive", version, profile }, self.id, true);
+    this.#gossip.broadcast({ kind: "alive", version, profile }, self.id, true);
   }
 
   /** Changes this member's profile and announces it with a new incarnation. */
@@ -76,7 +76,7 @@ export class Facts {
   alive(version: Version, profile: Profile, source: AliveSource = "gossip"): void {
     const core = this.#core;
     if (profile.id === core.id) {
-      this.#hearSelf(version, profile, source);
+      this.#onOwnAlive(version, profile, source);
       return;
     }
     const entry = core.table.get(profile.id);
@@ -84,7 +84,7 @@ export class Facts {
       this.#newMember(version, profile, source);
       return;
     }
-    if (!this.#beats(entry, version, profile)) {
+    if (!this.#supersedes(entry, version, profile)) {
       core.count("stale-facts");
       return;
     }
@@ -94,13 +94,13 @@ export class Facts {
   suspect(record: Suspect): void {
     const core = this.#core;
     if (record.id === core.id) {
-      this.#accused(record.version, "suspect");
+      this.#refute(record.version, "suspect");
       return;
     }
     const entry = this.#subject(record.id, record.version);
     if (entry === undefined) return;
     const newer = record.version.incarnation - entry.incarnation;
-    if (newer < 0 && !core.planted("suspect-beats-newer")) core.count("stale-facts");
+    if (newer < 0 && !core.injected("suspect-beats-newer")) core.count("stale-facts");
     else if (newer > 0 || entry.rank === ALIVE) this.#startSuspicion(entry, record);
     else if (entry.rank === SUSPECT) this.#confirm(entry, record.accuser, record.reason);
     else core.count("stale-facts");
@@ -116,7 +116,7 @@ export class Facts {
   dead(record: Dead): void {
     const core = this.#core;
     if (record.id === core.id) {
-      this.#accused(record.version, "dead");
+      this.#refute(record.version, "dead");
       return;
     }
     const entry = this.#subject(record.id, record.version);
@@ -124,13 +124,13 @@ export class Facts {
     const newer = record.version.incarnation - entry.incarnation;
     if (newer < 0 || (newer === 0 && entry.rank > DEAD)) core.count("stale-facts");
     else if (newer === 0 && entry.rank === DEAD) this.#learnReason(entry, record.reason);
-    else this.#bury(entry, record.version.incarnation, record.accuser, record.reason);
+    else this.#markDead(entry, record.version.incarnation, record.accuser, record.reason);
   }
 
   left(record: Left): void {
     const core = this.#core;
     if (record.id === core.id) {
-      if (!core.leaving) this.#accused(record.version, "left");
+      if (!core.leaving) this.#refute(record.version, "left");
       return;
     }
     const entry = this.#subject(record.id, record.version);
@@ -143,8 +143,8 @@ export class Facts {
       core.count("stale-facts");
       return;
     }
-    this.#become(entry, LEFT, incarnation, "silent");
-    this.#spreader.spread(record, entry.id, true);
+    this.#setRank(entry, LEFT, incarnation, "silent");
+    this.#gossip.broadcast(record, entry.id, true);
     this.#listeners.turnedGone(entry);
   }
 
@@ -165,7 +165,7 @@ export class Facts {
       return;
     }
     if (entry?.rank === REMOVED && record.epoch === entry.epoch) return;
-    this.#takeOut(entry, record);
+    this.#markRemoved(entry, record);
   }
 
   /**
@@ -198,7 +198,7 @@ export class Facts {
    * Returns the record that tells a member that we consider it suspect, dead or left (Lifeguard's
    * buddy system).
    */
-  buddyFact(entry: Entry): Suspect | Dead | Left | undefined {
+  buddyRecord(entry: Entry): Suspect | Dead | Left | undefined {
     const { id, epoch, incarnation, reason } = entry;
     const version = { epoch, incarnation };
     switch (entry.rank) {
@@ -228,9 +228,9 @@ export class Facts {
     return entry;
   }
 
-  #beats(entry: Entry, version: Version, profile: Profile): boolean {
+  #supersedes(entry: Entry, version: Version, profile: Profile): boolean {
     if (version.epoch !== entry.epoch) return version.epoch > entry.epoch;
-    if (entry.rank === REMOVED) return this.#core.planted("removed-can-return");
+    if (entry.rank === REMOVED) return this.#core.injected("removed-can-return");
     if (version.incarnation !== entry.incarnation) return version.incarnation > entry.incarnation;
     if (entry.rank !== ALIVE || entry.profile === undefined) return false;
     return profile.boot > entry.profile.boot && !sameProfile(profile, entry.profile);
@@ -250,7 +250,7 @@ export class Facts {
     core.changed(entry, undefined);
     core.persist(false);
     if (source === "before-worse") return;
-    this.#spreadAlive(entry, version, profile, { source, eager: true });
+    this.#broadcastAlive(entry, version, profile, { source, eager: true });
     this.#listeners.turnedAlive(entry, true);
   }
 
@@ -270,25 +270,25 @@ export class Facts {
     }
     core.persist(false);
     if (source === "before-worse") return;
-    this.#spreadAlive(entry, version, profile, { source, eager: from !== ALIVE || moved });
+    this.#broadcastAlive(entry, version, profile, { source, eager: from !== ALIVE || moved });
     if (from >= DEAD) this.#listeners.turnedAlive(entry, false);
   }
 
-  #spreadAlive(
+  #broadcastAlive(
     entry: Entry,
     version: Version,
     profile: Profile,
     { source, eager }: { readonly source: AliveSource; readonly eager: boolean },
   ): void {
     const record = { kind: "alive", version, profile } as const;
-    if (source === "table") this.#spreader.spreadFromTable(record, entry.id);
-    else this.#spreader.spread(record, entry.id, eager);
+    if (source === "table") this.#gossip.broadcastFromSync(record, entry.id);
+    else this.#gossip.broadcast(record, entry.id, eager);
   }
 
   #startSuspicion(entry: Entry, record: Suspect): void {
     const core = this.#core;
     this.#endSuspicion(entry);
-    this.#become(entry, SUSPECT, record.version.incarnation, record.reason);
+    this.#setRank(entry, SUSPECT, record.version.incarnation, record.reason);
     entry.suspicion = {
       startedAt: core.now,
       times: suspicionTimes(core.options, core.table.liveCount),
@@ -299,7 +299,7 @@ export class Facts {
     };
     this.#armSuspicion(entry);
     core.count(`suspicions-${record.reason}`);
-    this.#spreader.spread({ ...record }, entry.id, false);
+    this.#gossip.broadcast({ ...record }, entry.id, false);
   }
 
   /**
@@ -325,7 +325,7 @@ export class Facts {
     this.#armSuspicion(entry);
     const { id, epoch, incarnation } = entry;
     const version = { epoch, incarnation };
-    this.#spreader.spread(
+    this.#gossip.broadcast(
       { kind: "suspect", version, id, accuser, reason: suspicion.reason },
       id,
       false,
@@ -345,18 +345,18 @@ export class Facts {
     core.timers.cancel(suspicion.timer);
     suspicion.timer = core.timers.add(Math.max(suspicion.deadline, core.now), () => {
       core.count("suspicions-timed-out");
-      this.#bury(entry, entry.incarnation, core.id, suspicion.reason);
+      this.#markDead(entry, entry.incarnation, core.id, suspicion.reason);
     });
   }
 
-  #bury(entry: Entry, incarnation: number, accuser: MemberId, reason: Reason): void {
+  #markDead(entry: Entry, incarnation: number, accuser: MemberId, reason: Reason): void {
     const core = this.#core;
-    this.#become(entry, DEAD, incarnation, reason);
+    this.#setRank(entry, DEAD, incarnation, reason);
     const { id, epoch } = entry;
     core.count("deaths");
     const version = { epoch, incarnation };
-    this.#spreader.spread({ kind: "dead", version, id, accuser, reason }, id, true);
-    this.#spreader.died(entry);
+    this.#gossip.broadcast({ kind: "dead", version, id, accuser, reason }, id, true);
+    this.#gossip.died(entry);
     this.#listeners.turnedGone(entry);
   }
 
@@ -371,10 +371,10 @@ export class Facts {
     const { id, epoch, incarnation } = entry;
     const version = { epoch, incarnation };
     const accuser = this.#core.id;
-    this.#spreader.spread({ kind: "dead", version, id, accuser, reason }, id, false);
+    this.#gossip.broadcast({ kind: "dead", version, id, accuser, reason }, id, false);
   }
 
-  #takeOut(entry: Entry | undefined, record: Removed): void {
+  #markRemoved(entry: Entry | undefined, record: Removed): void {
     const core = this.#core;
     const state = {
       epoch: record.epoch,
@@ -394,10 +394,10 @@ export class Facts {
     tombstone.remover = record.remover;
     core.changed(tombstone, from);
     core.persist(true);
-    this.#spreader.spread(record, record.id, true);
+    this.#gossip.broadcast(record, record.id, true);
   }
 
-  #become(entry: Entry, rank: 1 | 2 | 3, incarnation: number, reason: Reason): void {
+  #setRank(entry: Entry, rank: 1 | 2 | 3, incarnation: number, reason: Reason): void {
     const core = this.#core;
     const from = entry.rank;
     if (rank !== SUSPECT) this.#endSuspicion(entry);
@@ -413,9 +413,9 @@ export class Facts {
   }
 
   /** Refutes a claim that this member is suspect, dead or has left. */
-  #accused(version: Version, what: "suspect" | "dead" | "left"): void {
+  #refute(version: Version, what: "suspect" | "dead" | "left"): void {
     const core = this.#core;
-    if (version.epoch !== core.self.epoch || core.planted("no-refute")) {
+    if (version.epoch !== core.self.epoch || core.injected("no-refute")) {
       core.count("stale-facts");
       return;
     }
@@ -435,7 +435,7 @@ export class Facts {
    * Handles an ALIVE with our own ID, which is an echo, a record from before a restart, or a
    * clone's announcement.
    */
-  #hearSelf(version: Version, profile: Profile, source: AliveSource): void {
+  #onOwnAlive(version: Version, profile: Profile, source: AliveSource): void {
     const core = this.#core;
     const { self } = core;
     if (version.epoch > self.epoch) {

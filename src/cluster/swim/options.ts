@@ -53,7 +53,7 @@ export const LAN: SwimOptions = {
  * Raises the probe interval to twice the probe timeout if necessary. `raised` reports whether it
  * did.
  */
-export function soundOptions(options: SwimOptions): { options: SwimOptions; raised: boolean } {
+export function normalizeOptions(options: SwimOptions): { options: SwimOptions; raised: boolean } {
   if (options.probeTimeoutMs * 2 <= options.probeIntervalMs) return { options, raised: false };
   return { options: { ...options, probeIntervalMs: options.probeTimeoutMs * 2 }, raised: true };
 }

@@ -14,7 +14,7 @@ import type { SyncEntry } from "../messages/sync.ts";
 import type { MemberId } from "../ports.ts";
 import { parseMemberId } from "../transport/hello.ts";
 
-export interface Image {
+export interface Snapshot {
   readonly clusterId: string;
   readonly initialized: boolean;
   readonly epoch: number;
@@ -48,17 +48,17 @@ export interface EntryJson {
 
 const FORMAT = 1;
 
-export function encodeImage(image: Image): Uint8Array {
-  const { clusterId, initialized, epoch, joined, incarnation } = image;
-  const members = image.entries.map(entryToJson);
-  const boot = image.boot.toString(16);
+export function encodeSnapshot(snapshot: Snapshot): Uint8Array {
+  const { clusterId, initialized, epoch, joined, incarnation } = snapshot;
+  const members = snapshot.entries.map(entryToJson);
+  const boot = snapshot.boot.toString(16);
   return new TextEncoder().encode(
     `${JSON.stringify({ format: FORMAT, clusterId, initialized, epoch, joined, incarnation, boot, members })}\n`,
   );
 }
 
 /** Throws if the file is invalid, which aborts startup. */
-export function decodeImage(bytes: Uint8Array): Image {
+export function decodeSnapshot(bytes: Uint8Array): Snapshot {
   const json: unknown = JSON.parse(new TextDecoder().decode(bytes));
   const fields = record(json, "membership file");
   if (fields["format"] !== FORMAT) throw new Error("membership file has an unknown format");
@@ -162,11 +162,11 @@ export function nextStart(
   wallMs: number,
   random: Random,
 ): StartNumbers {
-  const dice = BigInt(random.below(65536));
-  const fresh = (BigInt(Math.max(0, Math.floor(wallMs))) << 16n) | dice;
+  const jitter = BigInt(random.below(65536));
+  const fresh = (BigInt(Math.max(0, Math.floor(wallMs))) << 16n) | jitter;
   // Add a random offset: several processes may start from copies of one disk, and must not derive
   // the same encryption key.
-  const boot = last !== undefined && fresh <= last.boot ? last.boot + 1n + dice : fresh;
+  const boot = last !== undefined && fresh <= last.boot ? last.boot + 1n + jitter : fresh;
   const incarnation = (last?.incarnation ?? 0) + 1;
   return { boot, incarnation, reserved: incarnation + INCARNATION_RESERVE };
 }

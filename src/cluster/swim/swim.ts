@@ -13,62 +13,64 @@ import type { IdTable } from "../messages/member-id.ts";
 import type { Profile } from "../messages/message.ts";
 import type { SyncEntry } from "../messages/sync.ts";
 import type { MemberId, MonoMs } from "../ports.ts";
-import { Affiliation } from "./cluster-identity.ts";
-import { Links } from "./connections.ts";
+import { ClusterIdentity } from "./cluster-identity.ts";
+import { GossipConnections } from "./connections.ts";
 import { Core, type CoreSetup } from "./core.ts";
-import { Spreader } from "./dissemination/gossip.ts";
-import { Syncer, syncEntry } from "./dissemination/push-pull.ts";
-import { Notes } from "./dissemination/user-events.ts";
+import { Gossip } from "./dissemination/gossip.ts";
+import { PushPull, syncEntry } from "./dissemination/push-pull.ts";
+import { UserEvents } from "./dissemination/user-events.ts";
 import type { Action, Input } from "./io.ts";
-import { Departure } from "./leave.ts";
-import { Facts } from "./merge-rules.ts";
+import { Leave } from "./leave.ts";
+import { Merger } from "./merge-rules.ts";
 import type { KeyReport } from "./packets/key-ring.ts";
-import { Reception, type RecordHandlers } from "./packets/packet-handler.ts";
+import { PacketHandler, type RecordHandlers } from "./packets/packet-handler.ts";
 import { Prober } from "./probing/prober.ts";
-import type { Image } from "./snapshot.ts";
+import type { Snapshot } from "./snapshot.ts";
 import type { Entry } from "./table.ts";
 import { TimerLoop } from "./timer-loop.ts";
 
 export class Swim {
   readonly #core: Core;
   readonly #timers: TimerLoop;
-  readonly #links: Links;
-  readonly #spreader: Spreader;
-  readonly #facts: Facts;
+  readonly #connections: GossipConnections;
+  readonly #gossip: Gossip;
+  readonly #merger: Merger;
   readonly #prober: Prober;
-  readonly #syncer: Syncer;
-  readonly #notes: Notes;
-  readonly #affiliation: Affiliation;
-  readonly #departure: Departure;
-  readonly #reception: Reception;
+  readonly #pushPull: PushPull;
+  readonly #userEvents: UserEvents;
+  readonly #identity: ClusterIdentity;
+  readonly #leave: Leave;
+  readonly #packets: PacketHandler;
   #started = false;
 
   constructor(setup: CoreSetup, entries: readonly SyncEntry[] = []) {
     const core = new Core(setup);
     this.#core = core;
     this.#timers = new TimerLoop(core);
-    this.#links = new Links(core, (packet, link) => this.#reception.frame(packet, link));
-    this.#spreader = new Spreader(core, this.#links);
-    this.#facts = new Facts(core, this.#spreader, {
+    this.#connections = new GossipConnections(core, (packet, conn) =>
+      this.#packets.frame(packet, conn),
+    );
+    this.#gossip = new Gossip(core, this.#connections);
+    this.#merger = new Merger(core, this.#gossip, {
       turnedAlive: (entry, isNew) => this.#turnedAlive(entry, isNew),
-      turnedGone: (entry) => this.#syncer.heal(entry),
-      selfRemoved: () => this.#affiliation.selfRemoved(),
-      duplicate: () => this.#affiliation.stopAsDuplicate(),
+      turnedGone: (entry) => this.#pushPull.heal(entry),
+      selfRemoved: () => this.#identity.selfRemoved(),
+      duplicate: () => this.#identity.stopAsDuplicate(),
     });
-    this.#prober = new Prober(core, this.#facts, this.#links);
-    this.#syncer = new Syncer(core, this.#facts, this.#links);
-    this.#notes = new Notes(core, this.#spreader);
-    this.#affiliation = new Affiliation(core, this.#facts, this.#syncer, {
+    this.#prober = new Prober(core, this.#merger, this.#connections);
+    this.#pushPull = new PushPull(core, this.#merger, this.#connections);
+    this.#userEvents = new UserEvents(core, this.#gossip);
+    this.#identity = new ClusterIdentity(core, this.#merger, this.#pushPull, {
       hasStarted: () => this.#started,
       resume: () => this.#resume(),
       stop: () => this.#stop(),
     });
-    this.#departure = new Departure(core, this.#facts);
-    this.#reception = new Reception(core, this.#links, {
+    this.#leave = new Leave(core, this.#merger);
+    this.#packets = new PacketHandler(core, this.#connections, {
       handlers: this.#makeHandlers(),
-      compareHash: (sender, high, low) => this.#syncer.compareHash(sender, high, low),
+      compareHash: (sender, high, low) => this.#pushPull.compareHash(sender, high, low),
     });
-    this.#affiliation.remember(entries);
+    this.#identity.restore(entries);
     core.out = [];
     core.viewChanged = false;
   }
@@ -96,8 +98,8 @@ export class Swim {
   }
 
   /** The number of times that this process changed clusters. */
-  get life(): number {
-    return this.#core.life;
+  get generation(): number {
+    return this.#core.generation;
   }
 
   get boot(): bigint {
@@ -109,7 +111,7 @@ export class Swim {
   }
 
   /** True if broadcasts are queued. */
-  get hasNews(): boolean {
+  get hasBroadcasts(): boolean {
     return this.#core.queue.size > 0;
   }
 
@@ -141,9 +143,9 @@ export class Swim {
       members: this.#core.table.size,
       queue: this.#core.queue.size,
       timers: this.#core.timers.size,
-      links: this.#links.open,
+      links: this.#connections.open,
       relays: this.#prober.relays,
-      windows: this.#reception.strangers,
+      windows: this.#packets.unknownSenders,
     };
   }
 
@@ -164,7 +166,7 @@ export class Swim {
   }
 
   /** Returns when the last UDP ping from the member arrived. */
-  pingHeardAt(id: MemberId): MonoMs | undefined {
+  lastPingAt(id: MemberId): MonoMs | undefined {
     const at = this.#core.table.get(id)?.pingedAt ?? Number.NEGATIVE_INFINITY;
     return at === Number.NEGATIVE_INFINITY ? undefined : at;
   }
@@ -174,7 +176,7 @@ export class Swim {
   }
 
   /** Returns the state to persist. */
-  image(): Image {
+  snapshot(): Snapshot {
     const core = this.#core;
     const entries: SyncEntry[] = [];
     for (const entry of core.table.all()) if (entry !== core.self) entries.push(syncEntry(entry));
@@ -183,7 +185,7 @@ export class Swim {
       initialized: core.initialized,
       epoch: core.self.epoch,
       joined: core.profile.joined,
-      incarnation: core.planted("forgets-incarnation") ? 0 : core.reserved,
+      incarnation: core.injected("forgets-incarnation") ? 0 : core.reserved,
       boot: core.boot,
       entries,
     };
@@ -205,14 +207,14 @@ export class Swim {
     const core = this.#core;
     core.now = Math.max(core.now, now);
     core.out = [];
-    if (this.#started && !core.halted) this.#timers.noticeStall();
+    if (this.#started && !core.halted) this.#timers.detectStall();
     this.#dispatch(input);
     this.#timers.run();
     if (core.viewChanged) {
       core.viewChanged = false;
       core.out.push({ kind: "view" });
     }
-    this.#timers.askForWake();
+    this.#timers.requestWake();
     return core.out;
   }
 
@@ -227,37 +229,37 @@ export class Swim {
         this.#timers.woke();
         return;
       case "datagram":
-        this.#reception.datagram(input.from, input.bytes);
+        this.#packets.datagram(input.from, input.bytes);
         return;
       case "send-failed":
         this.#prober.onSendFailed(input.to, input.why);
         return;
       case "opened":
-        this.#links.opened(input.connection);
+        this.#connections.opened(input.connection);
         return;
       case "accepted":
-        this.#links.accepted(input.connection, input.from);
+        this.#connections.accepted(input.connection, input.from);
         return;
       case "data":
-        this.#links.data(input.connection, input.bytes);
+        this.#connections.data(input.connection, input.bytes);
         return;
       case "ended":
-        this.#links.ended(input.connection, input.why);
+        this.#connections.ended(input.connection, input.why);
         return;
       case "stored":
         core.stored(input.ticket, input.ok);
         return;
       case "adopt":
-        this.#affiliation.adopt(input.offer);
+        this.#identity.adopt(input.offer);
         return;
       case "admit":
-        this.#affiliation.admit(input.version, input.profile);
+        this.#identity.admit(input.version, input.profile);
         return;
       case "remove":
-        this.#affiliation.remove(input.id);
+        this.#identity.remove(input.id);
         return;
       case "removed":
-        this.#facts.removed({
+        this.#merger.removed({
           kind: "removed",
           epoch: input.epoch,
           id: core.id,
@@ -265,27 +267,27 @@ export class Swim {
         });
         return;
       case "leave":
-        this.#departure.leave();
+        this.#leave.leave();
         return;
       case "depart":
-        this.#departure.depart();
+        this.#leave.depart();
         return;
       case "note":
-        this.#notes.send(input.noteKind, input.bytes);
+        this.#userEvents.send(input.noteKind, input.bytes);
         return;
       case "profile":
-        this.#facts.updateSelf({ ...core.profile, ...input.change });
+        this.#merger.updateSelf({ ...core.profile, ...input.change });
         return;
       case "options":
         core.options = input.options;
         return;
       case "keys":
         core.codec.setKeys(input.keys, input.acceptPlain);
-        this.#links.keysChanged();
+        this.#connections.keysChanged();
         return;
       case "sync": {
         const entry = core.table.get(input.with);
-        if (entry !== undefined) this.#syncer.request(entry, "join");
+        if (entry !== undefined) this.#pushPull.request(entry, "join");
         return;
       }
       case "check":
@@ -295,20 +297,20 @@ export class Swim {
   }
 
   #makeHandlers(): RecordHandlers {
-    const facts = this.#facts;
+    const merger = this.#merger;
     return {
       ping: (record, origin) => this.#prober.onPing(record, origin),
       ack: (record, origin) => this.#prober.onAck(record, origin),
       "ping-req": (record, origin) => this.#prober.onPingReq(record, origin),
       nack: (record, origin) => this.#prober.onNack(record, origin),
-      alive: (record) => facts.alive(record.version, record.profile),
-      suspect: (record) => facts.suspect(record),
-      dead: (record) => facts.dead(record),
-      left: (record) => facts.left(record),
-      removed: (record) => facts.removed(record),
-      note: (record) => this.#notes.hear(record),
+      alive: (record) => merger.alive(record.version, record.profile),
+      suspect: (record) => merger.suspect(record),
+      dead: (record) => merger.dead(record),
+      left: (record) => merger.left(record),
+      removed: (record) => merger.removed(record),
+      note: (record) => this.#userEvents.receive(record),
       big: () => this.#core.count("big-frames"),
-      sync: (record, origin) => this.#syncer.onSync(record, origin),
+      sync: (record, origin) => this.#pushPull.onSync(record, origin),
       pad: () => {},
     };
   }
@@ -318,32 +320,32 @@ export class Swim {
     this.#started = true;
     if (this.#core.table.members < 2) return;
     this.#resume();
-    this.#facts.announceSelf();
-    this.#syncer.greetAll();
+    this.#merger.announceSelf();
+    this.#pushPull.syncAtStartup();
   }
 
   /** Starts probing, gossip and sync. They do not run on a standalone member. */
   #resume(): void {
-    this.#spreader.start();
+    this.#gossip.start();
     this.#prober.start();
-    this.#syncer.start();
+    this.#pushPull.start();
   }
 
   /** Cancels all work in progress, when this member leaves or switches its cluster. */
   #stop(): void {
     this.#core.timers.clear();
     this.#core.timersCleared();
-    this.#links.reset();
+    this.#connections.reset();
     this.#prober.reset();
-    this.#syncer.reset();
-    this.#spreader.reset();
-    this.#reception.reset();
+    this.#pushPull.reset();
+    this.#gossip.reset();
+    this.#packets.reset();
   }
 
   #turnedAlive(entry: Entry, isNew: boolean): void {
     if (!this.#started) return;
     if (isNew) this.#prober.inserted(entry);
     this.#resume();
-    this.#syncer.turnedAlive(entry);
+    this.#pushPull.turnedAlive(entry);
   }
 }

@@ -42,7 +42,7 @@ export interface Path {
   /** Consecutive pings or acks with a different view hash while our broadcast queue was empty. */
   hashDifferences: number;
   /** When we last replied to this member as a removed or superseded sender. */
-  answeredAt: MonoMs;
+  repliedAt: MonoMs;
   loggedAt: MonoMs;
   /** Number of redials since the member went down, and the timer for the next one. */
   dials: number;
@@ -131,7 +131,7 @@ export class MemberTable {
   }
 
   add(id: MemberId, state: EntryState, now: MonoMs): Entry {
-    const known = this.#ids.learn(id);
+    const known = this.#ids.intern(id);
     const entry: Entry = {
       id: known.id,
       known,
@@ -204,7 +204,7 @@ export class MemberTable {
    */
   amongFirst(target: Entry, first: number, turn = 0): boolean {
     const hash = target.known.hash ^ Math.imul(turn, 0x9e3779b1);
-    const own = orderOf(hash, this.#ids.learn(this.#self).hash);
+    const own = orderOf(hash, this.#ids.intern(this.#self).hash);
     let before = 0;
     for (const other of this.live) {
       if (other !== target && orderOf(hash, other.known.hash) < own && ++before >= first) {
@@ -277,7 +277,7 @@ export function pathOf(entry: Entry, packetMax: number): Path {
     packetMax,
     padsLost: 0,
     hashDifferences: 0,
-    answeredAt: Number.NEGATIVE_INFINITY,
+    repliedAt: Number.NEGATIVE_INFINITY,
     loggedAt: Number.NEGATIVE_INFINITY,
     dials: 0,
     dialTimer: undefined,

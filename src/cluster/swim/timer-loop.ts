@@ -28,10 +28,10 @@ export class TimerLoop {
   }
 
   /** Detects a stall, shifts all timers by its duration, and pauses them briefly. */
-  noticeStall(): void {
+  detectStall(): void {
     const core = this.#core;
     const due = core.timers.next();
-    if (due === undefined || core.planted("no-stall-rule")) return;
+    if (due === undefined || core.injected("no-stall-rule")) return;
     const late = core.now - due;
     if (late <= Math.max(STALL_MS_MIN, core.options.probeIntervalMs)) return;
     core.count("stalls");
@@ -59,7 +59,7 @@ export class TimerLoop {
   }
 
   /** Requests a wake-up for the next timer if its due time has changed. */
-  askForWake(): void {
+  requestWake(): void {
     const core = this.#core;
     const next = core.timers.next();
     const at = next === undefined ? undefined : Math.max(next, this.#holdUntil);

@@ -45,14 +45,14 @@ export function writeFrameLength(target: Uint8Array, at: number, length: number)
  * `push` throws `WireError` for an empty or oversized frame. The stream cannot recover from that,
  * so every later `push` throws the same error. Frames emitted before the error are valid.
  */
-export class FrameCutter {
+export class FrameSplitter {
   readonly #limits: FrameLimits;
   #trusted = false;
   /**
    * Buffer for an incomplete frame, including its prefix. The first `#buffered` bytes are valid.
    */
   #tail: Uint8Array = new Uint8Array(0);
-  #held = 0;
+  #buffered = 0;
   #broken: WireError | undefined;
 
   constructor(limits: FrameLimits) {
@@ -66,18 +66,18 @@ export class FrameCutter {
 
   /** Number of buffered bytes of an incomplete frame. */
   get pendingBytes(): number {
-    return this.#held;
+    return this.#buffered;
   }
 
   /** Emitted bodies remain valid after the call, but must not be modified. */
   push(chunk: Uint8Array, onFrame: (body: Uint8Array) => void): void {
     if (this.#broken !== undefined) throw this.#broken;
-    let at = this.#held > 0 ? this.#finishTail(chunk, onFrame) : 0;
+    let at = this.#buffered > 0 ? this.#finishTail(chunk, onFrame) : 0;
     while (at < chunk.length) {
       const left = chunk.length - at;
       const total = left < FRAME_PREFIX ? undefined : this.#frameSize(chunk, at);
       if (total === undefined || left < total) {
-        this.#keep(chunk, at, left);
+        this.#buffer(chunk, at, left);
         return;
       }
       onFrame(chunk.subarray(at + FRAME_PREFIX, at + total));
@@ -88,32 +88,32 @@ export class FrameCutter {
   /** Continues the buffered frame, and returns the number of bytes consumed from the chunk. */
   #finishTail(chunk: Uint8Array, onFrame: (body: Uint8Array) => void): number {
     let at = 0;
-    if (this.#held < FRAME_PREFIX) {
-      at = Math.min(FRAME_PREFIX - this.#held, chunk.length);
-      this.#keep(chunk, 0, at);
-      if (this.#held < FRAME_PREFIX) return at;
+    if (this.#buffered < FRAME_PREFIX) {
+      at = Math.min(FRAME_PREFIX - this.#buffered, chunk.length);
+      this.#buffer(chunk, 0, at);
+      if (this.#buffered < FRAME_PREFIX) return at;
     }
     const total = this.#frameSize(this.#tail, 0);
-    const take = Math.min(total - this.#held, chunk.length - at);
-    this.#keep(chunk, at, take);
+    const take = Math.min(total - this.#buffered, chunk.length - at);
+    this.#buffer(chunk, at, take);
     at += take;
-    if (this.#held < total) return at;
+    if (this.#buffered < total) return at;
     const body = this.#tail.subarray(FRAME_PREFIX, total);
     this.#tail = new Uint8Array(0);
-    this.#held = 0;
+    this.#buffered = 0;
     onFrame(body);
     return at;
   }
 
-  #keep(chunk: Uint8Array, at: number, count: number): void {
-    const needed = this.#held + count;
+  #buffer(chunk: Uint8Array, at: number, count: number): void {
+    const needed = this.#buffered + count;
     if (needed > this.#tail.length) {
       const grown = new Uint8Array(Math.max(needed, this.#tail.length * 2, FIRST_BUFFER));
-      grown.set(this.#tail.subarray(0, this.#held));
+      grown.set(this.#tail.subarray(0, this.#buffered));
       this.#tail = grown;
     }
-    this.#tail.set(chunk.subarray(at, at + count), this.#held);
-    this.#held = needed;
+    this.#tail.set(chunk.subarray(at, at + count), this.#buffered);
+    this.#buffered = needed;
   }
 
   #frameSize(bytes: Uint8Array, at: number): number {
@@ -123,7 +123,7 @@ export class FrameCutter {
     const max = this.#trusted ? this.#limits.max : this.#limits.firstMax;
     if (length > 0 && length <= max) return FRAME_PREFIX + length;
     this.#tail = new Uint8Array(0);
-    this.#held = 0;
+    this.#buffered = 0;
     this.#broken = new WireError(
       length === 0 ? "empty frame" : `frame of ${length} bytes is larger than ${max}`,
     );

@@ -15,7 +15,7 @@ import { type KeyRing, type RingKey, sameBytes } from "../swim/packets/key-ring.
 import { encodeHello, HELLO_BYTES, type Hello, type HelloKeys } from "./hello.ts";
 
 /** Why a handshake was rejected. The values match those of `DropReason`. */
-export type GreetingRefusal =
+export type HandshakeRejection =
   | "sealed-without-keys"
   | "plain-with-keys"
   | "unknown-key"
@@ -64,13 +64,13 @@ export interface Channels {
 }
 
 /** The result of a successful handshake. `channels` is `undefined` on an unencrypted connection. */
-export interface Greeted {
+export interface Session {
   readonly channels: Channels | undefined;
   /** The key that verified the peer's proof. */
   readonly key: RingKey | undefined;
 }
 
-export interface GreetingOptions {
+export interface HandshakeOptions {
   readonly crypto: Crypto;
   readonly ring: KeyRing;
   readonly label: ChannelLabel;
@@ -79,15 +79,15 @@ export interface GreetingOptions {
 }
 
 /** The dialling side of the handshake. */
-export class DialledGreeting {
-  readonly #options: GreetingOptions;
+export class DiallerHandshake {
+  readonly #options: HandshakeOptions;
   readonly #keys: HelloKeys | undefined;
   readonly #own: Uint8Array;
   readonly #proofKey: RingKey | undefined;
 
-  constructor(options: GreetingOptions, hello: Hello) {
+  constructor(options: HandshakeOptions, hello: Hello) {
     this.#options = options;
-    this.#proofKey = options.ring.first;
+    this.#proofKey = options.ring.primary;
     this.#keys = helloKeys(options.ring);
     this.#own = encodeHello(withKeys(hello, this.#keys));
   }
@@ -101,82 +101,82 @@ export class DialledGreeting {
    * Handles the acceptor's HELLO. Returns a rejection reason, or the result together with the proof
    * to send.
    */
-  meet(
+  handleReply(
     peer: Hello,
     bytes: Uint8Array,
-  ): GreetingRefusal | (Greeted & { readonly proof: Uint8Array | undefined }) {
-    const agreed = agree(this.#keys, peer.keys);
+  ): HandshakeRejection | (Session & { readonly proof: Uint8Array | undefined }) {
+    const agreed = negotiate(this.#keys, peer.keys);
     if (agreed === "plain") return { channels: undefined, key: undefined, proof: undefined };
     if (agreed !== "sealed") return agreed;
-    const shared = new Shared(this.#options, this.#own, bytes);
+    const transcript = new Transcript(this.#options, this.#own, bytes);
     const theirs = bytes.subarray(HELLO_BYTES, HELLO_BYTES + PROOF_BYTES);
-    const key = shared.proved(theirs, peer.keys?.hint ?? 0, ACCEPTOR);
+    const key = transcript.verify(theirs, peer.keys?.hint ?? 0, ACCEPTOR);
     if (typeof key === "string") return key;
     // Prove with the key that our HELLO named, even if it has been removed from the ring since.
     const own = this.#proofKey ?? key;
     const proof = new Uint8Array(2 + PROOF_BYTES);
     proof.set([PROOF_MAGIC, PROOF_LAYOUT]);
-    proof.set(shared.proof(own, DIALLER), 2);
-    return { channels: shared.channels(DIALLER), key, proof };
+    proof.set(transcript.proof(own, DIALLER), 2);
+    return { channels: transcript.channels(DIALLER), key, proof };
   }
 }
 
 /** The accepting side of the handshake. */
-export class AcceptedGreeting {
-  readonly #options: GreetingOptions;
+export class AcceptorHandshake {
+  readonly #options: HandshakeOptions;
   readonly #peerHint: number;
-  readonly #shared: Shared | undefined;
+  readonly #transcript: Transcript | undefined;
   /** The reply to send: our HELLO, followed by our proof if the connection is encrypted. */
-  readonly answer: Uint8Array;
+  readonly reply: Uint8Array;
   /** Set if the peer is rejected. */
-  readonly refusal: GreetingRefusal | undefined;
+  readonly rejection: HandshakeRejection | undefined;
 
   /** `hello` is our HELLO, and `bytes` is the peer's HELLO as received. */
-  constructor(options: GreetingOptions, hello: Hello, peer: Hello, bytes: Uint8Array) {
+  constructor(options: HandshakeOptions, hello: Hello, peer: Hello, bytes: Uint8Array) {
     this.#options = options;
     this.#peerHint = peer.keys?.hint ?? 0;
     const keys = helloKeys(options.ring);
     const own = encodeHello(withKeys(hello, keys));
-    const agreed = agree(keys, peer.keys);
-    this.answer = own;
-    const { first } = options.ring;
-    if (agreed !== "sealed" || first === undefined) {
-      this.refusal = agreed === "plain" || agreed === "sealed" ? undefined : agreed;
+    const agreed = negotiate(keys, peer.keys);
+    this.reply = own;
+    const { primary } = options.ring;
+    if (agreed !== "sealed" || primary === undefined) {
+      this.rejection = agreed === "plain" || agreed === "sealed" ? undefined : agreed;
       return;
     }
     if (!options.ring.keys.some(({ hint }) => hint === this.#peerHint)) {
-      this.refusal = "unknown-key";
+      this.rejection = "unknown-key";
       return;
     }
-    this.#shared = new Shared(options, bytes, own);
-    this.answer = new Uint8Array(HELLO_BYTES + PROOF_BYTES);
-    this.answer.set(own);
-    this.answer.set(this.#shared.proof(first, ACCEPTOR), HELLO_BYTES);
+    this.#transcript = new Transcript(options, bytes, own);
+    this.reply = new Uint8Array(HELLO_BYTES + PROOF_BYTES);
+    this.reply.set(own);
+    this.reply.set(this.#transcript.proof(primary, ACCEPTOR), HELLO_BYTES);
   }
 
   /** True if the next frame must be the dialler's proof. */
   get awaitsProof(): boolean {
-    return this.#shared !== undefined;
+    return this.#transcript !== undefined;
   }
 
   /** Verifies the dialler's proof frame. */
-  check(body: Uint8Array): GreetingRefusal | Greeted {
-    const shared = this.#shared;
+  check(body: Uint8Array): HandshakeRejection | Session {
+    const transcript = this.#transcript;
     const framed = body[0] === PROOF_MAGIC && body[1] === PROOF_LAYOUT;
-    if (shared === undefined || !framed || !this.#options.ring.sealing) return "bad-seal";
-    const key = shared.proved(body.subarray(2), this.#peerHint, DIALLER);
-    return typeof key === "string" ? key : { channels: shared.channels(ACCEPTOR), key };
+    if (transcript === undefined || !framed || !this.#options.ring.sealing) return "bad-seal";
+    const key = transcript.verify(body.subarray(2), this.#peerHint, DIALLER);
+    return typeof key === "string" ? key : { channels: transcript.channels(ACCEPTOR), key };
   }
 }
 
 /** Derives proofs and session keys from the digest of both HELLOs. */
-class Shared {
-  readonly #options: GreetingOptions;
+class Transcript {
+  readonly #options: HandshakeOptions;
   readonly #salt: Uint8Array;
   readonly #digest: Uint8Array;
 
   /** Takes both HELLOs as sent. A trailing proof is excluded from the digest. */
-  constructor(options: GreetingOptions, dialler: Uint8Array, acceptor: Uint8Array) {
+  constructor(options: HandshakeOptions, dialler: Uint8Array, acceptor: Uint8Array) {
     this.#options = options;
     this.#salt = encoder.encode(options.clusterId);
     const both = new Uint8Array(2 * HELLO_BYTES);
@@ -202,7 +202,7 @@ class Shared {
   }
 
   /** Returns the configured key that verifies the proof. */
-  proved(proof: Uint8Array, hint: number, role: Role): RingKey | "unknown-key" | "bad-seal" {
+  verify(proof: Uint8Array, hint: number, role: Role): RingKey | "unknown-key" | "bad-seal" {
     const hinted = this.#options.ring.keys.filter((key) => key.hint === hint);
     const key = hinted.find((candidate) => sameBytes(this.proof(candidate, role), proof));
     return key ?? (hinted.length === 0 ? "unknown-key" : "bad-seal");
@@ -221,8 +221,8 @@ class Shared {
 const encoder = new TextEncoder();
 
 function helloKeys(ring: KeyRing): HelloKeys | undefined {
-  const { first } = ring;
-  return first === undefined ? undefined : { hint: first.hint, plainToo: ring.switching };
+  const { primary } = ring;
+  return primary === undefined ? undefined : { hint: primary.hint, plainToo: ring.isMigrating };
 }
 
 function withKeys(hello: Hello, keys: HelloKeys | undefined): Hello {
@@ -230,10 +230,10 @@ function withKeys(hello: Hello, keys: HelloKeys | undefined): Hello {
 }
 
 /** Negotiates encryption. The result depends only on the two HELLOs, so both sides agree. */
-function agree(
+function negotiate(
   own: HelloKeys | undefined,
   peer: HelloKeys | undefined,
-): "plain" | "sealed" | GreetingRefusal {
+): "plain" | "sealed" | HandshakeRejection {
   if (own !== undefined && peer !== undefined) return "sealed";
   if (own === undefined && peer === undefined) return "plain";
   if (own !== undefined) return own.plainToo ? "plain" : "plain-with-keys";

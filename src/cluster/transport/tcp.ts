@@ -44,7 +44,7 @@ export interface TcpOptions {
   readonly count: (reason: string) => void;
 }
 
-export class TcpHost {
+export class TcpTransport {
   readonly #options: TcpOptions;
   readonly #connections = new Map<number, Connection>();
   #server: { stop(force: boolean): void } | undefined;

@@ -11,14 +11,14 @@ import { type PlanParts, PlanService } from "#alert/silences/recurring-silence-s
 import type { SilenceChange } from "#alert/silences/silence.ts";
 import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import { type AckLinks, ackKeys } from "#auth/ack-links.ts";
-import { wordsProblem } from "#cluster/capabilities/peer-capabilities.ts";
+import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import { EventStamps } from "#cluster/event-stamps.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import { ClusterHistory } from "#cluster/replication/cluster-history.ts";
 import { ClusterTopics } from "#cluster/replication/cluster-topics.ts";
 import { HandlerReplication } from "#cluster/replication/handler-replication.ts";
-import { DutyTimes } from "#cluster/replication/last-run-times.ts";
+import { LastRunTimes } from "#cluster/replication/last-run-times.ts";
 import { RETURN_DELAYS } from "#cluster/replication/limits.ts";
 import { MARKS, SILENCES } from "#cluster/replication/record-codecs.ts";
 import { RecordReplication, type RecordTable } from "#cluster/replication/record-replication.ts";
@@ -26,7 +26,7 @@ import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import { TaskReplication } from "#cluster/replication/task-replication.ts";
 import { TaskRunners } from "#cluster/replication/task-runners.ts";
 import { TopicSync } from "#cluster/replication/topic-sync.ts";
-import type { RpcLinks } from "#cluster/rpc/peer-pool.ts";
+import type { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import { RaisedOrder } from "#delivery/ownership/dedup/event-sequencer.ts";
@@ -57,7 +57,7 @@ export interface PartServices {
   readonly random: Random;
   readonly log: Log;
   readonly store: Store;
-  readonly rpc: RpcLinks;
+  readonly rpc: PeerPool;
   readonly membership: Cluster;
   readonly alerts: AlertService;
   readonly ackLinks: AckLinks;
@@ -82,7 +82,7 @@ export interface ClusterParts extends Omit<PartServices, "silences" | "marks" | 
   readonly plans: PlanService;
   readonly marks: RecordReplication<MarkChange>;
   readonly history: ClusterHistory;
-  readonly dutyTimes: DutyTimes;
+  readonly dutyTimes: LastRunTimes;
   readonly troubles: ClusterTroubles;
   readonly watch: MemberWatch;
 }
@@ -104,7 +104,7 @@ export function makeParts(
       table: alerts.handlers,
       owners: (topic) => ownership.owners(topic).home,
       deleteTopic: (topic, deletion) => alerts.delete(topic, deletion),
-      recallDeletion: (topic, before) => alerts.recallDeletion(topic, before),
+      restoreDeletion: (topic, before) => alerts.recallDeletion(topic, before),
     },
     { fullSyncMs },
   );
@@ -116,7 +116,7 @@ export function makeParts(
   const taskTable = new TaskReplication(parts, { fullSyncMs });
   closers.push(() => taskTable.close());
   const runners = new TaskRunners(
-    { ...parts, takeStates: (member) => topicSync.sync(member) },
+    { ...parts, fetchStates: (member) => topicSync.sync(member) },
     { goneMs: settings.delayPerMemberMs, returnMs: RETURN_DELAYS * settings.delayPerMemberMs },
   );
   closers.push(() => runners.close());
@@ -161,7 +161,7 @@ export function makeParts(
   closers.push(() => plans.close());
   const marks = new RecordReplication(parts, markTable, MARKS);
   const history = new ClusterHistory({ ...parts, history: own });
-  const dutyTimes = new DutyTimes(parts);
+  const dutyTimes = new LastRunTimes(parts);
   const troubles = new ClusterTroubles({
     ...parts,
     ranking: () => ownership.owners(TROUBLE_TOPIC).ranking,
@@ -243,7 +243,7 @@ function ownersOf({ members }: ClusterView, { acting, home }: TopicOwners) {
 /** Do all live members know the word? */
 function isKnownToAll(membership: Cluster, word: string): boolean {
   const there = membership.view().members.filter(({ status }) => status === "alive");
-  return wordsProblem(there, () => [word]) === undefined;
+  return missingCapabilityError(there, () => [word]) === undefined;
 }
 
 type Stamped = Omit<PartServices, "silences" | "marks" | "history"> & {

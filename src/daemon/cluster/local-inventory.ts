@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerDefinitions } from "#alert/ports.ts";
 import { handlerWords } from "#alert/required-capabilities.ts";
-import { HOLDINGS_MAX } from "#cluster/limits.ts";
+import { INVENTORY_MAX } from "#cluster/limits.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementView } from "#config/overrides/redact.ts";
 import { PROMETHEUS_URL } from "#config/sections/prometheus.ts";
@@ -60,7 +60,7 @@ export function holdingsOf({
   ways,
 }: HoldingParts): Holdings {
   // A hundred thousand are not read for nothing.
-  const isLong = tasks.counts().enabled - tasks.sharedIds().length > HOLDINGS_MAX;
+  const isLong = tasks.counts().enabled - tasks.sharedIds().length > INVENTORY_MAX;
   const own = (isLong ? [] : tasks.list(ALL))
     .filter(({ cluster, status }) => cluster === undefined && status === "enabled")
     .map(({ id }) => id);
@@ -70,8 +70,8 @@ export function holdingsOf({
   const names = specs.map(({ topic, id }) => `${topic}/${id}`);
   const keyless = [...specs, ...ways].some(isCall) ? missingForKeys(overrides) : undefined;
   return {
-    ...(isLong || own.length > HOLDINGS_MAX ? {} : { tasks: own }),
-    ...(names.length > HOLDINGS_MAX ? {} : { handlers: names }),
+    ...(isLong || own.length > INVENTORY_MAX ? {} : { tasks: own }),
+    ...(names.length > INVENTORY_MAX ? {} : { handlers: names }),
     sections: enabledServices(overrides),
     waiting: waiting.slice(0, HOLDINGS_MAX),
     ...(mistakes.length === 0 ? {} : { mistakes: mistakes.slice(0, HOLDINGS_MAX) }),
@@ -79,10 +79,10 @@ export function holdingsOf({
     ...(mismatches.length === 0 ? {} : { protocolMismatches: mismatches }),
     ...(lacksAdmin ? { lacksAdmin: true as const } : {}),
     ...(isAside ? { aside: true as const } : {}),
-    ...(contested.length === 0 ? {} : { contested: contested.slice(0, HOLDINGS_MAX) }),
+    ...(contested.length === 0 ? {} : { contested: contested.slice(0, INVENTORY_MAX) }),
     ...(receivers === 1 ? { oneReceiver: true as const } : {}),
     ...(http["public-url"] === "" || http["auth-enabled"] ? {} : { isOpen: true as const }),
-    ...(behind.length === 0 ? {} : { behind: behind.slice(0, HOLDINGS_MAX) }),
+    ...(behind.length === 0 ? {} : { behind: behind.slice(0, INVENTORY_MAX) }),
     ...(keyless === undefined ? {} : { keyless }),
   };
 }

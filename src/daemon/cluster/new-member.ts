@@ -10,7 +10,7 @@ import {
   REPLICATION_STATE,
   sharedState,
   taskState,
-} from "#cluster/replication/kinds.ts";
+} from "#cluster/replication/tables.ts";
 import { remove, type Store } from "#storage/store.ts";
 
 export async function forgetCluster(store: Store): Promise<void> {

@@ -18,16 +18,16 @@ import { CALLS } from "#cluster/calls/registry.ts";
 import { Cluster } from "#cluster/cluster.ts";
 import { JoinTokens } from "#cluster/join-tokens.ts";
 import type { MemberId, Membership } from "#cluster/ports.ts";
-import { REPLICATION_KINDS } from "#cluster/replication/kinds.ts";
 import { EQUAL_MAX_MS } from "#cluster/replication/limits.ts";
 import type { RecordTable } from "#cluster/replication/record-replication.ts";
 import { replicatedTopics } from "#cluster/replication/replicated-topics.ts";
-import { SettingsChanges, type SettingsParts } from "#cluster/replication/settings-changes.ts";
+import { SettingsChanges, type SettingsDeps } from "#cluster/replication/settings-changes.ts";
 import type { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
+import { REPLICATION_KINDS } from "#cluster/replication/tables.ts";
 import type { TaskReplication } from "#cluster/replication/task-replication.ts";
 import type { TaskRunners } from "#cluster/replication/task-runners.ts";
-import { RpcLinks } from "#cluster/rpc/peer-pool.ts";
-import { joinReports, type KeyReport } from "#cluster/swim/packets/key-ring.ts";
+import { PeerPool } from "#cluster/rpc/peer-pool.ts";
+import { type KeyReport, mergeReports } from "#cluster/swim/packets/key-ring.ts";
 import type { ClusterSettings, LiveClusterSettings } from "#config/cluster-settings.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
@@ -85,7 +85,7 @@ export interface OpenClusterOptions {
   /** The description of this member that other members get in a check-up; called when everything is open. */
   readonly holdings: () => Holdings;
   /** Another member passes on a change of the configuration; resolves with why it was not taken, or an empty text. */
-  readonly changeSettings: SettingsParts["change"];
+  readonly changeSettings: SettingsDeps["change"];
   /** The definitions that all members share, with the words that they use; called when everything is open. */
   readonly defined: () => Iterable<Defined>;
 }
@@ -135,7 +135,7 @@ export interface OpenCluster {
   /** Resolves, within a second, when topic states were taken over from another member; tasks may start then. */
   statesTaken(): Promise<void>;
   /** The same for a task that starts later. */
-  freshStates(): Promise<void>;
+  refreshStates(): Promise<void>;
   /** Takes up what an earlier run left unsettled; call it when tasks run. */
   recover(): void;
   statistics(): readonly Statistic[];
@@ -246,7 +246,7 @@ function loadMembership(
       await untilEqual(parts(), member);
       refuseMisunderstood(parts(), member, defined);
     },
-    refusesJoin: (token) => (joinTokens.admits(token) ? undefined : TOKEN_NEEDED),
+    rejectJoin: (token) => (joinTokens.consume(token) ? undefined : TOKEN_NEEDED),
   });
 }
 
@@ -297,8 +297,8 @@ function addressProblem(settings: ClusterSettings, membership: Cluster): Error |
   return problem;
 }
 
-function makeRpc({ settings, run }: OpenClusterOptions, log: Log, membership: Cluster): RpcLinks {
-  return new RpcLinks(run.clock, run.random, log, {
+function makeRpc({ settings, run }: OpenClusterOptions, log: Log, membership: Cluster): PeerPool {
+  return new PeerPool(run.clock, run.random, log, {
     bind: settings.rpcBind,
     boot: membership.boot,
     calls: CALLS,
@@ -361,7 +361,7 @@ function faceOf(
 ): OpenCluster {
   const { membership, ownership, replication, topicSync, taskTable, runners, rpc, dutyTimes } =
     parts;
-  const keyReport = (): KeyReport => joinReports(membership.keyReport(), rpc.keyReport());
+  const keyReport = (): KeyReport => mergeReports(membership.keyReport(), rpc.keyReport());
   return {
     ...more,
     membership,
@@ -385,9 +385,9 @@ function faceOf(
       times: (topic) => dutyTimes.read(topic),
     },
     statesTaken: () => topicSync.settled(),
-    freshStates: () => topicSync.refresh(),
+    refreshStates: () => topicSync.refresh(),
     recover: () => ownership.recover(),
-    tellDataAddresses: (addresses) => membership.tellDataAddresses(addresses),
+    tellDataAddresses: (addresses) => membership.advertiseDataAddresses(addresses),
     statistics: () => clusterStatistics(parts, keyReport()),
     keyReport,
   };

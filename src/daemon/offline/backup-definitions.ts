@@ -9,7 +9,7 @@ import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silencePlans } from "#alert/silences/recurring-silence.ts";
-import { handlerDefinitions, sharedRecords } from "#cluster/replication/kinds.ts";
+import { handlerDefinitions, sharedRecords } from "#cluster/replication/tables.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
 import type { SharedRecord } from "#lib/shared-records.ts";

@@ -15,7 +15,7 @@ import {
   statSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { taskDefinitions } from "#cluster/replication/kinds.ts";
+import { taskDefinitions } from "#cluster/replication/tables.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
 import { damageOf } from "#storage/copy/integrity-check.ts";

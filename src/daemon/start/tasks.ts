@@ -64,7 +64,7 @@ export function openTasks(
       record: (task) => deletedTasks.record(task),
       retire: (task) => deletedTasks.retire(task),
     },
-    freshStates: () => cluster.freshStates(),
+    refreshStates: () => cluster.refreshStates(),
     holdSources: async ({ nodes }) => {
       const held: (() => void)[] = [];
       const release = (): void => held.forEach((close) => close());

@@ -12,13 +12,13 @@ import type { EventPosition, EventSink, Ownership } from "#alert/ports.ts";
 import { announceInline } from "#cluster/calls/announce-inline.ts";
 import { deliverAlerts, encodeBatch } from "#cluster/calls/deliver-alerts.ts";
 import { encodePullAnswer, pullCompletions } from "#cluster/calls/pull-completions.ts";
-import { isBehind } from "#cluster/capabilities/peer-capabilities.ts";
+import { lacksCapabilities } from "#cluster/capabilities/peer-capabilities.ts";
 import type { EventStamps } from "#cluster/event-stamps.ts";
-import { BEAT_MS } from "#cluster/limits.ts";
+import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
-import { EncodedPayload, PATIENT } from "#cluster/rpc/codec.ts";
+import { DELAYED_ACK, EncodedPayload } from "#cluster/rpc/codec.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
-import { ask, serve } from "#cluster/rpc/typed-calls.ts";
+import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -153,7 +153,7 @@ export class OwnershipService implements Ownership {
     serve(rpc, deliverAlerts, (from, batch) => {
       const taken = this.#parts.stamps?.taken(batch, from) ?? batch;
       this.#input(({ inbox }) => inbox.received(from, taken));
-      return this.#core.parts.inbox.isAwaited(from, taken) ? null : PATIENT;
+      return this.#core.parts.inbox.isAwaited(from, taken) ? null : DELAYED_ACK;
     });
     serve(rpc, pullCompletions, (from, request) =>
       encodePullAnswer(this.#answer(({ pullAnswers }) => pullAnswers.answer(from, request))),
@@ -161,10 +161,12 @@ export class OwnershipService implements Ownership {
     serve(rpc, announceInline, (from, announcement) =>
       this.#answer(({ inline }) => inline.announcements.received(from, announcement)),
     );
-    rpc.onLink((member, state) => this.#input(({ topology }) => topology.link(member, state)));
+    rpc.onConnectionChange((member, state) =>
+      this.#input(({ topology }) => topology.link(member, state)),
+    );
     membership.onChange((view) => this.#input(({ topology }) => topology.setView(view)));
     this.#beatAt = clock.monoMs();
-    this.#cancelBeat = everyInStep(clock, BEAT_MS, () => this.#beat());
+    this.#cancelBeat = everyInStep(clock, SHARED_TICK_MS, () => this.#beat());
     this.#input(({ topology }) => topology.setView(membership.view()));
   }
 
@@ -267,7 +269,8 @@ export class OwnershipService implements Ownership {
     const group = this.#core.parts.runners.groupOf(topic);
     // Members of an earlier release do not know that they are to do something.
     const able = members.filter(
-      (member) => member.status === "alive" && group.includes(member.id) && !isBehind(member),
+      (member) =>
+        member.status === "alive" && group.includes(member.id) && !lacksCapabilities(member),
     );
     return able.every(({ id }) => id >= localId);
   }
@@ -403,7 +406,7 @@ export class OwnershipService implements Ownership {
   /** A heartbeat that is late by too much means that this process was away; the core learns it before anything else. */
   #checkStall(): void {
     const mono = this.#parts.clock.monoMs();
-    const late = mono - this.#beatAt - BEAT_MS;
+    const late = mono - this.#beatAt - SHARED_TICK_MS;
     if (late <= STALL_MIN_MS || this.#options.planted?.has("no-stall") === true) return;
     this.#beatAt = mono;
     this.#stalledMs += late;
@@ -465,7 +468,10 @@ export class OwnershipService implements Ownership {
 
   #sendBatch({ to, number, batch }: Extract<Output, { kind: "batch" }>): void {
     const timeoutMs = batchTimeoutMs(this.#options.delayMs);
-    ask(this.#parts.rpc, deliverAlerts, to, { payload: this.#payloadOf(batch), timeoutMs }).then(
+    callPeer(this.#parts.rpc, deliverAlerts, to, {
+      payload: this.#payloadOf(batch),
+      timeoutMs,
+    }).then(
       () => this.#input(({ outbox }) => outbox.delivered(to, number)),
       (error) => {
         const why = isRefusal(error) ? "refused" : "failed";
@@ -486,7 +492,7 @@ export class OwnershipService implements Ownership {
 
   #pull({ from, request }: Extract<Output, { kind: "pull" }>): void {
     const how = { payload: request, timeoutMs: CALL_TIMEOUT_MS };
-    ask(this.#parts.rpc, pullCompletions, from, how).then(
+    callPeer(this.#parts.rpc, pullCompletions, from, how).then(
       (answer) => this.#input(({ pulls }) => pulls.answered(from, answer)),
       () => this.#input(({ pulls }) => pulls.answered(from, undefined)),
     );
@@ -494,7 +500,7 @@ export class OwnershipService implements Ownership {
 
   #announce({ to, announcement }: Extract<Output, { kind: "announce" }>): void {
     const how = { payload: announcement, timeoutMs: CALL_TIMEOUT_MS };
-    ask(this.#parts.rpc, announceInline, to, how).then(
+    callPeer(this.#parts.rpc, announceInline, to, how).then(
       (answer) => this.#input(({ inline }) => inline.announcements.answered(to, answer)),
       (error) => {
         const answer = isRefusal(error) ? "refused" : undefined;

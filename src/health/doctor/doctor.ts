@@ -7,7 +7,7 @@
 import { checkMembers } from "#cluster/calls/check-members.ts";
 import { memberFacts } from "#cluster/calls/member-facts.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { ask, serve } from "#cluster/rpc/typed-calls.ts";
+import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { PROTOCOL_MAX, PROTOCOL_MIN } from "#cluster/transport/hello.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { diagnose, type Gathered } from "./diagnose.ts";
@@ -61,7 +61,7 @@ export class Doctor implements ClusterDoctor {
         if (id === localId) return { id, report: await this.#checkOthers() };
         try {
           const options = { payload: null, timeoutMs: REPORT_MS };
-          return { id, report: await ask(rpc, checkMembers, id, options) };
+          return { id, report: await callPeer(rpc, checkMembers, id, options) };
         } catch (error) {
           return { id, error: errorMessage(error) };
         }

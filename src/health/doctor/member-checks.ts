@@ -11,7 +11,7 @@ import { splitHostPort } from "#cluster/messages/ip.ts";
 import type { MemberId, Membership, MemberView, Rpc } from "#cluster/ports.ts";
 import { resolveAddress } from "#cluster/rpc/resolve.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
-import { ask } from "#cluster/rpc/typed-calls.ts";
+import { callPeer } from "#cluster/rpc/typed-calls.ts";
 import type { PathOutcome } from "#cluster/swim/io.ts";
 import { CHECK_PINGS } from "#cluster/swim/probing/path-checks.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -170,7 +170,7 @@ async function udpFault(
   }
   const options = { payload: null, timeoutMs: ASK_AGE_MS };
   try {
-    const { pingAgeMs } = await ask(rpc, memberFacts, asked.member.id, options);
+    const { pingAgeMs } = await callPeer(rpc, memberFacts, asked.member.id, options);
     const arrived = pingAgeMs >= 0 && pingAgeMs < asked.sinceMs;
     return arrived
       ? { fault: "no-way-back", detail: "datagrams arrive there, the answers do not arrive here" }

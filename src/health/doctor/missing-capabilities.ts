@@ -1,6 +1,9 @@
 /** Definitions of the cluster that a member does not understand, as after going back to an earlier release. Pure. */
 
-import { firstUnknown, isBehind } from "#cluster/capabilities/peer-capabilities.ts";
+import {
+  firstMissingCapability,
+  lacksCapabilities,
+} from "#cluster/capabilities/peer-capabilities.ts";
 import type { MemberView } from "#cluster/ports.ts";
 import type { Problem } from "./report.ts";
 
@@ -19,11 +22,11 @@ export function misunderstood(
   member: MemberView,
   defined: () => Iterable<Defined>,
 ): string | undefined {
-  if (!isBehind(member)) return undefined;
+  if (!lacksCapabilities(member)) return undefined;
   const words = new Set<string>();
   const names: string[] = [];
   for (const { name, words: used } of defined()) {
-    const word = firstUnknown(member, used);
+    const word = firstMissingCapability(member, used);
     if (word === undefined) continue;
     words.add(word);
     names.push(name);

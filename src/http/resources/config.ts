@@ -100,7 +100,10 @@ async function change(call: Call, services: HttpServices): Promise<Response> {
     case "done":
       return call.query.get("everywhere") === "true"
         ? answerLine({
-            failed: await services.settingsChanges.tellOthers({ ...target, action: { ...action } }),
+            failed: await services.settingsChanges.forwardToOthers({
+              ...target,
+              action: { ...action },
+            }),
           })
         : answerNothing();
     case "refused":

@@ -149,7 +149,7 @@ export class ClusterTasks implements LocalTasks {
   async #ask(question: Exclude<TaskQuestion, { what: "runs" }>): Promise<string | undefined> {
     const { runners } = this.#parts.shared;
     let failure: Error | undefined;
-    for (const { id, address } of runners.witnesses(question.task)) {
+    for (const { id, address } of runners.membersToQuery(question.task)) {
       try {
         return await runners.ask(id, question);
       } catch (error) {

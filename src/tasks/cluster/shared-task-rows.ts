@@ -168,7 +168,7 @@ export class SharedTaskRows {
     }
     if (this.#started.get(task.id) === runOf(task)) return "";
     if (decision === "keep" && !isRunning) return "";
-    await runners.freshStates();
+    await runners.refreshStates();
     await this.stop(task.id);
     const error = await this.#parts.start(task, check);
     if (error === "") log.info("cluster task started", { task: task.id });

@@ -95,7 +95,7 @@ export class SharedTasks {
 
   /** Throws an `invalid` `TaskError` when a member does not know what the script, which has no faults, names. */
   refuseUnknown(script: string): void {
-    const wrong = this.table.unknown(() => this.wordsOf(script));
+    const wrong = this.table.capabilityError(() => this.wordsOf(script));
     if (wrong !== undefined) throw invalid(wrong);
   }
 

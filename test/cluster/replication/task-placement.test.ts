@@ -50,21 +50,21 @@ describe("who is to run a task", () => {
   ])("with redundancy %d the first of the ranking", (redundancy, wanted) => {
     const places = placement();
     places.update(view(3, {}, redundancy), 0);
-    expect(places.wanted(task, nobody)).toEqual(wanted);
+    expect(places.assignees(task, nobody)).toEqual(wanted);
   });
 
   test("all where each sees a part of the points, but for those that cannot", () => {
     const places = placement();
     places.update(view(3, {}, 1), 0);
-    expect(places.wanted(task, nobody, "all")).toEqual(ids(3, 2, 1));
-    expect(places.wanted(task, (id) => id === memberId(2), "all")).toEqual(ids(3, 1));
+    expect(places.assignees(task, nobody, "all")).toEqual(ids(3, 2, 1));
+    expect(places.assignees(task, (id) => id === memberId(2), "all")).toEqual(ids(3, 1));
   });
 
   test("a member that cannot is passed over", () => {
     const places = placement();
     places.update(view(3), 0);
-    expect(places.wanted(task, (id) => id === memberId(3))).toEqual(ids(2, 1));
-    expect(places.wanted(task, () => true)).toEqual([]);
+    expect(places.assignees(task, (id) => id === memberId(3))).toEqual(ids(2, 1));
+    expect(places.assignees(task, () => true)).toEqual([]);
   });
 
   test("members in different zones, also when one of them is out; it moves when a member does", () => {
@@ -78,14 +78,14 @@ describe("who is to run a task", () => {
     };
     const places = placement();
     places.update(placed(zones), 0);
-    expect(places.wanted(task, nobody)).toEqual(ids(3, 1));
+    expect(places.assignees(task, nobody)).toEqual(ids(3, 1));
     places.update(placed(zones, { 3: "dead" }), 0);
     expect(places.update(placed(zones, { 3: "dead" }), GONE)).toBe(true);
-    expect(places.wanted(task, nobody)).toEqual(ids(1, 2));
+    expect(places.assignees(task, nobody)).toEqual(ids(1, 2));
     const moved = placement();
     moved.update(placed(zones), 0);
     expect(moved.update(placed(["west", "east", "west"]), 0)).toBe(true);
-    expect(moved.wanted(task, nobody)).toEqual(ids(3, 2));
+    expect(moved.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
   test("over many tasks members share the work", () => {
@@ -93,7 +93,7 @@ describe("who is to run a task", () => {
     places.update(view(4, {}, 1), 0);
     const counts = new Map<MemberId, number>();
     for (let i = 0; i < 4000; i++) {
-      const [first] = places.wanted(`task-${i}`, nobody);
+      const [first] = places.assignees(`task-${i}`, nobody);
       if (first !== undefined) counts.set(first, (counts.get(first) ?? 0) + 1);
     }
     for (const count of counts.values()) expect(Math.abs(count - 1000)).toBeLessThan(150);
@@ -109,9 +109,9 @@ describe("a member that goes", () => {
       expect(places.update(view(3, { 3: status }), 100)).toBe(false);
       expect(places.nextAt()).toBe(100 + GONE);
       expect(places.update(view(3, { 3: status }), 100 + GONE - 1)).toBe(false);
-      expect(places.wanted(task, nobody)).toEqual(ids(3, 2));
+      expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
       expect(places.update(view(3, { 3: status }), 100 + GONE)).toBe(true);
-      expect(places.wanted(task, nobody)).toEqual(ids(2, 1));
+      expect(places.assignees(task, nobody)).toEqual(ids(2, 1));
       expect(places.nextAt()).toBeUndefined();
     },
   );
@@ -121,7 +121,7 @@ describe("a member that goes", () => {
     places.update(view(3), 0);
     places.update(view(3, { 3: status }), 1);
     expect(places.update(view(3, { 3: status }), 1000)).toBe(false);
-    expect(places.wanted(task, nobody)).toEqual(ids(3, 2));
+    expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
   test("and is back within the delay keeps its tasks", () => {
@@ -131,7 +131,7 @@ describe("a member that goes", () => {
     places.update(view(3), GONE);
     expect(places.nextAt()).toBeUndefined();
     expect(places.update(view(3), 1000)).toBe(false);
-    expect(places.wanted(task, nobody)).toEqual(ids(3, 2));
+    expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
   test("and comes back gets them when it has been there for long enough", () => {
@@ -142,9 +142,9 @@ describe("a member that goes", () => {
     places.update(view(3), 100);
     expect(places.nextAt()).toBe(100 + RETURN);
     expect(places.update(view(3), 100 + RETURN - 1)).toBe(false);
-    expect(places.wanted(task, nobody)).toEqual(ids(2, 1));
+    expect(places.assignees(task, nobody)).toEqual(ids(2, 1));
     expect(places.update(view(3), 100 + RETURN)).toBe(true);
-    expect(places.wanted(task, nobody)).toEqual(ids(3, 2));
+    expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
   test("and flaps gets none", () => {
@@ -155,7 +155,7 @@ describe("a member that goes", () => {
     for (let i = 0; i < 20; i++) {
       now += RETURN - 1;
       places.update(view(3, i % 2 === 0 ? {} : { 3: "dead" }), now);
-      expect(places.wanted(task, nobody)).toEqual(ids(2, 1));
+      expect(places.assignees(task, nobody)).toEqual(ids(2, 1));
     }
   });
 
@@ -165,17 +165,17 @@ describe("a member that goes", () => {
     places.update(view(3, { 3: "dead" }), GONE);
     places.update(view(3, { 2: "dead" }), 100);
     places.update(view(3, { 2: "dead" }), 100 + GONE);
-    expect(places.out()).toEqual(ids(2, 3));
-    expect(places.wanted(task, nobody)).toEqual(ids(1, 3));
+    expect(places.excluded()).toEqual(ids(2, 3));
+    expect(places.assignees(task, nobody)).toEqual(ids(1, 3));
   });
 
   test("and is removed is forgotten at once", () => {
     const places = placement();
     places.update(view(3), 0);
     expect(places.update(view(2), 1)).toBe(true);
-    expect(places.wanted(task, nobody)).toEqual(ids(2, 1));
+    expect(places.assignees(task, nobody)).toEqual(ids(2, 1));
     expect(places.update(view(3), 2)).toBe(true);
-    expect(places.wanted(task, nobody)).toEqual(ids(3, 2));
+    expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 });
 
@@ -184,25 +184,25 @@ describe("a member that starts", () => {
     const places = placement();
     const mine = taskFor([1, 2, 3]);
     places.update(view(3), 50);
-    places.putOut(memberId(1), 50);
-    expect(places.wanted(mine, nobody)).toEqual(ids(2, 3));
+    places.exclude(memberId(1), 50);
+    expect(places.assignees(mine, nobody)).toEqual(ids(2, 3));
     expect(places.nextAt()).toBe(50 + RETURN);
     places.update(view(3), 50 + RETURN);
-    expect(places.wanted(mine, nobody)).toEqual(ids(1, 2));
+    expect(places.assignees(mine, nobody)).toEqual(ids(1, 2));
   });
 
   test("a dead member that others call out is out without a wait", () => {
     const places = placement();
     places.update(view(3, { 3: "dead" }), 0);
-    places.putOut(memberId(3), 0);
-    expect(places.wanted(task, nobody)).toEqual(ids(2, 1));
+    places.exclude(memberId(3), 0);
+    expect(places.assignees(task, nobody)).toEqual(ids(2, 1));
     expect(places.nextAt()).toBeUndefined();
   });
 
   test("what is said of unknown members changes nothing", () => {
     const places = placement();
     places.update(view(2), 0);
-    places.putOut(memberId(9), 0);
-    expect(places.out()).toEqual([]);
+    places.exclude(memberId(9), 0);
+    expect(places.excluded()).toEqual([]);
   });
 });

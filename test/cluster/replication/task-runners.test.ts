@@ -35,7 +35,7 @@ class Site implements LocalTasks {
         log: logTo(() => {}),
         rpc: member,
         membership: member,
-        takeStates: async (from) => void this.synced.push(from),
+        fetchStates: async (from) => void this.synced.push(from),
       },
       { goneMs: GONE, returnMs: RETURN },
     );
@@ -324,11 +324,11 @@ describe("questions", () => {
     const sites = new Sites(3, []);
     await sites.open();
     const site = sites.site(1);
-    await site.runners.freshStates();
-    await site.runners.freshStates();
+    await site.runners.refreshStates();
+    await site.runners.refreshStates();
     expect(site.synced.sort()).toEqual([memberId(2), memberId(3)]);
     await sites.wait(2_000);
-    await site.runners.freshStates();
+    await site.runners.refreshStates();
     expect(site.synced).toHaveLength(4);
   });
 

@@ -45,7 +45,7 @@ class Site {
         owners: () => [],
         table: { check: () => undefined, set: () => {}, remove: () => {} },
         deleteTopic: (topic, deletion) => topics.delete(topic, deletion),
-        recallDeletion: (topic, before) => topics.recallDeletion(topic, before),
+        restoreDeletion: (topic, before) => topics.recallDeletion(topic, before),
       },
       { fullSyncMs: 1_000_000 },
     );

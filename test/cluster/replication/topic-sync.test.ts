@@ -6,7 +6,7 @@ import type { TopicStates } from "#alert/ports.ts";
 import { TopicTable } from "#alert/topic-table.ts";
 import { EventStamps } from "#cluster/event-stamps.ts";
 import { ClusterTopics } from "#cluster/replication/cluster-topics.ts";
-import { bucketDigests, bucketOf, topicDigest } from "#cluster/replication/topic-checksums.ts";
+import { bucketChecksums, bucketOf, topicChecksum } from "#cluster/replication/topic-checksums.ts";
 import { TopicSync } from "#cluster/replication/topic-sync.ts";
 import { lastOf } from "#delivery/ownership/hybrid-clock.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -404,10 +404,10 @@ describe("reads", () => {
 describe("digests", () => {
   test("do not depend on order and differ where a state does", () => {
     const states = [state("a", 1), state("b", 2), state("c", 3)];
-    expect(topicDigest(states.toReversed())).toBe(topicDigest(states));
+    expect(topicChecksum(states.toReversed())).toBe(topicChecksum(states));
     const changed = states.map((one) => (one.id === "b" ? state("b", 2, 1) : one));
-    expect(topicDigest(changed)).not.toBe(topicDigest(states));
-    const [before, after] = [bucketDigests(states), bucketDigests(changed)];
+    expect(topicChecksum(changed)).not.toBe(topicChecksum(states));
+    const [before, after] = [bucketChecksums(states), bucketChecksums(changed)];
     const differing = before.flatMap((digest, i) => (digest === after[i] ? [] : [i]));
     expect(differing).toEqual([bucketOf("b")]);
   });

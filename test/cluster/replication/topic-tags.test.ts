@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { stateOf } from "#alert/event.ts";
-import { encodeReadAnswer, readTopics } from "#cluster/calls/read-topics.ts";
-import { encodeSyncTopicAnswer, syncTopic } from "#cluster/calls/sync-topic.ts";
+import { encodeReadResponse, readTopics } from "#cluster/calls/read-topics.ts";
+import { encodeSyncTopicResponse, syncTopic } from "#cluster/calls/sync-topic.ts";
 import { topicEvents } from "#storage/kinds/topic-events.ts";
 import { event } from "../../alert/support.ts";
 
@@ -19,15 +19,15 @@ test.each(states)("a stored state is read as it was", (state) => {
 });
 
 test("members tell each other", () => {
-  const answer = syncTopic.parseAnswer(wire(encodeSyncTopicAnswer({ states, next: "" })));
+  const answer = syncTopic.parseAnswer(wire(encodeSyncTopicResponse({ states, next: "" })));
   expect(answer.states).toEqual(states);
   const read = { known: true, topics: [], states };
-  expect(readTopics.parseAnswer(wire(encodeReadAnswer(read)))).toEqual(read);
+  expect(readTopics.parseAnswer(wire(encodeReadResponse(read)))).toEqual(read);
 });
 
 test("a member of an earlier release tells none", () => {
   const { tags: _tags, ...earlier } = wire(
-    encodeReadAnswer({ known: true, topics: [], states }),
+    encodeReadResponse({ known: true, topics: [], states }),
   ) as {
     readonly tags?: unknown;
   };

@@ -5,21 +5,21 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { MarkChange } from "#alert/history/mark.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
-import { encodeTaskAnswer } from "#cluster/calls/ask-tasks.ts";
+import { encodeTaskResponse } from "#cluster/calls/ask-tasks.ts";
 import { encodeBatch } from "#cluster/calls/deliver-alerts.ts";
 import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
 import { encodeHandler } from "#cluster/calls/payloads/handler-payloads.ts";
 import { markRecords } from "#cluster/calls/payloads/mark-payloads.ts";
 import type {
-  RecordSyncAnswer as Page,
+  RecordSyncResponse as Page,
   RecordPush as Push,
 } from "#cluster/calls/payloads/record-payloads.ts";
 import { silenceRecords } from "#cluster/calls/payloads/silence-payloads.ts";
 import { encodePullAnswer } from "#cluster/calls/pull-completions.ts";
-import { encodeHistoryAnswer, encodeHistoryRequest } from "#cluster/calls/read-history.ts";
-import { encodeReadAnswer } from "#cluster/calls/read-topics.ts";
+import { encodeHistoryRequest, encodeHistoryResponse } from "#cluster/calls/read-history.ts";
+import { encodeReadResponse } from "#cluster/calls/read-topics.ts";
 import { CALLS } from "#cluster/calls/registry.ts";
-import { encodeSyncTopicAnswer } from "#cluster/calls/sync-topic.ts";
+import { encodeSyncTopicResponse } from "#cluster/calls/sync-topic.ts";
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
 
 interface Sample {
@@ -52,13 +52,13 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   "pull-completions answer": encodePullAnswer,
   "push-handlers request": definitions(encodeHandler),
   "sync-handlers answer": page(encodeHandler),
-  "sync-topic answer": encodeSyncTopicAnswer,
-  "read-topics answer": encodeReadAnswer,
+  "sync-topic answer": encodeSyncTopicResponse,
+  "read-topics answer": encodeReadResponse,
   "push-tasks request": definitions(encodeDefinition),
   "sync-tasks answer": page(encodeDefinition),
   "push-shared request": definitions(encodeDefinition),
   "sync-shared answer": page(encodeDefinition),
-  "ask-tasks answer": encodeTaskAnswer,
+  "ask-tasks answer": encodeTaskResponse,
   "push-silences request": ({ records, now }: Push<SilenceChange>) => ({
     ...silenceRecords.encode(records),
     now,
@@ -70,7 +70,7 @@ const WRITERS: Readonly<Record<string, Writer>> = {
     now,
   }),
   "read-history request": encodeHistoryRequest,
-  "read-history answer": encodeHistoryAnswer,
+  "read-history answer": encodeHistoryResponse,
   "push-marks request": ({ records, now }: Push<MarkChange>) => ({
     ...markRecords.encode(records),
     now,

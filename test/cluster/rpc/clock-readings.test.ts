@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { betterReading, type ClockReading } from "#cluster/clock-difference.ts";
 import { encodeRpcFrame } from "#cluster/rpc/codec.ts";
-import { type ConnectionHost, RpcConnection } from "#cluster/rpc/connection.ts";
+import { type ConnectionDeps, RpcConnection } from "#cluster/rpc/connection.ts";
 import { CLOCK_AFTER_MS, PING_AFTER_MS, TICK_MS } from "#cluster/rpc/limits.ts";
 import { type Hello, NO_CLUSTER, PROTOCOL_MAX, PROTOCOL_MIN } from "#cluster/transport/hello.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -21,12 +21,12 @@ class End {
 
   constructor(number: number, wallMs: number) {
     this.clock = new VirtualClock({ ms: wallMs, ns: 0 });
-    const host: ConnectionHost = {
+    const host: ConnectionDeps = {
       clock: this.clock,
       callByNumber: () => undefined,
       onHello: () => {},
       onCall: () => null,
-      onRoom: () => {},
+      onCapacity: () => {},
       onClock: (_connection, reading) => this.readings.push(reading),
       onBadSeal: () => {},
       onClosed: (_connection, why) => this.closed.push(why),
@@ -38,7 +38,7 @@ class End {
       abort: () => {},
     };
     this.connection = new RpcConnection(host, sink, number === 1);
-    this.connection.greet(helloOf(3 - number), undefined);
+    this.connection.establish(helloOf(3 - number), undefined);
   }
 
   async passTo(other: End): Promise<void> {

@@ -4,7 +4,7 @@
 
 import type { ClusterView, MemberId, MemberView } from "#cluster/ports.ts";
 import { type Call, defineCall, wireCount } from "#cluster/rpc/define-call.ts";
-import { RpcLinks } from "#cluster/rpc/peer-pool.ts";
+import { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import type { RpcTls } from "#cluster/rpc/tls-sockets.ts";
 import { memberIdFromBytes } from "#cluster/transport/hello.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";
@@ -59,7 +59,7 @@ interface MemberOptions {
 }
 
 export class Member {
-  readonly links: RpcLinks;
+  readonly links: PeerPool;
   readonly states: string[] = [];
   readonly removedBy: MemberId[] = [];
   #view: ClusterView;
@@ -77,7 +77,7 @@ export class Member {
         : logTo(({ level, message, fields }) => {
             if (level === "warn") onWarning(message, fields);
           });
-    this.links = new RpcLinks(systemClock, new SystemRandom(), log, {
+    this.links = new PeerPool(systemClock, new SystemRandom(), log, {
       bind: { host: "127.0.0.1", port: options.port ?? 0 },
       boot: boots++,
       calls: options.calls ?? CALLS,
@@ -88,7 +88,7 @@ export class Member {
       ...(tls === undefined ? {} : { tls }),
     });
     this.#view = { clusterId, localId: this.id, initialized: true, members: [] };
-    this.links.onLink((id, state) => this.states.push(`${id} ${state}`));
+    this.links.onConnectionChange((id, state) => this.states.push(`${id} ${state}`));
     this.links.open(this);
     open.add(this);
   }

@@ -3,7 +3,7 @@
  */
 
 import { CALLS } from "#cluster/calls/registry.ts";
-import { NEW_WORDS } from "#cluster/capabilities/capabilities.ts";
+import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
 import type { Call } from "#cluster/rpc/define-call.ts";
@@ -44,7 +44,7 @@ export class FakeMember implements Rpc {
   /** Calls that its release does not know. */
   readonly lacks = new Set<string>();
   /** The number of words in `NEW_WORDS` that its release knows. */
-  words = NEW_WORDS.length;
+  words = CAPABILITIES.length;
   calls = 0;
 
   constructor(network: FakeNetwork, n: number) {
@@ -79,7 +79,7 @@ export class FakeMember implements Rpc {
         rpcAddress: "",
         apiAddress: `host${n}:9092`,
         roles: [],
-        words: this.#network.get(memberId(n))?.words ?? NEW_WORDS.length,
+        capabilityCount: this.#network.get(memberId(n))?.words ?? CAPABILITIES.length,
         status: statuses[n] ?? "alive",
         joined: n,
         redundancy,
@@ -119,7 +119,7 @@ export class FakeMember implements Rpc {
     this.answerers.set(type, answer);
   }
 
-  onLink(listener: LinkListener): void {
+  onConnectionChange(listener: LinkListener): void {
     this.listeners.push(listener);
   }
 

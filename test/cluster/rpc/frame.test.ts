@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { WireError } from "#cluster/ports.ts";
-import { encodeFrame, FrameCutter, GOSSIP_FRAMES, RPC_FRAMES } from "#cluster/transport/frame.ts";
+import { encodeFrame, FrameSplitter, GOSSIP_FRAMES, RPC_FRAMES } from "#cluster/transport/frame.ts";
 import fc from "#test/support/fc.ts";
 
-const collect = (cutter: FrameCutter, chunks: readonly Uint8Array[]): Uint8Array[] => {
+const collect = (cutter: FrameSplitter, chunks: readonly Uint8Array[]): Uint8Array[] => {
   const out: Uint8Array[] = [];
   for (const chunk of chunks) cutter.push(chunk, (body) => out.push(body.slice()));
   return out;
@@ -31,7 +31,7 @@ test("bodies come out whole and in order, however the stream is cut", () => {
         chunks.push(stream.subarray(at, at + size));
         at += size;
       }
-      const cutter = new FrameCutter({ firstMax: 5000, max: 5000 });
+      const cutter = new FrameSplitter({ firstMax: 5000, max: 5000 });
       expect(collect(cutter, chunks).map(hex)).toEqual(sent.map(hex));
       expect(cutter.pendingBytes).toBe(0);
     }),
@@ -55,7 +55,7 @@ describe.each([
     ["an empty frame does not", [prefix(0)], false],
     ["the largest length there is does not", [first, prefix(0xffffffff)], false],
   ])("%s", (_title, chunks, passes) => {
-    const cutter = new FrameCutter(limits);
+    const cutter = new FrameSplitter(limits);
     const run = (): void => {
       for (const chunk of chunks) cutter.push(chunk, () => cutter.trust());
     };
@@ -65,21 +65,21 @@ describe.each([
 });
 
 test("an announced length costs nothing until bytes arrive", () => {
-  const cutter = new FrameCutter(RPC_FRAMES);
+  const cutter = new FrameSplitter(RPC_FRAMES);
   cutter.trust();
   collect(cutter, [encodeFrame(new Uint8Array(1)), prefix(RPC_FRAMES.max)]);
   expect(cutter.pendingBytes).toBe(4);
 });
 
 test("the bound of the first frame holds until the peer is trusted, whatever came before", () => {
-  const cutter = new FrameCutter(GOSSIP_FRAMES);
+  const cutter = new FrameSplitter(GOSSIP_FRAMES);
   const small = encodeFrame(new Uint8Array(10));
   expect(collect(cutter, [small, small]).length).toBe(2);
   expect(() => collect(cutter, [prefix(4097)])).toThrow(WireError);
 });
 
 test("after an error the stream stays refused", () => {
-  const cutter = new FrameCutter(GOSSIP_FRAMES);
+  const cutter = new FrameSplitter(GOSSIP_FRAMES);
   expect(() => collect(cutter, [prefix(0)])).toThrow("empty frame");
   expect(() => collect(cutter, [encodeFrame(new Uint8Array(1))])).toThrow("empty frame");
 });

@@ -20,7 +20,7 @@ function silentPeer() {
     clock,
     send: () => true,
     count: () => {},
-    onRoom: () => {
+    onCapacity: () => {
       room++;
     },
   });

@@ -7,7 +7,7 @@ import { KeyRing } from "#cluster/swim/packets/key-ring.ts";
 import { clusterTag } from "#cluster/transport/cluster-tag.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { encodeFrame, RPC_FRAMES } from "#cluster/transport/frame.ts";
-import { Channel, DialledGreeting, type GreetingOptions } from "#cluster/transport/handshake.ts";
+import { Channel, DiallerHandshake, type HandshakeOptions } from "#cluster/transport/handshake.ts";
 import {
   decodeHello,
   encodeHello,
@@ -215,16 +215,16 @@ describe("a stranger at a member with keys", () => {
     await a.up(b.id);
     const ring = new KeyRing(systemCrypto);
     ring.set([k1], false);
-    const options: GreetingOptions = {
+    const options: HandshakeOptions = {
       crypto: systemCrypto,
       ring,
       label: "rpc 1",
       clusterId: b.clusterId,
     };
-    const greeting = new DialledGreeting(options, stranger(b.clusterId));
+    const greeting = new DiallerHandshake(options, stranger(b.clusterId));
     // An honest first flight, and the proof that answers another HELLO of the same member.
     const other = await helloOf(b.address, encodeFrame(greeting.hello));
-    const met = greeting.meet(decodeHello(other), other);
+    const met = greeting.handleReply(decodeHello(other), other);
     if (typeof met === "string" || met.proof === undefined) throw new Error("not greeted");
     const before = b.count("rpc_dropped_hello_bad_seal");
     await raw(b.address, [encodeFrame(greeting.hello), encodeFrame(met.proof)]);

@@ -17,7 +17,7 @@ function bytesOf(profile: typeof profileA): Uint8Array {
 describe("descriptions", () => {
   test("equal bytes of a learned member give the same object, different ones another", () => {
     const ids = new IdTable();
-    ids.learn(memberA);
+    ids.intern(memberA);
     const first = readProfile(new ByteReader(bytesOf(profileA)), ids);
     expect(first).toEqual(profileA);
     expect(readProfile(new ByteReader(bytesOf(profileA)), ids)).toBe(first);
@@ -28,7 +28,7 @@ describe("descriptions", () => {
 
   test("a description that is cut short is an error, whatever is known", () => {
     const ids = new IdTable();
-    ids.learn(memberA);
+    ids.intern(memberA);
     const bytes = bytesOf(profileA);
     readProfile(new ByteReader(bytes), ids);
     for (let end = 0; end < bytes.length; end++) {

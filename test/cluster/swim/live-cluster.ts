@@ -46,7 +46,7 @@ export class FakeRpc implements Rpc {
     this.#answerers.set(type, answer);
   }
 
-  onLink(): void {}
+  onConnectionChange(): void {}
 
   async #ask(peer: FakeRpc | undefined, type: string, payload: unknown): Promise<unknown> {
     const answer = peer?.up ? peer.#answerers.get(type) : undefined;

@@ -136,6 +136,6 @@ describe("addresses", () => {
 
 function knowing(id: MemberId): IdTable {
   const ids = new IdTable();
-  ids.learn(id);
+  ids.intern(id);
   return ids;
 }

@@ -5,7 +5,7 @@ import { ByteWriter } from "#cluster/messages/bytes.ts";
 import { IdTable } from "#cluster/messages/member-id.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { crc32c } from "#cluster/swim/packets/crc32c.ts";
-import { HEADER_BYTES, type Opened, PacketCodec } from "#cluster/swim/packets/packet.ts";
+import { HEADER_BYTES, PacketCodec, type VerifiedPacket } from "#cluster/swim/packets/packet.ts";
 import { ReplayWindow } from "#cluster/swim/packets/replay-window.ts";
 import { clusterTag } from "#cluster/transport/cluster-tag.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
@@ -35,7 +35,7 @@ function packet(from: PacketCodec, counter = 1, channel?: Channel): Uint8Array {
   return from.finish(writer, channel);
 }
 
-function opened(result: ReturnType<PacketCodec["open"]>): Opened {
+function opened(result: ReturnType<PacketCodec["open"]>): VerifiedPacket {
   if (typeof result === "string") throw new Error(`dropped: ${result}`);
   return result;
 }

@@ -6,13 +6,18 @@ import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
 import type { SyncEntry } from "#cluster/messages/sync.ts";
 import { BroadcastQueue, sendLimit } from "#cluster/swim/dissemination/broadcast-queue.ts";
 import { decideJoin, makeOffer, parseOffer } from "#cluster/swim/join-rules.ts";
-import { LAN, soundOptions } from "#cluster/swim/options.ts";
+import { LAN, normalizeOptions } from "#cluster/swim/options.ts";
 import {
   refusedTimeoutMs,
   suspicionTimeoutMs,
   suspicionTimes,
 } from "#cluster/swim/probing/suspicion.ts";
-import { decodeImage, encodeImage, type Image, nextStart } from "#cluster/swim/snapshot.ts";
+import {
+  decodeSnapshot,
+  encodeSnapshot,
+  nextStart,
+  type Snapshot,
+} from "#cluster/swim/snapshot.ts";
 import { MemberTable } from "#cluster/swim/table.ts";
 import { Timers } from "#cluster/swim/timers.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -171,11 +176,11 @@ describe("suspicion", () => {
   });
 
   test("a probe timeout above half the interval raises the interval", () => {
-    expect(soundOptions({ ...LAN, probeTimeoutMs: 400 })).toEqual({
+    expect(normalizeOptions({ ...LAN, probeTimeoutMs: 400 })).toEqual({
       options: { ...LAN, probeTimeoutMs: 400, probeIntervalMs: 800 },
       raised: true,
     });
-    expect(soundOptions(LAN).raised).toBe(false);
+    expect(normalizeOptions(LAN).raised).toBe(false);
   });
 });
 
@@ -313,7 +318,7 @@ describe("join rules", () => {
 });
 
 describe("disk image", () => {
-  const image: Image = {
+  const image: Snapshot = {
     clusterId: "aaaaaaaa-0000-4000-8000-000000000000",
     initialized: true,
     epoch: 2,
@@ -333,11 +338,11 @@ describe("disk image", () => {
   };
 
   test("reads back equal", () => {
-    expect(decodeImage(encodeImage(image))).toEqual(image);
+    expect(decodeSnapshot(encodeSnapshot(image))).toEqual(image);
   });
 
   test("any damage is an error, never half a table", () => {
-    const text = new TextDecoder().decode(encodeImage(image));
+    const text = new TextDecoder().decode(encodeSnapshot(image));
     for (const broken of [
       text.slice(0, -20),
       text.replace('"format":1', '"format":2'),
@@ -348,7 +353,7 @@ describe("disk image", () => {
       "[]",
       "null",
     ]) {
-      expect(() => decodeImage(new TextEncoder().encode(broken))).toThrow();
+      expect(() => decodeSnapshot(new TextEncoder().encode(broken))).toThrow();
     }
   });
 

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { REPLICATION_STATE, sharedRecords, sharedState } from "#cluster/replication/kinds.ts";
+import { REPLICATION_STATE, sharedRecords, sharedState } from "#cluster/replication/tables.ts";
 import { checkBackup, restoreBackup } from "#daemon/offline/restore.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { STORED_KINDS } from "#daemon/start/base.ts";

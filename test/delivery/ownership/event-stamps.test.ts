@@ -76,7 +76,7 @@ describe("events raised here", () => {
   test("a jump ahead, by the wall clock or by another member, is reserved too", async () => {
     const { stamps, clock, store } = member();
     raisedAt(stamps);
-    stamps.hear(lastOf(NOW + 50_000), memberId(2));
+    stamps.observe(lastOf(NOW + 50_000), memberId(2));
     const jumped = raisedAt(stamps);
     await promises();
     expect(raisedAt(member(NOW, store).stamps)).toBeGreaterThan(jumped);
@@ -157,24 +157,24 @@ describe("deleted topics", () => {
 
   test("a member that hears of a deletion stamps later than it", () => {
     const { stamps } = member();
-    expect(stamps.deletedElsewhere("t", NOW + 30_000, memberId(2))).toEqual({
+    expect(stamps.remoteDeletion("t", NOW + 30_000, memberId(2))).toEqual({
       before: lastOf(NOW + 30_000),
       by: memberId(2),
-      isBelieved: true,
+      isTrusted: true,
     });
     expect(raisedAt(stamps)).toBeGreaterThan(lastOf(NOW + 30_000));
   });
 
   test("one by a clock that is not believed makes only the past older", () => {
     const { stamps } = member();
-    const deletion = stamps.deletedElsewhere("t", NOW + 3_600_000, memberId(2));
-    expect(deletion).toEqual({ before: lastOf(NOW), by: memberId(2), isBelieved: false });
+    const deletion = stamps.remoteDeletion("t", NOW + 3_600_000, memberId(2));
+    expect(deletion).toEqual({ before: lastOf(NOW), by: memberId(2), isTrusted: false });
     expect(stamps.counters()["hlc_clamps"]).toBe(1);
   });
 
   test("… and events of that topic are stamped so that its member takes them too", () => {
     const { stamps, clock } = member();
-    stamps.deletedElsewhere("t", NOW + 3_600_000, memberId(2));
+    stamps.remoteDeletion("t", NOW + 3_600_000, memberId(2));
     const at = (topic: string) => stamps.stamped({ ...sampleAlert, topic }).raisedAt ?? 0;
     expect([at("t"), at("t")]).toEqual([1, 2].map((n) => lastOf(NOW + 3_600_000) + n));
     expect(millisOf(at("u"))).toBe(NOW + HLC_AHEAD_MAX_MS + 1);
@@ -184,9 +184,9 @@ describe("deleted topics", () => {
 
   test("found on disk, it counts unless it lies ahead", () => {
     const { stamps } = member();
-    expect(stamps.deletedBefore("t", NOW - 1)).toBe(lastOf(NOW - 1));
+    expect(stamps.storedDeletion("t", NOW - 1)).toBe(lastOf(NOW - 1));
     expect(raisedAt(stamps)).toBe(NOW * 1024);
-    expect(stamps.deletedBefore("t", NOW + 5)).toBeUndefined();
+    expect(stamps.storedDeletion("t", NOW + 5)).toBeUndefined();
     expect(raisedAt(stamps)).toBe(lastOf(NOW + 5) + 1);
   });
 });

@@ -4,7 +4,7 @@ import type { Level } from "#alert/level.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { EventOrder, EventSink } from "#alert/ports.ts";
 import { CALLS } from "#cluster/calls/registry.ts";
-import { BEAT_MS } from "#cluster/limits.ts";
+import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { Rpc } from "#cluster/ports.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import {
@@ -519,7 +519,7 @@ describe("two members", () => {
     clock.advance(NOTICES_PAUSE_MS);
     await promises();
     expect(rows()).toEqual([0, 0]);
-    clock.advance(BEAT_MS);
+    clock.advance(SHARED_TICK_MS);
     await promises();
     expect(rows()).toEqual([1, 1]);
     for (const member of members) member.reachable = false;

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
-import { rolesWithZone, splitRoles } from "#cluster/zone-role.ts";
+import { splitZoneRole, withZoneRole } from "#cluster/zone-role.ts";
 import { Rankings } from "#delivery/ownership/owners/ranking.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import fc from "#test/support/fc.ts";
@@ -121,10 +121,10 @@ test("when the first owner goes, alone or with its host or zone, one comes first
 });
 
 test("a zone travels among the roles, which members without zones pass on", () => {
-  expect(splitRoles(rolesWithZone(["worker"], "east"))).toEqual({
+  expect(splitZoneRole(withZoneRole(["worker"], "east"))).toEqual({
     roles: ["worker"],
     zone: "east",
   });
-  expect(splitRoles(rolesWithZone(["worker"], ""))).toEqual({ roles: ["worker"], zone: "" });
-  expect(splitRoles(["worker"])).toEqual({ roles: ["worker"] });
+  expect(splitZoneRole(withZoneRole(["worker"], ""))).toEqual({ roles: ["worker"], zone: "" });
+  expect(splitZoneRole(["worker"])).toEqual({ roles: ["worker"] });
 });

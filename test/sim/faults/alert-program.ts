@@ -19,7 +19,7 @@ import { memberView } from "#cluster/member-view.ts";
 import type { ClusterView, MemberId, MemberView, Rpc } from "#cluster/ports.ts";
 import { HandlerReplication } from "#cluster/replication/handler-replication.ts";
 import { TopicSync } from "#cluster/replication/topic-sync.ts";
-import { RpcLinks } from "#cluster/rpc/peer-pool.ts";
+import { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
 import { AlertService } from "#delivery/alert-service.ts";
@@ -81,7 +81,7 @@ export class AlertProgram implements Program {
   readonly ownership: OwnershipService;
   readonly replication: HandlerReplication;
   readonly topicSync: TopicSync;
-  readonly rpc: RpcLinks;
+  readonly rpc: PeerPool;
   readonly join: Join;
   readonly clock: MemberClock;
   readonly store: MemberStore;
@@ -115,7 +115,7 @@ export class AlertProgram implements Program {
     this.store = store;
     this.#wires = new RpcWires(world, member, boot);
     const processBoot = member.swim?.boot ?? 0n;
-    this.rpc = new RpcLinks(clock, random, log, {
+    this.rpc = new PeerPool(clock, random, log, {
       bind: { host: "", port: rpcPort(member.address) },
       boot: processBoot,
       calls: CALLS,
@@ -229,7 +229,7 @@ export class AlertProgram implements Program {
         table: alerts.handlers,
         owners: (topic) => this.ownership.owners(topic).home,
         deleteTopic: (topic, deletion) => alerts.delete(topic, deletion),
-        recallDeletion: (topic, before) => alerts.recallDeletion(topic, before),
+        restoreDeletion: (topic, before) => alerts.recallDeletion(topic, before),
       },
       { fullSyncMs },
     );
@@ -242,7 +242,7 @@ export class AlertProgram implements Program {
     this.ownership.open();
     this.replication.open();
     this.topicSync.open();
-    this.rpc.onLink((other, state) => witness.link(member, other, state));
+    this.rpc.onConnectionChange((other, state) => witness.link(member, other, state));
     this.rpc.open(this);
     this.join = this.#makeJoin();
     void this.topicSync.settled().then(() => {
@@ -346,7 +346,7 @@ export class AlertProgram implements Program {
       caughtUp: async (other) => {
         if (!(await this.replication.untilEqual(other, 30_000))) throw new Error("lacks handlers");
       },
-      refuses: () => undefined,
+      rejectJoin: () => undefined,
       handOver: (why) => this.#within(HANDOVER_MS, this.ownership.handOver(why)),
     });
   }
@@ -400,7 +400,7 @@ function text({ time, level }: EventState): string {
  * call may be refused for now: the one way in which a batch is not delivered while its connection lasts.
  */
 function watched(
-  rpc: RpcLinks,
+  rpc: PeerPool,
   member: SimMember,
   how: { readonly witness: AlertWitness; readonly isBusy: (call: string) => boolean },
 ): Rpc {
@@ -427,6 +427,6 @@ function watched(
         if (type === "deliver-alerts") witness.heard(member, payload as Batch);
         return answer(from, payload);
       }),
-    onLink: (listener) => rpc.onLink(listener),
+    onConnectionChange: (listener) => rpc.onConnectionChange(listener),
   };
 }

@@ -13,7 +13,7 @@ import { readRecord } from "#cluster/messages/registry.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { SwimOptions } from "#cluster/swim/options.ts";
 import { HEADER_BYTES } from "#cluster/swim/packets/packet.ts";
-import { encodeImage } from "#cluster/swim/snapshot.ts";
+import { encodeSnapshot } from "#cluster/swim/snapshot.ts";
 import { fakeCrypto } from "../world/fake-crypto.ts";
 import { CALM } from "../world/network.ts";
 import type { SimMember } from "../world/sim-member.ts";
@@ -185,7 +185,7 @@ export function detection(village: Village, how: "died" | "silent"): Detection {
     if (kind !== "dead" || id !== target.id) return;
     if (++dead === 1) firstMs = village.clock.now - began;
   });
-  target.disk = target.swim === undefined ? undefined : encodeImage(target.swim.image());
+  target.disk = target.swim === undefined ? undefined : encodeSnapshot(target.swim.snapshot());
   target.crash(how === "silent");
   const allMs = village.until(() => dead >= views, WAIT_MAX_MS) - began;
   restore();
@@ -331,7 +331,7 @@ export function left(village: Village): number {
   target.input({ kind: "depart" });
   const took = village.until(() => seen >= views, WAIT_MAX_MS) - began;
   restore();
-  target.disk = target.swim === undefined ? undefined : encodeImage(target.swim.image());
+  target.disk = target.swim === undefined ? undefined : encodeSnapshot(target.swim.snapshot());
   target.crash(false);
   target.start();
   village.until(() => village.allSeeAll(), WAIT_MAX_MS);

@@ -130,7 +130,7 @@ export class Checker {
     const before = this.#acceptedCounts.get(member.index);
     this.#acceptedCounts.set(member.index, count);
     if (count === before || count === 0) return;
-    const key = `${member.index}/${swim.boot}/${swim.life}`;
+    const key = `${member.index}/${swim.boot}/${swim.generation}`;
     let accepted = this.#accepted.get(key);
     if (accepted === undefined) {
       accepted = new Set();
@@ -151,7 +151,7 @@ export class Checker {
       if (queue > 4 * n + 1024 || relays > 40 || links > 192 || timers > 60 + 12 * n) {
         this.fail(`A1 at ${momentOf(member, now)}: sizes ${JSON.stringify(swim.sizes)}`);
       }
-      const key = `${member.index}/${swim.boot}/${swim.life}`;
+      const key = `${member.index}/${swim.boot}/${swim.generation}`;
       let seen = this.#seen.get(key);
       if (seen === undefined) {
         seen = new Map();

@@ -2,7 +2,7 @@
 
 import { REMOVED } from "#cluster/messages/message.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { splitRoles } from "#cluster/zone-role.ts";
+import { splitZoneRole } from "#cluster/zone-role.ts";
 import type { SimMember } from "../world/sim-member.ts";
 
 /** `present`: members that are surely there. What is wrong, or nothing. */
@@ -29,5 +29,5 @@ export function crowded(
 /** Does every member of its table say its zone? Before, all rank as releases without zones do. */
 export function allSayZones({ swim }: SimMember): boolean {
   const described = [...(swim?.entries() ?? [])].filter(({ rank }) => rank !== REMOVED);
-  return described.every(({ profile }) => splitRoles(profile?.roles ?? []).zone !== undefined);
+  return described.every(({ profile }) => splitZoneRole(profile?.roles ?? []).zone !== undefined);
 }

@@ -6,18 +6,18 @@
  */
 
 import { drainMicrotasks } from "bun:jsc";
-import { rolesWithWords } from "#cluster/capabilities/peer-capabilities.ts";
+import { withCapabilityRole } from "#cluster/capabilities/peer-capabilities.ts";
 import { formatHostPort, splitHostPort } from "#cluster/messages/ip.ts";
 import type { IdTable } from "#cluster/messages/member-id.ts";
 import type { Profile } from "#cluster/messages/message.ts";
 import type { Address, MemberId } from "#cluster/ports.ts";
-import type { MischiefPoint, PlantedBug } from "#cluster/swim/core.ts";
+import type { ChaosPoint, InjectedBug } from "#cluster/swim/core.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
 import type { SwimOptions } from "#cluster/swim/options.ts";
 import type { Crypto } from "#cluster/swim/packets/crypto.ts";
-import { decodeImage, encodeImage, nextStart } from "#cluster/swim/snapshot.ts";
+import { decodeSnapshot, encodeSnapshot, nextStart } from "#cluster/swim/snapshot.ts";
 import { Swim } from "#cluster/swim/swim.ts";
-import { rolesWithZone } from "#cluster/zone-role.ts";
+import { withZoneRole } from "#cluster/zone-role.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { EncodedWrite } from "#storage/encode.ts";
 import { copyPlatter, type Platter } from "./member-store.ts";
@@ -40,12 +40,12 @@ export interface World {
   readonly options: SwimOptions;
   readonly keys: readonly Uint8Array[];
   readonly seed: number;
-  readonly planted: ReadonlySet<PlantedBug>;
+  readonly planted: ReadonlySet<InjectedBug>;
   /** False: no disk at all, for runs about size. */
   readonly disks: boolean;
   onStep(member: SimMember, input: Input, actions: readonly Action[]): void;
   /** Decides whether a member's core does something unusual that the protocol allows; it never does when this is absent. */
-  readonly mischief?: () => (name: MischiefPoint) => boolean;
+  readonly mischief?: () => (name: ChaosPoint) => boolean;
   /** The program that a member's process runs beside its membership; none when absent. */
   readonly program?: (member: SimMember, boot: number) => Program;
 }
@@ -165,7 +165,7 @@ export class SimMember implements Host {
     this.halted = false;
     if (useOldDisk) this.platter = copyPlatter(this.#oldPlatter);
     const bytes = useOldDisk ? this.#oldDisk : this.disk;
-    const image = bytes === undefined ? undefined : decodeImage(bytes);
+    const image = bytes === undefined ? undefined : decodeSnapshot(bytes);
     const random = new SeededRandom(world.seed * 7919 + this.index * 104729 + this.#boot);
     const wall = this.wallOffsetMs + world.clock.now;
     const start = nextStart(image, wall, random);
@@ -183,8 +183,8 @@ export class SimMember implements Host {
         random,
         crypto: world.crypto,
         ids: world.ids,
-        planted: world.planted,
-        ...(world.mischief === undefined ? {} : { mischief: world.mischief() }),
+        injected: world.planted,
+        ...(world.mischief === undefined ? {} : { chaos: world.mischief() }),
       },
       image?.entries ?? [],
     );
@@ -196,7 +196,7 @@ export class SimMember implements Host {
     const keys = this.keys ?? world.keys;
     if (keys.length > 0) this.input({ kind: "keys", keys, acceptPlain: false });
     // The start's numbers are durable before its first packet.
-    if (world.disks) this.disk = encodeImage(this.swim.image());
+    if (world.disks) this.disk = encodeSnapshot(this.swim.snapshot());
     this.program = world.program?.(this, this.#boot);
     this.input({ kind: "start" });
   }
@@ -480,7 +480,7 @@ export class SimMember implements Host {
       this.#later({ kind: "stored", ticket, ok: true });
       return;
     }
-    const bytes = encodeImage((this.swim as Swim).image());
+    const bytes = encodeSnapshot((this.swim as Swim).snapshot());
     const waiting = this.#durable.splice(0);
     this.#unsyncedImage = bytes;
     this.writes();
@@ -497,7 +497,7 @@ export class SimMember implements Host {
 
   #profile(boot: bigint, joined: number): Profile {
     const { host, port } = this.address;
-    const roles = rolesWithWords(["worker"]);
+    const roles = withCapabilityRole(["worker"]);
     return {
       id: this.id,
       boot,
@@ -505,7 +505,7 @@ export class SimMember implements Host {
       gossipText: formatHostPort(this.address),
       rpc: `${host}:${port + 1}`,
       api: `${host}:${port + 2}`,
-      roles: this.zone === undefined ? roles : rolesWithZone(roles, this.zone),
+      roles: this.zone === undefined ? roles : withZoneRole(roles, this.zone),
       protocolMin: 1,
       protocolMax: 1,
       redundancy: this.redundancy,

@@ -7,7 +7,7 @@
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
-import type { PlantedBug } from "#cluster/swim/core.ts";
+import type { InjectedBug } from "#cluster/swim/core.ts";
 import { LAN } from "#cluster/swim/options.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -91,7 +91,7 @@ export class Town {
       options: LAN,
       keys: [],
       seed,
-      planted: new Set<PlantedBug>(),
+      planted: new Set<InjectedBug>(),
       disks: true,
       onStep: () => {},
       program: (member, boot) => {

@@ -1,7 +1,7 @@
 /** A small simulated cluster for stories and figures: made, formed and moved on by hand. */
 
 import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
-import type { PlantedBug } from "#cluster/swim/core.ts";
+import type { InjectedBug } from "#cluster/swim/core.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
 import { LAN, type SwimOptions } from "#cluster/swim/options.ts";
 import type { Crypto } from "#cluster/swim/packets/crypto.ts";
@@ -17,7 +17,7 @@ export interface VillageOptions {
   readonly keys?: readonly Uint8Array[];
   readonly crypto?: Crypto;
   readonly options?: Partial<SwimOptions>;
-  readonly planted?: readonly PlantedBug[];
+  readonly planted?: readonly InjectedBug[];
   readonly disks?: boolean;
 }
 

@@ -35,7 +35,7 @@ export interface SyncRequest {
   readonly stale?: boolean;
 }
 
-export interface SyncAnswer<V> {
+export interface SyncResponse<V> {
   /** True if both tables are equal. The response then has no definitions. */
   readonly same: boolean;
   readonly definitions: readonly Definition<V>[];
@@ -54,10 +54,11 @@ export function encodeDefinition<V>(definition: Definition<V>): readonly unknown
 }
 
 /** The key must match `keyPattern`. The value is only checked to be an object. */
-export function readDefinition(input: unknown, isKey: RegExp): Definition<Fields> {
+export function readDefinition(input: unknown, keyPattern: RegExp): Definition<Fields> {
   const [text, fields, counter, member, at] = wireList(input, "definition", 5);
   const key = wireText(text, "key");
-  if (key.length > KEY_LENGTH_MAX || !isKey.test(key)) throw new WireError("a key of no such kind");
+  if (key.length > KEY_LENGTH_MAX || !keyPattern.test(key))
+    throw new WireError("a key of no such kind");
   return {
     key,
     value: fields === null ? null : wireRecord(fields, "value"),
@@ -98,7 +99,7 @@ export function syncDefinitions<V>(
   number: number,
   name: string,
   read: Read<V>,
-): Call<SyncRequest, SyncAnswer<V>> {
+): Call<SyncRequest, SyncResponse<V>> {
   return defineCall({
     number,
     name,

@@ -32,7 +32,7 @@ export interface RecordSyncRequest {
   readonly after: string;
 }
 
-export interface RecordSyncAnswer<Change> extends RecordPush<Change> {
+export interface RecordSyncResponse<Change> extends RecordPush<Change> {
   readonly same: boolean;
   /** Cursor for the next page. Empty on the last page. */
   readonly next: string;
@@ -96,7 +96,7 @@ export function syncRecords<Change>(
   number: number,
   name: string,
   { read }: WireRecords<Change>,
-): Call<RecordSyncRequest, RecordSyncAnswer<Change>> {
+): Call<RecordSyncRequest, RecordSyncResponse<Change>> {
   return defineCall({
     number,
     name,

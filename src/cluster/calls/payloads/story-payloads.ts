@@ -15,7 +15,10 @@ const PARTS_MAX = 10_000;
 const nanos = ({ ms, ns }: Time): string => String(timeToNanos(ms, ns));
 const readTime = (input: unknown): Time => timeFromNanos(BigInt(wireText(input, "time")));
 
-export function encodeStory([id, { changes, handlers }]: readonly [string, AlertStory]): unknown {
+export function encodeTimeline([id, { changes, handlers }]: readonly [
+  string,
+  AlertStory,
+]): unknown {
   return [
     id,
     changes.map(({ time, level }) => [nanos(time), level]),
@@ -30,9 +33,9 @@ const STEPS = ["next", "spared"] as const;
  * Encodes planned notifications by event ID. They are sent in separate properties because older
  * releases expect a timeline to have exactly three items.
  */
-export function encodePlanned(stories: ReadonlyMap<string, AlertStory> | undefined): object {
+export function encodePlanned(timelines: ReadonlyMap<string, AlertStory> | undefined): object {
   const planned = STEPS.map((name) => {
-    const steps = [...(stories ?? [])].flatMap(([id, { [name]: of }]) =>
+    const steps = [...(timelines ?? [])].flatMap(([id, { [name]: of }]) =>
       of === undefined ? [] : [[id, of.map(({ handler, at }) => [handler, nanos(at)])]],
     );
     return [name, steps] as const;
@@ -41,18 +44,18 @@ export function encodePlanned(stories: ReadonlyMap<string, AlertStory> | undefin
 }
 
 export function withPlanned(
-  stories: readonly unknown[],
-  answer: Readonly<Record<string, unknown>>,
+  timelines: readonly unknown[],
+  response: Readonly<Record<string, unknown>>,
 ): ReadonlyMap<string, AlertStory> {
-  const found = new Map(stories.map(readStory));
+  const found = new Map(timelines.map(readTimeline));
   for (const name of STEPS) {
-    const planned = answer[name];
-    for (const item of planned === undefined ? [] : wireList(planned, name, stories.length)) {
+    const planned = response[name];
+    for (const item of planned === undefined ? [] : wireList(planned, name, timelines.length)) {
       const [given, steps] = wireList(item, "planned", 2);
       const id = wireText(given, "id");
-      const story = found.get(id);
-      if (story === undefined) continue;
-      found.set(id, { ...story, [name]: wireList(steps, "steps", PARTS_MAX).map(readStep) });
+      const timeline = found.get(id);
+      if (timeline === undefined) continue;
+      found.set(id, { ...timeline, [name]: wireList(steps, "steps", PARTS_MAX).map(readStep) });
     }
   }
   return found;
@@ -63,7 +66,7 @@ function readStep(input: unknown): PlannedStep {
   return { handler: wireText(handler, "handler"), at: readTime(at) };
 }
 
-function readStory(input: unknown): readonly [id: string, story: AlertStory] {
+function readTimeline(input: unknown): readonly [id: string, story: AlertStory] {
   const [id, changes, handlers] = wireList(input, "story", 3);
   return [
     wireText(id, "id"),

@@ -45,7 +45,7 @@ function readRaised(input: unknown): Pick<EventState, "raisedAt" | "raisedBy"> {
  * Encodes the optional properties of states as parallel arrays. They are kept outside the state
  * tuples because older releases neither send nor accept them there.
  */
-export function encodeBeside(states: readonly EventState[]): {
+export function encodeExtras(states: readonly EventState[]): {
   readonly tags?: unknown;
   readonly tasks?: unknown;
   readonly names?: unknown;
@@ -80,16 +80,16 @@ export function encodeBeside(states: readonly EventState[]): {
   };
 }
 
-export function withBeside(
+export function withExtras(
   states: readonly EventState[],
   raw: Readonly<Record<string, unknown>>,
 ): readonly EventState[] {
-  const beside = (name: string): readonly unknown[] | undefined =>
+  const extra = (name: string): readonly unknown[] | undefined =>
     raw[name] === undefined ? undefined : wireList(raw[name], name, states.length);
-  const [tags, tasks, names] = [beside("tags"), beside("tasks"), beside("names")];
-  const [shownIn, incidents] = [beside("shownIn"), beside("incidents")];
-  const [toldTimes, raised] = [beside("toldTimes"), beside("raised")];
-  const noRecoveries = beside("noRecoveries");
+  const [tags, tasks, names] = [extra("tags"), extra("tasks"), extra("names")];
+  const [shownIn, incidents] = [extra("shownIn"), extra("incidents")];
+  const [toldTimes, raised] = [extra("toldTimes"), extra("raised")];
+  const noRecoveries = extra("noRecoveries");
   const isPlain = [tags, tasks, names, shownIn, incidents, toldTimes, raised, noRecoveries].every(
     (values) => values === undefined,
   );

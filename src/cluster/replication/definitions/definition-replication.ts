@@ -12,12 +12,12 @@ import { put, remove, type Write } from "#storage/store.ts";
 import { CLOCKS_EQUAL_MS } from "../../clock-difference.ts";
 import type { ClusterView, MemberId } from "../../ports.ts";
 import { isUnknownCall } from "../../rpc/rpc-error.ts";
-import { ask, serve } from "../../rpc/typed-calls.ts";
-import { REPLICATION_STATE } from "../kinds.ts";
+import { callPeer, serve } from "../../rpc/typed-calls.ts";
 import { CONTACT_EVERY_MS, PUSH_TIMEOUT_MS, TOMBSTONE_MS, WRITE_RETRY_MS } from "../limits.ts";
+import { REPLICATION_STATE } from "../tables.ts";
 import { DefinitionSync } from "./definition-sync.ts";
 import { type Definition, DefinitionTable, type VersionClock } from "./definition-table.ts";
-import type { ReplicatedKind, ReplicationBase } from "./replicated-kind.ts";
+import type { ReplicatedKind, ReplicationDeps } from "./replicated-kind.ts";
 
 export interface ReplicationOptions {
   /** `[alert] full-sync-interval`, ms. */
@@ -53,13 +53,13 @@ export interface Edit<V> {
 }
 
 export class DefinitionReplication<V> {
-  readonly #base: ReplicationBase;
+  readonly #base: ReplicationDeps;
   readonly #kind: ReplicatedKind<V>;
   readonly #effects: DefinitionEffects<V>;
   readonly #table: DefinitionTable<V>;
   readonly #counters: Record<string, number> = {};
   readonly #sync: DefinitionSync<V>;
-  readonly #synced: ((member: MemberId) => void)[] = [];
+  readonly #syncListeners: ((member: MemberId) => void)[] = [];
   #clusterId: string;
   /** True if the cluster has other members. */
   #isShared: boolean;
@@ -80,7 +80,7 @@ export class DefinitionReplication<V> {
 
   /** Reads the definitions from disk. Throws `StorageError`. */
   constructor(
-    base: ReplicationBase,
+    base: ReplicationDeps,
     kind: ReplicatedKind<V>,
     options: ReplicationOptions,
     effects: DefinitionEffects<V>,
@@ -103,15 +103,15 @@ export class DefinitionReplication<V> {
       table: this.#table,
       isStale: () => this.#isStale,
       // If both members are stale, neither knows what was deleted, so merge instead of replacing.
-      take: ({ definitions, isStale }, from) =>
+      merge: ({ definitions, isStale }, from) =>
         this.#isStale && !isStale
           ? this.#replaceAll(definitions, from)
           : this.#mergeAll(definitions, from),
       push: (to, definitions) => this.push(to, definitions, 1),
-      synced: (member) => this.#contacted(member),
-      forgetExpired: () => this.#forgetExpired(),
+      onSynced: (member) => this.#recordSync(member),
+      purgeExpired: () => this.#purgeExpired(),
       count: (what) => this.count(what),
-      failed: (member, error) => {
+      onFailure: (member, error) => {
         this.count("syncs_failed");
         this.#debug("not synced", member, error);
       },
@@ -129,8 +129,8 @@ export class DefinitionReplication<V> {
       return null;
     });
     this.#sync.serve();
-    membership.onChange((view) => this.#follow(view));
-    this.#follow(membership.view());
+    membership.onChange((view) => this.#onViewChange(view));
+    this.#onViewChange(membership.view());
     this.#sync.start();
   }
 
@@ -164,28 +164,28 @@ export class DefinitionReplication<V> {
    * `StorageError`, in which case nothing has changed.
    */
   async save(edits: readonly Edit<V>[], more: readonly Write[] = []): Promise<Definition<V>[]> {
-    const made = edits.map(({ key, value, at = this.wallMs() }) =>
+    const saved = edits.map(({ key, value, at = this.wallMs() }) =>
       this.#table.edit(key, value, at),
     );
-    const writes = made.map((one) => put(this.#kind.definitions, one.key, one));
+    const writes = saved.map((one) => put(this.#kind.definitions, one.key, one));
     const before = this.#writes;
     await this.#base.store.commit([...writes, ...more]);
-    for (const one of made) this.#table.take(one);
+    for (const one of saved) this.#table.apply(one);
     // A concurrent write may have overwritten these rows with the table's older values.
-    if (this.#writes !== before) await this.#write(made);
-    return made;
+    if (this.#writes !== before) await this.#write(saved);
+    return saved;
   }
 
   /**
    * Pushes definitions to a member, with up to `tries` attempts. Returns true once they are on its
    * disk.
    */
-  async push(member: MemberId, made: readonly Definition<V>[], tries: number): Promise<boolean> {
-    const payload = { definitions: made.map(this.#kind.encode) };
+  async push(member: MemberId, saved: readonly Definition<V>[], tries: number): Promise<boolean> {
+    const payload = { definitions: saved.map(this.#kind.encode) };
     for (let i = 0; i < tries && !this.#closed; i++) {
       try {
-        const how = { payload, timeoutMs: PUSH_TIMEOUT_MS };
-        await ask(this.#base.rpc, this.#kind.push, member, how);
+        const options = { payload, timeoutMs: PUSH_TIMEOUT_MS };
+        await callPeer(this.#base.rpc, this.#kind.push, member, options);
         return true;
       } catch (error) {
         if (isUnknownCall(error)) return false;
@@ -207,7 +207,7 @@ export class DefinitionReplication<V> {
    * and have applied each other's deletions.
    */
   onSynced(listener: (member: MemberId) => void): void {
-    this.#synced.push(listener);
+    this.#syncListeners.push(listener);
   }
 
   /**
@@ -248,7 +248,7 @@ export class DefinitionReplication<V> {
     // failed.
     const unwritten = definitions.filter(({ key }) => this.#unwritten.has(key));
     for (const sent of definitions) {
-      const definition = this.#carriedOut(sent);
+      const definition = this.#restampTombstone(sent);
       // Ignore an expired tombstone, unless it deletes a definition that we still have.
       if (this.#isExpired(definition) && this.#table.get(definition.key)?.value == null) continue;
       const result = this.#table.merge(definition);
@@ -272,7 +272,7 @@ export class DefinitionReplication<V> {
    * Restarts the retention period of a tombstone that deletes a local definition, regardless of the
    * sender's clock. Otherwise an offline member could resurrect the definition.
    */
-  #carriedOut(sent: Definition<V>): Definition<V> {
+  #restampTombstone(sent: Definition<V>): Definition<V> {
     const isDeleted = sent.value === null && this.#table.get(sent.key)?.value != null;
     const isLate = isDeleted && this.wallMs() - sent.at > CLOCKS_EQUAL_MS;
     return isLate ? { ...sent, at: this.wallMs() } : sent;
@@ -286,12 +286,12 @@ export class DefinitionReplication<V> {
     const wasOffered = before.version.counter === 0;
     const isConcurrent = before.version.counter === after.version.counter;
     if (!wasOffered && !isConcurrent) return;
-    const { noun, named } = this.#kind;
+    const { noun, logFields } = this.#kind;
     const message = wasOffered
       ? `${noun} replaced by the cluster's`
       : `concurrent edit of a ${noun} lost`;
     this.#base.log.warn(message, {
-      ...named(before.key),
+      ...logFields(before.key),
       member: before.version.member,
       winner: after.version.member,
       replaced: JSON.stringify(before.value, (_key, value) =>
@@ -308,7 +308,7 @@ export class DefinitionReplication<V> {
    * Handles a view change. A new cluster ID means that this member has joined a cluster or, if it
    * is now alone, was removed from one.
    */
-  #follow(view: ClusterView): void {
+  #onViewChange(view: ClusterView): void {
     const wasShared = this.#isShared;
     this.#isShared = view.members.length > 1;
     if (view.clusterId === this.#clusterId) {
@@ -379,7 +379,7 @@ export class DefinitionReplication<V> {
     });
   }
 
-  #forgetExpired(): void {
+  #purgeExpired(): void {
     const expired = [...this.#table.all()].filter((one) => this.#isExpired(one));
     if (expired.length === 0) return;
     for (const definition of expired) this.#table.drop(definition);
@@ -393,12 +393,12 @@ export class DefinitionReplication<V> {
   async #replaceAll(theirs: readonly Definition<V>[], member: MemberId): Promise<void> {
     const known = new Set(theirs.map(({ key }) => key));
     const unknown = [...this.#table.all()].filter(({ key }) => !known.has(key));
-    const { noun, named } = this.#kind;
+    const { noun, logFields } = this.#kind;
     for (const definition of unknown) {
       this.#table.drop(definition);
       if (definition.value === null) continue;
       this.#base.log.warn(`${noun} dropped: this member was away for too long`, {
-        ...named(definition.key),
+        ...logFields(definition.key),
       });
     }
     this.#effects.dropped(unknown, "away");
@@ -406,7 +406,7 @@ export class DefinitionReplication<V> {
     await this.#mergeAll(theirs, member);
   }
 
-  async #contacted(member: MemberId): Promise<void> {
+  async #recordSync(member: MemberId): Promise<void> {
     this.#isStale = false;
     this.#contactAt = this.wallMs();
     this.count("syncs");
@@ -414,6 +414,6 @@ export class DefinitionReplication<V> {
       this.#isStateUnwritten = true;
       await this.#write([]);
     }
-    for (const listener of this.#synced) listener(member);
+    for (const listener of this.#syncListeners) listener(member);
   }
 }

@@ -44,18 +44,18 @@ export interface VersionClock {
   /** Returns a counter greater than all earlier ones. */
   next(): number;
   /** Records a counter issued by another member or before a restart. */
-  heard(counter: number): void;
+  observe(counter: number): void;
 }
 
 /** A Lamport clock: an edit wins over all edits that its author had seen. */
-class EditCounter implements VersionClock {
+class LamportClock implements VersionClock {
   #last = 0;
 
   next(): number {
     return ++this.#last;
   }
 
-  heard(counter: number): void {
+  observe(counter: number): void {
     this.#last = Math.max(this.#last, counter);
   }
 }
@@ -68,7 +68,7 @@ export class DefinitionTable<V> {
   /** Sorted keys, computed lazily for pagination. */
   #keys: readonly string[] | undefined;
 
-  constructor(self: () => MemberId, clock: VersionClock = new EditCounter()) {
+  constructor(self: () => MemberId, clock: VersionClock = new LamportClock()) {
     this.#self = self;
     this.#clock = clock;
   }
@@ -101,14 +101,14 @@ export class DefinitionTable<V> {
   }
 
   /** Applies a local edit, unless a newer version has arrived since it was created. */
-  take(edited: Definition<V>): void {
+  apply(edited: Definition<V>): void {
     const known = this.get(edited.key);
     if (known === undefined || compareVersions(known.version, edited.version) < 0) this.put(edited);
   }
 
   /** Applies a definition from another member if it is newer. */
   merge(other: Definition<V>): MergeResult<V> {
-    this.#clock.heard(other.version.counter);
+    this.#clock.observe(other.version.counter);
     const mine = this.get(other.key);
     if (mine !== undefined && compareVersions(mine.version, other.version) >= 0) {
       return { kind: "kept" };
@@ -129,7 +129,7 @@ export class DefinitionTable<V> {
     else this.#keys = undefined;
     this.#definitions.set(definition.key, definition);
     this.#digest ^= hashOf(definition);
-    this.#clock.heard(definition.version.counter);
+    this.#clock.observe(definition.version.counter);
   }
 
   drop(definition: Definition<V>): void {

@@ -1,12 +1,12 @@
 /** Pushes an edit to all live members and waits for their confirmation, with a timeout. */
 
 import type { MemberView } from "../../ports.ts";
-import { SPREAD_MS } from "../limits.ts";
+import { REPLICATE_WAIT_MS } from "../limits.ts";
 import type { DefinitionReplication } from "./definition-replication.ts";
 import type { Definition } from "./definition-table.ts";
-import type { ReplicationBase } from "./replicated-kind.ts";
+import type { ReplicationDeps } from "./replicated-kind.ts";
 
-export interface Heard {
+export interface PushResult {
   /** Number of other live members. */
   readonly live: number;
   /** Members that did not confirm the edit in time. */
@@ -14,11 +14,11 @@ export interface Heard {
 }
 
 /** Never rejects. Members that are down receive the edit with the next sync. */
-export async function spread<V>(
-  { membership, clock }: ReplicationBase,
+export async function pushToLiveMembers<V>(
+  { membership, clock }: ReplicationDeps,
   replication: DefinitionReplication<V>,
-  made: readonly Definition<V>[],
-): Promise<Heard> {
+  definitions: readonly Definition<V>[],
+): Promise<PushResult> {
   const { members, localId } = membership.view();
   const live = members.filter(
     ({ id, status }) => id !== localId && (status === "alive" || status === "suspect"),
@@ -26,9 +26,9 @@ export async function spread<V>(
   if (live.length === 0) return { live: 0, missing: [] };
   const missing = new Set(live);
   const late = Promise.withResolvers<void>();
-  const cancel = clock.after(SPREAD_MS, late.resolve);
+  const cancel = clock.after(REPLICATE_WAIT_MS, late.resolve);
   const all = live.map(async (member) => {
-    if (await replication.push(member.id, made, 1)) missing.delete(member);
+    if (await replication.push(member.id, definitions, 1)) missing.delete(member);
   });
   await Promise.race([Promise.all(all), late.promise]);
   cancel();

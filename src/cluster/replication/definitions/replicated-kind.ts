@@ -4,14 +4,14 @@ import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { Kind, Store } from "#storage/store.ts";
-import type { SyncAnswer, SyncRequest } from "../../calls/payloads/definition-payloads.ts";
+import type { SyncRequest, SyncResponse } from "../../calls/payloads/definition-payloads.ts";
 import type { ClusterView, Rpc } from "../../ports.ts";
 import type { Call } from "../../rpc/define-call.ts";
-import type { ReplicationState } from "../kinds.ts";
+import type { ReplicationState } from "../tables.ts";
 import type { Definition } from "./definition-table.ts";
 
 /** Dependencies shared by all kinds of definitions. */
-export interface ReplicationBase {
+export interface ReplicationDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -30,10 +30,10 @@ export interface ReplicatedKind<V> {
   readonly definitions: Kind<Definition<V>>;
   readonly state: Kind<ReplicationState>;
   readonly push: Call<readonly Definition<V>[], null>;
-  readonly sync: Call<SyncRequest, SyncAnswer<V>>;
+  readonly sync: Call<SyncRequest, SyncResponse<V>>;
   readonly encode: (definition: Definition<V>) => unknown;
   /** Returns the log fields that identify a key. */
-  readonly named: (key: string) => Readonly<Record<string, string>>;
+  readonly logFields: (key: string) => Readonly<Record<string, string>>;
   /** Whether a member keeps these definitions after it is removed from its cluster. */
   readonly staysWhenRemoved: boolean;
 }

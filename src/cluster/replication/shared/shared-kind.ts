@@ -20,7 +20,7 @@ import { encodePayload } from "../../rpc/codec.ts";
 const ID_LENGTH_MAX = 1_000;
 
 /** Access to the underlying table, which holds the records of all kinds. */
-export interface SharedHost {
+export interface SharedDeps {
   readonly log: Log;
   /** Returns a record's fields, or `undefined` if it is missing or deleted. */
   fields(id: string): Fields | undefined;
@@ -29,14 +29,14 @@ export interface SharedHost {
 
 export class SharedKind<T extends object> implements SharedTable<T> {
   readonly #kind: SharedRecord<T>;
-  readonly #host: SharedHost;
+  readonly #deps: SharedDeps;
   readonly #values = new Map<string, T>();
   readonly #listeners: ((changes: readonly SharedChange<T>[]) => Promise<void> | void)[] = [];
 
   /** `ids` lists the records that already exist. */
-  constructor(kind: SharedRecord<T>, host: SharedHost, ids: Iterable<string>) {
+  constructor(kind: SharedRecord<T>, deps: SharedDeps, ids: Iterable<string>) {
     this.#kind = kind;
-    this.#host = host;
+    this.#deps = deps;
     for (const id of ids) this.#read(id);
   }
 
@@ -55,11 +55,11 @@ export class SharedKind<T extends object> implements SharedTable<T> {
 
   put(value: T): Promise<Saved> {
     const id = this.#kind.idOf(value);
-    return this.#host.save(id, () => this.#checked(id, value));
+    return this.#deps.save(id, () => this.#encodeChecked(id, value));
   }
 
   delete(id: string): Promise<Saved> {
-    return this.#host.save(id, () => null);
+    return this.#deps.save(id, () => null);
   }
 
   onChange(listener: (changes: readonly SharedChange<T>[]) => Promise<void> | void): void {
@@ -67,48 +67,51 @@ export class SharedKind<T extends object> implements SharedTable<T> {
   }
 
   /** Reloads records after a local or remote change and notifies the listeners. Never rejects. */
-  async follow(ids: readonly string[]): Promise<void> {
+  async reload(ids: readonly string[]): Promise<void> {
     const changes = ids.flatMap((id) => {
       const before = this.#values.get(id);
       const now = this.#read(id);
       return Bun.deepEquals(now, before) ? [] : [{ id, now, before }];
     });
     if (changes.length === 0) return;
-    const told = this.#listeners.map(async (listen) => listen(changes));
-    for (const result of await Promise.allSettled(told)) {
+    const notified = this.#listeners.map(async (listen) => listen(changes));
+    for (const result of await Promise.allSettled(notified)) {
       if (result.status === "fulfilled") continue;
       const err = errorMessage(result.reason);
-      this.#host.log.error("a change of shared records was not followed", { ...this.#named, err });
+      this.#deps.log.error("a change of shared records was not followed", {
+        ...this.#logFields,
+        err,
+      });
     }
   }
 
-  get #named(): { readonly kind: string } {
+  get #logFields(): { readonly kind: string } {
     return { kind: this.#kind.name };
   }
 
   /** Decodes and caches a record. An undecodable record is hidden locally but still replicated. */
   #read(id: string): T | undefined {
-    const fields = this.#host.fields(id);
-    const value = fields === undefined ? undefined : this.#decoded(id, fields);
+    const fields = this.#deps.fields(id);
+    const value = fields === undefined ? undefined : this.#decode(id, fields);
     if (value === undefined) this.#values.delete(id);
     else this.#values.set(id, value);
     return value;
   }
 
-  #decoded(id: string, fields: Fields): T | undefined {
+  #decode(id: string, fields: Fields): T | undefined {
     try {
       const value = this.#kind.decode(fields);
       if (this.#kind.idOf(value) === id) return value;
       throw new Error("it is under another one's ID");
     } catch (error) {
       const err = errorMessage(error);
-      this.#host.log.warn("a shared record cannot be read here", { ...this.#named, id, err });
+      this.#deps.log.warn("a shared record cannot be read here", { ...this.#logFields, id, err });
       return undefined;
     }
   }
 
   /** Throws `SharedRecordError`. */
-  #checked(id: string, value: T): Fields {
+  #encodeChecked(id: string, value: T): Fields {
     const { name, countMax, lengthMax } = this.#kind;
     if (id === "" || id.length > ID_LENGTH_MAX) {
       throw new SharedRecordError(`the ID of a ${name} has 1 to ${ID_LENGTH_MAX} characters`);
@@ -129,8 +132,8 @@ export class SharedKind<T extends object> implements SharedTable<T> {
   #unknownFields(id: string): Fields {
     const known = this.#values.get(id);
     if (known === undefined) return {};
-    const said = new Set(Object.keys(this.#kind.encode(known)));
-    const fields = Object.entries(this.#host.fields(id) ?? {});
-    return Object.fromEntries(fields.filter(([field]) => !said.has(field)));
+    const knownFields = new Set(Object.keys(this.#kind.encode(known)));
+    const fields = Object.entries(this.#deps.fields(id) ?? {});
+    return Object.fromEntries(fields.filter(([field]) => !knownFields.has(field)));
   }
 }

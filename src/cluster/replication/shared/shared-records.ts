@@ -24,11 +24,11 @@ import {
   type ReplicationOptions,
 } from "../definitions/definition-replication.ts";
 import type { VersionClock } from "../definitions/definition-table.ts";
-import { spread } from "../definitions/push.ts";
-import type { ReplicatedKind, ReplicationBase } from "../definitions/replicated-kind.ts";
-import { sharedRecords, sharedState } from "../kinds.ts";
+import { pushToLiveMembers } from "../definitions/push.ts";
+import type { ReplicatedKind, ReplicationDeps } from "../definitions/replicated-kind.ts";
 import { SHARED_ROWS_MAX } from "../limits.ts";
-import { type SharedHost, SharedKind } from "./shared-kind.ts";
+import { sharedRecords, sharedState } from "../tables.ts";
+import { type SharedDeps, SharedKind } from "./shared-kind.ts";
 
 const SHARED: ReplicatedKind<Fields> = {
   noun: "record",
@@ -37,23 +37,23 @@ const SHARED: ReplicatedKind<Fields> = {
   push: pushShared,
   sync: syncShared,
   encode: encodeDefinition,
-  named: (key) => ({ record: key }),
+  logFields: (key) => ({ record: key }),
   staysWhenRemoved: true,
 };
 
 export class SharedRecords {
-  readonly #base: ReplicationBase;
+  readonly #base: ReplicationDeps;
   readonly #replication: DefinitionReplication<Fields>;
-  readonly #kinds = new Map<string, Pick<SharedKind<never>, "follow">>();
+  readonly #kinds = new Map<string, Pick<SharedKind<never>, "reload">>();
   #edits: Promise<unknown> = Promise.resolve();
 
   /** Reads the records from disk. Throws `StorageError`. */
-  constructor(base: ReplicationBase, { fullSyncMs }: Pick<ReplicationOptions, "fullSyncMs">) {
+  constructor(base: ReplicationDeps, { fullSyncMs }: Pick<ReplicationOptions, "fullSyncMs">) {
     this.#base = base;
     const options = { fullSyncMs, versions: versionsOf(base) };
     this.#replication = new DefinitionReplication(base, SHARED, options, {
-      merged: (changes) => this.#follow(changes.map(({ now }) => now.key)),
-      dropped: (definitions) => void this.#follow(definitions.map(({ key }) => key)),
+      merged: (changes) => this.#reload(changes.map(({ now }) => now.key)),
+      dropped: (definitions) => void this.#reload(definitions.map(({ key }) => key)),
     });
   }
 
@@ -77,7 +77,7 @@ export class SharedRecords {
     const prefix = `${name}/`;
     const keys = [...this.#replication.all()].map(({ key }) => key);
     const ids = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
-    const host: SharedHost = {
+    const host: SharedDeps = {
       log: this.#base.log,
       fields: (id) => this.#replication.get(prefix + id)?.value ?? undefined,
       save: (id, decide) => this.#save(prefix + id, decide),
@@ -118,23 +118,24 @@ export class SharedRecords {
       return this.#replication.save([{ key, value }]);
     });
     this.#edits = saving.catch(() => {});
-    const made = await saving;
-    const heard = made.length === 0 ? undefined : spread(this.#base, this.#replication, made);
-    await this.#follow([key]);
+    const saved = await saving;
+    const pushed =
+      saved.length === 0 ? undefined : pushToLiveMembers(this.#base, this.#replication, saved);
+    await this.#reload([key]);
     return {
       async everywhere() {
-        const { missing = [] } = (await heard) ?? {};
+        const { missing = [] } = (await pushed) ?? {};
         return missing.map(({ apiAddress }) => apiAddress);
       },
     };
   }
 
   /** Never rejects. */
-  async #follow(keys: readonly string[]): Promise<void> {
+  async #reload(keys: readonly string[]): Promise<void> {
     const ids = Map.groupBy(keys, (key) => key.slice(0, key.indexOf("/")));
     await Promise.all(
       [...ids].map(([kind, ofKind]) =>
-        this.#kinds.get(kind)?.follow(ofKind.map((key) => key.slice(kind.length + 1))),
+        this.#kinds.get(kind)?.reload(ofKind.map((key) => key.slice(kind.length + 1))),
       ),
     );
   }
@@ -144,11 +145,11 @@ export class SharedRecords {
  * Returns a hybrid clock that clamps remote timestamps, so that one wrong clock cannot advance all
  * others.
  */
-function versionsOf({ clock }: ReplicationBase): VersionClock {
+function versionsOf({ clock }: ReplicationDeps): VersionClock {
   const stamps = new HybridClock();
   const wallMs = (): number => Math.max(0, clock.now().ms);
   return {
     next: () => stamps.tick(wallMs()),
-    heard: (counter) => void stamps.hear(counter, wallMs()),
+    observe: (counter) => void stamps.hear(counter, wallMs()),
   };
 }

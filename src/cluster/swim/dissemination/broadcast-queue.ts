@@ -20,7 +20,7 @@ export function sendLimit(members: number): number {
  * `fact` is a membership update, and `note` is a user event that may be dropped. `from-table` is an
  * update learned in a full sync, which other members are probably spreading already.
  */
-export type NewsKind = "fact" | "note" | "from-table";
+export type BroadcastKind = "fact" | "note" | "from-table";
 
 /**
  * Updates learned in a full sync get one gossip round, which is enough to start their spread if
@@ -35,9 +35,9 @@ interface Item {
   readonly subject: string;
   /** The encoded record, including its type and length. */
   readonly bytes: Uint8Array;
-  readonly kind: NewsKind;
+  readonly kind: BroadcastKind;
   sends: number;
-  gone: boolean;
+  deleted: boolean;
 }
 
 export class BroadcastQueue {
@@ -46,7 +46,7 @@ export class BroadcastQueue {
   readonly #lists: Item[][] = [];
   #notes = 0;
   /** Upper bound on the number of deleted items still in the lists. */
-  #gone = 0;
+  #deleted = 0;
   /** Lower bound on the size of queued records, used to stop filling a nearly full packet. */
   #smallest = Number.POSITIVE_INFINITY;
   /** Upper bound on the size of queued records. */
@@ -71,14 +71,14 @@ export class BroadcastQueue {
    * Queues a broadcast. If the queue is over its limit, the most-sent user event is dropped.
    * Membership updates are never dropped. Returns the number of dropped events (0 or 1).
    */
-  put(subject: string, bytes: Uint8Array, kind: NewsKind, members: number): number {
+  put(subject: string, bytes: Uint8Array, kind: BroadcastKind, members: number): number {
     this.remove(subject);
-    if (this.#gone > this.#items.size + SWEEP_EXTRA) this.#sweep();
+    if (this.#deleted > this.#items.size + SWEEP_EXTRA) this.#compact();
     const { length } = bytes;
     const isFirst = this.#items.size === 0;
     this.#smallest = isFirst ? length : Math.min(this.#smallest, length);
     this.#largest = isFirst ? length : Math.max(this.#largest, length);
-    const item: Item = { subject, bytes, kind, sends: 0, gone: false };
+    const item: Item = { subject, bytes, kind, sends: 0, deleted: false };
     this.#items.set(subject, item);
     if (kind === "note") this.#notes++;
     this.#list(0).push(item);
@@ -90,17 +90,17 @@ export class BroadcastQueue {
   remove(subject: string): void {
     const item = this.#items.get(subject);
     if (item === undefined) return;
-    item.gone = true;
+    item.deleted = true;
     this.#items.delete(subject);
     if (item.kind === "note") this.#notes--;
-    this.#gone++;
+    this.#deleted++;
   }
 
   clear(): void {
     this.#items.clear();
     this.#lists.length = 0;
     this.#notes = 0;
-    this.#gone = 0;
+    this.#deleted = 0;
   }
 
   /** Appends as many records as fit before offset `end`, and returns their count. */
@@ -123,15 +123,15 @@ export class BroadcastQueue {
     let from = list.length;
     while (from > 0 && end - to.at >= this.#smallest) {
       const item = list[--from] as Item;
-      if (item.gone || to.at + item.bytes.length > end) continue;
+      if (item.deleted || to.at + item.bytes.length > end) continue;
       to.raw(item.bytes);
       this.#moved.push(item);
-      list[from] = GONE;
+      list[from] = DELETED;
     }
     let kept = from;
     for (let i = from; i < list.length; i++) {
       const item = list[i] as Item;
-      if (!item.gone) list[kept++] = item;
+      if (!item.deleted) list[kept++] = item;
     }
     list.length = kept;
   }
@@ -159,17 +159,17 @@ export class BroadcastQueue {
   /** Drops all items with this send count. Needed when the cluster shrinks and the limit drops. */
   #finish(sends: number): void {
     for (const item of this.#lists[sends] ?? []) {
-      if (!item.gone && item.sends === sends) this.remove(item.subject);
+      if (!item.deleted && item.sends === sends) this.remove(item.subject);
     }
     this.#lists.length = sends;
   }
 
   /** Compacts the lists, so that frequently replaced broadcasts do not accumulate. */
-  #sweep(): void {
-    this.#gone = 0;
+  #compact(): void {
+    this.#deleted = 0;
     for (const list of this.#lists) {
       let kept = 0;
-      for (const item of list) if (!item.gone) list[kept++] = item;
+      for (const item of list) if (!item.deleted) list[kept++] = item;
       list.length = kept;
     }
   }
@@ -177,7 +177,7 @@ export class BroadcastQueue {
   #dropNote(): void {
     for (let sends = this.#lists.length - 1; sends >= 0; sends--) {
       for (const item of this.#lists[sends] ?? []) {
-        if (item.kind === "note" && !item.gone) {
+        if (item.kind === "note" && !item.deleted) {
           this.remove(item.subject);
           return;
         }
@@ -191,10 +191,10 @@ export class BroadcastQueue {
   }
 }
 
-const GONE: Item = {
+const DELETED: Item = {
   subject: "",
   bytes: new Uint8Array(0),
   kind: "fact",
   sends: -1,
-  gone: true,
+  deleted: true,
 };

@@ -9,7 +9,7 @@ import { GOSSIP_TO_DEAD_MS } from "../../limits.ts";
 import { DEAD } from "../../messages/message.ts";
 import type { GossipRecord } from "../../messages/registry.ts";
 import type { MonoMs } from "../../ports.ts";
-import type { Links } from "../connections.ts";
+import type { GossipConnections } from "../connections.ts";
 import type { Core } from "../core.ts";
 import type { Entry } from "../table.ts";
 
@@ -26,9 +26,9 @@ const EAGER_MISSED = 0.3;
  */
 const EAGER_QUEUE_MAX = 64;
 
-export class Spreader {
+export class Gossip {
   readonly #core: Core;
-  readonly #links: Links;
+  readonly #connections: GossipConnections;
   #ticking = false;
   #eagerArmed = false;
   /** Number of eager rounds remaining. */
@@ -39,9 +39,9 @@ export class Spreader {
   #recentlyDead: Entry[] = [];
   #crowdedSince: MonoMs | undefined;
 
-  constructor(core: Core, links: Links) {
+  constructor(core: Core, connections: GossipConnections) {
     this.#core = core;
-    this.#links = links;
+    this.#connections = connections;
   }
 
   /** Starts the gossip tick. Idempotent. */
@@ -64,13 +64,13 @@ export class Spreader {
   }
 
   /** Queues a broadcast. An eager one is sent without waiting for the tick. */
-  spread(record: GossipRecord, subject: string, eager: boolean): void {
+  broadcast(record: GossipRecord, subject: string, eager: boolean): void {
     this.#core.enqueue(subject, record, record.kind === "note" ? "note" : "fact");
     if (eager) this.eager();
   }
 
   /** Queues an update that was learned in a full sync. */
-  spreadFromTable(record: GossipRecord, subject: string): void {
+  broadcastFromSync(record: GossipRecord, subject: string): void {
     this.#core.enqueue(subject, record, "from-table");
     this.eager();
   }
@@ -129,7 +129,7 @@ export class Spreader {
     }
     this.#gossip(core.options.gossipMembers, "gossip-packets");
     this.#watchQueue();
-    this.#large();
+    this.#sendOversize();
   }
 
   /** Gossips to `count` random members and returns the number of packets sent. */
@@ -162,20 +162,20 @@ export class Spreader {
   }
 
   /** Sends records that are too large for a datagram over TCP, to one random member per tick. */
-  #large(): void {
+  #sendOversize(): void {
     const core = this.#core;
     const room = core.options.packetMax - core.codec.overhead;
     const large = core.queue.takeLarge(room, core.sendLimit);
     const target = large.length === 0 ? undefined : core.table.pick(core.random, 1)[0];
     if (target?.profile === undefined) return;
-    this.#links.dial({
+    this.#connections.dial({
       purpose: "big",
       peer: target.id,
       to: target.profile.gossipText,
-      onReady: (link) => {
+      onReady: (conn) => {
         core.count("big-sent");
-        this.#links.sendRaw(link, large);
-        this.#links.finish(link);
+        this.#connections.sendRaw(conn, large);
+        this.#connections.finish(conn);
       },
       onEnd: () => {},
     });

@@ -11,15 +11,15 @@
  */
 
 import { shuffle } from "#lib/random.ts";
-import { SYNCS_AT_ONCE_MAX, SYNCS_WAITING_MAX } from "../../limits.ts";
+import { CONCURRENT_SYNCS_MAX, SYNCS_WAITING_MAX } from "../../limits.ts";
 import { formatHostPort } from "../../messages/ip.ts";
 import { ALIVE, DEAD, LEFT, type Profile, REMOVED, SUSPECT } from "../../messages/message.ts";
 import { sameProfile } from "../../messages/profile.ts";
 import { SYNC_ENTRIES_MAX, type Sync, type SyncEntry } from "../../messages/sync.ts";
 import type { MonoMs } from "../../ports.ts";
-import type { Link, Links } from "../connections.ts";
+import type { GossipConnection, GossipConnections } from "../connections.ts";
 import type { Core } from "../core.ts";
-import type { Facts } from "../merge-rules.ts";
+import type { Merger } from "../merge-rules.ts";
 import type { Origin } from "../packets/origin.ts";
 import type { Entry } from "../table.ts";
 
@@ -52,7 +52,7 @@ interface Exchange {
   /** Entries that the peer sent and that equal ours. */
   readonly same: Set<Entry>;
   /** True once our first message has been sent. */
-  answered: boolean;
+  replied: boolean;
 }
 
 /** Converts a table entry to its wire format. */
@@ -64,25 +64,25 @@ export function syncEntry(entry: Entry): SyncEntry {
   return { rank, version: { epoch, incarnation }, reason, profile };
 }
 
-export class Syncer {
+export class PushPull {
   readonly #core: Core;
-  readonly #facts: Facts;
-  readonly #links: Links;
+  readonly #merger: Merger;
+  readonly #connections: GossipConnections;
   readonly #waiting = new Map<Entry, SyncCause>();
   readonly #running = new Map<Entry, SyncCause>();
-  readonly #exchanges = new Map<Link, Exchange>();
+  readonly #exchanges = new Map<GossipConnection, Exchange>();
   #hashSyncAt: MonoMs = Number.NEGATIVE_INFINITY;
   /** Consecutive view hash mismatches, across all senders. */
   #differences = 0;
   #ticking = false;
   /** Members still to try for the startup syncs, and the number of successful syncs. */
-  #greet: Entry[] = [];
-  #greeted = 0;
+  #startupTargets: Entry[] = [];
+  #succeeded = 0;
 
-  constructor(core: Core, facts: Facts, links: Links) {
+  constructor(core: Core, merger: Merger, connections: GossipConnections) {
     this.#core = core;
-    this.#facts = facts;
-    this.#links = links;
+    this.#merger = merger;
+    this.#connections = connections;
   }
 
   start(): void {
@@ -97,21 +97,21 @@ export class Syncer {
     this.#running.clear();
     this.#exchanges.clear();
     this.#differences = 0;
-    this.#greet = [];
-    this.#greeted = 0;
+    this.#startupTargets = [];
+    this.#succeeded = 0;
   }
 
   /**
    * At startup, syncs with known members until three syncs succeed, and starts redialling dead and
    * left members.
    */
-  greetAll(): void {
+  syncAtStartup(): void {
     const core = this.#core;
-    this.#greet = [...core.table.live];
-    shuffle(core.random, this.#greet);
-    this.#greetNext();
-    this.#greetNext();
-    this.#greetNext();
+    this.#startupTargets = [...core.table.live];
+    shuffle(core.random, this.#startupTargets);
+    this.#nextStartupSync();
+    this.#nextStartupSync();
+    this.#nextStartupSync();
     for (const entry of core.table.all()) {
       if (entry.rank === DEAD || entry.rank === LEFT) this.heal(entry);
     }
@@ -140,7 +140,7 @@ export class Syncer {
   heal(entry: Entry): void {
     const core = this.#core;
     const path = core.path(entry);
-    if (path.dialTimer?.live === true || core.planted("no-heal")) return;
+    if (path.dialTimer?.live === true || core.injected("no-heal")) return;
     const wait = this.#dialWait(entry, path.dials);
     path.dials++;
     const jitter = 0.7 + 0.6 * core.random.float();
@@ -203,64 +203,64 @@ export class Syncer {
 
   /** Handles a SYNC record, which holds a view hash or a chunk of the peer's table. */
   onSync(record: Sync, origin: Origin): void {
-    const link = origin.link;
-    if (link === undefined) {
+    const conn = origin.conn;
+    if (conn === undefined) {
       this.#core.count("syncs-outside-connection");
       return;
     }
-    const exchange = this.#exchangeOf(link, origin);
-    const { life } = this.#core;
+    const exchange = this.#exchangeOf(conn, origin);
+    const { generation } = this.#core;
     for (const entry of record.entries) {
-      this.#facts.merge(entry, origin.sender);
+      this.#merger.merge(entry, origin.sender);
       // That entry removed this member from the cluster, so ignore the rest.
-      if (this.#core.life !== life) return;
-      if (!link.inbound) this.#compare(entry, exchange);
+      if (this.#core.generation !== generation) return;
+      if (!conn.inbound) this.#compare(entry, exchange);
     }
     if (!record.last) return;
-    if (link.inbound) this.#answer(record, link, exchange);
-    else this.#complete(record, link, exchange);
+    if (conn.inbound) this.#reply(record, conn, exchange);
+    else this.#complete(record, conn, exchange);
   }
 
-  #exchangeOf(link: Link, origin: Origin): Exchange {
-    const known = this.#exchanges.get(link);
+  #exchangeOf(conn: GossipConnection, origin: Origin): Exchange {
+    const known = this.#exchanges.get(conn);
     if (known !== undefined) return known;
-    const exchange = { entry: origin.entry, join: false, same: new Set<Entry>(), answered: false };
-    this.#exchanges.set(link, exchange);
-    link.onEnd = () => this.#exchanges.delete(link);
+    const exchange = { entry: origin.entry, join: false, same: new Set<Entry>(), replied: false };
+    this.#exchanges.set(conn, exchange);
+    conn.onEnd = () => this.#exchanges.delete(conn);
     return exchange;
   }
 
   #compare(theirs: SyncEntry, exchange: Exchange): void {
     const id = theirs.rank === REMOVED ? theirs.id : theirs.profile.id;
     const ours = this.#core.table.get(id);
-    if (ours !== undefined && holds(ours, theirs)) exchange.same.add(ours);
+    if (ours !== undefined && isSameEntry(ours, theirs)) exchange.same.add(ours);
   }
 
   /**
    * Acceptor side: replies with our table. Entries that arrive after the reply are those that we
    * lacked.
    */
-  #answer(record: Sync, link: Link, exchange: Exchange): void {
+  #reply(record: Sync, conn: GossipConnection, exchange: Exchange): void {
     const { table } = this.#core;
     const asks = record.entries.length === 0;
     const isEqual = asks && record.hashHigh === table.hashHigh && record.hashLow === table.hashLow;
-    if (exchange.answered || isEqual) this.#synced(exchange);
-    if (exchange.answered) return;
-    exchange.answered = true;
+    if (exchange.replied || isEqual) this.#synced(exchange);
+    if (exchange.replied) return;
+    exchange.replied = true;
     this.#core.count(isEqual ? "syncs-equal" : "syncs-answered");
-    this.#send(link, record.join, isEqual ? [] : table.all());
+    this.#send(conn, record.join, isEqual ? [] : table.all());
   }
 
   /** Dialler side: called when the peer's table is complete or the peer reports equal hashes. */
-  #complete(record: Sync, link: Link, exchange: Exchange): void {
+  #complete(record: Sync, conn: GossipConnection, exchange: Exchange): void {
     const isEqual = record.entries.length === 0 && exchange.same.size === 0;
     const missing = isEqual
       ? []
       : this.#core.table.all().filter((entry) => !exchange.same.has(entry));
-    if (missing.length > 0) this.#send(link, exchange.join, missing);
+    if (missing.length > 0) this.#send(conn, exchange.join, missing);
     this.#core.count("syncs-completed");
     this.#synced(exchange);
-    this.#links.finish(link);
+    this.#connections.finish(conn);
   }
 
   #synced(exchange: Exchange): void {
@@ -279,13 +279,13 @@ export class Syncer {
     });
   }
 
-  #greetNext(): void {
-    const entry = this.#greeted < START_SYNCS ? this.#greet.pop() : undefined;
+  #nextStartupSync(): void {
+    const entry = this.#succeeded < START_SYNCS ? this.#startupTargets.pop() : undefined;
     if (entry !== undefined) this.request(entry, "start");
   }
 
   #mayRun(cause: SyncCause): boolean {
-    if (this.#running.size >= SYNCS_AT_ONCE_MAX) return false;
+    if (this.#running.size >= CONCURRENT_SYNCS_MAX) return false;
     if (cause !== "alive") return true;
     let alive = 0;
     for (const other of this.#running.values()) if (other === "alive") alive++;
@@ -299,22 +299,22 @@ export class Syncer {
     core.count(`syncs-${cause}`);
     this.#running.set(entry, cause);
     const join = cause === "join";
-    let link: Link | undefined;
-    this.#links.dial({
+    let conn: GossipConnection | undefined;
+    this.#connections.dial({
       purpose: "sync",
       peer: entry.id,
       to: dialText(profile),
       onReady: (ready) => {
-        link = ready;
-        this.#exchanges.set(ready, { entry, join, same: new Set(), answered: true });
+        conn = ready;
+        this.#exchanges.set(ready, { entry, join, same: new Set(), replied: true });
         this.#send(ready, join, []);
       },
       onEnd: (why) => {
-        if (link !== undefined) this.#exchanges.delete(link);
+        if (conn !== undefined) this.#exchanges.delete(conn);
         this.#running.delete(entry);
-        if (why === "done") this.#greeted++;
+        if (why === "done") this.#succeeded++;
         else core.count(`syncs-failed-${why}`);
-        if (cause === "start") this.#greetNext();
+        if (cause === "start") this.#nextStartupSync();
         this.#runNext();
       },
     });
@@ -322,23 +322,23 @@ export class Syncer {
 
   #runNext(): void {
     for (const [entry, cause] of this.#waiting) {
-      if (this.#running.size >= SYNCS_AT_ONCE_MAX) return;
+      if (this.#running.size >= CONCURRENT_SYNCS_MAX) return;
       if (!this.#mayRun(cause)) continue;
       this.#waiting.delete(entry);
-      if (cause === "alive" && !this.#isWorthwhile(entry)) this.#core.count("syncs-spared");
+      if (cause === "alive" && !this.#isStillNeeded(entry)) this.#core.count("syncs-spared");
       else this.#run(entry, cause);
     }
   }
 
   /** True if a queued sync is still needed and this member is still one of the three diallers. */
-  #isWorthwhile(entry: Entry): boolean {
+  #isStillNeeded(entry: Entry): boolean {
     const isLive = entry.rank === ALIVE || entry.rank === SUSPECT;
     return (
       isLive && entry.syncedAt < entry.changedAt && this.#core.table.amongFirst(entry, DIALLERS)
     );
   }
 
-  #send(link: Link, join: boolean, entries: readonly Entry[]): void {
+  #send(conn: GossipConnection, join: boolean, entries: readonly Entry[]): void {
     const { hashHigh, hashLow } = this.#core.table;
     const records: Sync[] = [];
     for (let at = 0; at === 0 || at < entries.length; at += SYNC_ENTRIES_MAX) {
@@ -346,12 +346,12 @@ export class Syncer {
       const last = at + SYNC_ENTRIES_MAX >= entries.length;
       records.push({ kind: "sync", join, last, hashHigh, hashLow, entries: part });
     }
-    this.#links.send(link, records, false);
+    this.#connections.send(conn, records, false);
   }
 }
 
 /** True if our entry equals the peer's. */
-function holds(ours: Entry, theirs: SyncEntry): boolean {
+function isSameEntry(ours: Entry, theirs: SyncEntry): boolean {
   if (ours.rank !== theirs.rank) return false;
   if (theirs.rank === REMOVED) return ours.epoch === theirs.epoch;
   const { version, reason, profile } = theirs;

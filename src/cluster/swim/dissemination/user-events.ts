@@ -6,11 +6,11 @@
  * its earlier numbers. A wrong clock can at worst cause an event to be lost.
  */
 
-import { NOTE_BYTES_MAX, type Note } from "../../messages/note.ts";
+import { USER_EVENT_BYTES_MAX, type UserEvent } from "../../messages/user-event.ts";
 import type { MemberId } from "../../ports.ts";
 import type { Core } from "../core.ts";
 import { ReplayWindow } from "../packets/replay-window.ts";
-import type { Spreader } from "./gossip.ts";
+import type { Gossip } from "./gossip.ts";
 
 /**
  * Maximum number of origins tracked for deduplication. Beyond it the state is reset, so an event
@@ -18,22 +18,22 @@ import type { Spreader } from "./gossip.ts";
  */
 const ORIGINS_MAX = 10_000;
 
-export class Notes {
+export class UserEvents {
   readonly #core: Core;
-  readonly #spreader: Spreader;
+  readonly #gossip: Gossip;
   /** Sequence numbers received, by origin. */
-  readonly #heard = new Map<MemberId, ReplayWindow>();
+  readonly #received = new Map<MemberId, ReplayWindow>();
   #counter: number;
 
-  constructor(core: Core, spreader: Spreader) {
+  constructor(core: Core, gossip: Gossip) {
     this.#core = core;
-    this.#spreader = spreader;
+    this.#gossip = gossip;
     this.#counter = Number(BigInt.asUintN(31, core.boot >> 26n));
   }
 
   send(noteKind: number, bytes: Uint8Array): void {
     const core = this.#core;
-    if (bytes.length > NOTE_BYTES_MAX) {
+    if (bytes.length > USER_EVENT_BYTES_MAX) {
       core.count("notes-too-large");
       return;
     }
@@ -42,26 +42,26 @@ export class Notes {
       core.count("notes-alone");
       return;
     }
-    this.#spread({ kind: "note", noteKind, origin: core.id, counter: ++this.#counter, bytes });
+    this.#broadcast({ kind: "note", noteKind, origin: core.id, counter: ++this.#counter, bytes });
   }
 
-  hear(note: Note): void {
-    const { noteKind, origin, bytes } = note;
-    if (origin === this.#core.id || !this.#isNew(note)) return;
-    this.#spread(note);
+  receive(event: UserEvent): void {
+    const { noteKind, origin, bytes } = event;
+    if (origin === this.#core.id || !this.#isNew(event)) return;
+    this.#broadcast(event);
     this.#core.out.push({ kind: "note", noteKind, origin, bytes });
   }
 
-  #spread(note: Note): void {
-    this.#spreader.spread(note, `note ${note.origin} ${note.counter}`, true);
+  #broadcast(event: UserEvent): void {
+    this.#gossip.broadcast(event, `note ${event.origin} ${event.counter}`, true);
   }
 
-  #isNew({ origin, counter }: Note): boolean {
-    let window = this.#heard.get(origin);
+  #isNew({ origin, counter }: UserEvent): boolean {
+    let window = this.#received.get(origin);
     if (window === undefined) {
-      if (this.#heard.size >= ORIGINS_MAX) this.#heard.clear();
+      if (this.#received.size >= ORIGINS_MAX) this.#received.clear();
       window = new ReplayWindow(0n);
-      this.#heard.set(origin, window);
+      this.#received.set(origin, window);
     }
     return window.accept(counter);
   }

@@ -71,7 +71,7 @@ export class KeyRing {
   }
 
   /** The primary key, or `undefined` if encryption is off. */
-  get first(): RingKey | undefined {
+  get primary(): RingKey | undefined {
     return this.#keys[0];
   }
 
@@ -80,7 +80,7 @@ export class KeyRing {
   }
 
   /** True if unencrypted traffic is accepted, which is always the case without keys. */
-  get takesPlain(): boolean {
+  get acceptsPlain(): boolean {
     return this.#keys.length === 0 || this.#acceptPlain;
   }
 
@@ -88,7 +88,7 @@ export class KeyRing {
    * True while a cluster migrates to encryption: keys are set, but unencrypted traffic is still
    * accepted.
    */
-  get switching(): boolean {
+  get isMigrating(): boolean {
     return this.#keys.length > 0 && this.#acceptPlain;
   }
 
@@ -96,7 +96,7 @@ export class KeyRing {
    * Records that a message was decrypted with `key`, or accepted unencrypted if `key` is
    * `undefined`.
    */
-  saw(key: RingKey | undefined, now: MonoMs): void {
+  recordUse(key: RingKey | undefined, now: MonoMs): void {
     if (key === undefined) {
       this.#plainSeenAt = now;
       return;
@@ -107,10 +107,10 @@ export class KeyRing {
 
   report(now: MonoMs): KeyReport {
     return {
-      acceptPlain: this.switching,
-      keys: this.#keys.map((key, place) => ({
+      acceptPlain: this.isMigrating,
+      keys: this.#keys.map((key, index) => ({
         fingerprint: key.fingerprint,
-        seals: place === 0,
+        seals: index === 0,
         seenLastMinute: now - key.seenAt < KEY_USE_MS,
         opened: key.opened,
       })),
@@ -138,7 +138,7 @@ export class KeyRing {
 }
 
 /** Merges a member's gossip and RPC reports. The list of keys is taken from `a`. */
-export function joinReports(a: KeyReport, b: KeyReport): KeyReport {
+export function mergeReports(a: KeyReport, b: KeyReport): KeyReport {
   return {
     acceptPlain: a.acceptPlain,
     keys: a.keys.map((key) => {

@@ -21,7 +21,7 @@ const HINTS: Readonly<Record<string, string>> = {
   "bad-seal": "the seal is wrong: another key or cluster, or damaged",
 };
 
-interface Told {
+interface LastWarning {
   at: MonoMs;
   /** Drops since the last warning. */
   count: number;
@@ -30,7 +30,7 @@ interface Told {
 export class KeyWarnings {
   readonly #what: string;
   readonly #warn: (message: string, fields: LogFields) => void;
-  readonly #told = new Map<string, Told>();
+  readonly #lastWarnings = new Map<string, LastWarning>();
 
   /** `what` names the dropped traffic in the log message. */
   constructor(what: string, warn: (message: string, fields: LogFields) => void) {
@@ -42,13 +42,13 @@ export class KeyWarnings {
   dropped(reason: string, from: Address | string, now: MonoMs): void {
     const hint = HINTS[reason];
     if (hint === undefined) return;
-    const told = this.#told.get(reason);
-    if (told !== undefined && now - told.at < WARN_EVERY_MS) {
-      told.count++;
+    const last = this.#lastWarnings.get(reason);
+    if (last !== undefined && now - last.at < WARN_EVERY_MS) {
+      last.count++;
       return;
     }
-    const count = (told?.count ?? 0) + 1;
-    this.#told.set(reason, { at: now, count: 0 });
+    const count = (last?.count ?? 0) + 1;
+    this.#lastWarnings.set(reason, { at: now, count: 0 });
     const sender = typeof from === "string" ? from : formatHostPort(from);
     this.#warn(`${this.#what} dropped for its key`, { reason, from: sender, count, hint });
   }

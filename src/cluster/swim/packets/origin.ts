@@ -2,7 +2,7 @@
 
 import type { GossipRecord } from "../../messages/registry.ts";
 import type { Address, MemberId } from "../../ports.ts";
-import type { Link, Links } from "../connections.ts";
+import type { GossipConnection, GossipConnections } from "../connections.ts";
 import type { Core } from "../core.ts";
 import type { Entry } from "../table.ts";
 
@@ -11,23 +11,23 @@ export class Origin {
   /** The sender's table entry at the time the packet arrived. */
   readonly entry: Entry | undefined;
   readonly from: Address | undefined;
-  readonly link: Link | undefined;
+  readonly conn: GossipConnection | undefined;
   readonly #core: Core;
-  readonly #links: Links;
+  readonly #connections: GossipConnections;
 
   constructor(
     core: Core,
-    links: Links,
+    connections: GossipConnections,
     sender: MemberId,
     from: Address | undefined,
-    link: Link | undefined,
+    conn: GossipConnection | undefined,
   ) {
     this.#core = core;
-    this.#links = links;
+    this.#connections = connections;
     this.sender = sender;
     this.entry = core.table.get(sender);
     this.from = from;
-    this.link = link;
+    this.conn = conn;
   }
 
   /**
@@ -35,7 +35,7 @@ export class Origin {
    * connection has closed.
    */
   reply(records: readonly GossipRecord[]): void {
-    if (this.link !== undefined) this.#links.send(this.link, records, true);
+    if (this.conn !== undefined) this.#connections.send(this.conn, records, true);
     else if (this.from !== undefined) {
       const max = this.entry === undefined ? undefined : this.#core.packetMax(this.entry);
       this.#core.sendUdp(this.from, records, max);

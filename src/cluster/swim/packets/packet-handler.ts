@@ -5,15 +5,15 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
-import { ANSWER_EVERY_MS, DATAGRAM_MAX } from "../../limits.ts";
+import { DATAGRAM_MAX, REPLY_INTERVAL_MS } from "../../limits.ts";
 import { REMOVED } from "../../messages/message.ts";
 import { type GossipRecord, readRecord } from "../../messages/registry.ts";
 import { type Address, WireError } from "../../ports.ts";
-import type { Link, Links } from "../connections.ts";
+import type { GossipConnection, GossipConnections } from "../connections.ts";
 import type { Core } from "../core.ts";
 import type { Entry } from "../table.ts";
 import { Origin } from "./origin.ts";
-import type { Opened } from "./packet.ts";
+import type { VerifiedPacket } from "./packet.ts";
 import { ReplayGuard } from "./replay-guard.ts";
 
 /** A handler for each kind of record. */
@@ -24,28 +24,28 @@ export type RecordHandlers = {
   ) => void;
 };
 
-export interface ReceptionOptions {
+export interface PacketHandlerOptions {
   readonly handlers: RecordHandlers;
   /** Called with the view hash of a packet that holds only a ping or an ack. */
   readonly compareHash: (sender: Entry, high: number, low: number) => void;
 }
 
-export class Reception {
+export class PacketHandler {
   readonly #core: Core;
-  readonly #links: Links;
+  readonly #connections: GossipConnections;
   readonly #guard: ReplayGuard;
-  readonly #options: ReceptionOptions;
+  readonly #options: PacketHandlerOptions;
 
-  constructor(core: Core, links: Links, options: ReceptionOptions) {
+  constructor(core: Core, connections: GossipConnections, options: PacketHandlerOptions) {
     this.#core = core;
-    this.#links = links;
+    this.#connections = connections;
     this.#guard = new ReplayGuard(core);
     this.#options = options;
   }
 
   /** Number of replay windows kept for unknown senders. */
-  get strangers(): number {
-    return this.#guard.strangers;
+  get unknownSenders(): number {
+    return this.#guard.unknownSenders;
   }
 
   reset(): void {
@@ -67,54 +67,54 @@ export class Reception {
     }
     if (!this.#isFresh(opened, from)) return;
     core.count("datagrams-accepted");
-    core.codec.ring.saw(opened.key, core.now);
-    core.codec.heard(from, opened.keyless);
-    this.#read(opened, new Origin(core, this.#links, opened.sender, from, undefined));
+    core.codec.ring.recordUse(opened.key, core.now);
+    core.codec.recordPeerKeys(from, opened.keyless);
+    this.#read(opened, new Origin(core, this.#connections, opened.sender, from, undefined));
   }
 
   /** Handles a packet from a TCP connection, which has already validated it. */
-  frame(packet: Opened, link: Link): void {
-    this.#read(packet, new Origin(this.#core, this.#links, packet.sender, undefined, link));
+  frame(packet: VerifiedPacket, conn: GossipConnection): void {
+    this.#read(packet, new Origin(this.#core, this.#connections, packet.sender, undefined, conn));
   }
 
   /** Replay check of datagrams. Connections have their own counters. */
-  #isFresh(packet: Opened, from: Address): boolean {
+  #isFresh(packet: VerifiedPacket, from: Address): boolean {
     const core = this.#core;
     const entry = core.table.get(packet.sender);
-    const verdict = this.#guard.judge(packet, entry);
+    const verdict = this.#guard.check(packet, entry);
     if (verdict === "fresh") return true;
-    if (verdict === "replay" && core.planted("no-replay-check")) return true;
+    if (verdict === "replay" && core.injected("no-replay-check")) return true;
     core.count(`dropped-${verdict}`);
-    if (verdict === "old-boot") this.#answerSuperseded(entry, from);
+    if (verdict === "old-boot") this.#replySuperseded(entry, from);
     return false;
   }
 
   /**
    * Notifies a sender that a newer process is using its member ID, so that it can reclaim the ID.
    */
-  #answerSuperseded(entry: Entry | undefined, from: Address): void {
+  #replySuperseded(entry: Entry | undefined, from: Address): void {
     const core = this.#core;
-    if (entry?.profile === undefined || !this.#mayAnswer(entry)) return;
+    if (entry?.profile === undefined || !this.#mayReply(entry)) return;
     const { epoch, incarnation, profile } = entry;
     const version = { epoch, incarnation };
     core.sendUdp(from, [{ kind: "alive", version, profile }], undefined, false);
   }
 
-  #mayAnswer(entry: Entry): boolean {
+  #mayReply(entry: Entry): boolean {
     const path = this.#core.path(entry);
-    if (this.#core.now - path.answeredAt < ANSWER_EVERY_MS) return false;
-    path.answeredAt = this.#core.now;
+    if (this.#core.now - path.repliedAt < REPLY_INTERVAL_MS) return false;
+    path.repliedAt = this.#core.now;
     return true;
   }
 
-  #read(packet: Opened, origin: Origin): void {
+  #read(packet: VerifiedPacket, origin: Origin): void {
     const core = this.#core;
     const { records } = packet;
-    const { life } = core;
+    const { generation } = core;
     let count = 0;
     let hash: { readonly hashHigh: number; readonly hashLow: number } | undefined;
     try {
-      while (records.left > 0 && !core.halted && core.life === life) {
+      while (records.left > 0 && !core.halted && core.generation === generation) {
         const record = readRecord(records, core.ids);
         count++;
         if (record === undefined) {
@@ -130,9 +130,9 @@ export class Reception {
       core.log("debug", "malformed record", { member: packet.sender, err: errorMessage(error) });
     }
     const entry = core.table.get(packet.sender);
-    if (entry === undefined || core.life !== life) return;
+    if (entry === undefined || core.generation !== generation) return;
     entry.heardAt = core.now;
-    if (entry.rank === REMOVED) this.#answerRemoved(entry, origin);
+    if (entry.rank === REMOVED) this.#replyRemoved(entry, origin);
     else if (hash !== undefined && count === 1) {
       this.#options.compareHash(entry, hash.hashHigh, hash.hashLow);
     }
@@ -149,8 +149,8 @@ export class Reception {
     handler(record, origin);
   }
 
-  #answerRemoved(entry: Entry, origin: Origin): void {
-    if (origin.link === undefined && !this.#mayAnswer(entry)) return;
+  #replyRemoved(entry: Entry, origin: Origin): void {
+    if (origin.conn === undefined && !this.#mayReply(entry)) return;
     const { id, epoch } = entry;
     this.#core.count("removed-answers");
     const remover = entry.remover ?? this.#core.id;

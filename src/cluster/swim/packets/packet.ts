@@ -49,7 +49,7 @@ export type DropReason =
   | "bad-crc";
 
 /** A verified packet: its sender and a reader for its records. */
-export interface Opened {
+export interface VerifiedPacket {
   readonly sender: MemberId;
   readonly boot: bigint;
   readonly counter: number;
@@ -99,7 +99,7 @@ export class PacketCodec {
   /** Replaces the keys. The first key encrypts, and all keys decrypt. */
   setKeys(keys: readonly Uint8Array[], acceptPlain: boolean): void {
     this.ring.set(keys, acceptPlain);
-    if (!this.ring.switching) this.#keyless.clear();
+    if (!this.ring.isMigrating) this.#keyless.clear();
     this.#forgetDerived();
   }
 
@@ -120,15 +120,15 @@ export class PacketCodec {
 
   /** True if the member at this address has no keys yet and must be sent unencrypted packets. */
   isKeyless(to: Address): boolean {
-    return this.ring.switching && this.#keyless.has(`${to.host} ${to.port}`);
+    return this.ring.isMigrating && this.#keyless.has(`${to.host} ${to.port}`);
   }
 
   /**
    * Records whether the member at this address has keys. Only tracked during a migration to
    * encryption.
    */
-  heard(from: Address, keyless: boolean): void {
-    if (!this.ring.switching) return;
+  recordPeerKeys(from: Address, keyless: boolean): void {
+    if (!this.ring.isMigrating) return;
     const address = `${from.host} ${from.port}`;
     if (!keyless) this.#keyless.delete(address);
     else {
@@ -139,7 +139,7 @@ export class PacketCodec {
 
   /** Starts a packet by writing its header. Set `plain` for a recipient without keys. */
   begin(to: ByteWriter, counter: number, plain = false): void {
-    const key = plain ? undefined : this.ring.first;
+    const key = plain ? undefined : this.ring.primary;
     to.at = 0;
     to.u8(MAGIC);
     to.u8(PROTOCOL);
@@ -157,7 +157,7 @@ export class PacketCodec {
    * TCP connection.
    */
   finish(to: ByteWriter, channel?: Channel): Uint8Array {
-    const first = this.ring.first;
+    const first = this.ring.primary;
     if (first === undefined || to.bytes[2] !== SEALED) {
       to.u32(crc32c(to.bytes, 0, to.at));
       return to.copy();
@@ -177,7 +177,7 @@ export class PacketCodec {
   }
 
   /** Verifies and decrypts a datagram. The caller must check for replays. */
-  open(bytes: Uint8Array, max: number): Opened | DropReason {
+  open(bytes: Uint8Array, max: number): VerifiedPacket | DropReason {
     const flags = this.#flagsOf(bytes, max);
     if (typeof flags === "string") return flags;
     return (flags & SEALED) === 0 ? this.#openPlain(bytes) : this.#openSealed(bytes, undefined);
@@ -186,7 +186,11 @@ export class PacketCodec {
   /**
    * Like `open`, for a TCP frame, which must be encrypted exactly if the handshake negotiated it.
    */
-  openFrame(bytes: Uint8Array, max: number, channel: Channel | undefined): Opened | DropReason {
+  openFrame(
+    bytes: Uint8Array,
+    max: number,
+    channel: Channel | undefined,
+  ): VerifiedPacket | DropReason {
     const flags = this.#flagsOf(bytes, max);
     if (typeof flags === "string") return flags;
     if (channel !== undefined) {
@@ -207,15 +211,15 @@ export class PacketCodec {
     return flags;
   }
 
-  #openPlain(bytes: Uint8Array): Opened | DropReason {
-    if (!this.ring.takesPlain) return "plain-with-keys";
+  #openPlain(bytes: Uint8Array): VerifiedPacket | DropReason {
+    if (!this.ring.acceptsPlain) return "plain-with-keys";
     const end = bytes.length - CRC_BYTES;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     if (crc32c(bytes, 0, end) !== view.getUint32(end)) return "bad-crc";
     return this.#opened(bytes, view, new ByteReader(bytes, HEADER_BYTES, end), undefined);
   }
 
-  #openSealed(bytes: Uint8Array, channel: Channel | undefined): Opened | DropReason {
+  #openSealed(bytes: Uint8Array, channel: Channel | undefined): VerifiedPacket | DropReason {
     if (!this.sealing) return "sealed-without-keys";
     if (bytes.length < HEADER_BYTES + SEAL_BYTES) return "short";
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -241,7 +245,7 @@ export class PacketCodec {
     view: DataView,
     records: ByteReader,
     key: RingKey | undefined,
-  ): Opened {
+  ): VerifiedPacket {
     return {
       key,
       keyless: key === undefined && ((bytes[2] ?? 0) & HOLDS_KEYS) === 0,
@@ -275,7 +279,7 @@ export class PacketCodec {
   }
 
   /** Caches the derived key of an authenticated sender. The cache is bounded. */
-  #keepPeerKey(opened: Opened, ringKey: RingKey, key: Uint8Array): void {
+  #keepPeerKey(opened: VerifiedPacket, ringKey: RingKey, key: Uint8Array): void {
     const known = this.#peers.get(opened.sender);
     const { boot, sender } = opened;
     if (known === undefined) {

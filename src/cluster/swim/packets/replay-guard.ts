@@ -6,28 +6,28 @@
  * their packet may introduce them. The number of those windows is bounded, in case IDs are forged.
  */
 
-import { STRANGERS_MAX } from "../../limits.ts";
+import { UNKNOWN_SENDERS_MAX } from "../../limits.ts";
 import type { MemberId } from "../../ports.ts";
 import type { Core } from "../core.ts";
 import type { Entry } from "../table.ts";
-import type { Opened } from "./packet.ts";
+import type { VerifiedPacket } from "./packet.ts";
 import { ReplayWindow } from "./replay-window.ts";
 
 export class ReplayGuard {
   readonly #core: Core;
-  readonly #strangers = new Map<MemberId, ReplayWindow>();
+  readonly #unknownSenders = new Map<MemberId, ReplayWindow>();
 
   constructor(core: Core) {
     this.#core = core;
   }
 
   /** Number of replay windows kept for unknown senders. */
-  get strangers(): number {
-    return this.#strangers.size;
+  get unknownSenders(): number {
+    return this.#unknownSenders.size;
   }
 
   /** Checks a verified packet for replay and records its counter. */
-  judge(packet: Opened, entry: Entry | undefined): "fresh" | "old-boot" | "replay" {
+  check(packet: VerifiedPacket, entry: Entry | undefined): "fresh" | "old-boot" | "replay" {
     const known = entry?.profile?.boot ?? 0n;
     if (packet.boot < known) return "old-boot";
     const window = this.#windowOf(packet, entry);
@@ -37,22 +37,25 @@ export class ReplayGuard {
   }
 
   reset(): void {
-    this.#strangers.clear();
+    this.#unknownSenders.clear();
   }
 
-  #windowOf(packet: Opened, entry: Entry | undefined): ReplayWindow {
+  #windowOf(packet: VerifiedPacket, entry: Entry | undefined): ReplayWindow {
     if (entry?.window !== undefined) return entry.window;
-    const window = this.#strangers.get(packet.sender) ?? new ReplayWindow(packet.boot);
+    const window = this.#unknownSenders.get(packet.sender) ?? new ReplayWindow(packet.boot);
     if (entry !== undefined) {
       entry.window = window;
-      this.#strangers.delete(packet.sender);
+      this.#unknownSenders.delete(packet.sender);
       return window;
     }
-    if (this.#strangers.size >= STRANGERS_MAX && !this.#strangers.has(packet.sender)) {
-      this.#core.count("strangers-forgotten", this.#strangers.size);
-      this.#strangers.clear();
+    if (
+      this.#unknownSenders.size >= UNKNOWN_SENDERS_MAX &&
+      !this.#unknownSenders.has(packet.sender)
+    ) {
+      this.#core.count("strangers-forgotten", this.#unknownSenders.size);
+      this.#unknownSenders.clear();
     }
-    this.#strangers.set(packet.sender, window);
+    this.#unknownSenders.set(packet.sender, window);
     return window;
   }
 }

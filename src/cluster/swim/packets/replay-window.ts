@@ -11,13 +11,13 @@
 const WINDOW = 1_024;
 const WORDS = WINDOW / 32;
 /** Maximum length of the list before it is converted to a bitmap. */
-const FEW = 8;
+const LIST_MAX = 8;
 
 export class ReplayWindow {
   boot: bigint;
   #highest = 0;
-  #few: number[] = [];
-  #field: Uint32Array | undefined;
+  #list: number[] = [];
+  #bitmap: Uint32Array | undefined;
 
   constructor(boot: bigint) {
     this.boot = boot;
@@ -27,49 +27,49 @@ export class ReplayWindow {
   restart(boot: bigint): void {
     this.boot = boot;
     this.#highest = 0;
-    this.#few = [];
-    this.#field = undefined;
+    this.#list = [];
+    this.#bitmap = undefined;
   }
 
   /** Records the counter and returns true if it is new. */
   accept(counter: number): boolean {
     if (!(counter >= 1) || counter + WINDOW <= this.#highest) return false;
-    if (this.#field !== undefined) return this.#acceptIn(this.#field, counter);
-    const few = this.#few;
-    if (few.includes(counter)) return false;
+    if (this.#bitmap !== undefined) return this.#acceptIn(this.#bitmap, counter);
+    const list = this.#list;
+    if (list.includes(counter)) return false;
     if (counter > this.#highest) this.#highest = counter;
-    if (few.length >= FEW) this.#forgetOld();
-    if (few.length >= FEW) this.#widen();
-    if (this.#field !== undefined) this.#acceptIn(this.#field, counter);
-    else few.push(counter);
+    if (list.length >= LIST_MAX) this.#forgetOld();
+    if (list.length >= LIST_MAX) this.#convertToBitmap();
+    if (this.#bitmap !== undefined) this.#acceptIn(this.#bitmap, counter);
+    else list.push(counter);
     return true;
   }
 
   #forgetOld(): void {
-    const few = this.#few;
+    const list = this.#list;
     let kept = 0;
-    for (const seen of few) if (seen + WINDOW > this.#highest) few[kept++] = seen;
-    few.length = kept;
+    for (const seen of list) if (seen + WINDOW > this.#highest) list[kept++] = seen;
+    list.length = kept;
   }
 
-  #widen(): void {
-    const field = new Uint32Array(WORDS);
-    for (const seen of this.#few) mark(field, seen);
-    this.#few = [];
-    this.#field = field;
+  #convertToBitmap(): void {
+    const bitmap = new Uint32Array(WORDS);
+    for (const seen of this.#list) mark(bitmap, seen);
+    this.#list = [];
+    this.#bitmap = bitmap;
   }
 
-  #acceptIn(field: Uint32Array, counter: number): boolean {
-    if (counter > this.#highest) this.#advance(field, counter);
-    return mark(field, counter);
+  #acceptIn(bitmap: Uint32Array, counter: number): boolean {
+    if (counter > this.#highest) this.#advance(bitmap, counter);
+    return mark(bitmap, counter);
   }
 
-  #advance(field: Uint32Array, to: number): void {
-    if (to - this.#highest >= WINDOW) field.fill(0);
+  #advance(bitmap: Uint32Array, to: number): void {
+    if (to - this.#highest >= WINDOW) bitmap.fill(0);
     else {
       for (let counter = this.#highest + 1; counter <= to; counter++) {
         const slot = counter % WINDOW;
-        field[slot >> 5] = (field[slot >> 5] ?? 0) & ~(1 << (slot & 31));
+        bitmap[slot >> 5] = (bitmap[slot >> 5] ?? 0) & ~(1 << (slot & 31));
       }
     }
     this.#highest = to;
@@ -77,11 +77,11 @@ export class ReplayWindow {
 }
 
 /** Sets the counter's bit and returns true if it was clear. */
-function mark(field: Uint32Array, counter: number): boolean {
+function mark(bitmap: Uint32Array, counter: number): boolean {
   const slot = counter % WINDOW;
   const bit = 1 << (slot & 31);
-  const word = field[slot >> 5] ?? 0;
+  const word = bitmap[slot >> 5] ?? 0;
   if ((word & bit) !== 0) return false;
-  field[slot >> 5] = word | bit;
+  bitmap[slot >> 5] = word | bit;
   return true;
 }

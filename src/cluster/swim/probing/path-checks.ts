@@ -8,7 +8,7 @@
 import { formatHostPort } from "../../messages/ip.ts";
 import type { GossipRecord } from "../../messages/registry.ts";
 import type { MemberId, MonoMs } from "../../ports.ts";
-import type { Link, Links } from "../connections.ts";
+import type { GossipConnection, GossipConnections } from "../connections.ts";
 import type { Core } from "../core.ts";
 import type { PathOutcome } from "../io.ts";
 import type { Origin } from "../packets/origin.ts";
@@ -34,7 +34,7 @@ interface Check {
   answered: number;
   udpMs: number;
   tcp: PathOutcome["tcp"] | undefined;
-  link: Link | undefined;
+  conn: GossipConnection | undefined;
 }
 
 export interface Pings {
@@ -44,13 +44,13 @@ export interface Pings {
 
 export class PathChecks {
   readonly #core: Core;
-  readonly #links: Links;
+  readonly #connections: GossipConnections;
   readonly #pings: Pings;
   readonly #checks = new Set<Check>();
 
-  constructor(core: Core, links: Links, pings: Pings) {
+  constructor(core: Core, connections: GossipConnections, pings: Pings) {
     this.#core = core;
-    this.#links = links;
+    this.#connections = connections;
     this.#pings = pings;
   }
 
@@ -61,7 +61,7 @@ export class PathChecks {
 
   /** Records the time of a UDP ping. TCP pings are ignored. */
   onPing(origin: Origin): void {
-    if (origin.link !== undefined || origin.entry === undefined) return;
+    if (origin.conn !== undefined || origin.entry === undefined) return;
     origin.entry.pingedAt = this.#core.now;
   }
 
@@ -82,7 +82,7 @@ export class PathChecks {
       answered: 0,
       udpMs: 0,
       tcp: undefined,
-      link: undefined,
+      conn: undefined,
     };
     this.#checks.add(check);
     core.count("path-checks");
@@ -90,18 +90,18 @@ export class PathChecks {
       if (i === 0) this.#sendPing(check);
       else core.timers.add(core.now + i * PING_EVERY_MS, () => this.#sendPing(check));
     }
-    check.link = this.#links.dial({
+    check.conn = this.#connections.dial({
       purpose: "ping",
       peer: id,
       to: target.profile.gossipText,
-      onReady: (link) => {
+      onReady: (conn) => {
         check.tcpSeq = this.#pings.nextSeq();
-        this.#links.send(link, this.#pings.ping(check.tcpSeq, id), false);
+        this.#connections.send(conn, this.#pings.ping(check.tcpSeq, id), false);
       },
       onEnd: (why) => {
-        check.link = undefined;
+        check.conn = undefined;
         check.tcp ??= why === "done" ? "timeout" : why;
-        this.#look(check);
+        this.#endIfComplete(check);
       },
     });
     core.timers.add(core.now + CHECK_MS, () => this.#end(check));
@@ -111,15 +111,15 @@ export class PathChecks {
   onAck(seq: number, origin: Origin): boolean {
     for (const check of this.#checks) {
       if (check.target.id !== origin.sender) continue;
-      if (origin.link !== undefined && seq === check.tcpSeq) {
+      if (origin.conn !== undefined && seq === check.tcpSeq) {
         check.tcp = "ok";
-        if (check.link !== undefined) this.#links.finish(check.link);
-        this.#look(check);
+        if (check.conn !== undefined) this.#connections.finish(check.conn);
+        this.#endIfComplete(check);
         return true;
       }
-      if (origin.link === undefined && check.seqs.delete(seq)) {
+      if (origin.conn === undefined && check.seqs.delete(seq)) {
         if (check.answered++ === 0) check.udpMs = this.#core.now - check.startedAt;
-        this.#look(check);
+        this.#endIfComplete(check);
         return true;
       }
     }
@@ -134,13 +134,13 @@ export class PathChecks {
     this.#core.sendUdp(gossip, this.#pings.ping(seq, check.target.id), undefined, false);
   }
 
-  #look(check: Check): void {
+  #endIfComplete(check: Check): void {
     if (check.answered === CHECK_PINGS && check.tcp !== undefined) this.#end(check);
   }
 
   #end(check: Check): void {
     if (!this.#checks.delete(check)) return;
-    if (check.link !== undefined) this.#links.finish(check.link);
+    if (check.conn !== undefined) this.#connections.finish(check.conn);
     const { number, answered, udpMs, tcp = "timeout", target } = check;
     const gossip = target.profile?.gossip;
     const udpAddress = gossip === undefined ? "" : formatHostPort(gossip);

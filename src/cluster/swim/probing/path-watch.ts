@@ -22,7 +22,7 @@ interface Padded {
   readonly entry: Entry;
   readonly seq: number;
   answered: boolean;
-  judging: boolean;
+  evaluating: boolean;
 }
 
 export class PathWatch {
@@ -45,14 +45,14 @@ export class PathWatch {
       this.#udpRetry = { entry: target, seq: send(0) };
       return;
     }
-    const doubted = (target.path?.padsLost ?? 0) > 0;
-    if (core.now < this.#padAt && !doubted) return;
-    if (!doubted) this.#padAt = core.now + PAD_EVERY_MS;
+    const isSuspect = (target.path?.padsLost ?? 0) > 0;
+    if (core.now < this.#padAt && !isSuspect) return;
+    if (!isSuspect) this.#padAt = core.now + PAD_EVERY_MS;
     this.#padded = {
       entry: target,
       seq: send(core.packetMax(target)),
       answered: false,
-      judging: false,
+      evaluating: false,
     };
   }
 
@@ -63,18 +63,18 @@ export class PathWatch {
       return true;
     }
     if (this.#udpRetry?.seq !== seq || this.#udpRetry.entry.id !== origin.sender) return false;
-    this.#dissolve(this.#udpRetry.entry);
+    this.#clearTcpOnly(this.#udpRetry.entry);
     return true;
   }
 
   /** Called when a probe of the member has succeeded. */
   probed(target: Entry, how: "udp" | "tcp"): void {
     const padded = this.#padded?.entry === target ? this.#padded : undefined;
-    if (padded !== undefined && how === "udp" && !padded.judging) {
-      padded.judging = true;
+    if (padded !== undefined && how === "udp" && !padded.evaluating) {
+      padded.evaluating = true;
       // Give the padded ping one more probe interval before counting it as lost.
       const { timers, now, options } = this.#core;
-      timers.add(now + options.probeIntervalMs, () => this.#judge(padded));
+      timers.add(now + options.probeIntervalMs, () => this.#evaluatePadded(padded));
     }
     if (how === "udp") {
       if (target.path !== undefined && !target.path.tcpOnly) target.path.tcpSuccesses = 0;
@@ -94,7 +94,7 @@ export class PathWatch {
     });
   }
 
-  #judge(padded: Padded): void {
+  #evaluatePadded(padded: Padded): void {
     const path = this.#core.path(padded.entry);
     if (padded.answered) {
       path.padsLost = 0;
@@ -113,7 +113,7 @@ export class PathWatch {
     });
   }
 
-  #dissolve(entry: Entry): void {
+  #clearTcpOnly(entry: Entry): void {
     const path = this.#core.path(entry);
     if (!path.tcpOnly) return;
     path.tcpOnly = false;

@@ -17,10 +17,10 @@ import type { Ping } from "../../messages/ping.ts";
 import type { PingReq } from "../../messages/ping-req.ts";
 import type { GossipRecord } from "../../messages/registry.ts";
 import type { Address, MemberId, MonoMs } from "../../ports.ts";
-import type { Link, Links } from "../connections.ts";
+import type { GossipConnection, GossipConnections } from "../connections.ts";
 import type { Core } from "../core.ts";
 import type { SendFailure } from "../io.ts";
-import type { Facts } from "../merge-rules.ts";
+import type { Merger } from "../merge-rules.ts";
 import type { Origin } from "../packets/origin.ts";
 import type { Entry } from "../table.ts";
 import type { Timer } from "../timers.ts";
@@ -39,27 +39,27 @@ interface Probe {
   nacks: number;
   refusedByHelper: boolean;
   refusedByTcp: boolean;
-  escalated: boolean;
+  indirect: boolean;
   answered: "no" | "udp" | "tcp";
   settled: boolean;
   timer: Timer | undefined;
-  link: Link | undefined;
+  conn: GossipConnection | undefined;
 }
 
 /** An indirect ping on behalf of another member. */
 interface Relay {
   readonly seq: number;
-  readonly askerSeq: number;
-  readonly asker: Origin;
+  readonly requesterSeq: number;
+  readonly requester: Origin;
   readonly target: MemberId;
   nacked: boolean;
-  link: Link | undefined;
+  conn: GossipConnection | undefined;
 }
 
 export class Prober {
   readonly #core: Core;
-  readonly #facts: Facts;
-  readonly #links: Links;
+  readonly #merger: Merger;
+  readonly #connections: GossipConnections;
   readonly #paths: PathWatch;
   /** Connectivity checks for operators. They do not affect failure detection. */
   readonly checks: PathChecks;
@@ -72,12 +72,12 @@ export class Prober {
   /** Addresses for which a send has failed locally in this interval. */
   readonly #localErrors = new Set<string>();
 
-  constructor(core: Core, facts: Facts, links: Links) {
+  constructor(core: Core, merger: Merger, connections: GossipConnections) {
     this.#core = core;
-    this.#facts = facts;
-    this.#links = links;
+    this.#merger = merger;
+    this.#connections = connections;
     this.#paths = new PathWatch(core);
-    this.checks = new PathChecks(core, links, {
+    this.checks = new PathChecks(core, connections, {
       nextSeq: () => this.#nextSeq(),
       ping: (seq, target) => this.#ping(seq, target, undefined),
     });
@@ -118,10 +118,11 @@ export class Prober {
     }
     this.checks.onPing(origin);
     const first: GossipRecord[] = [];
-    const fact = origin.entry === undefined ? undefined : this.#facts.buddyFact(origin.entry);
+    const accusation =
+      origin.entry === undefined ? undefined : this.#merger.buddyRecord(origin.entry);
     // Send the accusation first, so that the member refutes it right away (Lifeguard's buddy
     // system).
-    if (fact !== undefined) first.push(fact);
+    if (accusation !== undefined) first.push(accusation);
     first.push(this.#ack(record.seq));
     origin.reply(first);
   }
@@ -129,7 +130,7 @@ export class Prober {
   onAck(record: Ack, origin: Origin): void {
     const probe = this.#probe;
     if (probe !== undefined && record.seq === probe.seq) {
-      if (origin.sender === probe.target.id) this.#answered(probe, origin.link ? "tcp" : "udp");
+      if (origin.sender === probe.target.id) this.#answered(probe, origin.conn ? "tcp" : "udp");
       else if (probe.helpers.has(origin.sender)) this.#answered(probe, "udp");
       else this.#core.count("acks-unasked");
       return;
@@ -137,9 +138,9 @@ export class Prober {
     const relay = this.#relays.get(record.seq);
     if (relay !== undefined && relay.target === origin.sender) {
       this.#relays.delete(record.seq);
-      if (relay.link !== undefined) this.#links.finish(relay.link);
+      if (relay.conn !== undefined) this.#connections.finish(relay.conn);
       this.#core.count("pings-relayed");
-      relay.asker.reply([this.#ack(relay.askerSeq)]);
+      relay.requester.reply([this.#ack(relay.requesterSeq)]);
       return;
     }
     if (this.checks.onAck(record.seq, origin)) return;
@@ -174,11 +175,11 @@ export class Prober {
     }
     const relay: Relay = {
       seq: this.#nextSeq(),
-      askerSeq: record.seq,
-      asker: origin,
+      requesterSeq: record.seq,
+      requester: origin,
       target: record.target,
       nacked: false,
-      link: undefined,
+      conn: undefined,
     };
     this.#relays.set(relay.seq, relay);
     const entry = core.table.get(record.target);
@@ -186,11 +187,11 @@ export class Prober {
     this.#relayByTcp(relay, record.address, entry);
     const left = core.options.probeIntervalMs - core.options.probeTimeoutMs;
     core.timers.add(core.now + left * NACK_SHARE, () => this.#nack(relay, "timeout"));
-    if (core.planted("leaks-relays")) return;
+    if (core.injected("leaks-relays")) return;
     core.timers.add(core.now + core.options.probeIntervalMs, () => {
       if (this.#relays.get(relay.seq) !== relay) return;
       this.#relays.delete(relay.seq);
-      if (relay.link !== undefined) this.#links.finish(relay.link);
+      if (relay.conn !== undefined) this.#connections.finish(relay.conn);
     });
   }
 
@@ -206,13 +207,13 @@ export class Prober {
     const probe = this.#probe;
     const gossip = probe?.target.profile?.gossip;
     if (probe === undefined || gossip?.host !== to.host || gossip.port !== to.port) return;
-    if (core.planted("stops-probing-on-local-error")) this.#settle(probe);
-    else this.#escalate(probe);
+    if (core.injected("stops-probing-on-local-error")) this.#settle(probe);
+    else this.#probeIndirectly(probe);
   }
 
   #arm(delay: number): void {
     const core = this.#core;
-    core.timers.add(this.#inStep(core.now + delay), () => {
+    core.timers.add(this.#aligned(core.now + delay), () => {
       this.#conclude();
       this.#localErrors.clear();
       this.#arm(core.options.probeIntervalMs * (core.awareness.score + 1));
@@ -221,7 +222,7 @@ export class Prober {
   }
 
   /** Rounds to the nearest probe step, so that timer delays do not accumulate. */
-  #inStep(at: MonoMs): MonoMs {
+  #aligned(at: MonoMs): MonoMs {
     const { probeIntervalMs, probeStepMs } = this.#core.options;
     if (probeStepMs === 0 || probeIntervalMs % probeStepMs !== 0) return at;
     return Math.round(at / probeStepMs) * probeStepMs;
@@ -239,18 +240,18 @@ export class Prober {
       nacks: 0,
       refusedByHelper: false,
       refusedByTcp: false,
-      escalated: false,
+      indirect: false,
       answered: "no",
       settled: false,
       timer: undefined,
-      link: undefined,
+      conn: undefined,
     };
     this.#probe = probe;
     core.count("probes");
     core.send(target, this.#ping(probe.seq, target.id, target));
     this.#paths.extraPings(target, (padding) => this.#extraPing(target, padding));
     probe.timer = core.timers.add(core.now + core.options.probeTimeoutMs, () =>
-      this.#escalate(probe),
+      this.#probeIndirectly(probe),
     );
   }
 
@@ -269,9 +270,9 @@ export class Prober {
   }
 
   /** Sends indirect pings and a TCP ping in parallel after the direct ping has failed. */
-  #escalate(probe: Probe): void {
-    if (probe.escalated || probe.settled || this.#probe !== probe) return;
-    probe.escalated = true;
+  #probeIndirectly(probe: Probe): void {
+    if (probe.indirect || probe.settled || this.#probe !== probe) return;
+    probe.indirect = true;
     const core = this.#core;
     core.timers.cancel(probe.timer);
     core.count("probes-escalated");
@@ -283,18 +284,19 @@ export class Prober {
     for (const helper of core.table.pick(core.random, core.options.indirectChecks, others)) {
       probe.helpers.add(helper.id);
       const records: GossipRecord[] = [];
-      const fact = this.#facts.buddyFact(target);
-      if (fact !== undefined) records.push(fact);
+      const accusation = this.#merger.buddyRecord(target);
+      if (accusation !== undefined) records.push(accusation);
       records.push({ kind: "ping-req", seq: probe.seq, target: target.id, address });
       core.send(helper, records);
     }
-    probe.link = this.#links.dial({
+    probe.conn = this.#connections.dial({
       purpose: "ping",
       peer: target.id,
       to: formatHostPort(address),
-      onReady: (link) => this.#links.send(link, this.#ping(probe.seq, target.id, target), true),
+      onReady: (conn) =>
+        this.#connections.send(conn, this.#ping(probe.seq, target.id, target), true),
       onEnd: (why) => {
-        probe.link = undefined;
+        probe.conn = undefined;
         if (why !== "refused") return;
         probe.refusedByTcp = true;
         this.#weighRefusals(probe);
@@ -327,7 +329,7 @@ export class Prober {
     if (!probe.refusedByHelper && probe.helpersPossible >= 2) return;
     this.#settle(probe);
     this.#core.count("probes-refused");
-    if (isProbed(probe.target)) this.#facts.accuse(probe.target, "refused");
+    if (isProbed(probe.target)) this.#merger.accuse(probe.target, "refused");
   }
 
   /** Finishes the current probe at the end of the interval. */
@@ -343,8 +345,8 @@ export class Prober {
   #settle(probe: Probe): void {
     probe.settled = true;
     this.#core.timers.cancel(probe.timer);
-    if (probe.link !== undefined) this.#links.finish(probe.link);
-    probe.link = undefined;
+    if (probe.conn !== undefined) this.#connections.finish(probe.conn);
+    probe.conn = undefined;
   }
 
   #succeeded(probe: Probe): void {
@@ -358,7 +360,7 @@ export class Prober {
     const asked = probe.helpers.size;
     if (asked === 0) core.awareness.add(probe.refusedByTcp ? 0 : 1);
     else core.awareness.add(Math.max(0, asked - probe.nacks));
-    if (isProbed(probe.target)) this.#facts.accuse(probe.target, "silent");
+    if (isProbed(probe.target)) this.#merger.accuse(probe.target, "silent");
   }
 
   #nextTarget(): Entry | undefined {
@@ -366,7 +368,7 @@ export class Prober {
     for (let round = 0; round < 2; round++) {
       while (this.#at < this.#list.length) {
         const entry = this.#list[this.#at] as Entry;
-        if (!core.mischief("same-target")) this.#at++;
+        if (!core.chaos("same-target")) this.#at++;
         if (isProbed(entry) && core.table.get(entry.id) === entry) return entry;
       }
       this.#refill();
@@ -381,13 +383,14 @@ export class Prober {
   }
 
   #relayByTcp(relay: Relay, address: Address, entry: Entry | undefined): void {
-    relay.link = this.#links.dial({
+    relay.conn = this.#connections.dial({
       purpose: "ping",
       peer: relay.target,
       to: formatHostPort(address),
-      onReady: (link) => this.#links.send(link, this.#ping(relay.seq, relay.target, entry), false),
+      onReady: (conn) =>
+        this.#connections.send(conn, this.#ping(relay.seq, relay.target, entry), false),
       onEnd: (why) => {
-        relay.link = undefined;
+        relay.conn = undefined;
         if (why === "refused") this.#nack(relay, "refused");
       },
     });
@@ -397,14 +400,14 @@ export class Prober {
     if (relay.nacked || this.#relays.get(relay.seq) !== relay) return;
     relay.nacked = true;
     this.#core.count("nacks-sent");
-    relay.asker.reply([{ kind: "nack", seq: relay.askerSeq, reason }]);
+    relay.requester.reply([{ kind: "nack", seq: relay.requesterSeq, reason }]);
   }
 
   #ping(seq: number, target: MemberId, entry: Entry | undefined): GossipRecord[] {
     const { hashHigh, hashLow } = this.#core.table;
     const records: GossipRecord[] = [];
-    const fact = entry?.rank === SUSPECT ? this.#facts.buddyFact(entry) : undefined;
-    if (fact !== undefined) records.push(fact);
+    const accusation = entry?.rank === SUSPECT ? this.#merger.buddyRecord(entry) : undefined;
+    if (accusation !== undefined) records.push(accusation);
     records.push({ kind: "ping", seq, target, hashHigh, hashLow });
     return records;
   }

@@ -6,7 +6,7 @@
  * events that are sent at once cost no disk. Completions are always written; those that other members know, too, once per beat.
  */
 
-import { BEAT_MS } from "#cluster/limits.ts";
+import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Host } from "../components.ts";
 import {
@@ -183,5 +183,5 @@ export class Persistence {
 }
 
 function nextBeat(at: number): number {
-  return at - (at % BEAT_MS) + BEAT_MS;
+  return at - (at % SHARED_TICK_MS) + SHARED_TICK_MS;
 }

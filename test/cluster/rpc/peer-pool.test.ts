@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from "bun:test";
 import type { ClockReading } from "#cluster/clock-difference.ts";
-import { encodeRpcFrame, PATIENT } from "#cluster/rpc/codec.ts";
+import { DELAYED_ACK, encodeRpcFrame } from "#cluster/rpc/codec.ts";
 import { FRAME_SEAL_BYTES } from "#cluster/rpc/frame-seal.ts";
-import { IN_FLIGHT_MAX, PATIENT_MAX, WAITING_MAX } from "#cluster/rpc/limits.ts";
+import { DELAYED_ACKS_MAX, IN_FLIGHT_MAX, WAITING_MAX } from "#cluster/rpc/limits.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { clusterTag } from "#cluster/transport/cluster-tag.ts";
 import { encodeFrame, FRAME_PREFIX, RPC_FRAMES } from "#cluster/transport/frame.ts";
@@ -67,7 +67,7 @@ test("answers that nobody waits for come with the next frame, when many wait, or
   const [a, b] = await Member.pair();
   await Promise.all([a.up(b.id), b.up(a.id)]);
   const answered: number[] = [];
-  b.links.handle("echo", () => PATIENT);
+  b.links.handle("echo", () => DELAYED_ACK);
   b.links.handle("number", (_from, payload) => payload);
   const patient = async (n: number): Promise<void> => {
     expect(await a.links.call(b.id, "echo", n, HANG_MS)).toBeNull();
@@ -78,7 +78,7 @@ test("answers that nobody waits for come with the next frame, when many wait, or
   // It was there before the answer that it came with.
   expect(answered).toEqual([1]);
   await first;
-  const many = Array.from({ length: PATIENT_MAX }, (_, i) => i + 3);
+  const many = Array.from({ length: DELAYED_ACKS_MAX }, (_, i) => i + 3);
   await Promise.all(many.map(patient));
   expect(answered).toEqual([1, ...many]);
   await patient(99);
@@ -89,7 +89,7 @@ test("an answer of nothing that is waited for takes those along that nobody wait
   const [a, b] = await Member.pair();
   await Promise.all([a.up(b.id), b.up(a.id)]);
   const answered: number[] = [];
-  b.links.handle("echo", () => PATIENT);
+  b.links.handle("echo", () => DELAYED_ACK);
   b.links.handle("later", () => null);
   const waits = [1, 2].map(async (n) => {
     await a.links.call(b.id, "echo", n, HANG_MS);
@@ -103,7 +103,7 @@ test("an answer of nothing that is waited for takes those along that nobody wait
 test("a peer of the version before gets an answer for each call that is done", async () => {
   const [a, b] = await Member.pair();
   await a.up(b.id);
-  b.links.handle("later", () => PATIENT);
+  b.links.handle("later", () => DELAYED_ACK);
   const calls = [1, 2].map((call) =>
     encodeRpcFrame({ kind: "call", call, type: 2, deadlineMs: 2000 }, "1"),
   );

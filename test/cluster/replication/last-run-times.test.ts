@@ -1,14 +1,14 @@
 /** When something was last done that one member does for all: what the others know of it. */
 
 import { expect, test } from "bun:test";
-import { DutyTimes } from "#cluster/replication/last-run-times.ts";
+import { LastRunTimes } from "#cluster/replication/last-run-times.ts";
 import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
 
 function members() {
   const network = new FakeNetwork();
   const sites = [1, 2, 3].map((n) => {
     const member = network.add(n);
-    const times = new DutyTimes({ rpc: member, membership: member });
+    const times = new LastRunTimes({ rpc: member, membership: member });
     times.open();
     return { member, times };
   });

@@ -5,13 +5,13 @@
 
 import { defineMessage } from "./message.ts";
 
-export interface Big {
+export interface Oversize {
   readonly kind: "big";
   /** Number of records that follow in the frame, from 1 to 65,535. */
   readonly records: number;
 }
 
-export const big = defineMessage<Big>({
+export const oversize = defineMessage<Oversize>({
   number: 11,
   kind: "big",
   encode: (to, record) => to.u16(record.records),

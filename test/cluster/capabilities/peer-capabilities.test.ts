@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { handlerWords } from "#alert/required-capabilities.ts";
-import { KNOWN_WITH_ZONES, NEW_WORDS } from "#cluster/capabilities/capabilities.ts";
+import { CAPABILITIES, CAPABILITY_COUNT_WITH_ZONES } from "#cluster/capabilities/capabilities.ts";
 import {
-  rolesWithWords,
-  splitWords,
-  wordsProblem,
+  missingCapabilityError,
+  splitCapabilityRole,
+  withCapabilityRole,
 } from "#cluster/capabilities/peer-capabilities.ts";
 import type { MemberView } from "#cluster/ports.ts";
 import { unknownWords } from "#health/doctor/missing-capabilities.ts";
@@ -17,7 +17,7 @@ const member = (n: number, words: number): MemberView => ({
   rpcAddress: "",
   apiAddress: `host${n}:9092`,
   roles: [],
-  words,
+  capabilityCount: words,
   status: "alive",
   joined: n,
   redundancy: 0,
@@ -34,28 +34,34 @@ const handler = (more: Partial<HandlerSpec>): HandlerSpec => ({
 });
 
 test("a member tells how many new words it knows as a role", () => {
-  const roles = rolesWithWords(["worker"]);
-  expect(splitWords(roles, true)).toEqual({ roles: ["worker"], words: NEW_WORDS.length });
+  const roles = withCapabilityRole(["worker"]);
+  expect(splitCapabilityRole(roles, true)).toEqual({
+    roles: ["worker"],
+    capabilityCount: CAPABILITIES.length,
+  });
   // As long as members of all releases take it.
   expect(Math.max(...roles.map(({ length }) => length))).toBeLessThan(32);
 });
 
 test("members of releases that tell nothing know what these releases knew", () => {
-  expect(splitWords(["worker"], false)).toEqual({ roles: ["worker"], words: 0 });
-  expect(splitWords(["worker"], true)).toEqual({ roles: ["worker"], words: KNOWN_WITH_ZONES });
+  expect(splitCapabilityRole(["worker"], false)).toEqual({ roles: ["worker"], capabilityCount: 0 });
+  expect(splitCapabilityRole(["worker"], true)).toEqual({
+    roles: ["worker"],
+    capabilityCount: CAPABILITY_COUNT_WITH_ZONES,
+  });
   // Lines never move: members compare their number.
-  expect(NEW_WORDS[KNOWN_WITH_ZONES - 1]).toBe("node swarmAutoscale");
-  expect(NEW_WORDS[0]).toBe("handler alertmanager");
+  expect(CAPABILITIES[CAPABILITY_COUNT_WITH_ZONES - 1]).toBe("node swarmAutoscale");
+  expect(CAPABILITIES[0]).toBe("handler alertmanager");
 });
 
 test("a member that says nonsense is taken to know nothing", () => {
-  expect(splitWords(["worker", "knows=x"], true).words).toBe(0);
+  expect(splitCapabilityRole(["worker", "knows=x"], true).capabilityCount).toBe(0);
 });
 
 test("the member that does not know a word is named, with the word", () => {
-  const members = [member(1, NEW_WORDS.length), member(2, 3), member(3, 0)];
+  const members = [member(1, CAPABILITIES.length), member(2, 3), member(3, 0)];
   const problem = (spec: HandlerSpec): string | undefined =>
-    wordsProblem(members, () => handlerWords(spec));
+    missingCapabilityError(members, () => handlerWords(spec));
   expect(problem(handler({}))).toBeUndefined();
   expect(problem(handler({ kind: "mattermost" }))).toBe(
     `member ${memberId(2)} (host2:9092) does not know handler mattermost; upgrade all members first`,
@@ -74,7 +80,7 @@ test.each([
   // Holds for no event, whoever looks.
   ["level() == 'CRITICAL'", false],
 ])("only members that see fields send for %s where it needs them: %p", (match, isNew) => {
-  const problem = wordsProblem([member(2, KNOWN_WITH_ZONES)], () =>
+  const problem = missingCapabilityError([member(2, CAPABILITY_COUNT_WITH_ZONES)], () =>
     handlerWords(handler({ match })),
   );
   expect(problem?.includes("does not know match on fields") ?? false).toBe(isNew);
@@ -84,7 +90,7 @@ test("nobody is asked what a definition says while all members know everything",
   const unasked = (): readonly string[] => {
     throw new Error("asked");
   };
-  expect(wordsProblem([member(1, NEW_WORDS.length)], unasked)).toBeUndefined();
+  expect(missingCapabilityError([member(1, CAPABILITIES.length)], unasked)).toBeUndefined();
 });
 
 test("a check-up names what a member does not understand", () => {
@@ -93,7 +99,7 @@ test("a check-up names what a member does not understand", () => {
       name: `handler t/${id}`,
       words: handlerWords(handler({ id, kind: "ntfy" })),
     }));
-  const [found, ...others] = unknownWords([member(1, NEW_WORDS.length), member(2, 0)], defined);
+  const [found, ...others] = unknownWords([member(1, CAPABILITIES.length), member(2, 0)], defined);
   expect(others).toEqual([]);
   expect(found).toMatchObject({
     to: "host2:9092",

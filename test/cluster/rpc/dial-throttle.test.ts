@@ -4,13 +4,13 @@ import { describe, expect, test } from "bun:test";
 import { CALLS } from "#cluster/calls/registry.ts";
 import type { ClusterView, MemberView } from "#cluster/ports.ts";
 import {
-  MEET_AT_ONCE,
-  MEET_MAX_MS,
-  MEET_PACE_MS,
-  MEET_QUIET_EACH_MS,
-  MEET_QUIET_MS,
+  DIAL_BURST_MAX,
+  DIAL_DELAY_MAX_MS,
+  DIAL_INTERVAL_MS,
+  DIAL_QUIET_MS,
+  DIAL_QUIET_PER_MEMBER_MS,
 } from "#cluster/rpc/limits.ts";
-import { RpcLinks } from "#cluster/rpc/peer-pool.ts";
+import { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -21,12 +21,12 @@ class Dialler {
   readonly clock = new VirtualClock();
   /** When which place was dialled. */
   readonly dials: { readonly place: number; readonly at: number }[] = [];
-  readonly links: RpcLinks;
+  readonly links: PeerPool;
   #view: ClusterView = viewOf(1);
   #changed: (view: ClusterView) => void = () => {};
 
   constructor() {
-    this.links = new RpcLinks(this.clock, new SeededRandom(1), silentLog, {
+    this.links = new PeerPool(this.clock, new SeededRandom(1), silentLog, {
       bind: { host: "127.0.0.1", port: 0 },
       boot: 1n,
       calls: CALLS,
@@ -75,38 +75,38 @@ function memberOf(place: number): MemberView {
 describe("new members", () => {
   test("a few are dialled at once", () => {
     const dialler = new Dialler();
-    dialler.clock.advance(MEET_QUIET_MS + 1);
-    dialler.meet(1 + MEET_AT_ONCE);
+    dialler.clock.advance(DIAL_QUIET_MS + 1);
+    dialler.meet(1 + DIAL_BURST_MAX);
     expect(dialler.dials.map(({ place }) => place)).toEqual([2, 3, 4, 5]);
   });
 
   test("one more than that waits until no further one comes, longer the more there are", () => {
     const dialler = new Dialler();
     dialler.clock.advance(1_000);
-    const fresh = MEET_AT_ONCE + 1;
+    const fresh = DIAL_BURST_MAX + 1;
     dialler.meet(1 + fresh);
-    const quietMs = MEET_QUIET_MS + fresh * MEET_QUIET_EACH_MS;
+    const quietMs = DIAL_QUIET_MS + fresh * DIAL_QUIET_PER_MEMBER_MS;
     dialler.clock.advance(quietMs - 1);
     expect(dialler.dials).toEqual([]);
-    dialler.clock.advance(1 + (fresh - 1) * MEET_PACE_MS);
+    dialler.clock.advance(1 + (fresh - 1) * DIAL_INTERVAL_MS);
     const first = 1_000 + quietMs;
-    const wanted = [2, 3, 4, 5, 6].map((place, i) => ({ place, at: first + i * MEET_PACE_MS }));
+    const wanted = [2, 3, 4, 5, 6].map((place, i) => ({ place, at: first + i * DIAL_INTERVAL_MS }));
     expect(dialler.dials).toEqual(wanted);
   });
 
   test("each that comes begins the wait anew, and the wait has an end", () => {
     const dialler = new Dialler();
     dialler.clock.advance(1_000);
-    const eachMs = MEET_QUIET_MS - 1;
-    const steps = Math.floor(MEET_MAX_MS / eachMs);
-    dialler.meet(1 + MEET_AT_ONCE + 1);
+    const eachMs = DIAL_QUIET_MS - 1;
+    const steps = Math.floor(DIAL_DELAY_MAX_MS / eachMs);
+    dialler.meet(1 + DIAL_BURST_MAX + 1);
     for (let step = 1; step <= steps; step++) {
       dialler.clock.advance(eachMs);
       expect(dialler.dials).toEqual([]);
-      dialler.meet(1 + MEET_AT_ONCE + 1 + step);
+      dialler.meet(1 + DIAL_BURST_MAX + 1 + step);
     }
     dialler.clock.advance(eachMs);
-    expect(dialler.dials[0]).toEqual({ place: 2, at: 1_000 + MEET_MAX_MS });
+    expect(dialler.dials[0]).toEqual({ place: 2, at: 1_000 + DIAL_DELAY_MAX_MS });
   });
 
   test("a call dials without waiting, and nobody else", async () => {

@@ -6,9 +6,9 @@ import { type MemberId, WireError } from "../ports.ts";
 import { defineMessage } from "./message.ts";
 
 /** Maximum payload size of a user event. */
-export const NOTE_BYTES_MAX = 512;
+export const USER_EVENT_BYTES_MAX = 512;
 
-export interface Note {
+export interface UserEvent {
   readonly kind: "note";
   /** Event type, defined by the application. */
   readonly noteKind: number;
@@ -18,7 +18,7 @@ export interface Note {
   readonly bytes: Uint8Array;
 }
 
-export const note = defineMessage<Note>({
+export const userEvent = defineMessage<UserEvent>({
   number: 10,
   kind: "note",
   encode(to, record, ids) {
@@ -33,7 +33,7 @@ export const note = defineMessage<Note>({
     const origin = ids.read(from);
     const counter = from.u32();
     const length = from.u16();
-    if (length > NOTE_BYTES_MAX) throw new WireError("note too large");
+    if (length > USER_EVENT_BYTES_MAX) throw new WireError("note too large");
     return { kind: "note", noteKind, origin, counter, bytes: from.raw(length).slice() };
   },
 });

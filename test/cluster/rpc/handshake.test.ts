@@ -7,18 +7,18 @@ import { ByteWriter } from "#cluster/messages/bytes.ts";
 import { IdTable } from "#cluster/messages/member-id.ts";
 import { encodeRpcFrame } from "#cluster/rpc/codec.ts";
 import { FrameSeal } from "#cluster/rpc/frame-seal.ts";
-import { joinReports, KEY_USE_MS, KeyRing } from "#cluster/swim/packets/key-ring.ts";
+import { KEY_USE_MS, KeyRing, mergeReports } from "#cluster/swim/packets/key-ring.ts";
 import { KeyWarnings, WARN_EVERY_MS } from "#cluster/swim/packets/key-warnings.ts";
 import { PacketCodec } from "#cluster/swim/packets/packet.ts";
 import { clusterTag } from "#cluster/transport/cluster-tag.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import {
-  AcceptedGreeting,
+  AcceptorHandshake,
   type ChannelLabel,
   type Channels,
-  DialledGreeting,
-  type Greeted,
-  type GreetingOptions,
+  DiallerHandshake,
+  type HandshakeOptions,
+  type Session,
 } from "#cluster/transport/handshake.ts";
 import { decodeHello, type Hello, type HelloPurpose } from "#cluster/transport/hello.ts";
 import { memberA, memberB } from "../swim/sample-records.ts";
@@ -35,7 +35,7 @@ const golden: Record<string, string> = JSON.parse(
 );
 
 interface Side {
-  readonly options: GreetingOptions;
+  readonly options: HandshakeOptions;
   readonly hello: Hello;
 }
 
@@ -65,25 +65,25 @@ function side(
 
 interface Met {
   readonly flights: readonly Uint8Array[];
-  readonly dialler: Greeted;
-  readonly acceptor: Greeted;
+  readonly dialler: Session;
+  readonly acceptor: Session;
 }
 
 /** Both sides greet each other; the refusal of whoever refuses first. */
 function greet(dials: Side, accepts: Side): Met | string {
-  const dialled = new DialledGreeting(dials.options, dials.hello);
+  const dialled = new DiallerHandshake(dials.options, dials.hello);
   const first = dialled.hello;
-  const accepted = new AcceptedGreeting(accepts.options, accepts.hello, decodeHello(first), first);
-  if (accepted.refusal !== undefined) return `acceptor: ${accepted.refusal}`;
-  const { answer } = accepted;
-  const dialler = dialled.meet(decodeHello(answer), answer);
+  const accepted = new AcceptorHandshake(accepts.options, accepts.hello, decodeHello(first), first);
+  if (accepted.rejection !== undefined) return `acceptor: ${accepted.rejection}`;
+  const { reply } = accepted;
+  const dialler = dialled.handleReply(decodeHello(reply), reply);
   if (typeof dialler === "string") return `dialler: ${dialler}`;
   if (dialler.proof === undefined) {
-    return { flights: [first, answer], dialler, acceptor: { channels: undefined, key: undefined } };
+    return { flights: [first, reply], dialler, acceptor: { channels: undefined, key: undefined } };
   }
   const acceptor = accepted.check(dialler.proof);
   if (typeof acceptor === "string") return `acceptor: ${acceptor}`;
-  return { flights: [first, answer, dialler.proof], dialler, acceptor };
+  return { flights: [first, reply, dialler.proof], dialler, acceptor };
 }
 
 function sealedPair(label: ChannelLabel, purpose: HelloPurpose): Met {
@@ -92,7 +92,7 @@ function sealedPair(label: ChannelLabel, purpose: HelloPurpose): Met {
   return met;
 }
 
-function channels({ channels: made }: Greeted): Channels {
+function channels({ channels: made }: Session): Channels {
   if (made === undefined) throw new Error("plain");
   return made;
 }
@@ -111,7 +111,7 @@ function codec(dials: boolean): PacketCodec {
   return made;
 }
 
-function packet(dials: boolean, met?: Greeted): Uint8Array {
+function packet(dials: boolean, met?: Session): Uint8Array {
   const made = codec(dials);
   const writer = new ByteWriter(64);
   made.begin(writer, 7);
@@ -119,7 +119,7 @@ function packet(dials: boolean, met?: Greeted): Uint8Array {
   return made.finish(writer, met === undefined ? undefined : channels(met).sealing);
 }
 
-function rpcFrame(met: Greeted, clusterId: string, count: number): Uint8Array {
+function rpcFrame(met: Session, clusterId: string, count: number): Uint8Array {
   const { ring } = side(true, [k1]).options;
   const options = { crypto: systemCrypto, ring, channels: channels(met), clusterId, now: () => 0 };
   const seal = new FrameSeal(options);
@@ -163,7 +163,7 @@ test("the golden packets open, at the other end only", () => {
   const opened = codec(false).open(bytes("datagram"), 9000);
   expect(opened).toMatchObject({ sender: memberA, boot: 5n, counter: 7 });
   const frame = bytes("gossip frame of the dialler");
-  const at = (met: Greeted, way: keyof Channels): unknown =>
+  const at = (met: Session, way: keyof Channels): unknown =>
     codec(false).openFrame(frame, 9000, channels(met)[way]);
   expect(at(gossip.acceptor, "opening")).toMatchObject({ sender: memberA, counter: 7 });
   expect(at(gossip.acceptor, "sealing")).toBe("bad-seal");
@@ -218,22 +218,22 @@ describe("who agrees with whom", () => {
 
 test("no changed bit of a greeting passes, and no flight of another one", () => {
   const [dials, accepts] = [side(true, [k1]), side(false, [k1])];
-  const dialled = new DialledGreeting(dials.options, dials.hello);
+  const dialled = new DiallerHandshake(dials.options, dials.hello);
   const first = dialled.hello;
-  const accepted = new AcceptedGreeting(accepts.options, accepts.hello, decodeHello(first), first);
-  const { answer } = accepted;
-  const met = dialled.meet(decodeHello(answer), answer);
+  const accepted = new AcceptorHandshake(accepts.options, accepts.hello, decodeHello(first), first);
+  const { reply } = accepted;
+  const met = dialled.handleReply(decodeHello(reply), reply);
   if (typeof met === "string" || met.proof === undefined) throw new Error("not greeted");
   const flip = (bytes: Uint8Array, bit: number): Uint8Array => {
     const copy = bytes.slice();
     copy[bit >> 3] = (copy[bit >> 3] ?? 0) ^ (1 << (bit & 7));
     return copy;
   };
-  for (let bit = 0; bit < answer.length * 8; bit++) {
-    const changed = flip(answer, bit);
+  for (let bit = 0; bit < reply.length * 8; bit++) {
+    const changed = flip(reply, bit);
     let result: unknown;
     try {
-      result = dialled.meet(decodeHello(changed), changed);
+      result = dialled.handleReply(decodeHello(changed), changed);
     } catch {
       result = "no hello";
     }
@@ -242,7 +242,7 @@ test("no changed bit of a greeting passes, and no flight of another one", () => 
   for (let bit = 0; bit < met.proof.length * 8; bit++) {
     expect(accepted.check(flip(met.proof, bit))).toBe("bad-seal");
   }
-  expect(accepted.check(answer.subarray(56))).toBe("bad-seal");
+  expect(accepted.check(reply.subarray(56))).toBe("bad-seal");
   expect(accepted.check(new Uint8Array(0))).toBe("bad-seal");
   expect(typeof accepted.check(met.proof)).toBe("object");
 });
@@ -253,7 +253,7 @@ describe("the key ring", () => {
     ring.set([k1, k2, k1], false);
     expect(ring.keys.length).toBe(2);
     const [first, second] = ring.keys;
-    ring.saw(second, 1_000);
+    ring.recordUse(second, 1_000);
     ring.set([k2, k3], true);
     expect(ring.keys[0]).toBe(second as NonNullable<typeof second>);
     expect(ring.report(1_000).keys.map(({ seals, opened }) => [seals, opened])).toEqual([
@@ -261,7 +261,7 @@ describe("the key ring", () => {
       [false, 0],
     ]);
     ring.set([k1], false);
-    expect(ring.first).not.toBe(first);
+    expect(ring.primary).not.toBe(first);
   });
 
   test("a key counts as seen for a minute", () => {
@@ -269,7 +269,7 @@ describe("the key ring", () => {
     ring.set([k1], false);
     const seen = (now: number): boolean | undefined => ring.report(now).keys[0]?.seenLastMinute;
     expect(seen(0)).toBe(false);
-    ring.saw(ring.first, 500);
+    ring.recordUse(ring.primary, 500);
     expect(seen(500 + KEY_USE_MS - 1)).toBe(true);
     expect(seen(500 + KEY_USE_MS)).toBe(false);
   });
@@ -277,10 +277,10 @@ describe("the key ring", () => {
   test("reports are one: seen by either is seen, and fingerprints tell nothing else", () => {
     const [a, b] = [new KeyRing(systemCrypto), new KeyRing(systemCrypto)];
     for (const ring of [a, b]) ring.set([k1, k2], true);
-    a.saw(a.keys[0], 0);
-    b.saw(b.keys[1], 0);
-    b.saw(undefined, 0);
-    const report = joinReports(a.report(1), b.report(1));
+    a.recordUse(a.keys[0], 0);
+    b.recordUse(b.keys[1], 0);
+    b.recordUse(undefined, 0);
+    const report = mergeReports(a.report(1), b.report(1));
     expect(report.keys.map(({ seenLastMinute }) => seenLastMinute)).toEqual([true, true]);
     expect(report).toMatchObject({ acceptPlain: true, plainSeenLastMinute: true });
     for (const { fingerprint } of report.keys) expect(fingerprint).toMatch(/^[0-9a-f]{8}$/);
