@@ -1,4 +1,4 @@
-/** The body of an answer as text. Throws `Error` as soon as it is larger. */
+/** Reads a response body as text. Throws as soon as it exceeds `bytesMax`. */
 export async function boundedText({ body }: Response, bytesMax: number): Promise<string> {
   const chunks: Uint8Array[] = [];
   let size = 0;

@@ -1,29 +1,34 @@
-/** Sizes of what clients read for others, each with its reason. */
+/** Limits of the sideload, cloud and Kafka clients. */
 
-/** Files below one sideload source; more are refused, nothing of it is used. One per host of a large site, ten times over. */
+/**
+ * Maximum files in a sideload source, ample for one file per host. A larger source is rejected
+ * entirely.
+ */
 export const SIDELOAD_FILES_MAX = 100_000;
 
-/** Bytes of one sideload file, or of the document of a source on the web. */
+/** Maximum size of one sideload file or HTTP document. */
 export const SIDELOAD_FILE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Bytes of all files of a sideload source: they are held in memory. */
+/** Maximum total size of a sideload source, which is held in memory. */
 export const SIDELOAD_BYTES_MAX = 256 * 1024 * 1024;
 
-/** The time after which reading a sideload source gives other work a turn, ms. */
+/** Reading a sideload source yields to the event loop after this long. */
 export const SIDELOAD_SLICE_MS = 5;
 
-/** Bytes of one answer of a cloud's API. A page of 500 pods takes up to 10 MiB. */
-export const CLOUD_ANSWER_BYTES_MAX = 64 * 1024 * 1024;
+/** Maximum size of a cloud API response. A page of 500 pods takes up to 10 MiB. */
+export const CLOUD_RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** The longest time that a cloud's API may take to answer, ms. */
-export const CLOUD_ANSWER_MS_MAX = 10_000;
+/** Timeout for a cloud API request. */
+export const CLOUD_TIMEOUT_MS = 10_000;
 
-/** Pages of one list that a cloud's API gives in pieces; more mean that it goes in a circle. */
+/** Maximum pages of one list, to stop pagination loops. */
 export const CLOUD_PAGES_MAX = 1_000;
 
-/** Bytes of one batch of Kafka records, unpacked: brokers take messages of 1 MB unless configured otherwise. */
+/** Maximum decompressed size of a Kafka record batch. Brokers limit messages to 1 MB by default. */
 export const KAFKA_BATCH_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Bytes that one request asks of a Kafka partition, packed, and of all: what is read ahead of the engine. */
+/**
+ * Compressed fetch size per partition and in total. These bound how far the consumer reads ahead.
+ */
 export const KAFKA_PARTITION_FETCH_BYTES = 1024 * 1024;
 export const KAFKA_FETCH_BYTES = 2 * 1024 * 1024;

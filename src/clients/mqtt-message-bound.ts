@@ -1,27 +1,27 @@
 /**
- * Bounds the messages that a connection to an MQTT broker takes. The library collects a whole message before it passes it on, and
- * version 3.1.1 lets no client limit their size.
+ * Limits the size of incoming MQTT messages. The mqtt library buffers each message in full, and
+ * MQTT 3.1.1 has no way to negotiate a maximum size.
  *
- * So packets are looked at before the library gets them: of a message that is too large only its beginning is passed on, with its size
- * in place of the rest. The library acknowledges it, and the broker does not send it again.
+ * A stream filter in front of the library replaces an oversized payload with a marker and the
+ * original size. The library still acknowledges the message, so the broker does not redeliver it.
  */
 
 import { Transform, type Writable } from "node:stream";
 import type { MqttClient as Connection } from "mqtt";
 
-/** Before the size: no text begins like this, and hardly any other message. */
-const MARK = "\0left out: ";
+/** Prefix of a replaced payload. The leading NUL makes a collision with a real payload unlikely. */
+const MARKER = "\0left out: ";
 
 interface Stream {
   pipe(to: Writable): Writable;
 }
 
 export interface BoundMessages {
-  /** The size of a message that was left out; `undefined` for a whole one. */
-  leftOut(payload: Uint8Array): number | undefined;
+  /** Returns the original size of a replaced payload, or `undefined` for an intact one. */
+  droppedSize(payload: Uint8Array): number | undefined;
 }
 
-/** Before the connection is opened. */
+/** Installs the filter. Call it before the connection is opened. */
 export function boundMessages(connection: Connection, bytesMax: number): BoundMessages {
   const inside = connection as unknown as { streamBuilder: (client: Connection) => Stream };
   const build = inside.streamBuilder;
@@ -32,22 +32,22 @@ export function boundMessages(connection: Connection, bytesMax: number): BoundMe
     return stream;
   };
   return {
-    leftOut(payload) {
-      if (payload.length > MARK.length + 20 || payload[0] !== 0) return undefined;
+    droppedSize(payload) {
+      if (payload.length > MARKER.length + 20 || payload[0] !== 0) return undefined;
       const text = Buffer.from(payload).toString();
-      return text.startsWith(MARK) ? Number(text.slice(MARK.length)) : undefined;
+      return text.startsWith(MARKER) ? Number(text.slice(MARKER.length)) : undefined;
     },
   };
 }
 
 const PUBLISH = 3;
 
-/** Packets on their way to the library. */
+/** Filters the stream of MQTT packets. */
 export class MessageBound extends Transform {
   readonly #bytesMax: number;
-  /** The beginning of a packet, too short to show its size or its topic. */
-  #begun: Buffer = Buffer.alloc(0);
-  /** Bytes that are left of the packet in hand, and whether they are passed on. */
+  /** The start of a packet that is still too short to contain its length or topic. */
+  #partial: Buffer = Buffer.alloc(0);
+  /** Remaining bytes of the current packet, and whether they are forwarded. */
   #left = 0;
   #isPassed = true;
 
@@ -57,9 +57,9 @@ export class MessageBound extends Transform {
   }
 
   override _transform(chunk: Buffer, _encoding: string, done: () => void): void {
-    const data = this.#begun.length === 0 ? chunk : Buffer.concat([this.#begun, chunk]);
-    this.#begun = Buffer.alloc(0);
-    // Packets between two that are too large are passed on in one piece.
+    const data = this.#partial.length === 0 ? chunk : Buffer.concat([this.#partial, chunk]);
+    this.#partial = Buffer.alloc(0);
+    // Consecutive packets within the limit are forwarded as one chunk.
     let [from, at] = [0, 0];
     while (at < data.length) {
       if (this.#left > 0) {
@@ -71,15 +71,15 @@ export class MessageBound extends Transform {
       }
       const packet = packetAt(data, at, this.#bytesMax);
       if (packet === undefined) {
-        this.#begun = data.subarray(at);
+        this.#partial = data.subarray(at);
         break;
       }
-      const { instead, next, left } = packet;
-      this.#isPassed = instead === undefined;
+      const { replacement, next, left } = packet;
+      this.#isPassed = replacement === undefined;
       this.#left = left;
-      if (instead !== undefined) {
+      if (replacement !== undefined) {
         if (at > from) this.push(data.subarray(from, at));
-        this.push(instead);
+        this.push(replacement);
         from = next;
       }
       at = next;
@@ -90,32 +90,32 @@ export class MessageBound extends Transform {
 }
 
 interface Packet {
-  /** The bytes that are passed on in place of a packet that is too large. */
-  readonly instead: Buffer | undefined;
-  /** The place up to which the data was read, and the number of bytes that follow there of the packet. */
+  /** The replacement for an oversized packet. */
+  readonly replacement: Buffer | undefined;
+  /** The offset after the parsed header, and the number of packet bytes that follow it. */
   readonly next: number;
   readonly left: number;
 }
 
-/** `undefined` when `data` ends too early to decide. */
+/** Returns `undefined` if more data is needed. */
 function packetAt(data: Buffer, at: number, bytesMax: number): Packet | undefined {
   const length = lengthAt(data, at + 1);
   if (length === undefined) return undefined;
   const { size, end } = length;
   const first = data[at] as number;
   if (first >> 4 !== PUBLISH || size <= bytesMax)
-    return { instead: undefined, next: end, left: size };
+    return { replacement: undefined, next: end, left: size };
   if (data.length < end + 2) return undefined;
-  // The topic, and with QoS 1 and 2 the number of the message.
-  const named = 2 + data.readUInt16BE(end) + ((first & 6) === 0 ? 0 : 2);
-  if (data.length < end + named) return undefined;
-  const told = Buffer.from(`${MARK}${size - named}`);
-  const body = Buffer.concat([data.subarray(end, end + named), told]);
-  const instead = Buffer.concat([Buffer.of(first, ...lengthBytes(body.length)), body]);
-  return { instead, next: end + named, left: size - named };
+  // The variable header: the topic, plus the packet ID for QoS 1 and 2.
+  const headerBytes = 2 + data.readUInt16BE(end) + ((first & 6) === 0 ? 0 : 2);
+  if (data.length < end + headerBytes) return undefined;
+  const marker = Buffer.from(`${MARKER}${size - headerBytes}`);
+  const body = Buffer.concat([data.subarray(end, end + headerBytes), marker]);
+  const replacement = Buffer.concat([Buffer.of(first, ...lengthBytes(body.length)), body]);
+  return { replacement, next: end + headerBytes, left: size - headerBytes };
 }
 
-/** Seven bits a byte, and where it ends. */
+/** Decodes the variable-length size, and returns it with the offset after it. */
 function lengthAt(
   data: Buffer,
   at: number,
@@ -124,7 +124,7 @@ function lengthAt(
   for (let i = 0; i < 4 && at + i < data.length; i++) {
     const byte = data[at + i] as number;
     size += (byte & 127) * 2 ** (7 * i);
-    // Of a fifth one the library says that it is wrong.
+    // Stop after four bytes. The library rejects longer lengths.
     if (byte < 128 || i === 3) return { size, end: at + i + 1 };
   }
   return undefined;

@@ -1,9 +1,9 @@
 /**
- * Listens to topics of an MQTT broker, for as long as it is open: a lost connection is made again, and the topics are asked for
- * anew.
+ * Subscribes to MQTT topics, and reconnects and resubscribes until it is closed.
  *
- * Each filter is asked for by itself. One that is wrong or refused keeps no other from its messages, and is asked for again, since
- * rights may come later. Some brokers end the connection instead of refusing: such a filter comes last, then seldom.
+ * Each filter is subscribed separately, so a rejected filter does not affect the others. Rejected
+ * filters are retried, because permissions may change. Some brokers disconnect instead of rejecting
+ * a filter. Such a filter is subscribed last and retried less often.
  */
 
 import type { MqttClient as Connection } from "mqtt";
@@ -14,35 +14,43 @@ import { boundMessages } from "./mqtt-message-bound.ts";
 export interface SubscriptionOptions {
   readonly clock: Clock;
   readonly settings: MqttSettings;
-  /** Filters: `sensors/+/temperature`, `#`. */
+  /** Topic filters, such as `sensors/+/temperature` or `#`. */
   readonly topics: readonly string[];
   readonly qos: 0 | 1;
   /** Larger messages are dropped and reported to `tooLarge`. */
   readonly messageBytesMax: number;
-  /** The next message waits until it resolves; with QoS 1 the broker gets the acknowledgement only then. */
+  /**
+   * Processes a message. The next message, and with QoS 1 the acknowledgement, wait for the
+   * returned promise.
+   */
   readonly take: (topic: string, payload: Uint8Array) => Promise<void>;
   readonly tooLarge: (topic: string, bytes: number) => void;
-  /** Called with `undefined` when the connection is there, and with the reason when it is not. */
+  /** Called with `undefined` on connecting, and with the reason when the connection fails. */
   readonly state: (problem: string | undefined) => void;
-  /** Called with the reason when the broker refuses a filter, and with `undefined` when it grants it after that. */
+  /**
+   * Called with the reason when the broker rejects a filter, and with `undefined` when it later
+   * accepts it.
+   */
   readonly refused: (topic: string, problem: string | undefined) => void;
-  /** Between attempts to connect; 2,000 ms when not given. */
+  /** Delay between connection attempts. Defaults to 2,000 ms. */
   readonly reconnectMs?: number;
 }
 
 const RECONNECT_MS = 2_000;
-/** Until a filter that was refused is asked for again, ms. */
-const REFUSED_MS = 10_000;
-/** The same where the broker ended the connection, which all others lose by it. */
-const CUT_MS = 60_000;
+/** Delay before a rejected filter is retried. */
+const REJECTED_RETRY_MS = 10_000;
+/**
+ * Retry delay for a filter that makes the broker disconnect, which interrupts all other filters.
+ */
+const DISCONNECT_RETRY_MS = 60_000;
 
 interface Filter {
   readonly topic: string;
   isGranted: boolean;
-  /** The reason why the broker refuses it, as last reported. */
+  /** The last reported reason for the broker's rejection. */
   problem: string | undefined;
-  /** The number of times in a row that the connection ended after a request for it. */
-  cuts: number;
+  /** Number of consecutive disconnects after subscribing to this filter. */
+  disconnects: number;
   notBeforeMs: number;
 }
 
@@ -59,19 +67,19 @@ export class MqttSubscription {
       topic,
       isGranted: false,
       problem: undefined,
-      cuts: 0,
+      disconnects: 0,
       notBeforeMs: 0,
     }));
   }
 
-  /** Resolves when it tries to connect. Rejects for settings that mean nothing. */
+  /** Starts connecting in the background. Rejects if the settings are invalid. */
   async open(): Promise<void> {
     const { settings, qos, take, state, messageBytesMax, tooLarge } = this.#options;
     const options = await brokerOptions(settings);
     const { connect } = await import("mqtt");
     const connection = connect({
       ...options,
-      // With QoS 1 the broker keeps for this client what comes while it is away.
+      // QoS 1 uses a persistent session, so the broker queues messages while we are disconnected.
       clean: qos === 0,
       reconnectPeriod: this.#options.reconnectMs ?? RECONNECT_MS,
       manualConnect: true,
@@ -84,12 +92,12 @@ export class MqttSubscription {
     connection.on("connect", () => {
       state(undefined);
       for (const filter of this.#filters) filter.isGranted = false;
-      void this.#ask(connection);
+      void this.#subscribePending(connection);
     });
     const messages = boundMessages(connection, messageBytesMax);
     connection.handleMessage = ({ topic, payload }, done) => {
       const bytes = typeof payload === "string" ? Buffer.from(payload) : payload;
-      const size = messages.leftOut(bytes);
+      const size = messages.droppedSize(bytes);
       if (size === undefined) {
         take(topic, bytes).then(
           () => done(),
@@ -112,36 +120,42 @@ export class MqttSubscription {
     await new Promise<void>((resolve) => void connection.end(true, {}, () => resolve()));
   }
 
-  /** Asks for what is not granted, one after the other. Never rejects. */
-  async #ask(connection: Connection): Promise<void> {
+  /** Subscribes to each pending filter in turn. Never rejects. */
+  async #subscribePending(connection: Connection): Promise<void> {
     const { clock } = this.#options;
     const now = clock.monoMs();
     const due = this.#filters
       .filter(({ isGranted, notBeforeMs }) => !isGranted && notBeforeMs <= now)
-      .sort((a, b) => a.cuts - b.cuts);
+      .sort((a, b) => a.disconnects - b.disconnects);
     for (const filter of due) {
       const problem = await this.#subscribe(connection, filter.topic);
       if (this.#isClosing) return;
       if (!connection.connected) {
-        this.#cut(filter);
+        this.#onDisconnect(filter);
         return;
       }
-      filter.cuts = 0;
-      this.#tell(filter, problem);
+      filter.disconnects = 0;
+      this.#report(filter, problem);
     }
     if (this.#filters.every(({ isGranted }) => isGranted)) return;
     this.#cancelRetry();
-    this.#cancelRetry = clock.after(REFUSED_MS, () => void this.#ask(connection));
+    this.#cancelRetry = clock.after(
+      REJECTED_RETRY_MS,
+      () => void this.#subscribePending(connection),
+    );
   }
 
-  /** Once may be chance. */
-  #cut(filter: Filter): void {
-    if (++filter.cuts < 2) return;
-    filter.notBeforeMs = this.#options.clock.monoMs() + CUT_MS;
-    this.#tell(filter, "the broker ends the connection when it is asked for this topic");
+  /**
+   * Handles a disconnect during a subscription. The filter is blamed only on the second one in a
+   * row.
+   */
+  #onDisconnect(filter: Filter): void {
+    if (++filter.disconnects < 2) return;
+    filter.notBeforeMs = this.#options.clock.monoMs() + DISCONNECT_RETRY_MS;
+    this.#report(filter, "the broker ends the connection when it is asked for this topic");
   }
 
-  #tell(filter: Filter, problem: string | undefined): void {
+  #report(filter: Filter, problem: string | undefined): void {
     filter.isGranted = problem === undefined;
     if (problem === filter.problem) return;
     filter.problem = problem;

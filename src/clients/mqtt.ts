@@ -1,13 +1,19 @@
 /**
  * Publishes to an MQTT 3.1.1 broker over TCP, TLS or WebSocket, with a clean session.
  *
- * The connection is opened when first needed and never by itself again: two programs with one client ID would
- * otherwise push each other off the broker for ever.
+ * The connection is opened on demand and never reconnects in the background. Otherwise two clients
+ * with the same ID would keep disconnecting each other.
  */
 
 import type { MqttClient as Connection, IClientOptions } from "mqtt";
 import type { Clock } from "#lib/clock.ts";
-import { numberOf, refusal, SendError, trouble, troubleText } from "./send-error.ts";
+import {
+  networkErrorText,
+  numberOf,
+  permanentError,
+  retryableError,
+  SendError,
+} from "./send-error.ts";
 import { abortable, SharedConnection } from "./shared-connection.ts";
 import { readTlsFiles, type TlsFiles } from "./tls-files.ts";
 
@@ -15,7 +21,7 @@ export interface MqttSettings {
   /** `tcp://`, `mqtt://`, `ssl://`, `tls://`, `tcps://`, `mqtts://`, `ws://`, `wss://`. */
   readonly url: string;
   readonly clientId: string;
-  /** Empty = anonymous. */
+  /** Empty for anonymous access. */
   readonly username: string;
   readonly password: string;
   readonly tls: TlsFiles;
@@ -30,17 +36,17 @@ export interface MqttMessage {
   readonly retain: boolean;
 }
 
-/** Unused connections are closed after this time, ms. */
+/** Idle connections are closed after this time. */
 const IDLE_MS = 60_000;
 
-/** Connecting and the broker's welcome, ms. */
+/** Timeout for connecting, including the broker's CONNACK. */
 const CONNECT_TIMEOUT_MS = 15_000;
 
-/** The time after which a silent broker is pinged, s; a dead one is noticed after one and a half times as long. */
+/** Keepalive interval in seconds. A dead broker is detected after 1.5 intervals. */
 const KEEPALIVE_S = 15;
 
-/** The longest time that a disconnect may take, ms. */
-const LEAVE_TIMEOUT_MS = 2_000;
+/** Timeout for disconnecting. */
+const DISCONNECT_TIMEOUT_MS = 2_000;
 
 const SCHEMES: Readonly<Record<string, { readonly protocol: Protocol; readonly port: number }>> = {
   "tcp:": { protocol: "mqtt", port: 1883 },
@@ -66,20 +72,20 @@ export class MqttClient {
       clock,
       idleMs: IDLE_MS,
       open: () => this.#open(),
-      close: (connection) => this.#leave(connection),
+      close: (connection) => this.#disconnect(connection),
       isAlive: (connection) => connection.connected,
     });
   }
 
   /**
-   * Resolves when the broker acknowledged the message (QoS 1 and 2) or it was written (QoS 0); else throws
-   * `SendError` or the signal's reason.
+   * Resolves when the broker acknowledges the message, or for QoS 0 when it is written. Rejects
+   * with `SendError` or the signal's reason.
    */
   publish(message: MqttMessage, signal: AbortSignal): Promise<void> {
     return this.#shared.use((connection) => this.#publish(connection, message, signal), signal);
   }
 
-  /** Waits for messages under way, then disconnects. */
+  /** Waits for in-flight messages, then disconnects. */
   close(): Promise<void> {
     return this.#shared.close();
   }
@@ -88,10 +94,10 @@ export class MqttClient {
     const options = await brokerOptions(this.#settings);
     const { connect } = await import("mqtt");
     const connection = connect(options);
-    // One listener per message under way; the senders bound how many those are.
+    // Each in-flight message adds a listener. The callers limit their number.
     connection.setMaxListeners(0);
     try {
-      await welcomed(connection);
+      await awaitConnack(connection);
       return connection;
     } catch (error) {
       connection.end(true);
@@ -105,7 +111,7 @@ export class MqttClient {
     signal: AbortSignal,
   ): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const lost = (): void => reject(trouble("connection closed"));
+    const lost = (): void => reject(retryableError("connection closed"));
     connection.once("close", lost);
     connection.publish(topic, payload, { qos, retain }, (error) =>
       error ? reject(asSendError(error)) : resolve(),
@@ -117,9 +123,9 @@ export class MqttClient {
     }
   }
 
-  #leave(connection: Connection): Promise<void> {
+  #disconnect(connection: Connection): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.#clock.after(LEAVE_TIMEOUT_MS, () => {
+      const cancel = this.#clock.after(DISCONNECT_TIMEOUT_MS, () => {
         connection.end(true);
         resolve();
       });
@@ -131,13 +137,16 @@ export class MqttClient {
   }
 }
 
-/** Builds the library's options for a broker. Rejects with a refusal for settings that mean nothing. */
+/**
+ * Builds the options for the mqtt library. Rejects with a permanent `SendError` if the settings are
+ * invalid.
+ */
 export async function brokerOptions(settings: MqttSettings): Promise<IClientOptions> {
   const { url, clientId, username, password, tls } = settings;
   const parsed = URL.parse(url);
   const scheme = SCHEMES[parsed?.protocol ?? ""];
   if (parsed === null || scheme === undefined || parsed.hostname === "") {
-    throw refusal("invalid broker url: it must be tcp://, ssl:// or ws:// with a host");
+    throw permanentError("invalid broker url: it must be tcp://, ssl:// or ws:// with a host");
   }
   const { protocol } = scheme;
   const isSecure = protocol === "mqtts" || protocol === "wss";
@@ -162,7 +171,7 @@ export async function brokerOptions(settings: MqttSettings): Promise<IClientOpti
   };
 }
 
-/** A part of a URL as its writer meant it; as it is when its escapes are broken. */
+/** Percent-decodes a URL component, or returns it unchanged if its escapes are invalid. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
@@ -171,21 +180,23 @@ function decoded(text: string): string {
   }
 }
 
-function welcomed(connection: Connection): Promise<void> {
+function awaitConnack(connection: Connection): Promise<void> {
   return new Promise((resolve, reject) => {
     connection.once("connect", () => resolve());
-    // Stays: an error without a listener would be thrown at the whole process.
+    // This listener is never removed, because an unhandled `error` event would crash the process.
     connection.on("error", reject);
-    connection.once("close", () => reject(trouble("connection closed")));
+    connection.once("close", () => reject(retryableError("connection closed")));
   });
 }
 
-/** The broker's answers to a connection attempt that are worth repeating. */
+/** The only CONNACK error code that is retryable. */
 const SERVER_UNAVAILABLE = 3;
 
 function asSendError(error: unknown): SendError {
   if (error instanceof SendError) return error;
   const code = numberOf(error, "code");
-  const isRefusal = code !== undefined && code > 0 && code !== SERVER_UNAVAILABLE;
-  return isRefusal ? refusal(troubleText(error), error) : trouble(troubleText(error), error);
+  const isPermanent = code !== undefined && code > 0 && code !== SERVER_UNAVAILABLE;
+  return isPermanent
+    ? permanentError(networkErrorText(error), error)
+    : retryableError(networkErrorText(error), error);
 }

@@ -1,6 +1,7 @@
 /**
- * Lets the event loop turn while a large answer is read: data that is there already comes without any waiting, and
- * gossip, RPC and the API must stay prompt. Of many readers one goes on in each turn.
+ * Lets the event loop turn while a large answer is read: data that is there already comes without
+ * any waiting, and gossip, RPC and the API must stay prompt. Of many readers one goes on in each
+ * turn.
  */
 
 import type { Clock } from "#lib/clock.ts";

@@ -1,16 +1,16 @@
 /**
- * The error of a client that could not send, in one form for all protocols.
+ * The common error type of all clients that send notifications.
  *
- * Libraries throw errors of many shapes. Each client converts them into this one, in plain words and with the only fact
- * that callers need: whether the same call may work later.
+ * Each client converts its library's errors to a `SendError` with a readable message and a flag
+ * that says whether to retry.
  */
 
 import { errorMessage } from "#lib/errors.ts";
 
-/** State at the receiver is unknown when `retryable`: it may have got the message. */
+/** After a retryable error, the receiver may or may not have received the message. */
 export class SendError extends Error {
   override name = "SendError";
-  /** True for trouble on the way and for receivers that say "later"; false for refusals and wrong settings. */
+  /** True for network errors and temporary failures. False for rejections and invalid settings. */
   readonly retryable: boolean;
 
   constructor(message: string, options: ErrorOptions & { readonly retryable: boolean }) {
@@ -19,13 +19,13 @@ export class SendError extends Error {
   }
 }
 
-/** A refusal, or settings that can never work. */
-export function refusal(message: string, cause?: unknown): SendError {
+/** Creates an error for a rejection or invalid settings. */
+export function permanentError(message: string, cause?: unknown): SendError {
   return new SendError(message, { retryable: false, cause });
 }
 
-/** Something that may pass. */
-export function trouble(message: string, cause?: unknown): SendError {
+/** Creates an error for a temporary failure. */
+export function retryableError(message: string, cause?: unknown): SendError {
   return new SendError(message, { retryable: true, cause });
 }
 
@@ -46,8 +46,8 @@ const KNOWN: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: "TLS: certificate is for another name",
 };
 
-/** The error of a socket or the runtime, in plain words where its code is known. */
-export function troubleText(error: unknown): string {
+/** Returns a readable message for a socket or TLS error. */
+export function networkErrorText(error: unknown): string {
   for (const key of ["originalCode", "code"]) {
     const known = KNOWN[textOf(error, key)];
     if (known !== undefined) return known;
@@ -58,18 +58,18 @@ export function troubleText(error: unknown): string {
   return message === "" ? textOf(error, "code") || "connection failed" : message;
 }
 
-/** A text member of something thrown; empty when it has none. */
+/** Reads a string property of a thrown value, or returns an empty string. */
 export function textOf(error: unknown, key: string): string {
-  const value = memberOf(error, key);
+  const value = propertyOf(error, key);
   return typeof value === "string" ? value : "";
 }
 
-/** A number member of something thrown; `undefined` when it has none. */
+/** Reads a number property of a thrown value, or returns `undefined`. */
 export function numberOf(error: unknown, key: string): number | undefined {
-  const value = memberOf(error, key);
+  const value = propertyOf(error, key);
   return typeof value === "number" ? value : undefined;
 }
 
-function memberOf(error: unknown, key: string): unknown {
+function propertyOf(error: unknown, key: string): unknown {
   return typeof error === "object" && error !== null ? Reflect.get(error, key) : undefined;
 }

@@ -1,28 +1,28 @@
 /**
- * One connection for many senders: opened when first needed, kept while it is used, closed when nobody used it for
- * a while, opened anew after it was lost.
+ * A connection shared by concurrent senders. It is opened on demand, closed when idle, and reopened
+ * on the next use after it is lost.
  *
- * A connection attempt belongs to nobody: who gives up waiting leaves it to the others, and its own time limit
- * ends it. Nothing is repeated here; that is the callers' business.
+ * A sender that aborts does not cancel the connection attempt, because others may be waiting for
+ * it. Retries are left to the callers.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
-import { trouble } from "./send-error.ts";
+import { retryableError } from "./send-error.ts";
 
-export interface ConnectionParts<C> {
+export interface ConnectionDeps<C> {
   readonly clock: Clock;
-  /** The time that an unused connection is kept, ms. */
+  /** How long an idle connection stays open. */
   readonly idleMs: number;
-  /** Connects. Must settle within a finite time. */
+  /** Opens a connection. Must have its own timeout. */
   open(): Promise<C>;
-  /** Takes leave. Must settle within a finite time; errors are ignored. */
+  /** Closes a connection. Must have its own timeout. Errors are ignored. */
   close(connection: C): Promise<void>;
   /** False once the connection was lost. */
   isAlive(connection: C): boolean;
 }
 
 export class SharedConnection<C> {
-  readonly #parts: ConnectionParts<C>;
+  readonly #deps: ConnectionDeps<C>;
   #connection: { readonly it: C } | undefined;
   #opening: Promise<C> | undefined;
   #users = 0;
@@ -30,31 +30,34 @@ export class SharedConnection<C> {
   #closed = false;
   #unused: (() => void) | undefined;
 
-  constructor(parts: ConnectionParts<C>) {
-    this.#parts = parts;
+  constructor(deps: ConnectionDeps<C>) {
+    this.#deps = deps;
   }
 
-  /** Runs with the connection. Rejects with the signal's reason when it fires while connecting. */
+  /**
+   * Calls `run` with the connection. Rejects with the signal's reason if it aborts while
+   * connecting.
+   */
   async use<T>(run: (connection: C) => Promise<T>, signal: AbortSignal): Promise<T> {
     signal.throwIfAborted();
-    if (this.#closed) throw trouble("the connection's settings were changed or removed");
+    if (this.#closed) throw retryableError("the connection's settings were changed or removed");
     this.#endIdle();
     this.#users++;
     try {
       return await run(await abortable(this.#connect(), signal));
     } finally {
       this.#users--;
-      if (this.#users === 0) this.#rest();
+      if (this.#users === 0) this.#onIdle();
     }
   }
 
-  /** Gives a connection up that is in an unknown state; the next use opens another. */
+  /** Closes a connection that is in an unknown state. The next use opens a new one. */
   discard(connection: C): void {
     if (this.#connection?.it === connection) this.#connection = undefined;
-    void this.#leave(connection);
+    void this.#closeQuietly(connection);
   }
 
-  /** Refuses new users, waits for the present ones and closes. An attempt to connect is closed when it ends. */
+  /** Rejects new users, waits for the current ones, and closes the connection. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#endIdle();
@@ -68,7 +71,7 @@ export class SharedConnection<C> {
 
   #connect(): Promise<C> {
     const current = this.#connection;
-    if (current !== undefined && this.#parts.isAlive(current.it)) {
+    if (current !== undefined && this.#deps.isAlive(current.it)) {
       return Promise.resolve(current.it);
     }
     if (current !== undefined) this.discard(current.it);
@@ -78,7 +81,7 @@ export class SharedConnection<C> {
 
   async #open(): Promise<C> {
     try {
-      const it = await this.#parts.open();
+      const it = await this.#deps.open();
       this.#connection = { it };
       return it;
     } finally {
@@ -86,15 +89,15 @@ export class SharedConnection<C> {
     }
   }
 
-  #rest(): void {
+  #onIdle(): void {
     this.#unused?.();
     if (this.#closed) return;
-    this.#endIdle = this.#parts.clock.after(this.#parts.idleMs, () => void this.#drop());
+    this.#endIdle = this.#deps.clock.after(this.#deps.idleMs, () => void this.#drop());
   }
 
   async #drop(): Promise<void> {
     if (this.#opening !== undefined) {
-      // An attempt that everybody gave up on may last; what it opens is closed then.
+      // Do not wait for an abandoned connection attempt. Close its connection once it opens.
       this.#opening.then(
         () => this.#drop(),
         () => {},
@@ -104,21 +107,21 @@ export class SharedConnection<C> {
     const connection = this.#connection;
     if (connection === undefined || this.#users > 0) return;
     this.#connection = undefined;
-    await this.#leave(connection.it);
+    await this.#closeQuietly(connection.it);
   }
 
-  async #leave(connection: C): Promise<void> {
+  async #closeQuietly(connection: C): Promise<void> {
     try {
-      await this.#parts.close(connection);
+      await this.#deps.close(connection);
     } catch {
-      // It is gone either way.
+      // The connection is discarded either way.
     }
   }
 }
 
-/** The promise, or a rejection with the signal's reason when that comes first. */
+/** Races a promise against an abort signal. */
 export async function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  // After an abort nobody handles a rejection of the promise, and it must not count as unhandled.
+  // Prevent an unhandled rejection if the promise rejects after the abort.
   promise.catch(() => {});
   signal.throwIfAborted();
   const { promise: aborted, reject } = Promise.withResolvers<never>();

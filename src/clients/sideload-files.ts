@@ -1,8 +1,9 @@
 /**
- * Reads the values for sideload nodes: directories of small YAML and JSON files, or one JSON document of the same form.
+ * Reads sideload data from a directory of YAML and JSON files, or from one JSON document with the
+ * same structure.
  *
- * Keys are paths below the directory. Files with other endings are listed without values. Reading goes in steps, so that
- * other work has its turn in between.
+ * Keys are paths relative to the directory. Files with other extensions are listed without values.
+ * Reading is a generator, so that the caller can yield to the event loop between steps.
  */
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
@@ -40,7 +41,10 @@ export function* readDirectory(root: string): Generator<undefined, SideloadMap> 
   return files;
 }
 
-/** The files of a document `{"<file>": {"<key>": <value>}}`, as sources on the web give it. Throws `Error`. */
+/**
+ * Parses an HTTP source's document, which has the form `{"<file>": {"<key>": <value>}}`. Throws if
+ * it is invalid.
+ */
 export function readDocument(source: string, bytes: Uint8Array): SideloadMap {
   const parsed = parseJson(readUserText(bytes, `sideload: ${source}`));
   if (!parsed.ok) throw new Error(`sideload: failed to read ${source}: ${parsed.error}`);
@@ -50,7 +54,7 @@ export function readDocument(source: string, bytes: Uint8Array): SideloadMap {
   );
 }
 
-/** Symbolic links are followed to files, not to directories, so there are no circles. */
+/** Follows symbolic links to files but not to directories, which avoids cycles. */
 function* filesBelow(path: string): Generator<string> {
   if (!statSync(path).isDirectory()) {
     yield path;

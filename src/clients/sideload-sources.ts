@@ -1,8 +1,8 @@
 /**
- * The sources of sideload nodes, read into memory once and shared by all nodes that have them open.
+ * A reference-counted cache of sideload sources, shared by all nodes that use them.
  *
- * Nodes start in one step, so what they need is held for them before: reading takes its time, and the daemon goes on
- * meanwhile. `reload` reads all sources anew and takes each over only when it could be read as a whole.
+ * Nodes start synchronously, so their sources are loaded beforehand with `hold`, which does not
+ * block the event loop. `reload` replaces a source only if it was read completely.
  */
 
 import { fileURLToPath } from "node:url";
@@ -14,7 +14,7 @@ import { readDirectory, readDocument, type SideloadMap } from "./sideload-files.
 
 export interface SideloadOptions {
   readonly clock: Clock;
-  /** Gets what a URL, or an endpoint of the configuration by its name, answers. Rejects with the reason. */
+  /** Fetches a URL, or a configured endpoint by name. */
   get(source: string): Promise<Uint8Array>;
 }
 
@@ -33,13 +33,16 @@ export class SideloadSources implements SideloadSource {
     this.#options = options;
   }
 
-  /** Throws `Error` when the source cannot be read; one that is no file must be held. */
+  /** Throws if the source cannot be read. A non-file source must have been loaded with `hold`. */
   open(source: string): SideloadFiles {
     const shared = this.#open.get(source) ?? this.#add(source, filesNow(source));
     return this.#use(shared);
   }
 
-  /** Reads a source unless it is open, and keeps it until the answer is called. Rejects when it cannot be read. */
+  /**
+   * Loads a source if necessary, and keeps it cached until the returned function is called. Rejects
+   * if it cannot be read.
+   */
   async hold(source: string): Promise<() => void> {
     const known = this.#open.get(source);
     const files = known === undefined ? await this.#read(source) : known.files;
@@ -48,7 +51,10 @@ export class SideloadSources implements SideloadSource {
     return () => held.close();
   }
 
-  /** Reads every open source anew; rejects with the first error after all were tried. Failed ones stay as they were. */
+  /**
+   * Reloads all open sources, then rejects with the first error, if any. A source that fails keeps
+   * its old data.
+   */
   async reload(): Promise<void> {
     const errors: unknown[] = [];
     for (const shared of [...this.#open.values()]) {

@@ -1,27 +1,35 @@
 /**
- * Sends HTML mail over SMTP: one connection, one mail at a time, closed when idle.
+ * Sends HTML mail over SMTP, one message at a time on a shared connection that is closed when idle.
  *
- * EHLO, then STARTTLS whenever the server offers it (or TLS from the first byte), then AUTH when a user is set and the
- * server knows AUTH: by password, or by a token (XOAUTH2) as Microsoft 365 and Google want it. All recipients share one
- * mail, and each may be refused by itself. A connection on which a mail failed is not used again.
+ * It uses implicit TLS if configured, and otherwise STARTTLS whenever the server offers it. If a
+ * user is set and the server supports AUTH, it authenticates with a password or with XOAUTH2, which
+ * Microsoft 365 and Google require. One message goes to all recipients, and the server may reject
+ * each individually. A connection is discarded after a failure.
  */
 
 import type SMTPConnection from "nodemailer/lib/smtp-connection";
 import type { SMTPConnectionCustomAuthContext } from "nodemailer/lib/smtp-connection";
 import type { Clock } from "#lib/clock.ts";
 import { type OauthSettings, OauthToken } from "./oauth-token.ts";
-import { numberOf, refusal, SendError, textOf, trouble, troubleText } from "./send-error.ts";
+import {
+  networkErrorText,
+  numberOf,
+  permanentError,
+  retryableError,
+  SendError,
+  textOf,
+} from "./send-error.ts";
 import { abortable, SharedConnection } from "./shared-connection.ts";
 
 export interface SmtpSettings {
   readonly host: string;
   readonly port: number;
-  /** Speak TLS from the first byte. */
+  /** Use TLS from the start of the connection instead of STARTTLS. */
   readonly implicitTls: boolean;
-  /** Empty = no AUTH. */
+  /** Empty disables authentication. */
   readonly username: string;
   readonly password: string;
-  /** In place of the password. */
+  /** If set, XOAUTH2 is used instead of the password. */
   readonly oauth?: OauthSettings;
   /** Accept any certificate. */
   readonly insecureSkipVerify: boolean;
@@ -30,37 +38,40 @@ export interface SmtpSettings {
 
 export interface Mail {
   readonly from: string;
-  /** Whom the mail names; at least one. */
+  /** The addresses in the To header. At least one. */
   readonly to: readonly string[];
-  /** The recipients, when not all in `to` get the mail. */
+  /** The envelope recipients. Defaults to `to`. */
   readonly only?: readonly string[];
   readonly subject: string;
   readonly html: string;
   /** Attached as a second part, `alert.json`. */
   readonly json?: string;
-  /** The left part of the Message-ID. Equal for repetitions of one mail, so that receivers recognize them. */
+  /**
+   * The local part of the Message-ID. It stays the same across retries, so that mail servers can
+   * detect duplicates.
+   */
   readonly id: string;
 }
 
-/** A recipient whom the server does not take, or not now. */
-export interface Unreached {
+/** A recipient that the server rejected. */
+export interface RejectedRecipient {
   readonly address: string;
   readonly reason: string;
-  /** The same mail may reach them later. */
+  /** True if the rejection is temporary. */
   readonly later: boolean;
 }
 
-/** Name look-up, connecting, TLS and greeting together, ms. */
+/** Timeout for DNS lookup, connecting and the server's greeting. */
 const CONNECT_TIMEOUT_MS = 15_000;
 
-/** Silence of the server after which a connection is given up, ms. */
+/** Socket inactivity timeout. */
 const SILENCE_TIMEOUT_MS = 25_000;
 
-/** The longest time that the server may take to answer QUIT, ms. */
+/** Timeout for the reply to QUIT. */
 const QUIT_TIMEOUT_MS = 2_000;
 
-/** The longest answer read, bytes. */
-const ANSWER_BYTES_MAX = 65_536;
+/** Maximum size of a server reply. */
+const REPLY_BYTES_MAX = 65_536;
 
 const HTML_TYPE = "text/html; charset=UTF-8";
 
@@ -69,7 +80,7 @@ export class SmtpClient {
   readonly #clock: Clock;
   readonly #shared: SharedConnection<SMTPConnection>;
   readonly #token: OauthToken | undefined;
-  /** Settles when the mail last queued is done. */
+  /** Settles when the most recently queued message is finished. */
   #lastMail: Promise<unknown> = Promise.resolve();
 
   constructor(settings: SmtpSettings, clock: Clock) {
@@ -85,24 +96,27 @@ export class SmtpClient {
     });
   }
 
-  /** Resolves with those whom the mail did not reach; throws `SendError` or the signal's reason when it reached nobody. */
-  async send(mail: Mail, signal: AbortSignal): Promise<readonly Unreached[]> {
-    const turn = Promise.withResolvers<void>();
+  /**
+   * Returns the rejected recipients. Rejects with `SendError` or the signal's reason if no
+   * recipient was accepted.
+   */
+  async send(mail: Mail, signal: AbortSignal): Promise<readonly RejectedRecipient[]> {
+    const done = Promise.withResolvers<void>();
     const before = this.#lastMail;
-    this.#lastMail = before.then(() => turn.promise);
+    this.#lastMail = before.then(() => done.promise);
     try {
       await abortable(before, signal);
       const message = await this.#compose(mail);
       return await this.#shared.use(
-        (connection) => this.#hand(connection, mail, message, signal),
+        (connection) => this.#transmit(connection, mail, message, signal),
         signal,
       );
     } finally {
-      turn.resolve();
+      done.resolve();
     }
   }
 
-  /** Waits for mails under way, then says QUIT. */
+  /** Waits for in-flight messages, then sends QUIT. */
   close(): Promise<void> {
     return this.#shared.close();
   }
@@ -119,7 +133,7 @@ export class SmtpClient {
       dnsTimeout: CONNECT_TIMEOUT_MS,
       greetingTimeout: CONNECT_TIMEOUT_MS,
       socketTimeout: SILENCE_TIMEOUT_MS,
-      maxResponseSize: ANSWER_BYTES_MAX,
+      maxResponseSize: REPLY_BYTES_MAX,
       allowInternalNetworkInterfaces: true,
       ...(this.#token && { customAuth: { XOAUTH2: xoauth2(this.#token) } }),
     });
@@ -136,7 +150,7 @@ export class SmtpClient {
   async #authenticate(connection: SMTPConnection): Promise<void> {
     const { username, password, host } = this.#settings;
     if (!connection.secure && !isLocal(host)) {
-      throw refusal("the server offers no TLS, and the password is not sent unencrypted");
+      throw permanentError("the server offers no TLS, and the password is not sent unencrypted");
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     connection.once("error", reject);
@@ -172,27 +186,28 @@ export class SmtpClient {
     return node.build();
   }
 
-  async #hand(
+  async #transmit(
     connection: SMTPConnection,
     { from, to, only = to }: Mail,
     message: Buffer,
     signal: AbortSignal,
-  ): Promise<readonly Unreached[]> {
-    const { promise, resolve, reject } = Promise.withResolvers<readonly Unreached[]>();
+  ): Promise<readonly RejectedRecipient[]> {
+    const { promise, resolve, reject } = Promise.withResolvers<readonly RejectedRecipient[]>();
     const fail = (error: unknown): void => reject(asSendError(error));
-    // When the library hangs up because of a refusal, it reports the refusal right after the end; the refusal says more.
-    const end = (): void => queueMicrotask(() => reject(trouble("connection closed")));
+    // After a rejection, nodemailer emits `end` just before the error. Defer so that the more
+    // specific error wins.
+    const end = (): void => queueMicrotask(() => reject(retryableError("connection closed")));
     connection.once("error", fail);
     connection.once("end", end);
     const envelope = { from: bareAddress(from), to: only.map(bareAddress), size: message.length };
     connection.send(envelope, message, (error, info) => {
       if (error) fail(error);
-      else resolve(unreachedBy(info.rejectedErrors ?? [], only));
+      else resolve(rejectedRecipients(info.rejectedErrors ?? [], only));
     });
     try {
       return await abortable(promise, signal);
     } catch (error) {
-      // The conversation is in the middle of something; only a new one is in a known state.
+      // The SMTP session is in an unknown state, so do not reuse it.
       connection.close();
       this.#shared.discard(connection);
       throw error;
@@ -217,15 +232,18 @@ export class SmtpClient {
 
 function connected(connection: SMTPConnection): Promise<void> {
   return new Promise((resolve, reject) => {
-    // Stays: an error without a listener would be thrown at the whole process.
+    // This listener is never removed, because an unhandled `error` event would crash the process.
     connection.on("error", reject);
-    connection.once("end", () => reject(trouble("connection closed")));
+    connection.once("end", () => reject(retryableError("connection closed")));
     connection.connect((error) => (error ? reject(error) : resolve()));
   });
 }
 
-/** The refused ones under the names that the caller gave them. */
-function unreachedBy(errors: readonly Error[], only: readonly string[]): readonly Unreached[] {
+/** Maps rejected envelope addresses back to the recipients as the caller wrote them. */
+function rejectedRecipients(
+  errors: readonly Error[],
+  only: readonly string[],
+): readonly RejectedRecipient[] {
   return errors.map((error) => {
     const recipient = textOf(error, "recipient");
     const address = only.find((one) => bareAddress(one) === recipient) ?? recipient;
@@ -234,19 +252,20 @@ function unreachedBy(errors: readonly Error[], only: readonly string[]): readonl
   });
 }
 
-/** The SASL mechanism of Microsoft 365 and Google: the user, and a token in place of the password. */
+/** Implements the XOAUTH2 SASL mechanism of Microsoft 365 and Google. */
 function xoauth2(token: OauthToken) {
   return async ({ auth, sendCommand }: SMTPConnectionCustomAuthContext): Promise<void> => {
     for (const isLast of [false, true]) {
       const plain = `user=${auth.user}\x01auth=Bearer ${await token.get()}\x01\x01`;
-      let answer = await sendCommand(`AUTH XOAUTH2 ${Buffer.from(plain).toString("base64")}`);
-      // Says why in a first answer, and wants an empty line before the refusal itself.
-      if (answer.status === 334) answer = await sendCommand("");
-      if (answer.status === 235) return;
-      // It may have been withdrawn before its time.
-      token.forget();
-      // The library adds what the server said.
-      if (isLast || answer.status < 500) throw new Error("the token was refused");
+      let reply = await sendCommand(`AUTH XOAUTH2 ${Buffer.from(plain).toString("base64")}`);
+      // On failure, the server sends a 334 challenge and expects an empty line before its final
+      // error.
+      if (reply.status === 334) reply = await sendCommand("");
+      if (reply.status === 235) return;
+      // The token may have been revoked, so fetch a new one.
+      token.invalidate();
+      // nodemailer appends the server's reply to this message.
+      if (isLast || reply.status < 500) throw new Error("the token was refused");
     }
   };
 }
@@ -255,17 +274,20 @@ function asSendError(error: unknown): SendError {
   if (error instanceof SendError) return error;
   const status = numberOf(error, "responseCode");
   if (status !== undefined) {
-    const answer = textOf(error, "response");
-    // 421 and 503 are about this connection, other 5xx about the mail or the account.
+    const reply = textOf(error, "response");
+    // 4xx and 503 are temporary or specific to this connection. Other 5xx replies reject the
+    // message or the account.
     const final = status >= 500 && status !== 503;
-    return final ? refusal(answer, error) : trouble(answer, error);
+    return final ? permanentError(reply, error) : retryableError(reply, error);
   }
   const code = textOf(error, "code");
   const final = code === "EMESSAGE" || code === "EENVELOPE" || code === "EAUTH";
-  return final ? refusal(troubleText(error), error) : trouble(troubleText(error), error);
+  return final
+    ? permanentError(networkErrorText(error), error)
+    : retryableError(networkErrorText(error), error);
 }
 
-/** The address in `Name <address>`. */
+/** Extracts the address from `Name <address>`. */
 function bareAddress(address: string): string {
   return /<([^<>]*)>\s*$/.exec(address)?.[1] ?? address.trim();
 }

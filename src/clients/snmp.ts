@@ -1,21 +1,28 @@
 /**
- * Sends SNMP v2c traps: one datagram each. Nothing answers, so success is that the datagram was handed to the network.
+ * Sends SNMP v2c traps. A trap is a single unacknowledged datagram, so success only means that it
+ * was sent.
  */
 
 import { lookup } from "node:dns/promises";
 import { errorMessage } from "#lib/errors.ts";
-import { refusal, SendError, textOf, trouble, troubleText } from "./send-error.ts";
+import {
+  networkErrorText,
+  permanentError,
+  retryableError,
+  SendError,
+  textOf,
+} from "./send-error.ts";
 import { abortable } from "./shared-connection.ts";
 
 export interface TrapTarget {
   readonly host: string;
   readonly port: number;
   readonly community: string;
-  /** The number of further attempts for a datagram that the network did not take. */
+  /** Number of retries after a local send error. */
   readonly retries: number;
 }
 
-/** One variable; integers are within their type's range. */
+/** A variable binding. The caller must ensure that integers are within their type's range. */
 export type TrapVariable =
   | { readonly oid: string; readonly type: "counter64"; readonly value: bigint }
   | { readonly oid: string; readonly type: "integer"; readonly value: number }
@@ -24,17 +31,17 @@ export type TrapVariable =
   | { readonly oid: string; readonly type: "ticks"; readonly value: number };
 
 export interface Trap {
-  /** Hundredths of a second that `sysUpTime` shows. */
+  /** The `sysUpTime` value, in hundredths of a second. */
   readonly upTime: number;
   readonly oid: string;
   readonly variables: readonly TrapVariable[];
 }
 
-/** Arcs of an OID, each at most this large. */
+/** Maximum value of an OID arc, and maximum number of arcs. */
 const ARC_MAX = 0xffff_ffff;
 const ARCS_MAX = 128;
 
-/** Numbers with dots, with or without a leading one: `.1.3.6.1`. `undefined` when it is none. */
+/** Normalizes a dotted OID, with or without a leading dot. Returns `undefined` if it is invalid. */
 export function parseOid(text: string): string | undefined {
   const oid = text.trim().replace(/^\./, "");
   if (!/^[0-2](\.\d{1,10})+$/.test(oid)) return undefined;
@@ -44,7 +51,7 @@ export function parseOid(text: string): string | undefined {
   return root < 2 && second > 39 ? undefined : arcs.join(".");
 }
 
-/** Resolves when the datagram is on its way; else throws `SendError` or the signal's reason. */
+/** Resolves when the datagram is sent. Rejects with `SendError` or the signal's reason. */
 export async function sendTrap(
   { host, port, community, retries }: TrapTarget,
   trap: Trap,
@@ -68,16 +75,16 @@ interface Address {
   readonly family: 4 | 6;
 }
 
-/** The first IPv4 address, else the first IPv6 one: receivers of traps often listen on IPv4 alone. */
+/** Prefers IPv4, because trap receivers often do not listen on IPv6. */
 async function resolve(host: string): Promise<Address> {
   try {
     const all = await lookup(host, { all: true });
     const found = all.find(({ family }) => family === 4) ?? all[0];
-    if (found === undefined) throw trouble("unknown host");
+    if (found === undefined) throw retryableError("unknown host");
     return { address: found.address, family: found.family === 6 ? 6 : 4 };
   } catch (error) {
     if (error instanceof SendError) throw error;
-    throw trouble(troubleText(error), error);
+    throw retryableError(networkErrorText(error), error);
   }
 }
 
@@ -130,7 +137,7 @@ function bytesOf(value: bigint): Buffer {
 function asSendError(error: unknown): SendError {
   if (error instanceof SendError) return error;
   if (textOf(error, "code") === "EMSGSIZE" || /EMSGSIZE/.test(errorMessage(error))) {
-    return refusal("the trap does not fit into a datagram", error);
+    return permanentError("the trap does not fit into a datagram", error);
   }
-  return trouble(troubleText(error), error);
+  return retryableError(networkErrorText(error), error);
 }

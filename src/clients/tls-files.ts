@@ -1,14 +1,14 @@
-/** Reads the PEM files that TLS settings name, for libraries that want their contents. */
+/** Reads the PEM files of TLS settings, for libraries that need the contents rather than paths. */
 
 import { errorMessage } from "#lib/errors.ts";
-import { refusal } from "./send-error.ts";
+import { permanentError } from "./send-error.ts";
 
 export interface TlsFiles {
-  /** Paths; empty = none. */
+  /** File paths. An empty path means that the file is not used. */
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
-  /** Accept any certificate of the server. */
+  /** Skip verification of the server's certificate. */
   readonly insecureSkipVerify: boolean;
 }
 
@@ -19,10 +19,10 @@ export interface TlsContents {
   readonly rejectUnauthorized: boolean;
 }
 
-/** PEM files, bytes. */
+/** Maximum size of a PEM file. */
 const PEM_BYTES_MAX = 1_048_576;
 
-/** Throws a refusal when a file cannot be read. */
+/** Throws a permanent `SendError` if a file cannot be read. */
 export async function readTlsFiles(files: TlsFiles): Promise<TlsContents> {
   const contents: { ca?: string; cert?: string; key?: string } = {};
   for (const name of ["ca", "cert", "key"] as const) {
@@ -33,12 +33,12 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsContents> {
 
 async function readPem(path: string): Promise<string> {
   const file = Bun.file(path);
-  if (file.size > PEM_BYTES_MAX) throw refusal(`TLS file ${path} is too large`);
+  if (file.size > PEM_BYTES_MAX) throw permanentError(`TLS file ${path} is too large`);
   const text = await file.text().catch((error: unknown) => {
-    throw refusal(`cannot read TLS file ${path}: ${errorMessage(error)}`, error);
+    throw permanentError(`cannot read TLS file ${path}: ${errorMessage(error)}`, error);
   });
   if (text !== "" && !text.includes("-----BEGIN ")) {
-    throw refusal(`TLS file ${path} holds no certificate or key in PEM form`);
+    throw permanentError(`TLS file ${path} holds no certificate or key in PEM form`);
   }
   return text;
 }

@@ -40,8 +40,8 @@ export class JoinTokens {
   }
 
   /** Validates a token and consumes it. */
-  admits(token: string | undefined): boolean {
-    if (!this.isNeeded) return true;
+  consume(token: string | undefined): boolean {
+    if (!this.isRequired) return true;
     const until = token === undefined ? undefined : this.#issued.get(token)?.untilMs;
     if (token === undefined || until === undefined) return false;
     this.#issued.delete(token);

@@ -3,7 +3,7 @@
 import { Resolver } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { GoogleToken } from "#clients/cloud/google-credentials.ts";
-import type { Asking } from "#clients/cloud/request.ts";
+import type { RequestContext } from "#clients/cloud/request.ts";
 import { OauthToken } from "#clients/oauth-token.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -36,7 +36,10 @@ import {
 } from "./discovery-sections.ts";
 
 type Element<S extends Service> = DaemonConfig[S][number];
-type Find = (asking: Asking, told: (problem: string) => void) => Promise<readonly TargetGroup[]>;
+type Find = (
+  asking: RequestContext,
+  told: (problem: string) => void,
+) => Promise<readonly TargetGroup[]>;
 
 const GOOGLE_SCOPE = "https://www.googleapis.com/auth/compute.readonly";
 
@@ -119,7 +122,7 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
         filter,
         port: port || 80,
         tagSeparator: element["tag-separator"] || ",",
-        token: (asking: Asking) => token.get(asking),
+        token: (asking: RequestContext) => token.get(asking),
       };
       return (asking) => gceTargets(source, asking);
     },

@@ -1,7 +1,7 @@
 /**
- * The two ways to a UDF's program: its standard input and output, or a Unix socket it listens on.
+ * The byte transport to a UDF: either a child process's stdin and stdout, or a Unix socket.
  *
- * Small messages are handed over together, so that a point does not cost a system call.
+ * Small writes are batched to avoid one system call per point.
  */
 
 import type { ChildProcess } from "node:child_process";
@@ -10,33 +10,32 @@ import type { Readable, Writable } from "node:stream";
 import { errorMessage } from "#lib/errors.ts";
 import { ERROR_LINE_MAX, WRITE_BYTES } from "./limits.ts";
 
-/** The events of a channel. */
 export interface ChannelEvents {
-  data(piece: Uint8Array): void;
-  /** It is over; `error` says why when the program did not just end. Called once. */
+  data(chunk: Uint8Array): void;
+  /** Called once when the channel closes. `error` is set unless the UDF exited normally. */
   closed(error: Error | undefined): void;
-  /** The program has read some of what waited. */
+  /** Called when the write buffer has drained. */
   drained(): void;
 }
 
-/** The way to reach a program: it is started, or listens on a socket. */
+/** How to reach a UDF: by starting a process, or by connecting to a socket. */
 export type Address =
   | {
       readonly kind: "program";
       readonly command: readonly [prog: string, ...args: string[]];
       readonly env: Readonly<Record<string, string | undefined>>;
-      /** Takes a line that it wrote to its standard error. */
-      readonly said: (line: string) => void;
+      /** Called with each line of the process's stderr. */
+      readonly onStderr: (line: string) => void;
     }
   | { readonly kind: "socket"; readonly path: string };
 
 export class Channel {
   readonly #input: Writable;
   readonly #kill: () => void;
-  #pieces: Uint8Array[] = [];
+  #chunks: Uint8Array[] = [];
   #bytes = 0;
 
-  /** Never throws: an error closes the channel. */
+  /** Never throws. Errors are reported through `closed`. */
   constructor(address: Address, events: ChannelEvents) {
     const { input, kill } =
       address.kind === "socket" ? openSocket(address.path, events) : startProgram(address, events);
@@ -45,33 +44,33 @@ export class Channel {
     input.on("drain", () => events.drained());
   }
 
-  /** Bytes that the other side has not taken. */
+  /** Number of buffered bytes that the UDF has not read yet. */
   get waiting(): number {
     return this.#bytes + this.#input.writableLength;
   }
 
   write(bytes: Uint8Array): void {
-    if (this.#pieces.length === 0) queueMicrotask(() => this.#flush());
-    this.#pieces.push(bytes);
+    if (this.#chunks.length === 0) queueMicrotask(() => this.#flush());
+    this.#chunks.push(bytes);
     this.#bytes += bytes.length;
     if (this.#bytes >= WRITE_BYTES) this.#flush();
   }
 
-  /** Says that nothing will follow. */
+  /** Flushes and closes the UDF's input. */
   end(): void {
     this.#flush();
     this.#input.end();
   }
 
-  /** Ends it at once. */
+  /** Kills the process or destroys the socket. */
   kill(): void {
     this.#kill();
   }
 
   #flush(): void {
-    if (this.#pieces.length === 0) return;
-    const all = Buffer.concat(this.#pieces);
-    this.#pieces = [];
+    if (this.#chunks.length === 0) return;
+    const all = Buffer.concat(this.#chunks);
+    this.#chunks = [];
     this.#bytes = 0;
     if (this.#input.writable) this.#input.write(all);
   }
@@ -88,24 +87,24 @@ function openSocket(path: string, events: ChannelEvents): Opened {
   socket.on("error", (error) => {
     failure = new Error(`socket ${path}: ${errorMessage(error)}`, { cause: error });
   });
-  socket.on("data", (piece: Uint8Array) => events.data(piece));
-  // It has said everything; our half may still be open.
+  socket.on("data", (chunk: Uint8Array) => events.data(chunk));
+  // The UDF has closed its side, so close ours too.
   socket.on("end", () => socket.end());
   socket.on("close", () => events.closed(failure));
   return { input: socket, kill: () => socket.destroy() };
 }
 
 function startProgram(
-  { command: [prog, ...args], env, said }: Extract<Address, { readonly kind: "program" }>,
+  { command: [prog, ...args], env, onStderr }: Extract<Address, { readonly kind: "program" }>,
   events: ChannelEvents,
 ): Opened {
   const { spawn } = process.getBuiltinModule("node:child_process");
   const child = spawn(prog, args, { env, stdio: "pipe" });
   const { stdin, stdout, stderr } = child;
-  // A failed write needs no report: the way in which the program ended says more.
+  // Ignore write errors. The exit status is more informative.
   stdin.on("error", () => {});
-  stdout.on("data", (piece: Uint8Array) => events.data(piece));
-  readLines(stderr, said);
+  stdout.on("data", (chunk: Uint8Array) => events.data(chunk));
+  readLines(stderr, onStderr);
   whenEnded(child, (error) => events.closed(error));
   return { input: stdin, kill: () => child.kill("SIGKILL") };
 }
@@ -119,7 +118,7 @@ function whenEnded(child: ChildProcess, ended: (error: Error | undefined) => voi
   };
   child.on("error", (error) => {
     failure = error;
-    // One that did not start never closes.
+    // A process that failed to spawn emits no `close` event.
     if (child.pid === undefined) end(error);
   });
   child.on("close", (code, signal) => {
@@ -131,8 +130,8 @@ function whenEnded(child: ChildProcess, ended: (error: Error | undefined) => voi
 function readLines(from: Readable, take: (line: string) => void): void {
   let begun = "";
   from.setEncoding("utf8");
-  from.on("data", (piece: string) => {
-    const lines = (begun + piece).split("\n");
+  from.on("data", (chunk: string) => {
+    const lines = (begun + chunk).split("\n");
     begun = (lines.pop() ?? "").slice(0, ERROR_LINE_MAX);
     for (const line of lines) take(line.slice(0, ERROR_LINE_MAX));
   });

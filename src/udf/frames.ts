@@ -1,28 +1,31 @@
-/** Cuts a stream of bytes into messages, each behind its length as an unsigned varint. */
+/** Splits a byte stream into messages that are prefixed with their length as an unsigned varint. */
 
 import { MESSAGE_BYTES_MAX } from "./limits.ts";
 
-/** Bytes of the longest varint of a length. */
+/** Maximum size of the length prefix. */
 const LENGTH_BYTES_MAX = 5;
 
 export class FrameReader {
-  /** Of a message that is not complete. */
+  /** Chunks of the incomplete message. */
   #left: Uint8Array[] = [];
   #leftBytes = 0;
-  /** So many bytes are needed before looking again makes sense. */
+  /** Number of buffered bytes needed before parsing can make progress. */
   #needed = 1;
 
-  /** Bytes of a message that has not come whole. */
+  /** Number of buffered bytes of an incomplete message. */
   get pending(): number {
     return this.#leftBytes;
   }
 
-  /** The messages that are complete with this piece; they are views into it. Throws `Error` for one too large. */
-  *push(piece: Uint8Array): Generator<Uint8Array> {
-    this.#left.push(piece);
-    this.#leftBytes += piece.length;
+  /**
+   * Yields the messages that this chunk completes, as views without copying. Throws if a message is
+   * too large.
+   */
+  *push(chunk: Uint8Array): Generator<Uint8Array> {
+    this.#left.push(chunk);
+    this.#leftBytes += chunk.length;
     if (this.#leftBytes < this.#needed) return;
-    const all = this.#left.length === 1 ? piece : Buffer.concat(this.#left);
+    const all = this.#left.length === 1 ? chunk : Buffer.concat(this.#left);
     let at = 0;
     for (;;) {
       const { length, bytes } = readLength(all, at);
@@ -37,7 +40,7 @@ export class FrameReader {
   }
 }
 
-/** The length and how many bytes it takes; 0 bytes when they have not all come. */
+/** Decodes a length prefix. `bytes` is the size of the prefix, or 0 if it is incomplete. */
 function readLength(
   bytes: Uint8Array,
   at: number,

@@ -1,26 +1,31 @@
-/** Bounds of UDFs: the data that waits for a program, and the time that a program may take. */
+/** Buffer limits and timeouts for UDFs. */
 
-/** Largest message a program may send, bytes. A larger one fails its task. */
+/** Maximum size of a message from a UDF. A larger message fails the task. */
 export const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Bytes that may wait for one program; beyond, points are dropped and counted. */
+/** Maximum buffered input per UDF. Further points are dropped and counted. */
 export const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 
-/** With so many bytes waiting for a program, answers to writes wait for it too, so that writers slow down. */
+/**
+ * Above this much buffered input, responses to write requests are delayed to apply backpressure.
+ */
 export const BEHIND_BYTES = 4 * 1024 * 1024;
 
-/** Bytes handed to the system together. */
+/** Batched writes are flushed at this size. */
 export const WRITE_BYTES = 64 * 1024;
 
-/** The longest time that a start of the daemon waits for a socket to be there, ms, and the pause between tries. */
+/** How long startup waits for a UDF's socket to appear, and the retry interval. */
 export const SOCKET_WAIT_MS = 60_000;
 export const SOCKET_RETRY_MS = 250;
 
-/** The longest time that a program may take to end after its last input, ms; then it is killed. A task's stop waits for it. */
+/**
+ * How long a UDF may take to exit after its input ends, before it is killed. Stopping a task waits
+ * for this.
+ */
 export const END_MS_MAX = 10_000;
 
-/** Series of which the objects are kept; beyond, they are made anew. */
+/** Maximum number of cached series. The cache is cleared when it is full. */
 export const SERIES_KEPT_MAX = 65_536;
 
-/** Characters of a line on a program's standard error that are logged. */
+/** Lines from a UDF's stderr are truncated to this length in the log. */
 export const ERROR_LINE_MAX = 4_096;

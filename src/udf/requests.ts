@@ -1,8 +1,8 @@
 /**
- * Writes the messages to a UDF: protobuf messages `Request`, each behind its length.
+ * Encodes length-prefixed protobuf `Request` messages for a UDF.
  *
- * Field numbers are those of the original's `udf.proto`. Null fields are left out, and durations are sent as integers, in
- * nanoseconds: the protocol has neither.
+ * Field numbers follow upstream's `udf.proto`. The protocol has no null or duration fields, so
+ * nulls are omitted and durations are sent as integer nanoseconds.
  */
 
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
@@ -13,11 +13,11 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { FieldType } from "#model/shape.ts";
 
-/** Members of `Request`. */
+/** Field numbers of `Request`. */
 const REQUEST = { info: 1, init: 2, keepalive: 3, snapshot: 4, restore: 5 } as const;
 const DATA = { begin: 16, point: 17, end: 18 } as const;
 
-/** Members of `Point`. */
+/** Field numbers of `Point`. */
 const POINT = {
   time: 1,
   name: 2,
@@ -29,7 +29,7 @@ const POINT = {
   byName: 11,
 } as const;
 
-/** The map of `Point` that holds fields of a type. */
+/** Field number of the `Point` map that holds each value type. */
 const FIELDS: Readonly<Record<Exclude<FieldType, "null">, number>> = {
   float: 8,
   int: 9,
@@ -41,7 +41,7 @@ const FIELDS: Readonly<Record<Exclude<FieldType, "null">, number>> = {
 
 const VALUE_TYPES = { bool: 0, int: 1, float: 2, string: 3, duration: 4 } as const;
 
-/** Asks what it is. */
+/** Requests the UDF's edge types and options. */
 export function infoRequest(): Uint8Array {
   return request(REQUEST.info, () => {});
 }
@@ -71,7 +71,7 @@ export function restoreRequest(state: Uint8Array): Uint8Array {
   return request(REQUEST.restore, (writer) => writer.tag(1, WireType.LengthDelimited).bytes(state));
 }
 
-/** Throws `Error` for an integer beyond int64. */
+/** Throws if an integer does not fit in int64. */
 export function pointRequest(group: Group, point: Point): Uint8Array {
   const { series } = point;
   return request(DATA.point, (writer) => {
@@ -84,7 +84,7 @@ export function pointRequest(group: Group, point: Point): Uint8Array {
   });
 }
 
-/** Throws as `pointRequest`. */
+/** Throws if an integer does not fit in int64. */
 export function batchRequests(
   group: Group,
   { name, tmaxMs, tmaxNs }: BatchBegin,
@@ -109,14 +109,14 @@ export function batchRequests(
   return [begin, ...each, end];
 }
 
-function request(member: number, write: (writer: BinaryWriter) => void): Uint8Array {
+function request(fieldNumber: number, write: (writer: BinaryWriter) => void): Uint8Array {
   const writer = new BinaryWriter().fork();
-  writer.tag(member, WireType.LengthDelimited).fork();
+  writer.tag(fieldNumber, WireType.LengthDelimited).fork();
   write(writer);
   return writer.join().join().finish();
 }
 
-/** Writes the parts that points of streams and of batches have in common. */
+/** Writes the fields that stream points and batch points have in common. */
 function values(writer: BinaryWriter, group: Group, point: Point): void {
   writer.tag(POINT.time, WireType.Varint).int64(timeToNanos(point.timeMs, point.timeNs));
   text(writer, POINT.group, group.id);
@@ -132,7 +132,7 @@ function values(writer: BinaryWriter, group: Group, point: Point): void {
   }
 }
 
-/** The value of a map's entry. */
+/** Writes the value of a map entry. */
 function field(writer: BinaryWriter, type: Exclude<FieldType, "null">, value: unknown): void {
   switch (type) {
     case "float":
@@ -151,14 +151,14 @@ function field(writer: BinaryWriter, type: Exclude<FieldType, "null">, value: un
 
 function tags(
   writer: BinaryWriter,
-  member: number,
+  fieldNumber: number,
   {
     tagKeys,
     tagValues,
   }: { readonly tagKeys: readonly string[]; readonly tagValues: readonly string[] },
 ): void {
   for (let i = 0; i < tagKeys.length; i++) {
-    writer.tag(member, WireType.LengthDelimited).fork();
+    writer.tag(fieldNumber, WireType.LengthDelimited).fork();
     text(writer, 1, tagKeys[i] as string);
     text(writer, 2, tagValues[i] as string);
     writer.join();
@@ -190,6 +190,6 @@ function argument(writer: BinaryWriter, { kind, value }: UdfArgument): void {
   writer.join();
 }
 
-function text(writer: BinaryWriter, member: number, value: string): void {
-  writer.tag(member, WireType.LengthDelimited).string(value);
+function text(writer: BinaryWriter, fieldNumber: number, value: string): void {
+  writer.tag(fieldNumber, WireType.LengthDelimited).string(value);
 }

@@ -1,9 +1,9 @@
 /**
- * Reads the messages of a UDF: protobuf messages `Response`, as points and batches of the engine and as answers.
+ * Decodes a UDF's protobuf `Response` messages into points, batches and replies.
  *
- * Series and dimensions come spelled out with every point; the same ones become the same objects, so that nodes below
- * find what they keep for them. Fields are put in the order of their names, because maps have none. Members that are
- * not known are skipped.
+ * Every point repeats its series and dimensions. They are interned, because downstream nodes key
+ * their state by object identity. Point fields are sorted by name, since protobuf maps are
+ * unordered. Unknown protobuf fields are skipped.
  */
 
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
@@ -16,24 +16,24 @@ import { makeSeries, type Series } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape } from "#model/shape.ts";
 import { SERIES_KEPT_MAX } from "./limits.ts";
 
-/** An answer, or something to pass on. */
+/** A reply to a request, or output data. */
 export type Response =
   | { readonly kind: "info"; readonly info: UdfInfo }
-  /** `error` is undefined when it went well. */
+  /** `error` is `undefined` on success. */
   | { readonly kind: "init"; readonly error: string | undefined }
   | { readonly kind: "restore"; readonly error: string | undefined }
   | { readonly kind: "snapshot"; readonly state: Uint8Array }
   | { readonly kind: "error"; readonly error: string }
   | { readonly kind: "point"; readonly point: Point; readonly dimensions: Dimensions }
   | { readonly kind: "batch"; readonly batch: UdfBatch }
-  /** It lives; nothing else follows from it. */
+  /** A message that needs no action, such as a keepalive. */
   | { readonly kind: "alive" };
 
 const ALIVE: Response = { kind: "alive" };
 
 const VALUE_TYPES: readonly UdfValueType[] = ["bool", "int", "float", "string", "duration"];
 
-/** The type and the reader of a map in `Point`, which has one map for each type of field. */
+/** Describes one of the maps in `Point`, which has one map per value type. */
 interface FieldMap {
   readonly type: FieldType;
   readonly zero: FieldValue;
@@ -53,7 +53,7 @@ interface Field {
   readonly value: FieldValue;
 }
 
-/** A `Point` as it was sent. */
+/** A `Point` message before interning. */
 interface RawPoint {
   readonly time: Time;
   readonly names: Names;
@@ -76,21 +76,21 @@ const NO_NAMES: Names = { db: "", rp: "", name: "" };
 export class ResponseReader {
   readonly #series = new Map<string, Series>();
   readonly #dimensions = new Map<string, Dimensions>();
-  /** The batch that has begun. */
+  /** The batch that is being received. */
   #batch: { readonly byName: boolean; readonly points: Point[] } | undefined;
 
-  /** Reads one message. Throws `Error` when it is none. */
+  /** Decodes one message. Throws if it is malformed. */
   read(bytes: Uint8Array): Response {
     let response = ALIVE;
-    each(bytes, (member, reader) => {
+    forEachField(bytes, (fieldNumber, reader) => {
       const body = reader.bytes();
-      response = this.#member(member, body);
+      response = this.#readField(fieldNumber, body);
     });
     return response;
   }
 
-  #member(member: number, body: Uint8Array): Response {
-    switch (member) {
+  #readField(fieldNumber: number, body: Uint8Array): Response {
+    switch (fieldNumber) {
       case 1:
         return { kind: "info", info: readInfo(body) };
       case 2:
@@ -140,18 +140,18 @@ export class ResponseReader {
   #seriesOf({ db, rp, name }: Names, tags: Tags): Series {
     let key = `${db}\0${rp}\0${name}`;
     for (const tag in tags) key += `\0${tag}\0${tags[tag]}`;
-    return kept(this.#series, key, () => makeSeries(db, rp, name, tags));
+    return cached(this.#series, key, () => makeSeries(db, rp, name, tags));
   }
 
   #dimensionsOf(byName: boolean, tagNames: readonly string[]): Dimensions {
-    return kept(this.#dimensions, `${byName}\0${tagNames.join("\0")}`, () => ({
+    return cached(this.#dimensions, `${byName}\0${tagNames.join("\0")}`, () => ({
       byName,
       tagNames,
     }));
   }
 }
 
-function kept<T>(known: Map<string, T>, key: string, make: () => T): T {
+function cached<T>(known: Map<string, T>, key: string, make: () => T): T {
   let value = known.get(key);
   if (value === undefined) {
     value = make();
@@ -161,14 +161,17 @@ function kept<T>(known: Map<string, T>, key: string, make: () => T): T {
   return value;
 }
 
-/** Visits the members of a message; those that `read` leaves are skipped. */
-function each(bytes: Uint8Array, read: (member: number, reader: BinaryReader) => unknown): void {
+/** Calls `read` for each field of a message, and skips the fields that it does not consume. */
+function forEachField(
+  bytes: Uint8Array,
+  read: (fieldNumber: number, reader: BinaryReader) => unknown,
+): void {
   const reader = new BinaryReader(bytes);
   while (reader.pos < reader.len) {
-    const [member, type] = reader.tag();
+    const [fieldNumber, type] = reader.tag();
     const start = reader.pos;
-    read(member, reader);
-    if (reader.pos === start) reader.skip(type, member);
+    read(fieldNumber, reader);
+    if (reader.pos === start) reader.skip(type, fieldNumber);
   }
 }
 
@@ -176,10 +179,10 @@ function readInfo(body: Uint8Array): UdfInfo {
   let wants = 0;
   let provides = 0;
   const options = new Map<string, readonly UdfValueType[]>();
-  each(body, (member, reader) => {
-    if (member === 1) wants = reader.int32();
-    else if (member === 2) provides = reader.int32();
-    else if (member === 3) {
+  forEachField(body, (fieldNumber, reader) => {
+    if (fieldNumber === 1) wants = reader.int32();
+    else if (fieldNumber === 2) provides = reader.int32();
+    else if (fieldNumber === 3) {
       const [name, info] = readEntry(reader.bytes(), (value) => value.bytes());
       options.set(name, info === undefined ? [] : readValueTypes(info));
     }
@@ -191,14 +194,14 @@ function edgeType(value: number): "stream" | "batch" {
   return value === 1 ? "batch" : "stream";
 }
 
-/** Enumerations in lists come one by one or packed. */
+/** A repeated enum may be encoded either packed or unpacked. */
 function readValueTypes(body: Uint8Array): readonly UdfValueType[] {
   const types: UdfValueType[] = [];
   const reader = new BinaryReader(body);
   while (reader.pos < reader.len) {
-    const [member, type] = reader.tag();
-    if (member !== 1) {
-      reader.skip(type, member);
+    const [fieldNumber, type] = reader.tag();
+    if (fieldNumber !== 1) {
+      reader.skip(type, fieldNumber);
       continue;
     }
     const end = type === WireType.LengthDelimited ? reader.uint32() + reader.pos : reader.pos + 1;
@@ -214,33 +217,33 @@ function readValueTypes(body: Uint8Array): readonly UdfValueType[] {
 function readOutcome(body: Uint8Array): string | undefined {
   let success = false;
   let error = "";
-  each(body, (member, reader) => {
-    if (member === 1) success = reader.bool();
-    else if (member === 2) error = reader.string();
+  forEachField(body, (fieldNumber, reader) => {
+    if (fieldNumber === 1) success = reader.bool();
+    else if (fieldNumber === 2) error = reader.string();
   });
   return success ? undefined : error;
 }
 
 function readState(body: Uint8Array): Uint8Array {
   let state = new Uint8Array();
-  each(body, (member, reader) => {
-    if (member === 1) state = reader.bytes().slice();
+  forEachField(body, (fieldNumber, reader) => {
+    if (fieldNumber === 1) state = reader.bytes().slice();
   });
   return state;
 }
 
 function readText(body: Uint8Array): string {
   let text = "";
-  each(body, (member, reader) => {
-    if (member === 1) text = reader.string();
+  forEachField(body, (fieldNumber, reader) => {
+    if (fieldNumber === 1) text = reader.string();
   });
   return text;
 }
 
 function readBegin(body: Uint8Array): boolean {
   let byName = false;
-  each(body, (member, reader) => {
-    if (member === 5) byName = reader.bool();
+  forEachField(body, (fieldNumber, reader) => {
+    if (fieldNumber === 5) byName = reader.bool();
   });
   return byName;
 }
@@ -253,10 +256,10 @@ function readEnd(body: Uint8Array): {
   let name = "";
   let time = timeFromNanos(0n);
   const tags: Record<string, string> = {};
-  each(body, (member, reader) => {
-    if (member === 1) name = reader.string();
-    else if (member === 3) time = readTime(reader);
-    else if (member === 4) readTag(reader, tags);
+  forEachField(body, (fieldNumber, reader) => {
+    if (fieldNumber === 1) name = reader.string();
+    else if (fieldNumber === 3) time = readTime(reader);
+    else if (fieldNumber === 4) readTag(reader, tags);
   });
   return { name, time, tags };
 }
@@ -268,8 +271,8 @@ function readPoint(body: Uint8Array): RawPoint {
   let byName = false;
   const tags: Record<string, string> = {};
   const fields: Field[] = [];
-  each(body, (member, reader) => {
-    switch (member) {
+  forEachField(body, (fieldNumber, reader) => {
+    switch (fieldNumber) {
       case 1:
         time = readTime(reader);
         break;
@@ -292,15 +295,15 @@ function readPoint(body: Uint8Array): RawPoint {
         byName = reader.bool();
         break;
       default:
-        readField(member, reader, fields);
+        readField(fieldNumber, reader, fields);
     }
   });
   fields.sort((a, b) => (a.name < b.name ? -1 : 1));
   return { time, names, dimensions, byName, tags, fields };
 }
 
-function readField(member: number, reader: BinaryReader, fields: Field[]): void {
-  const map = FIELD_MAPS[member];
+function readField(fieldNumber: number, reader: BinaryReader, fields: Field[]): void {
+  const map = FIELD_MAPS[fieldNumber];
   if (map === undefined) return;
   const [name, value = map.zero] = readEntry(reader.bytes(), map.read);
   fields.push({ name, type: map.type, value });
@@ -311,16 +314,16 @@ function readTag(reader: BinaryReader, tags: Record<string, string>): void {
   tags[name] = value;
 }
 
-/** A map's entry; the value is absent when it is the type's zero. */
+/** Decodes a map entry. Protobuf omits a value that equals the type's zero value. */
 function readEntry<T>(
   body: Uint8Array,
   read: (reader: BinaryReader) => T,
 ): readonly [name: string, value: T | undefined] {
   let name = "";
   let value: T | undefined;
-  each(body, (member, reader) => {
-    if (member === 1) name = reader.string();
-    else if (member === 2) value = read(reader);
+  forEachField(body, (fieldNumber, reader) => {
+    if (fieldNumber === 1) name = reader.string();
+    else if (fieldNumber === 2) value = read(reader);
   });
   return [name, value];
 }

@@ -1,8 +1,9 @@
 /**
- * One running UDF for one node: it gets its options and its old state first, then the points that came meanwhile.
+ * The UDF instance of one node. It is initialized with its options and snapshot, and then receives
+ * the points buffered in the meantime.
  *
- * A program that failed before is started after a pause. Points that come meanwhile are kept up to `BEHIND_BYTES`: more would
- * make all writers wait for it.
+ * A UDF that has failed is restarted after a delay. During that delay, at most `BEHIND_BYTES` of
+ * points are buffered, because more would apply backpressure to all writers.
  */
 
 import type { OpenUdf, UdfReceiver, UdfSpec } from "#engine/io-ports.ts";
@@ -11,8 +12,8 @@ import type { Cancel } from "#lib/clock.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Address } from "./channel.ts";
+import { type ConnectionOptions, type Output, UdfConnection } from "./connection.ts";
 import { BEHIND_BYTES, WAITING_BYTES_MAX } from "./limits.ts";
-import { Link, type LinkOptions, type Output } from "./link.ts";
 import {
   batchRequests,
   initRequest,
@@ -23,38 +24,38 @@ import {
 
 export interface RunningEvents {
   readonly receiver: UdfReceiver;
-  /** Less waits than before. */
+  /** Called when the backlog has shrunk. */
   moved(): void;
-  /** Nothing waits any more, nor will. */
+  /** Called when the UDF has ended or failed and its backlog is gone. */
   gone(): void;
 }
 
-/** The program answered that it does not take the options. */
-class RefusedOptions extends Error {
-  override name = "RefusedOptions";
+/** The UDF rejected its options. */
+class InvalidOptionsError extends Error {
+  override name = "InvalidOptionsError";
 }
 
 export class RunningUdf implements OpenUdf {
   readonly #events: RunningEvents;
-  readonly #earlyMax: number;
-  readonly #open: () => Link;
+  readonly #bufferedMax: number;
+  readonly #open: () => UdfConnection;
   readonly #spec: UdfSpec;
   readonly #cancelStart: Cancel;
-  /** Absent while it is not started. */
-  #link: Link | undefined;
-  /** Messages from before the program was ready; `undefined` when it is ready. */
-  #early: Uint8Array[] | undefined = [];
-  #earlyBytes = 0;
+  /** `undefined` until the UDF is started. */
+  #connection: UdfConnection | undefined;
+  /** Messages buffered until the UDF is ready. `undefined` afterwards. */
+  #buffered: Uint8Array[] | undefined = [];
+  #bufferedBytes = 0;
   readonly #ready = Promise.withResolvers<void>();
   #isOver = false;
 
-  constructor(address: Address, options: LinkOptions, spec: UdfSpec, events: RunningEvents) {
+  constructor(address: Address, options: ConnectionOptions, spec: UdfSpec, events: RunningEvents) {
     this.#events = events;
     this.#spec = spec;
-    this.#earlyMax = spec.delayMs > 0 ? BEHIND_BYTES : WAITING_BYTES_MAX;
+    this.#bufferedMax = spec.delayMs > 0 ? BEHIND_BYTES : WAITING_BYTES_MAX;
     this.#ready.promise.catch((error: Error) => this.#failed(error));
     this.#open = () =>
-      new Link(address, options, {
+      new UdfConnection(address, options, {
         output: (output) => this.#pass(output),
         ended: () => {
           events.gone();
@@ -69,12 +70,15 @@ export class RunningUdf implements OpenUdf {
   }
 
   get waiting(): number {
-    return this.#earlyBytes + (this.#link?.waiting ?? 0);
+    return this.#bufferedBytes + (this.#connection?.waiting ?? 0);
   }
 
-  /** Writers are to wait for it. One that is not started would make them wait for its whole pause. */
+  /**
+   * True if writers should wait. False during the restart delay, which would otherwise block them
+   * throughout.
+   */
   get isBehind(): boolean {
-    return this.#link !== undefined && this.waiting > BEHIND_BYTES;
+    return this.#connection !== undefined && this.waiting > BEHIND_BYTES;
   }
 
   point(group: Group, point: Point): boolean {
@@ -91,72 +95,75 @@ export class RunningUdf implements OpenUdf {
 
   async state(): Promise<Uint8Array> {
     await this.#ready.promise;
-    if (this.#link === undefined) throw new Error("the program is not started");
-    const { state } = await this.#link.ask("snapshot", snapshotRequest());
+    if (this.#connection === undefined) throw new Error("the program is not started");
+    const { state } = await this.#connection.call("snapshot", snapshotRequest());
     return state;
   }
 
   finish(): void {
-    // Messages that wait for the program must still go through it.
-    if (this.#link === undefined) this.#start();
+    // Start the UDF now if necessary, so that it processes the buffered messages.
+    if (this.#connection === undefined) this.#start();
     this.#ready.promise.then(
-      () => this.#link?.end(),
+      () => this.#connection?.end(),
       () => {},
     );
   }
 
   async close(): Promise<void> {
     this.#cancelStart();
-    if (this.#link === undefined) this.#isOver = true;
-    await this.#link?.close();
+    if (this.#connection === undefined) this.#isOver = true;
+    await this.#connection?.close();
   }
 
   #start(): void {
     this.#cancelStart();
-    if (this.#isOver || this.#link !== undefined) return;
-    const link = this.#open();
-    this.#link = link;
-    this.#begin(link).then(this.#ready.resolve, this.#ready.reject);
+    if (this.#isOver || this.#connection !== undefined) return;
+    const connection = this.#open();
+    this.#connection = connection;
+    this.#begin(connection).then(this.#ready.resolve, this.#ready.reject);
   }
 
-  async #begin(link: Link): Promise<void> {
+  async #begin(connection: UdfConnection): Promise<void> {
     const { state } = this.#spec;
-    const init = await link.ask("init", initRequest(this.#spec));
+    const init = await connection.call("init", initRequest(this.#spec));
     if (init.error !== undefined)
-      throw new RefusedOptions(`failed to initialize processes ${init.error}`);
+      throw new InvalidOptionsError(`failed to initialize processes ${init.error}`);
     if (state.length > 0) {
-      const restore = await link.ask("restore", restoreRequest(state));
+      const restore = await connection.call("restore", restoreRequest(state));
       if (restore.error !== undefined)
         throw new Error(`error restoring snapshot: ${restore.error}`);
     }
-    const early = this.#early ?? [];
-    this.#early = undefined;
-    this.#earlyBytes = 0;
-    for (const bytes of early) link.write(bytes);
+    const buffered = this.#buffered ?? [];
+    this.#buffered = undefined;
+    this.#bufferedBytes = 0;
+    for (const bytes of buffered) connection.write(bytes);
     this.#events.receiver.ready();
   }
 
-  /** Its link may have failed, or its beginning, which then ends the link. */
+  /** Handles a failure of either the connection or the initialization. */
   #failed(error: Error): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#earlyBytes = 0;
+    this.#bufferedBytes = 0;
     this.#events.gone();
-    this.#link?.fail(error);
-    this.#events.receiver.failed(error, error instanceof RefusedOptions ? "refused" : "broken");
+    this.#connection?.fail(error);
+    this.#events.receiver.failed(
+      error,
+      error instanceof InvalidOptionsError ? "refused" : "broken",
+    );
   }
 
   #isFull(): boolean {
-    return this.waiting >= (this.#early === undefined ? WAITING_BYTES_MAX : this.#earlyMax);
+    return this.waiting >= (this.#buffered === undefined ? WAITING_BYTES_MAX : this.#bufferedMax);
   }
 
   #send(bytes: Uint8Array): void {
-    if (this.#early === undefined) {
-      this.#link?.write(bytes);
+    if (this.#buffered === undefined) {
+      this.#connection?.write(bytes);
       return;
     }
-    this.#early.push(bytes);
-    this.#earlyBytes += bytes.length;
+    this.#buffered.push(bytes);
+    this.#bufferedBytes += bytes.length;
   }
 
   #pass(output: Output): void {

@@ -1,8 +1,8 @@
 /**
- * The user-defined functions of the configuration: their descriptions, and running ones for the nodes that use them.
+ * Manages the configured user-defined functions and their running instances.
  *
- * The daemon asks each function at its start for its input, output and options, because scripts are checked against them. Each
- * node has a program of its own, or a connection of its own to the socket.
+ * At startup, each UDF is queried for its edge types and options, which are needed to validate
+ * scripts. Every node gets its own process or socket connection.
  */
 
 import type { OpenUdf, UdfInfo, UdfReceiver, UdfSource, UdfSpec } from "#engine/io-ports.ts";
@@ -10,12 +10,12 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Address } from "./channel.ts";
+import { UdfConnection } from "./connection.ts";
 import { SOCKET_RETRY_MS, SOCKET_WAIT_MS } from "./limits.ts";
-import { Link } from "./link.ts";
 import { infoRequest } from "./requests.ts";
 import { RunningUdf } from "./running-udf.ts";
 
-/** A function as the configuration has it; either a program or a socket. */
+/** A configured UDF: either a program or a socket. */
 export interface UdfSettings {
   readonly prog: string;
   readonly args: readonly string[];
@@ -26,7 +26,7 @@ export interface UdfSettings {
 
 export interface UdfsOptions {
   readonly functions: ReadonlyMap<string, UdfSettings>;
-  /** Environment variables of all programs, besides their own. */
+  /** The base environment of all UDF processes. */
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
   readonly log: Log;
@@ -35,14 +35,14 @@ export interface UdfsOptions {
 export class Udfs implements UdfSource {
   readonly #options: UdfsOptions;
   readonly #running = new Set<RunningUdf>();
-  /** Resolves for waiting callers when no function is far behind any more. */
+  /** Resolved when no UDF applies backpressure any more. */
   #behind: PromiseWithResolvers<void> | undefined;
 
   constructor(options: UdfsOptions) {
     this.#options = options;
   }
 
-  /** Asks every function what it is. Rejects with one line when one does not say. */
+  /** Queries every UDF for its edge types and options. Rejects if any of them fails to respond. */
   async infos(): Promise<ReadonlyMap<string, UdfInfo>> {
     const infos = new Map<string, UdfInfo>();
     for (const name of this.#options.functions.keys()) {
@@ -90,13 +90,13 @@ export class Udfs implements UdfSource {
     this.#behind = undefined;
   }
 
-  /** A service that starts at the same time may take a moment until it listens. */
+  /** Waits for a missing socket, because the UDF's service may be starting at the same time. */
   async #info(name: string): Promise<UdfInfo> {
     const { clock, log } = this.#options;
     const untilMs = clock.monoMs() + SOCKET_WAIT_MS;
     for (let isFirst = true; ; isFirst = false) {
       try {
-        return await this.#askInfo(name);
+        return await this.#requestInfo(name);
       } catch (error) {
         const { socket } = this.#settings(name);
         if (socket === "" || !isAbsent(error) || clock.monoMs() >= untilMs) throw error;
@@ -106,16 +106,20 @@ export class Udfs implements UdfSource {
     }
   }
 
-  async #askInfo(name: string): Promise<UdfInfo> {
+  async #requestInfo(name: string): Promise<UdfInfo> {
     const { clock, log } = this.#options;
     const { timeoutMs } = this.#settings(name);
     const options = { clock, timeoutMs };
-    const link = new Link(this.#address(name, log.with({ udf: name })), options, NO_EVENTS);
+    const connection = new UdfConnection(
+      this.#address(name, log.with({ udf: name })),
+      options,
+      NO_EVENTS,
+    );
     try {
-      const { info } = await link.ask("info", infoRequest());
+      const { info } = await connection.call("info", infoRequest());
       return info;
     } finally {
-      void link.close();
+      void connection.close();
     }
   }
 
@@ -126,7 +130,7 @@ export class Udfs implements UdfSource {
       kind: "program",
       command: [prog, ...args],
       env: { ...this.#options.env, ...env },
-      said: (text) => log.info("UDF log", { text }),
+      onStderr: (text) => log.info("UDF log", { text }),
     };
   }
 
@@ -139,7 +143,7 @@ export class Udfs implements UdfSource {
 
 const NO_EVENTS = { output() {}, ended() {}, failed() {}, drained() {} };
 
-/** Nobody listens on the socket. */
+/** True if nothing is listening on the socket. */
 function isAbsent(error: unknown): boolean {
   const { cause } = error as Error;
   const code = cause instanceof Error && "code" in cause ? cause.code : undefined;

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { ColumnSeries } from "#clients/influx/column-series.ts";
 import { CHUNK_ROWS, SERIES_ROWS_MAX } from "#clients/influx/limits.ts";
-import { type InfluxSeries, parseAnswer } from "#clients/influx/result.ts";
+import { type InfluxSeries, parseResponse } from "#clients/influx/result.ts";
 import { streamSeries } from "#clients/influx/stream-series.ts";
 import { Pace } from "#clients/pace.ts";
 import type { ResultSeries } from "#engine/io-ports.ts";
@@ -122,7 +122,7 @@ describe("streaming", () => {
   test("a series goes on where it or the end of its part of the answer says so", () => {
     const series = (name: string, more = {}) => ({ name, columns: [], values: [], ...more });
     const read = (result: object) => {
-      const answer = parseAnswer(JSON.stringify({ results: [result] }));
+      const answer = parseResponse(JSON.stringify({ results: [result] }));
       return answer.ok && answer.results[0]?.series.map(({ isPartial = false }) => isPartial);
     };
     expect(read({ series: [series("a"), series("a")] })).toEqual([false, false]);

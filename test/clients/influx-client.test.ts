@@ -11,7 +11,7 @@ import {
 import { quoteIdent, quoteString } from "#clients/influx/ident.ts";
 import { InfluxError } from "#clients/influx/influx-http.ts";
 import type { InfluxSeries } from "#clients/influx/result.ts";
-import { columnTexts, parseAnswer, parseCellTime } from "#clients/influx/result.ts";
+import { columnStrings, parseCellTime, parseResponse } from "#clients/influx/result.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import type { Clock } from "#lib/clock.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -63,10 +63,10 @@ describe("answers", () => {
     ['{"results":[{"statement_id":0},{"error":"second"}]}', "second"],
     ["[]", "invalid answer: not an object"],
     ['{"results":[1]}', "invalid answer: a result is not an object"],
-  ])("%s is an error", (text, error) => expect(parseAnswer(text)).toEqual({ ok: false, error }));
+  ])("%s is an error", (text, error) => expect(parseResponse(text)).toEqual({ ok: false, error }));
 
   test("text that is not JSON is an error", () => {
-    const answer = parseAnswer("<html>");
+    const answer = parseResponse("<html>");
     expect(answer.ok).toBe(false);
   });
 
@@ -270,7 +270,7 @@ describe.skipIf(missing !== undefined)(
 
     test("databases are listed", async () => {
       const [result] = await client.query("SHOW DATABASES");
-      expect(columnTexts(result, "name")).toEqual(["d"]);
+      expect(columnStrings(result, "name")).toEqual(["d"]);
     });
 
     test("writes, plain and compressed, are read back as floats, in pieces when there are many", async () => {

@@ -8,7 +8,7 @@
 
 import { afterAll, beforeEach, describe, expect, test } from "bun:test";
 import { InfluxClient, type InfluxClientOptions } from "#clients/influx/client.ts";
-import { bucketsOf, databaseOf, generationOf } from "#clients/influx/versions.ts";
+import { bucketsOf, databaseOf, majorVersionOf } from "#clients/influx/versions.ts";
 import { WriteBuffer } from "#clients/influx/write-buffer.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { silentLog } from "#lib/log.ts";
@@ -78,7 +78,7 @@ test.each([
   [401, "", true, undefined],
 ] as const)("%d with version %p is InfluxDB %p", (status, version, hasToken, expected) => {
   const headers = new Headers(version === "" ? {} : { "X-Influxdb-Version": version });
-  expect(generationOf({ status, headers }, hasToken)).toBe(expected);
+  expect(majorVersionOf({ status, headers }, hasToken)).toBe(expected);
 });
 
 test.each([

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { Cluster } from "kafkajs";
-import { PartialAnswers } from "#clients/kafka/partial-responses.ts";
+import { PartialResponses } from "#clients/kafka/partial-responses.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const TYPES: Readonly<Record<number, string>> = {
@@ -32,11 +32,11 @@ interface Exchange {
 function guarded(decode = async (answer: unknown) => answer) {
   const clock = new VirtualClock();
   const told: string[] = [];
-  const answers = new PartialAnswers({
+  const answers = new PartialResponses({
     clock,
-    trouble: (topic, partition, problem = "over") =>
+    onError: (topic, partition, problem = "over") =>
       told.push(`${topic} ${partition ?? "all"}: ${problem}`),
-    unreadable: ({ topic, partition }) => told.push(`${topic} ${partition} is left alone`),
+    onUnreadable: ({ topic, partition }) => told.push(`${topic} ${partition} is left alone`),
   });
   const lookup = () => (asked: unknown) => ({ asked, response: { decode, parse } });
   const brokerPool = { createBroker: (_: object) => ({ lookupRequest: lookup }) };

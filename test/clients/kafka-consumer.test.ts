@@ -3,8 +3,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { KafkaConsumer } from "#clients/kafka/consumer.ts";
 import {
+  assignBySubscription,
   assignSticky,
-  assignWanted,
   stickyAssigner,
   type TopicPartition,
 } from "#clients/kafka/sticky-assigner.ts";
@@ -47,7 +47,7 @@ describe("partitions", () => {
 
   test("go to members that want their topic", () => {
     const all = ["a", "b"].flatMap((topic) => [0, 1].map((partition) => ({ topic, partition })));
-    const given = assignWanted(all, [
+    const given = assignBySubscription(all, [
       { memberId: "old", topics: ["a"], owned: all.slice(0, 2) },
       { memberId: "new", topics: ["a", "b"], owned: [] },
     ]);
@@ -89,16 +89,16 @@ describe.skipIf(kafkaMissing() !== undefined)("a consumer group", () => {
       clock: systemClock,
       sessionMs: 4_000,
       cluster: { brokers: [kafka.address], timeoutMs: 5_000, tls: undefined, sasl: undefined },
-      begin: ({ start }) => start,
+      onAssigned: ({ start }) => start,
       position: ({ topic }) => texts.filter((text) => text.startsWith(topic)).length,
-      lost: () => {},
-      changing: () => {},
-      take: async ({ records }) => {
+      onRevoked: () => {},
+      onRebalance: () => {},
+      onBatch: async ({ records }) => {
         for (const { value } of records) texts.push(new TextDecoder().decode(value));
       },
-      reaches: () => {},
-      state: () => {},
-      trouble: (topic, _, problem) => troubles.push(`${topic}: ${problem ?? "over"}`),
+      onEndOffset: () => {},
+      onStatus: () => {},
+      onPartitionError: (topic, _, problem) => troubles.push(`${topic}: ${problem ?? "over"}`),
     });
     await consumer.open();
     try {

@@ -58,18 +58,18 @@ describe.skipIf(kafkaMissing() !== undefined)("a Kafka that asks who we are", ()
       clock: systemClock,
       sessionMs: 6_000,
       cluster: { ...own, ...client },
-      begin: ({ start }) => start,
+      onAssigned: ({ start }) => start,
       position: () => seen.texts.length,
-      lost: () => {},
-      changing: () => {},
-      take: async ({ records }) => {
+      onRevoked: () => {},
+      onRebalance: () => {},
+      onBatch: async ({ records }) => {
         for (const { value } of records) seen.texts.push(new TextDecoder().decode(value));
       },
-      reaches: () => {},
-      state: (problem = "") => {
+      onEndOffset: () => {},
+      onStatus: (problem = "") => {
         seen.problem ||= problem;
       },
-      trouble: () => {},
+      onPartitionError: () => {},
     });
     try {
       await consumer.open();

@@ -1,7 +1,7 @@
 /** The results of queries to Prometheus: series, errors, partial answers, and answers in pieces of any size. */
 
 import { afterAll, beforeEach, describe, expect, test } from "bun:test";
-import { askPrometheus, namesInPrometheus } from "#clients/prometheus/prometheus.ts";
+import { listPrometheusNames, queryPrometheus } from "#clients/prometheus/prometheus.ts";
 import { SeriesSplitter } from "#clients/prometheus/series-splitter.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { allPoints } from "#test/support/fake-outside.ts";
@@ -20,7 +20,7 @@ beforeEach(() => {
 async function ask(query = "up", options: { url?: string; timeoutMs?: number } = {}) {
   const { url = mock.url, timeoutMs = 60_000 } = options;
   const seen: unknown[] = [];
-  const end = await askPrometheus(
+  const end = await queryPrometheus(
     { url, headers: { "X-Scope-OrgID": "team-a" }, timeoutMs, tls: { rejectUnauthorized: true } },
     { path: "/api/v1/query", params: { query, time: "60.500" } },
     async (series) => {
@@ -44,12 +44,12 @@ test("names of metrics and labels, of what there was in the last hour", async ()
     tls: { rejectUnauthorized: true },
   };
   const around = { clock: systemClock, signal: new AbortController().signal };
-  expect(await namesInPrometheus(access, undefined, around)).toEqual(["load", "up"]);
-  expect(await namesInPrometheus(access, "up", around)).toEqual(["__name__", "job"]);
+  expect(await listPrometheusNames(access, undefined, around)).toEqual(["load", "up"]);
+  expect(await listPrometheusNames(access, "up", around)).toEqual(["__name__", "job"]);
   const { params } = mock.questions.at(-1) as (typeof mock.questions)[number];
   expect(Date.now() / 1000 - Number(params.get("start"))).toBeGreaterThanOrEqual(3600);
   mock.answer = () => json({ status: "error", errorType: "unavailable", error: "too busy" }, 503);
-  await expect(namesInPrometheus(access, "up", around)).rejects.toThrow(
+  await expect(listPrometheusNames(access, "up", around)).rejects.toThrow(
     "503: unavailable: too busy",
   );
 });
@@ -197,7 +197,7 @@ test("an answer in any pieces gives the same series, and the rest of it", () => 
         const splitter = new SeriesSplitter();
         const found: unknown[] = [];
         for (let i = 0; i < text.length; i += size) {
-          for (const json of splitter.take(text.slice(i, i + size))) found.push(JSON.parse(json));
+          for (const json of splitter.push(text.slice(i, i + size))) found.push(JSON.parse(json));
         }
         expect(found).toEqual(JSON.parse(JSON.stringify(result)));
         expect(splitter.end()).toEqual({

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { fieldsText, isSigned, signatureOf } from "#clients/twilio/signature.ts";
-import { readingTwice } from "#clients/twilio/twiml.ts";
+import { sayTwice } from "#clients/twilio/twiml.ts";
 import fc from "#test/support/fc.ts";
 
 const TOKEN = "12345";
@@ -57,7 +57,7 @@ test("fields are sorted by name, whatever order they come in, and a value that c
 test("whatever is read out is text, never an element", () => {
   fc.assert(
     fc.property(fc.string({ unit: "grapheme" }), (text) => {
-      const said = readingTwice(text, { url: "https://k.example/?a=1&b=<", otherwise: "" });
+      const said = sayTwice(text, { url: "https://k.example/?a=1&b=<", otherwise: "" });
       expect(said.match(/<[^>]*>/g)).toHaveLength(9);
       expect(said).toContain('action="https://k.example/?a=1&amp;b=&lt;"');
     }),

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { encodeAlertData } from "#alert/data.ts";
 import { HandlerKinds } from "#alert/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
-import { brokerForLibrary, hostOfLibrary, shownBroker } from "#clients/kafka/addresses.ts";
+import { escapeBroker, unescapeBroker, unescapeHost } from "#clients/kafka/addresses.ts";
 import { type PartitionAlgorithm, PartitionSpread, partitionOf } from "#clients/kafka/partition.ts";
 import { OauthToken } from "#clients/oauth-token.ts";
 import { kafka } from "#handlers/kinds/kafka.ts";
@@ -104,15 +104,13 @@ describe("addresses of brokers", () => {
     ["[fd00::1]", "fd00::1", 9092],
     ["fd00::1", "fd00::1", 9092],
   ])("%s", (written, host, port) => {
-    const [name = "", number] = brokerForLibrary(written).split(":");
-    expect([hostOfLibrary(name), Number(number)]).toEqual([host, port]);
-    expect(shownBroker(brokerForLibrary(written))).toEndWith(`:${port}`);
+    const [name = "", number] = escapeBroker(written).split(":");
+    expect([unescapeHost(name), Number(number)]).toEqual([host, port]);
+    expect(unescapeBroker(escapeBroker(written))).toEndWith(`:${port}`);
   });
 
   test.each(["", ":9092", "kafka1:", "kafka1:x", "kafka1:70000", "a:b:c"])("%j is none", (text) => {
-    expect(() => brokerForLibrary(text)).toThrow(
-      `brokers: ${JSON.stringify(text)} is not host:port`,
-    );
+    expect(() => escapeBroker(text)).toThrow(`brokers: ${JSON.stringify(text)} is not host:port`);
   });
 });
 

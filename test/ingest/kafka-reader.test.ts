@@ -22,7 +22,7 @@ function batch(from: number, texts: readonly string[]): KafkaBatch {
     })),
     next: from + texts.length,
     end: 100,
-    alive: () => Promise.resolve(),
+    heartbeat: () => Promise.resolve(),
   };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Credentials for Amazon: keys as they are configured, those of the environment or of a profile in the user's file, or, only
- * where that is switched on, those of the role that the machine has.
+ * AWS credential providers: static keys, environment variables, a profile in the shared credentials
+ * file, and, if enabled, the instance role.
  */
 
 import { readFile } from "node:fs/promises";
@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { textAt } from "#lib/formats/json-access.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { parseTime } from "#lib/time.ts";
-import { type Asking, askCloud, askCloudJson } from "./request.ts";
+import { cloudRequest, cloudRequestJson, type RequestContext } from "./request.ts";
 
 export interface AwsKeys {
   readonly accessKeyId: string;
@@ -18,16 +18,16 @@ export interface AwsKeys {
 }
 
 export interface AwsCredentials {
-  get(asking: Asking): Promise<AwsKeys>;
+  get(context: RequestContext): Promise<AwsKeys>;
 }
 
-export function givenKeys(keys: AwsKeys): AwsCredentials {
+export function staticKeys(keys: AwsKeys): AwsCredentials {
   return { get: () => Promise.resolve(keys) };
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Where Amazon's own programs look first; `undefined`: it has none. */
+/** Reads the standard AWS environment variables. Returns `undefined` if they are not set. */
 export function environmentKeys(env: Environment): AwsKeys | undefined {
   const accessKeyId = env["AWS_ACCESS_KEY_ID"] ?? "";
   const secretAccessKey = env["AWS_SECRET_ACCESS_KEY"] ?? "";
@@ -36,12 +36,12 @@ export function environmentKeys(env: Environment): AwsKeys | undefined {
   return { accessKeyId, secretAccessKey, ...(sessionToken === "" ? {} : { sessionToken }) };
 }
 
-/** Where they look next. */
+/** Returns the path of the shared credentials file, which is tried after the environment. */
 export function credentialsFile(env: Environment): string {
   return env["AWS_SHARED_CREDENTIALS_FILE"] || join(homedir(), ".aws", "credentials");
 }
 
-/** Read for each request: other programs renew them. */
+/** The file is read for every request, because other programs may rotate the keys. */
 export function profileKeys(profile: string, path: string): AwsCredentials {
   return {
     async get() {
@@ -62,7 +62,7 @@ export function profileKeys(profile: string, path: string): AwsCredentials {
   };
 }
 
-/** The keys and values of one `[section]`. */
+/** Parses the keys and values of one INI `[section]`. */
 function profileIn(text: string, profile: string): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   let section = "";
@@ -75,49 +75,51 @@ function profileIn(text: string, profile: string): ReadonlyMap<string, string> {
   return values;
 }
 
-/** Keys are renewed so long before their end, ms. */
+/** Credentials are refreshed this long before they expire. */
 const EXPIRY_MARGIN_MS = 300_000;
 const ROLE_PATH = "/latest/meta-data/iam/security-credentials/";
 
-/** Asks the machine's metadata service, which is `server`. */
+/** Fetches and caches instance role credentials from the metadata service at `server`. */
 export class RoleKeys implements AwsCredentials {
   readonly #server: string;
-  #kept: { readonly keys: AwsKeys; readonly untilMs: number } | undefined;
+  #cached: { readonly keys: AwsKeys; readonly untilMs: number } | undefined;
 
   constructor(server: string) {
     this.#server = server;
   }
 
-  async get(asking: Asking): Promise<AwsKeys> {
-    const nowMs = asking.clock.now().ms;
-    if (this.#kept === undefined || nowMs >= this.#kept.untilMs) {
-      this.#kept = await this.#ask(asking);
+  async get(context: RequestContext): Promise<AwsKeys> {
+    const nowMs = context.clock.now().ms;
+    if (this.#cached === undefined || nowMs >= this.#cached.untilMs) {
+      this.#cached = await this.#fetch(context);
     }
-    return this.#kept.keys;
+    return this.#cached.keys;
   }
 
-  async #ask(asking: Asking): Promise<{ readonly keys: AwsKeys; readonly untilMs: number }> {
+  async #fetch(
+    context: RequestContext,
+  ): Promise<{ readonly keys: AwsKeys; readonly untilMs: number }> {
     const server = this.#server;
-    const session = await askCloud(
+    const session = await cloudRequest(
       {
         server,
         path: "/latest/api/token",
         method: "PUT",
         headers: { "X-aws-ec2-metadata-token-ttl-seconds": "60" },
       },
-      asking,
+      context,
     );
     const headers = { "X-aws-ec2-metadata-token": session.text };
-    const { text: role } = await askCloud({ server, path: ROLE_PATH, headers }, asking);
+    const { text: role } = await cloudRequest({ server, path: ROLE_PATH, headers }, context);
     const path = `${ROLE_PATH}${encodeURIComponent(role.trim().split("\n")[0] ?? "")}`;
-    const said = await askCloudJson({ server, path, headers }, asking);
+    const body = await cloudRequestJson({ server, path, headers }, context);
     const keys = {
-      accessKeyId: textAt(said, "AccessKeyId"),
-      secretAccessKey: textAt(said, "SecretAccessKey"),
-      sessionToken: textAt(said, "Token"),
+      accessKeyId: textAt(body, "AccessKeyId"),
+      secretAccessKey: textAt(body, "SecretAccessKey"),
+      sessionToken: textAt(body, "Token"),
     };
     if (keys.accessKeyId === "") throw new Error("the machine has no role with credentials");
-    const end = parseTime(textAt(said, "Expiration"))?.ms ?? 0;
+    const end = parseTime(textAt(body, "Expiration"))?.ms ?? 0;
     return { keys, untilMs: end - EXPIRY_MARGIN_MS };
   }
 }

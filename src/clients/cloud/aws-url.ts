@@ -1,6 +1,6 @@
-/** Where Amazon's APIs are. */
+/** Builds AWS endpoint URLs. */
 
-/** Regions of partitions with domains of their own, by the beginnings of their names. */
+/** Region prefixes of the AWS partitions that have their own domain. */
 const DOMAINS: readonly (readonly [region: string, domain: string])[] = [
   ["cn-", "amazonaws.com.cn"],
   ["eusc-", "amazonaws.eu"],

@@ -1,20 +1,22 @@
-/** Calls of Amazon's query APIs, signed; answers are read as XML. */
+/**
+ * A client for the AWS Query APIs. Requests are signed with SigV4, and responses are parsed as XML.
+ */
 
 import { parseXml, XmlElement } from "@rgrove/parse-xml";
 import { RequestSigner } from "aws4";
 import { formatTime } from "#lib/time.ts";
 import type { AwsCredentials } from "./aws-credentials.ts";
 import { awsUrl } from "./aws-url.ts";
-import { type Asking, askCloud, CloudRefusal } from "./request.ts";
+import { CloudResponseError, cloudRequest, type RequestContext } from "./request.ts";
 
 export interface AwsAccess {
   readonly region: string;
-  /** Of all services; "" = Amazon's own. */
+  /** Custom endpoint for all services. Empty means the AWS default. */
   readonly endpoint: string;
   readonly credentials: AwsCredentials;
 }
 
-/** Number of the API that a service speaks. */
+/** API version of each service. */
 const VERSIONS = { ec2: "2016-11-15", autoscaling: "2011-01-01" } as const;
 
 export class AwsApi {
@@ -24,17 +26,19 @@ export class AwsApi {
     this.#access = access;
   }
 
-  /** The answer's root. Rejects with the service's own code and message. */
+  /**
+   * Returns the root element of the response. Rejects with the service's error code and message.
+   */
   async call(
     service: keyof typeof VERSIONS,
     parameters: Readonly<Record<string, string>>,
-    asking: Asking,
+    context: RequestContext,
   ): Promise<XmlElement> {
     const { region, endpoint, credentials } = this.#access;
     const url = new URL(endpoint || awsUrl(service, region));
     const path = url.pathname.endsWith("/") ? url.pathname : `${url.pathname}/`;
     const body = new URLSearchParams({ Version: VERSIONS[service], ...parameters }).toString();
-    const held = await credentials.get(asking);
+    const keys = await credentials.get(context);
     const signer = new RequestSigner(
       {
         service,
@@ -45,9 +49,9 @@ export class AwsApi {
         body,
         headers: { "Content-Type": "application/x-www-form-urlencoded; charset=utf-8" },
       },
-      held,
+      keys,
     );
-    const seconds = Math.trunc(asking.clock.now().ms / 1000);
+    const seconds = Math.trunc(context.clock.now().ms / 1000);
     signer.datetime = formatTime(seconds * 1000, 0).replace(/[:-]/g, "");
     const { headers = {} } = signer.sign();
     const sent = Object.entries(headers).flatMap(([name, value]) =>
@@ -55,10 +59,13 @@ export class AwsApi {
     );
     const request = { server: url.origin, path, method: "POST", body } as const;
     try {
-      const answer = await askCloud({ ...request, headers: Object.fromEntries(sent) }, asking);
-      return rootOf(answer.text);
+      const response = await cloudRequest(
+        { ...request, headers: Object.fromEntries(sent) },
+        context,
+      );
+      return rootOf(response.text);
     } catch (error) {
-      throw error instanceof CloudRefusal ? toldBy(service, error) : error;
+      throw error instanceof CloudResponseError ? awsError(service, error) : error;
     }
   }
 }
@@ -69,14 +76,14 @@ function rootOf(text: string): XmlElement {
   return root;
 }
 
-/** `Code` and `Message` stand in the middle of an error's XML. */
-function toldBy(service: string, error: CloudRefusal): Error {
+/** Extracts `Code` and `Message` from an XML error response. */
+function awsError(service: string, error: CloudResponseError): Error {
   const inside = (tag: string): string => error.body.split(`<${tag}>`)[1]?.split("<")[0] ?? "";
   const [code, message] = [inside("Code"), inside("Message")];
   return code === "" ? error : new Error(`${service}: ${code}: ${message}`);
 }
 
-/** Elements below an element, found by the names on the way. */
+/** Returns the descendants that match a path of element names. */
 export function xmlAt(element: XmlElement, ...path: readonly string[]): readonly XmlElement[] {
   return path.reduce<readonly XmlElement[]>(
     (found, name) =>
@@ -89,7 +96,7 @@ export function xmlAt(element: XmlElement, ...path: readonly string[]): readonly
   );
 }
 
-/** The text of the first element there; "" when there is none. */
+/** Returns the text of the first element at the path, or an empty string. */
 export function xmlTextAt(element: XmlElement, ...path: readonly string[]): string {
   return xmlAt(element, ...path)[0]?.text ?? "";
 }

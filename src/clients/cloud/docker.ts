@@ -1,17 +1,18 @@
 /**
- * Services of a Docker Swarm, through the API of one of its managers.
+ * Reads and scales Docker Swarm services through a manager's API.
  *
- * A service is changed by sending back its whole description with the number of its version; a manager refuses when somebody
- * else was faster. Requests name the version of the API that the engine speaks, since those without one will be refused.
+ * An update sends back the whole service spec with its version, so the manager rejects it after a
+ * concurrent change. Requests include the engine's API version, because unversioned requests are
+ * deprecated.
  */
 
 import { encodeJson } from "#lib/formats/json.ts";
 import { memberAt, numberAt, textAt } from "#lib/formats/json-access.ts";
 import type { TlsContents } from "../tls-files.ts";
-import { type Asking, askAny, askCloud, askCloudJson } from "./request.ts";
+import { cloudRequest, cloudRequestJson, type RequestContext, tryEachServer } from "./request.ts";
 
 export interface SwarmAccess {
-  /** `http://`, `https://`, `tcp://` or `unix://` each. */
+  /** URLs with the scheme `http://`, `https://`, `tcp://` or `unix://`. */
   readonly servers: readonly string[];
   readonly tls: TlsContents;
 }
@@ -23,28 +24,28 @@ export class SwarmApi {
     this.#access = { servers: servers.map((server) => serverOf(server, tls)), tls };
   }
 
-  /** Rejects when no manager answers. */
-  async check(asking: Asking): Promise<void> {
-    await this.#on(asking, (server) =>
-      askCloudJson({ ...server, path: `${server.path}/swarm` }, asking),
+  /** Rejects if no manager responds. */
+  async check(context: RequestContext): Promise<void> {
+    await this.#onAnyManager(context, (server) =>
+      cloudRequestJson({ ...server, path: `${server.path}/swarm` }, context),
     );
   }
 
-  async replicas(service: string, asking: Asking): Promise<number> {
-    return await this.#on(asking, async (server) =>
-      replicasIn(service, await this.#service(server, service, asking)),
+  async replicas(service: string, context: RequestContext): Promise<number> {
+    return await this.#onAnyManager(context, async (server) =>
+      replicasIn(service, await this.#service(server, service, context)),
     );
   }
 
-  async setReplicas(service: string, replicas: number, asking: Asking): Promise<void> {
-    await this.#on(asking, async (server) => {
-      const found = await this.#service(server, service, asking);
+  async setReplicas(service: string, replicas: number, context: RequestContext): Promise<void> {
+    await this.#onAnyManager(context, async (server) => {
+      const found = await this.#service(server, service, context);
       if (replicasIn(service, found) === replicas) return;
       const spec = memberAt(found, "Spec");
       const mode = { Replicated: { Replicas: replicas } };
       const id = encodeURIComponent(textAt(found, "ID"));
       const version = textAt(found, "Version", "Index");
-      await askCloud(
+      await cloudRequest(
         {
           ...server,
           method: "POST",
@@ -52,20 +53,20 @@ export class SwarmApi {
           path: `${server.path}/services/${id}/update?version=${version}`,
           body: encodeJson({ ...(spec as object), Mode: mode }),
         },
-        asking,
+        context,
       );
     });
   }
 
-  #service(server: Versioned, service: string, asking: Asking): Promise<unknown> {
+  #service(server: Versioned, service: string, context: RequestContext): Promise<unknown> {
     const path = `${server.path}/services/${encodeURIComponent(service)}`;
-    return askCloudJson({ ...server, path }, asking);
+    return cloudRequestJson({ ...server, path }, context);
   }
 
-  #on<T>(asking: Asking, run: (server: Versioned) => Promise<T>): Promise<T> {
+  #onAnyManager<T>(context: RequestContext, run: (server: Versioned) => Promise<T>): Promise<T> {
     const { servers, tls } = this.#access;
-    return askAny(servers, async (server) => {
-      const { headers } = await askCloud({ server, tls, path: "/_ping" }, asking);
+    return tryEachServer(servers, async (server) => {
+      const { headers } = await cloudRequest({ server, tls, path: "/_ping" }, context);
       const version = headers.get("Api-Version") ?? "";
       return await run({ server, tls, path: version === "" ? "" : `/v${version}` });
     });
@@ -78,7 +79,7 @@ interface Versioned {
   readonly path: string;
 }
 
-/** `tcp://` is how Docker names what is HTTP, with TLS where there are certificates. */
+/** Docker's `tcp://` means HTTP, or HTTPS if certificates are configured. */
 function serverOf(server: string, { ca, cert }: TlsContents): string {
   const scheme = ca === undefined && cert === undefined ? "http" : "https";
   return server.replace(/^tcp:/, `${scheme}:`);
@@ -87,6 +88,6 @@ function serverOf(server: string, { ca, cert }: TlsContents): string {
 function replicasIn(service: string, found: unknown): number {
   const mode = memberAt(found, "Spec", "Mode", "Replicated");
   if (mode === undefined) throw new Error(`service ${JSON.stringify(service)} is not replicated`);
-  // Where nobody says, there is one.
+  // Docker defaults to one replica.
   return numberAt(mode, "Replicas") ?? 1;
 }

@@ -1,8 +1,8 @@
 /**
- * The API of a Kubernetes cluster: reads objects and lists, changes the number of replicas.
+ * A Kubernetes API client that lists objects and scales workloads.
  *
- * From within the cluster the service account of the pod is used. Its token is replaced while the pod runs, so it is read
- * for each request.
+ * Inside a cluster, it uses the pod's service account. That token is rotated while the pod runs, so
+ * it is read for every request.
  */
 
 import { readFile } from "node:fs/promises";
@@ -11,20 +11,25 @@ import { encodeJson } from "#lib/formats/json.ts";
 import { listAt, memberAt, numberAt, textAt } from "#lib/formats/json-access.ts";
 import type { TlsContents } from "../tls-files.ts";
 import { allPages } from "./pagination.ts";
-import { type Asking, askAny, askCloudJson, type CloudRequest } from "./request.ts";
+import {
+  type CloudRequest,
+  cloudRequestJson,
+  type RequestContext,
+  tryEachServer,
+} from "./request.ts";
 
 /** The addresses and credentials of the API. */
 export interface KubernetesAccess {
   readonly servers: readonly string[];
-  /** "" = none. */
+  /** Returns the bearer token, or an empty string for none. */
   readonly token: () => Promise<string>;
   readonly tls: TlsContents;
 }
 
-/** Where Kubernetes puts the service account of a pod. */
+/** Mount path of a pod's service account. */
 export const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/** The access that Kubernetes gives to each pod. Throws `Error` outside of one. */
+/** Returns the in-cluster configuration. Throws when not running in a pod. */
 export async function accessFromPod(
   env: Readonly<Record<string, string | undefined>>,
   folder = SERVICE_ACCOUNT,
@@ -42,7 +47,7 @@ export async function accessFromPod(
   };
 }
 
-/** An object with a number of replicas. */
+/** A scalable Kubernetes object. */
 export interface Workload {
   readonly namespace: string;
   /** `deployments`, `replicasets` or `replicationcontrollers`. */
@@ -50,7 +55,7 @@ export interface Workload {
   readonly name: string;
 }
 
-/** Objects asked for in one request. */
+/** Number of objects per list request. */
 const PAGE_SIZE = 500;
 
 export class KubernetesApi {
@@ -60,19 +65,19 @@ export class KubernetesApi {
     this.#access = access;
   }
 
-  /** Rejects when the API is not there, or does not know the token. */
-  async check(asking: Asking): Promise<void> {
-    await this.#ask({ path: "/version" }, asking);
+  /** Rejects if the API is unreachable or rejects the token. */
+  async check(context: RequestContext): Promise<void> {
+    await this.#request({ path: "/version" }, context);
   }
 
-  async replicas(workload: Workload, asking: Asking): Promise<number> {
-    return replicasIn(await this.#ask({ path: scalePath(workload) }, asking));
+  async replicas(workload: Workload, context: RequestContext): Promise<number> {
+    return replicasIn(await this.#request({ path: scalePath(workload) }, context));
   }
 
-  /** Reads and writes: the cluster refuses when somebody else changed it in between. */
-  async setReplicas(workload: Workload, replicas: number, asking: Asking): Promise<void> {
+  /** Read-modify-write: the API rejects the update after a concurrent change. */
+  async setReplicas(workload: Workload, replicas: number, context: RequestContext): Promise<void> {
     const path = scalePath(workload);
-    const scale = await this.#ask({ path }, asking);
+    const scale = await this.#request({ path }, context);
     if (replicasIn(scale) === replicas) return;
     const metadata = memberAt(scale, "metadata");
     const body = encodeJson({
@@ -82,28 +87,31 @@ export class KubernetesApi {
       spec: { replicas },
     });
     const headers = { "Content-Type": "application/json" };
-    await this.#ask({ path, method: "PUT", headers, body }, asking);
+    await this.#request({ path, method: "PUT", headers, body }, context);
   }
 
-  list(path: string, asking: Asking): Promise<readonly unknown[]> {
+  list(path: string, context: RequestContext): Promise<readonly unknown[]> {
     return allPages(path, async (next) => {
       const query = new URLSearchParams({ limit: String(PAGE_SIZE) });
       if (next !== "") query.set("continue", next);
-      const answer = await this.#ask({ path: `${path}?${query}` }, asking);
-      return { items: listAt(answer, "items"), next: textAt(answer, "metadata", "continue") };
+      const response = await this.#request({ path: `${path}?${query}` }, context);
+      return { items: listAt(response, "items"), next: textAt(response, "metadata", "continue") };
     });
   }
 
-  #ask(request: Omit<CloudRequest, "server" | "tls">, asking: Asking): Promise<unknown> {
+  #request(
+    request: Omit<CloudRequest, "server" | "tls">,
+    context: RequestContext,
+  ): Promise<unknown> {
     const { servers, token, tls } = this.#access;
-    return askAny(servers, async (server) => {
-      const held = await token();
+    return tryEachServer(servers, async (server) => {
+      const bearer = await token();
       const headers = {
         Accept: "application/json",
         ...request.headers,
-        ...(held === "" ? {} : { Authorization: `Bearer ${held}` }),
+        ...(bearer === "" ? {} : { Authorization: `Bearer ${bearer}` }),
       };
-      return await askCloudJson({ ...request, server, tls, headers }, asking);
+      return await cloudRequestJson({ ...request, server, tls, headers }, context);
     });
   }
 }
@@ -114,7 +122,7 @@ function scalePath({ namespace, kind, name }: Workload): string {
   return `${group}/namespaces/${space}/${kind}/${object}/scale`;
 }
 
-/** Absent means none: Kubernetes leaves out what is 0. */
+/** Kubernetes omits `replicas` when it is 0. */
 function replicasIn(scale: unknown): number {
   if (memberAt(scale, "spec") === undefined) throw new Error("the answer has no scale");
   return numberAt(scale, "spec", "replicas") ?? 0;

@@ -1,8 +1,9 @@
 /**
- * One request to the API of a cloud or an orchestrator, bounded in time and size.
+ * HTTP requests to cloud and orchestrator APIs, with a timeout and a response size limit.
  *
- * Several servers of one API are asked in turn until one answers; an answer that is an error is final. Error texts name
- * server, path and what it said, never a header or a query.
+ * If an API has several servers, they are tried in order until one responds. An error response is
+ * final. Error messages include the server, path and reason, but never headers or the query string,
+ * which may hold secrets.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -10,15 +11,15 @@ import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { textAt } from "#lib/formats/json-access.ts";
 import { boundedText } from "../bounded-text.ts";
-import { CLOUD_ANSWER_BYTES_MAX, CLOUD_ANSWER_MS_MAX } from "../limits.ts";
-import { troubleText } from "../send-error.ts";
+import { CLOUD_RESPONSE_BYTES_MAX, CLOUD_TIMEOUT_MS } from "../limits.ts";
+import { networkErrorText } from "../send-error.ts";
 import type { TlsContents } from "../tls-files.ts";
 
-/** It answered, but with an error. */
-export class CloudRefusal extends Error {
-  override name = "CloudRefusal";
+/** The server responded with an error status. */
+export class CloudResponseError extends Error {
+  override name = "CloudResponseError";
   readonly status: number;
-  /** Of the answer, whole. */
+  /** The full response body. */
   readonly body: string;
 
   constructor(message: string, { status, body }: { status: number; body: string }) {
@@ -29,9 +30,9 @@ export class CloudRefusal extends Error {
 }
 
 export interface CloudRequest {
-  /** `unix:PATH` of a socket, or what comes before the path in a URL. */
+  /** A base URL, or `unix:PATH` for a Unix socket. */
   readonly server: string;
-  /** With query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly method?: "GET" | "POST" | "PUT";
   readonly headers?: Readonly<Record<string, string>>;
@@ -39,31 +40,33 @@ export interface CloudRequest {
   readonly tls?: TlsContents & { readonly serverName?: string };
 }
 
-export interface CloudAnswer {
+export interface CloudResponse {
   readonly headers: Headers;
   readonly text: string;
 }
 
-export interface Asking {
+export interface RequestContext {
   readonly clock: Clock;
   readonly signal?: AbortSignal;
 }
 
-/** Rejects with `CloudRefusal` for an error status, with `Error` when there was no answer. */
-export async function askCloud(
+/**
+ * Rejects with `CloudResponseError` for an error status, and with `Error` if there is no response.
+ */
+export async function cloudRequest(
   { server, path, method = "GET", headers = {}, body, tls }: CloudRequest,
-  { clock, signal }: Asking,
-): Promise<CloudAnswer> {
-  const late = new AbortController();
-  const cancel = clock.after(CLOUD_ANSWER_MS_MAX, () =>
-    late.abort(new Error(`no answer within ${CLOUD_ANSWER_MS_MAX / 1000}s`)),
+  { clock, signal }: RequestContext,
+): Promise<CloudResponse> {
+  const timeout = new AbortController();
+  const cancel = clock.after(CLOUD_TIMEOUT_MS, () =>
+    timeout.abort(new Error(`no answer within ${CLOUD_TIMEOUT_MS / 1000}s`)),
   );
-  const both = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
+  const both = signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal]);
   const isSocket = server.startsWith("unix:");
   const base = isSocket ? "http://localhost" : server.replace(/\/+$/, "");
   const shown = `${method} ${isSocket ? server : base}${path.split("?")[0]}`;
   try {
-    const answer = await fetch(`${base}${path}`, {
+    const response = await fetch(`${base}${path}`, {
       method,
       headers,
       signal: both,
@@ -72,38 +75,41 @@ export async function askCloud(
       ...(tls === undefined ? {} : { tls }),
       ...(isSocket ? { unix: server.slice("unix:".length).replace(/^\/\//, "") } : {}),
     });
-    const text = await boundedText(answer, CLOUD_ANSWER_BYTES_MAX);
-    if (answer.ok) return { headers: answer.headers, text };
-    const { status } = answer;
-    throw new CloudRefusal(`${shown}: ${status}: ${reasonIn(text)}`, { status, body: text });
+    const text = await boundedText(response, CLOUD_RESPONSE_BYTES_MAX);
+    if (response.ok) return { headers: response.headers, text };
+    const { status } = response;
+    throw new CloudResponseError(`${shown}: ${status}: ${reasonIn(text)}`, { status, body: text });
   } catch (error) {
-    if (error instanceof CloudRefusal) throw error;
-    const why = both.aborted ? errorMessage(both.reason) : troubleText(error);
+    if (error instanceof CloudResponseError) throw error;
+    const why = both.aborted ? errorMessage(both.reason) : networkErrorText(error);
     throw new Error(`${shown}: ${why}`, { cause: error });
   } finally {
     cancel();
   }
 }
 
-/** The same for an answer in JSON. */
-export async function askCloudJson(request: CloudRequest, asking: Asking): Promise<unknown> {
-  const { text } = await askCloud(request, asking);
+/** Like `cloudRequest`, but parses the response as JSON. */
+export async function cloudRequestJson(
+  request: CloudRequest,
+  context: RequestContext,
+): Promise<unknown> {
+  const { text } = await cloudRequest(request, context);
   const parsed = parseJson(text);
   if (parsed.ok) return parsed.value;
   throw new Error(`${request.server}${request.path.split("?")[0]}: the answer is no JSON`);
 }
 
-/** Asks one server after the other until one answers, be it with an error. */
-export async function askAny<T>(
+/** Tries each server until one responds, even if with an error status. */
+export async function tryEachServer<T>(
   servers: readonly string[],
-  ask: (server: string) => Promise<T>,
+  send: (server: string) => Promise<T>,
 ): Promise<T> {
   let last: unknown = new Error("no server is configured");
   for (const server of servers) {
     try {
-      return await ask(server);
+      return await send(server);
     } catch (error) {
-      if (error instanceof CloudRefusal) throw error;
+      if (error instanceof CloudResponseError) throw error;
       last = error;
     }
   }
@@ -112,9 +118,12 @@ export async function askAny<T>(
 
 const REASON_LENGTH_MAX = 300;
 
-/** The reason in an error's text: `message` where it is JSON, else the beginning. */
+/**
+ * Extracts the reason from an error body: the JSON `message` property, or else the start of the
+ * body.
+ */
 function reasonIn(text: string): string {
   const parsed = parseJson(text);
-  const said = parsed.ok ? textAt(parsed.value, "message") : "";
-  return (said || text).trim().slice(0, REASON_LENGTH_MAX) || "no reason given";
+  const message = parsed.ok ? textAt(parsed.value, "message") : "";
+  return (message || text).trim().slice(0, REASON_LENGTH_MAX) || "no reason given";
 }

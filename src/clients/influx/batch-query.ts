@@ -1,9 +1,10 @@
 /**
- * The query of a batch task: parsed once, then printed for every time range.
+ * The query of a batch task, parsed once and then formatted for each time range.
  *
- * Its own GROUP BY is replaced by that of the node, its fill only when the node has one; the time range is added to
- * its condition. A condition with OR at its top is put in parentheses first, so that the range holds for all of it (the
- * original lets it hold for the last operand only; a deliberate difference).
+ * The node's GROUP BY replaces the query's, and so does the node's fill if it has one. The time
+ * range is added to the WHERE clause. A top-level OR is parenthesized so that the range applies to
+ * the whole condition. This deliberately differs from upstream, which applies it only to the last
+ * operand.
  */
 
 import type { QueryDimension } from "#engine/io-ports.ts";
@@ -16,19 +17,19 @@ import { formatExpr, formatGroupBy, formatHead, formatTail } from "./influxql/pr
 
 export interface BatchQueryOptions {
   readonly dimensions: readonly QueryDimension[];
-  /** `undefined`: none given. */
+  /** `undefined` keeps the query's own fill. */
   readonly fill: string | number | undefined;
 }
 
 export class BatchQuery {
-  /** Database and retention policy of every source, also in subqueries; either may be empty. */
+  /** Database and retention policy of every source, including subqueries. Either may be empty. */
   readonly sources: readonly Dbrp[];
   readonly #before: string;
   readonly #after: string;
   readonly #options: BatchQueryOptions;
   readonly #fill: Fill;
 
-  /** Throws `Error` with the original's text when the query or an option is not allowed. */
+  /** Throws with upstream's error message if the query or an option is invalid. */
   constructor(text: string, options: BatchQueryOptions) {
     const select = parseSingleSelect(text);
     this.sources = select.sources.flatMap(sourcesOf);
@@ -46,7 +47,9 @@ export class BatchQuery {
     return this.#options.dimensions.find((dimension) => dimension.kind === "time")?.interval;
   }
 
-  /** The text for [start, stop). `groupOffset` replaces the offset of the time dimension. */
+  /**
+   * Formats the query for [start, stop). `groupOffset` overrides the offset of the time dimension.
+   */
   text(start: Time, stop: Time, groupOffset?: DurationNs): string {
     const from = formatTime(start.ms, start.ns);
     const to = formatTime(stop.ms, stop.ns);

@@ -1,8 +1,8 @@
 /**
- * A client for InfluxDB 1, 2 and 3: ping, query, streamed query, write.
+ * A client for InfluxDB 1, 2 and 3: ping, query, streaming query and write.
  *
- * The version is configured or found out once. The client remembers nothing else but counters and names of buckets, so
- * all that talk to one cluster may share it.
+ * The server version is either configured or detected once. Apart from that, the client keeps only
+ * counters and cached bucket names, so all users of one InfluxDB cluster can share it.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -19,30 +19,36 @@ import {
   type InfluxRequest,
   lines,
   readText,
-  refusal,
+  responseError,
 } from "./influx-http.ts";
-import { ANSWER_BYTES_MAX, CHUNK_ROWS, GZIP_BYTES_MIN } from "./limits.ts";
-import { type InfluxResult, type InfluxSeries, parseAnswer } from "./result.ts";
+import { CHUNK_ROWS, GZIP_BYTES_MIN, RESPONSE_BYTES_MAX } from "./limits.ts";
+import { type InfluxResult, type InfluxSeries, parseResponse } from "./result.ts";
 import {
   bucketsOf,
   databaseOf,
-  type Generation,
-  generationOf,
-  placeInBucket,
-  placeInDatabase,
-  type WritePlace,
+  type MajorVersion,
+  majorVersionOf,
+  v2Endpoint,
+  v3Endpoint,
+  type WriteEndpoint,
 } from "./versions.ts";
 
 export interface InfluxClientOptions extends InfluxHttpOptions {
-  /** 0: found out by `/ping` before the first query or write. Default 1. */
-  readonly version?: 0 | Generation;
-  /** Of InfluxDB 2, by name or ID. Without one points are written as to 1.x, and a Flux script must name its own. */
+  /**
+   * The major version, or 0 to detect it with `/ping` before the first query or write. Defaults to
+   * 1.
+   */
+  readonly version?: 0 | MajorVersion;
+  /**
+   * The InfluxDB 2 organization, by name or ID. Without it, writes use the 1.x API and Flux queries
+   * must specify their own.
+   */
   readonly organization?: string;
-  /** Of write bodies. */
+  /** Compression of write requests. */
   readonly compression?: "gzip" | "none";
 }
 
-/** Where a write goes. */
+/** The destination and options of a write. */
 export interface WriteTarget {
   readonly db: string;
   readonly rp: string;
@@ -50,7 +56,7 @@ export interface WriteTarget {
   readonly consistency: string;
 }
 
-/** A Flux script and for whom it runs; names or IDs that are "" are left out. */
+/** A Flux script and its organization. An empty `org` or `orgId` is omitted. */
 export interface FluxRequest {
   readonly script: string;
   readonly org: string;
@@ -62,11 +68,11 @@ export interface FluxRequest {
 export class InfluxClient {
   readonly #options: InfluxClientOptions;
   readonly #http: InfluxHttp;
-  #generation: Generation | undefined;
-  /** Buckets that were found to stand for a database and retention policy. */
+  #version: MajorVersion | undefined;
+  /** Caches the bucket for each database and retention policy. */
   readonly #buckets = new Map<string, string>();
 
-  /** Throws `TypeError` when a URL is not one. */
+  /** Throws `TypeError` if a URL is invalid. */
   constructor(options: InfluxClientOptions, clock: Clock) {
     this.#options = options;
     this.#http = new InfluxHttp(options, clock);
@@ -76,56 +82,62 @@ export class InfluxClient {
     return this.#http.counters;
   }
 
-  /** The version of the first URL that answers. */
+  /** Returns the version reported by the first server that responds. */
   async ping(signal?: AbortSignal): Promise<string> {
     return await this.#http.send(
       { method: "GET", path: "/ping", params: {} },
       signal,
       async (response) => {
-        if (this.#generationIn(response) === undefined) throw await refusal(response);
+        if (this.#versionIn(response) === undefined) throw await responseError(response);
         return response.headers.get("X-Influxdb-Version") ?? "";
       },
     );
   }
 
-  /** Rejects when nobody answers. What answers `/ping` in its own way is taken for 1.x. */
-  async generation(signal?: AbortSignal): Promise<Generation> {
+  /**
+   * Returns the major version, assuming 1 for an unrecognized `/ping` response. Rejects if no
+   * server responds.
+   */
+  async majorVersion(signal?: AbortSignal): Promise<MajorVersion> {
     const { version = 1 } = this.#options;
-    const known = version === 0 ? this.#generation : version;
+    const known = version === 0 ? this.#version : version;
     if (known !== undefined) return known;
     const ping = { method: "GET", path: "/ping", params: {} } as const;
     return await this.#http.send(ping, signal, async (response) => {
       await response.body?.cancel();
-      const told = this.#generationIn(response);
-      // One that refuses now may say more later.
-      if (told !== undefined || response.status === 404) this.#generation = told ?? 1;
-      return told ?? 1;
+      const detected = this.#versionIn(response);
+      // Cache the version only when it is certain. After a 401 or 503, the next ping may reveal it.
+      if (detected !== undefined || response.status === 404) this.#version = detected ?? 1;
+      return detected ?? 1;
     });
   }
 
-  #generationIn(response: Response): Generation | undefined {
-    return generationOf(response, (this.#options.token ?? "") !== "");
+  #versionIn(response: Response): MajorVersion | undefined {
+    return majorVersionOf(response, (this.#options.token ?? "") !== "");
   }
 
-  /** Runs statements and returns one result for each. For answers that are small. */
+  /**
+   * Runs statements and returns one result for each. The whole response is buffered, so use it only
+   * for small results.
+   */
   async query(statement: string, signal?: AbortSignal): Promise<readonly InfluxResult[]> {
     const params = { db: "", q: statement };
     return await this.#http.send(
       { method: "POST", path: "/query", params },
       signal,
       async (response) => {
-        if (response.status !== 200) throw await refusal(response);
-        const answer = parseAnswer(await readText(response, ANSWER_BYTES_MAX));
-        if (!answer.ok) throw new InfluxError(answer.error, 200);
-        return answer.results;
+        if (response.status !== 200) throw await responseError(response);
+        const parsed = parseResponse(await readText(response, RESPONSE_BYTES_MAX));
+        if (!parsed.ok) throw new InfluxError(parsed.error, 200);
+        return parsed.results;
       },
     );
   }
 
   /**
-   * Runs one SELECT and hands over its series in pieces of at most `CHUNK_ROWS` rows while they arrive. Rows
-   * of one series come in several pieces with equal name and tags, one after the other. Once a piece was
-   * handed over no other URL is tried. `source` is what it reads from, which InfluxDB 2 and 3 want to know beforehand.
+   * Runs one SELECT and streams its series in chunks of up to `CHUNK_ROWS` rows. A long series
+   * arrives as consecutive chunks with the same name and tags. There is no failover after the first
+   * chunk. InfluxDB 2 and 3 require `source`, the database that the statement reads.
    */
   async queryStream(
     statement: string,
@@ -140,13 +152,13 @@ export class InfluxClient {
       chunk_size: String(CHUNK_ROWS),
     };
     await this.#http.send({ method: "POST", path: "/query", params }, signal, async (response) => {
-      if (response.status !== 200) throw await refusal(response);
+      if (response.status !== 200) throw await responseError(response);
       let taken = false;
       try {
         for await (const text of lines(response)) {
-          const answer = parseAnswer(text);
-          if (!answer.ok) throw new InfluxError(answer.error, 200);
-          for (const { series } of answer.results) for (const one of series) await take(one);
+          const parsed = parseResponse(text);
+          if (!parsed.ok) throw new InfluxError(parsed.error, 200);
+          for (const { series } of parsed.results) for (const one of series) await take(one);
           taken = true;
         }
       } catch (error) {
@@ -161,21 +173,21 @@ export class InfluxClient {
     source: Dbrp | undefined,
     signal: AbortSignal | undefined,
   ): Promise<Readonly<Record<string, string>>> {
-    const generation = await this.generation(signal);
-    if (source === undefined || generation === 1) return { db: "" };
-    return generation === 2 ? { db: source.db, rp: source.rp } : { db: databaseOf(source) };
+    const majorVersion = await this.majorVersion(signal);
+    if (source === undefined || majorVersion === 1) return { db: "" };
+    return majorVersion === 2 ? { db: source.db, rp: source.rp } : { db: databaseOf(source) };
   }
 
   /**
-   * Runs a Flux script by the 2.x API and hands over its answer, annotated CSV, in pieces of any length while it
-   * arrives. Once a piece was handed over no other URL is tried.
+   * Runs a Flux script through the 2.x API and streams the annotated CSV response in arbitrary
+   * chunks. There is no failover after the first chunk.
    */
   async fluxStream(
     { script, org: named, orgId, now }: FluxRequest,
     take: (text: string) => void | Promise<void>,
     signal?: AbortSignal,
   ): Promise<void> {
-    if ((await this.generation(signal)) === 3) {
+    if ((await this.majorVersion(signal)) === 3) {
       throw new InfluxError("InfluxDB 3 has no Flux; use `query` with InfluxQL", 400);
     }
     const org = named === "" && orgId === "" ? (this.#options.organization ?? "") : named;
@@ -188,7 +200,7 @@ export class InfluxClient {
       body: new TextEncoder().encode(JSON.stringify({ query: script, type: "flux", now, dialect })),
     };
     await this.#http.send(request, signal, async (response) => {
-      if (response.status !== 200) throw await refusal(response);
+      if (response.status !== 200) throw await responseError(response);
       const decoder = new TextDecoder();
       let taken = false;
       try {
@@ -205,20 +217,20 @@ export class InfluxClient {
     });
   }
 
-  /** Writes lines of line protocol. */
+  /** Writes points in line protocol. */
   async write(target: WriteTarget, lines: Uint8Array, signal?: AbortSignal): Promise<void> {
-    const generation = await this.generation(signal);
+    const majorVersion = await this.majorVersion(signal);
     const { organization = "" } = this.#options;
     const { precision } = target;
-    if (generation === 2 && organization !== "") {
+    if (majorVersion === 2 && organization !== "") {
       await this.#writeToBucket(target, organization, lines, signal);
       return;
     }
-    const place = generation === 3 ? placeInDatabase(databaseOf(target), precision) : undefined;
-    await this.#writeTo(place ?? placeOf(target), lines, signal);
+    const endpoint = majorVersion === 3 ? v3Endpoint(databaseOf(target), precision) : undefined;
+    await this.#writeTo(endpoint ?? v1Endpoint(target), lines, signal);
   }
 
-  /** The likeliest bucket first; which one is there is remembered. */
+  /** Tries the candidate buckets in order and caches the one that exists. */
   async #writeToBucket(
     target: WriteTarget,
     organization: string,
@@ -229,9 +241,9 @@ export class InfluxClient {
     const known = this.#buckets.get(key);
     const buckets = known === undefined ? bucketsOf(target) : [known];
     for (const [i, bucket] of buckets.entries()) {
-      const place = placeInBucket(bucket, organization, target.precision);
+      const endpoint = v2Endpoint(bucket, organization, target.precision);
       try {
-        await this.#writeTo(place ?? placeOf(target), lines, signal);
+        await this.#writeTo(endpoint ?? v1Endpoint(target), lines, signal);
         this.#buckets.set(key, bucket);
         return;
       } catch (error) {
@@ -243,7 +255,7 @@ export class InfluxClient {
   }
 
   async #writeTo(
-    { path, params }: WritePlace,
+    { path, params }: WriteEndpoint,
     lines: Uint8Array,
     signal: AbortSignal | undefined,
   ): Promise<void> {
@@ -259,18 +271,21 @@ export class InfluxClient {
       body: zip ? Bun.gzipSync(new Uint8Array(lines)) : lines,
     };
     await this.#http.send(request, signal, async (response) => {
-      // A later generation may stand there by now.
-      if (response.status === 404) this.#generation = undefined;
-      if (response.status !== 204 && response.status !== 200) throw await refusal(response);
+      // The server may have been upgraded, so detect its version again.
+      if (response.status === 404) this.#version = undefined;
+      if (response.status !== 204 && response.status !== 200) throw await responseError(response);
       await response.body?.cancel();
     });
   }
 
-  /** Makes a database, and its retention policy if one is named, where writing does not do that by itself. */
+  /**
+   * Creates a database and its retention policy, if given. InfluxDB 3 needs nothing, because it
+   * creates databases on write.
+   */
   async createDatabase(which: Dbrp, signal?: AbortSignal): Promise<void> {
-    const generation = await this.generation(signal);
-    if (generation === 1) await this.query(createDatabase(which.db, which.rp), signal);
-    if (generation === 2) await this.#createBucket(bucketsOf(which)[0] ?? which.db, signal);
+    const majorVersion = await this.majorVersion(signal);
+    if (majorVersion === 1) await this.query(createDatabase(which.db, which.rp), signal);
+    if (majorVersion === 2) await this.#createBucket(bucketsOf(which)[0] ?? which.db, signal);
   }
 
   async #createBucket(name: string, signal: AbortSignal | undefined): Promise<void> {
@@ -278,8 +293,8 @@ export class InfluxClient {
     if (organization === "") {
       throw new InfluxError("a bucket can be made only with organization in [[influxdb]]", 400);
     }
-    const asked = { method: "GET", path: "/api/v2/orgs", params: { org: organization } } as const;
-    const orgs = await this.#http.send(asked, signal, jsonOf);
+    const lookup = { method: "GET", path: "/api/v2/orgs", params: { org: organization } } as const;
+    const orgs = await this.#http.send(lookup, signal, jsonOf);
     const orgID = textAt(listAt(orgs, "orgs")[0], "id") || organization;
     const request: InfluxRequest = {
       method: "POST",
@@ -289,7 +304,7 @@ export class InfluxClient {
       body: new TextEncoder().encode(JSON.stringify({ orgID, name, retentionRules: [] })),
     };
     await this.#http.send(request, signal, async (response) => {
-      // It is there already.
+      // 422 means that the bucket already exists.
       if (response.status === 422) await response.body?.cancel();
       else await jsonOf(response);
     });
@@ -297,10 +312,10 @@ export class InfluxClient {
 }
 
 async function jsonOf(response: Response): Promise<unknown> {
-  if (!response.ok) throw await refusal(response);
-  return JSON.parse(await readText(response, ANSWER_BYTES_MAX));
+  if (!response.ok) throw await responseError(response);
+  return JSON.parse(await readText(response, RESPONSE_BYTES_MAX));
 }
 
-function placeOf({ db, rp, precision, consistency }: WriteTarget): WritePlace {
+function v1Endpoint({ db, rp, precision, consistency }: WriteTarget): WriteEndpoint {
   return { path: "/write", params: { consistency, db, precision, rp } };
 }

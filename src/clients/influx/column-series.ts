@@ -1,9 +1,10 @@
 /**
- * One series of a result, packed by columns until it is complete: a batch must not begin before its end is known.
+ * Buffers one series of a query result in columnar form, because a batch cannot start until its end
+ * time is known.
  *
- * A number costs 8 bytes and a time 8 or 12, so a series of millions of rows can wait while a list of points could
- * not. Points are made when they are asked for. As the original has it, nulls are left out and a row without any
- * value is no point. NaN stands for a missing number; no answer holds one.
+ * A number takes 8 bytes and a timestamp 8 or 12, so millions of rows fit in memory where point
+ * objects would not. Points are created on demand. As in upstream, nulls are omitted and rows
+ * without any value are skipped. NaN marks a missing number, since responses never contain NaN.
  */
 
 import type { PointCursor, ResultSeries } from "#engine/io-ports.ts";
@@ -20,13 +21,13 @@ export interface ColumnSpec {
   readonly numbers: "float" | "int" | "uint";
 }
 
-/** Cells of one column: numbers alone, or anything. */
+/** The cells of one column: a typed array if all are numbers. */
 type Cells = Float64Array | readonly FieldValue[];
 
 interface Chunk {
   readonly rows: number;
   readonly ms: Float64Array;
-  /** Absent while all are 0. */
+  /** `undefined` if all sub-millisecond parts are 0. */
   readonly ns: Uint32Array | undefined;
   readonly columns: readonly ColumnSpec[];
   /** Aligned with `columns`. */
@@ -58,8 +59,8 @@ export class ColumnSeries implements ResultSeries {
   }
 
   /**
-   * Packs rows of JSON values; `timeAt` is the place of the time, `undefined` cells of `columns` are not read.
-   * Throws `Error` when the series gets larger than `SERIES_ROWS_MAX`.
+   * Appends rows of JSON values. `timeAt` is the index of the time column, and columns whose spec
+   * is `undefined` are skipped. Throws if the series would exceed `SERIES_ROWS_MAX`.
    */
   addRows(
     columns: readonly (ColumnSpec | undefined)[],
@@ -125,7 +126,7 @@ class Cursor implements PointCursor {
   readonly #series: Series;
   #chunk = 0;
   #row = 0;
-  /** The types of the last point's values by column, and its shape. */
+  /** The column types of the previous point, so that its shape can be reused. */
   #types: (FieldType | undefined)[] = [];
   #shape: Shape = internShape([], []);
 

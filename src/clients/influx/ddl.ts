@@ -1,4 +1,7 @@
-/** Texts of the statements sent to InfluxDB besides SELECT; exact, since people read them in its logs. */
+/**
+ * Builds the InfluxQL statements other than SELECT. Their exact text matters, because operators see
+ * it in InfluxDB's logs.
+ */
 
 import { quoteIdent, quoteString } from "./ident.ts";
 
@@ -9,7 +12,7 @@ export function showRetentionPolicies(db: string): string {
   return `SHOW RETENTION POLICIES ON ${quoteIdent(db)}`;
 }
 
-/** With a retention policy named, or with InfluxDB's default one when `rp` is empty. */
+/** An empty `rp` creates the database with InfluxDB's default retention policy. */
 export function createDatabase(db: string, rp: string): string {
   const text = `CREATE DATABASE ${quoteIdent(db)}`;
   return rp === "" ? text : `${text} WITH NAME ${quoteIdent(rp)}`;
@@ -22,20 +25,20 @@ export interface SubscriptionName {
   readonly name: string;
 }
 
-/** `mode` is ANY or ALL; at least one destination. */
+/** `mode` is ANY or ALL. At least one destination is required. */
 export function createSubscription(
   which: SubscriptionName,
   mode: string,
   destinations: readonly string[],
 ): string {
   const targets = destinations.map(quoteString).join(", ");
-  return `CREATE SUBSCRIPTION ${place(which)} DESTINATIONS ${mode} ${targets}`;
+  return `CREATE SUBSCRIPTION ${qualifiedName(which)} DESTINATIONS ${mode} ${targets}`;
 }
 
 export function dropSubscription(which: SubscriptionName): string {
-  return `DROP SUBSCRIPTION ${place(which)}`;
+  return `DROP SUBSCRIPTION ${qualifiedName(which)}`;
 }
 
-function place({ db, rp, name }: SubscriptionName): string {
+function qualifiedName({ db, rp, name }: SubscriptionName): string {
   return `${quoteIdent(name)} ON ${quoteIdent(db)}.${quoteIdent(rp)}`;
 }

@@ -1,12 +1,15 @@
 /**
- * Reads the answers of Flux queries: annotated CSV, table by table while it arrives.
+ * A streaming parser for Flux query responses in InfluxDB's annotated CSV format.
  *
- * A table becomes a series: its name is `_measurement`, its tags are the columns of the group key (without those
- * that begin with an underscore), its time is `_time`, else `_stop`, else the time of the query. `_value` becomes
- * the field that `_field` names when that is part of the group key; other columns become fields under
- * their own names. Longs stay ints, null cells are left out. Bytes that are no annotated CSV are a
- * `FluxCsvError`; so is a table with an error that the server found while it was answering.
- * Source: the annotated CSV syntax of InfluxDB's public documentation.
+ * Each table becomes a series:
+ * - The name is `_measurement`.
+ * - The tags are the group key columns that do not start with an underscore.
+ * - The time is `_time`, or else `_stop`, or else the time of the query.
+ * - `_value` becomes the field named by `_field`, if `_field` is in the group key. Other columns
+ *   become fields with their own names.
+ *
+ * Longs stay integers and null cells are omitted. Invalid CSV and error tables from the server
+ * throw `FluxCsvError`.
  */
 
 import { parseInt64 } from "#lib/int64.ts";
@@ -14,12 +17,14 @@ import { formatTime, type Time } from "#lib/time.ts";
 import { ColumnSeries, type ColumnSpec } from "./column-series.ts";
 import { CHUNK_BYTES_MAX, FLUX_ROWS_PACKED } from "./limits.ts";
 
-/** The server's fault, or its message. Nothing was changed; what came before were complete tables. */
+/**
+ * A malformed response, or an error reported by the server. Tables returned before it are complete.
+ */
 export class FluxCsvError extends Error {
   override name = "FluxCsvError";
 }
 
-/** The annotations and the header of the tables that follow. */
+/** The annotations and header row that apply to the following tables. */
 interface Block {
   readonly types: readonly string[];
   readonly isKey: readonly boolean[];
@@ -44,12 +49,15 @@ export class FluxCsvReader {
   #block: Block | undefined;
   #table: OpenTable | undefined;
 
-  /** `now` is the time of rows that have none. */
+  /** `now` is the timestamp for rows without one. */
   constructor(now: Time) {
     this.#fallbackTime = formatTime(now.ms, now.ns);
   }
 
-  /** Takes a piece of the answer; returns the tables that are complete now. Throws `FluxCsvError`. */
+  /**
+   * Consumes a chunk of the response and returns the tables that it completes. Throws
+   * `FluxCsvError`.
+   */
   push(text: string): ColumnSeries[] {
     const done: ColumnSeries[] = [];
     const all = this.#rest + text;
@@ -63,7 +71,7 @@ export class FluxCsvReader {
     return done;
   }
 
-  /** The end of the answer; returns the last table. */
+  /** Ends the input and returns the last table. */
   end(): ColumnSeries[] {
     const done: ColumnSeries[] = [];
     if (this.#rest !== "") this.#record(this.#rest, done);
@@ -196,7 +204,7 @@ function numbersOf(type: string | undefined): ColumnSpec["numbers"] {
   return type === "unsignedLong" ? "uint" : "float";
 }
 
-/** An empty cell has the column's default. */
+/** An empty cell takes the column's default value. */
 function cellText({ defaults }: Block, cells: readonly string[], at: number): string {
   const cell = cells[at] ?? "";
   return cell === "" ? (defaults[at] ?? "") : cell;
@@ -230,7 +238,9 @@ function toUnsigned(text: string): number | bigint | null {
   return Number.isSafeInteger(small) ? small : BigInt(text);
 }
 
-/** Where the record that begins at `from` ends: the first line end outside of quotes; −1 = not here yet. */
+/**
+ * Returns the offset of the first unquoted newline after `from`, or −1 if the record is incomplete.
+ */
 function recordEnd(text: string, from: number): number {
   let end = text.indexOf("\n", from);
   let quote = text.indexOf('"', from);
@@ -243,7 +253,7 @@ function recordEnd(text: string, from: number): number {
   return end;
 }
 
-/** Doubled quotes stand for one. */
+/** Finds the closing quote, skipping doubled quotes. */
 function closingQuote(text: string, from: number): number {
   let at = text.indexOf('"', from);
   while (at >= 0 && text[at + 1] === '"') at = text.indexOf('"', at + 2);

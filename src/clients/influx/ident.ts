@@ -1,7 +1,7 @@
 /**
- * InfluxQL words: identifiers quoted only when needed, and string literals.
+ * Quotes InfluxQL identifiers and string literals.
  *
- * The list of reserved words was taken from InfluxDB 1.6.7, by asking it to parse each as a measurement.
+ * The reserved words are those that InfluxDB 1.6.7 rejects as an unquoted measurement name.
  */
 
 const RESERVED: ReadonlySet<string> = new Set(
@@ -15,12 +15,11 @@ const RESERVED: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
-/** True for words that InfluxQL reads as something else than a name. */
 export function isReserved(word: string): boolean {
   return RESERVED.has(word.toUpperCase());
 }
 
-/** A name as InfluxDB prints it: bare when it can be, else in double quotes. */
+/** Quotes an identifier only if necessary, as InfluxDB does. */
 export function quoteIdent(name: string): string {
   if (/^[A-Za-z_][A-Za-z0-9_]*$/.test(name) && !isReserved(name)) return name;
   return `"${escapeText(name).replaceAll('"', '\\"')}"`;

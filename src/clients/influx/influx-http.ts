@@ -1,21 +1,21 @@
 /**
- * Requests to the servers of one InfluxDB, and what its errors say.
+ * HTTP transport for InfluxDB, with failover and error parsing.
  *
- * Requests go round robin over the URLs. When a connection cannot be made or breaks, the next URL is tried
- * at once (all are asked at most once; a repeated write is harmless, since InfluxDB overwrites equal points).
- * An answer with an error status is not tried elsewhere. Nothing is remembered but counters.
+ * Requests are distributed round-robin over the URLs. If a connection fails, the next URL is tried
+ * immediately, each at most once. Repeating a write is safe because InfluxDB overwrites identical
+ * points. An error response does not cause a failover.
  */
 
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { ANSWER_BYTES_MAX, CHUNK_BYTES_MAX, ERROR_BODY_BYTES_MAX } from "./limits.ts";
+import { CHUNK_BYTES_MAX, ERROR_BODY_BYTES_MAX, RESPONSE_BYTES_MAX } from "./limits.ts";
 
-/** The error of a request. The state at InfluxDB is unknown when `status` is undefined. */
+/** A failed request. If `status` is `undefined`, InfluxDB may or may not have executed it. */
 export class InfluxError extends Error {
   override name = "InfluxError";
-  /** HTTP status, or `undefined` when there was no answer. */
+  /** The HTTP status, or `undefined` if there was no response. */
   readonly status: number | undefined;
-  /** True when the same request may succeed later: no answer, 429, 5xx but not a bad write. */
+  /** True if a retry may succeed: no response, 429 or 5xx. */
   readonly retryable: boolean;
 
   constructor(message: string, status: number | undefined, options?: ErrorOptions) {
@@ -26,15 +26,15 @@ export class InfluxError extends Error {
 }
 
 export interface InfluxHttpOptions {
-  /** At least one. Only scheme, host and port count; a user in a URL is used when `username` is empty. */
+  /** At least one URL. Paths are ignored. Credentials in a URL are used if `username` is empty. */
   readonly urls: readonly string[];
   readonly username?: string;
   readonly password?: string;
-  /** `Authorization: Token …`; wins over the user name. */
+  /** Sent as `Authorization: Token …`. Takes precedence over `username`. */
   readonly token?: string;
-  /** Makes the value of `Authorization: Bearer …` for each request; wins over everything. */
+  /** Returns a bearer token for each request. Takes precedence over all other credentials. */
   readonly bearer?: () => string;
-  /** Of one request on one URL including its answer, ms; 0 = none. */
+  /** Timeout per attempt, including reading the response. 0 disables it. */
   readonly timeoutMs?: number;
   readonly tls?: {
     readonly ca?: string;
@@ -45,7 +45,7 @@ export interface InfluxHttpOptions {
 }
 
 export interface InfluxCounters {
-  /** Requests begun, answered with an error, and moved on to another URL. */
+  /** Numbers of requests started, requests failed, and failovers to another URL. */
   requests: number;
   errors: number;
   failovers: number;
@@ -66,30 +66,33 @@ export class InfluxHttp {
   readonly #options: InfluxHttpOptions;
   readonly #clock: Clock;
   readonly #urls: readonly URL[];
-  #turn = 0;
+  #next = 0;
 
-  /** Throws `TypeError` when a URL is not one. */
+  /** Throws `TypeError` if a URL is invalid. */
   constructor(options: InfluxHttpOptions, clock: Clock) {
     this.#options = options;
     this.#clock = clock;
     this.#urls = options.urls.map((url) => new URL(url));
   }
 
-  /** Tries the URLs in turn until one answers; `read` errors other than a broken connection are final. */
+  /**
+   * Tries each URL until one responds. An `InfluxError` with a status, thrown by `read`, stops the
+   * failover.
+   */
   async send<T>(
     request: InfluxRequest,
     signal: AbortSignal | undefined,
     read: (response: Response) => Promise<T>,
   ): Promise<T> {
     this.counters.requests += 1;
-    this.#turn = (this.#turn + 1) % this.#urls.length;
-    const first = this.#turn;
+    this.#next = (this.#next + 1) % this.#urls.length;
+    const first = this.#next;
     let last: unknown;
     for (let attempt = 0; attempt < this.#urls.length; attempt++) {
       const url = this.#urls[(first + attempt) % this.#urls.length] as URL;
       if (attempt > 0) this.counters.failovers += 1;
       try {
-        return await this.#ask(url, request, signal, read);
+        return await this.#attempt(url, request, signal, read);
       } catch (error) {
         last = error;
         if (error instanceof InfluxError && error.status !== undefined) break;
@@ -100,7 +103,7 @@ export class InfluxHttp {
     throw last;
   }
 
-  async #ask<T>(
+  async #attempt<T>(
     base: URL,
     request: InfluxRequest,
     signal: AbortSignal | undefined,
@@ -157,8 +160,8 @@ export class InfluxHttp {
 }
 
 /**
- * InfluxDB repeats a line that it refuses in a header of its answer, as it is: one with a control character makes the answer
- * unreadable. Sending it again would not help.
+ * InfluxDB echoes a rejected line in a response header without escaping it, so a control character
+ * makes the response unparsable. A retry would fail the same way.
  */
 function isGarbled({ path }: InfluxRequest, error: unknown): boolean {
   const code = typeof error === "object" && error !== null && "code" in error ? error.code : "";
@@ -179,27 +182,30 @@ function tlsInit(tls: NonNullable<InfluxHttpOptions["tls"]>): Record<string, unk
   };
 }
 
-/** The error of an answer: its JSON's `error` (1.x) or `message` (2.x), or the status and the body's beginning. */
-export async function refusal(response: Response): Promise<InfluxError> {
-  const text = await readText(response, ANSWER_BYTES_MAX);
+/**
+ * Builds an error from the response's JSON `error` (1.x) or `message` (2.x), or else from its
+ * status and body.
+ */
+export async function responseError(response: Response): Promise<InfluxError> {
+  const text = await readText(response, RESPONSE_BYTES_MAX);
   try {
     const json: unknown = JSON.parse(text);
     if (typeof json === "object" && json !== null) {
-      const refused = refusedLines(json);
+      const refused = partialWriteMessage(json);
       if (refused !== undefined) return new InfluxError(refused, response.status);
-      const said = "error" in json ? json.error : "message" in json ? json.message : undefined;
-      if (typeof said === "string") return new InfluxError(said, response.status);
+      const reason = "error" in json ? json.error : "message" in json ? json.message : undefined;
+      if (typeof reason === "string") return new InfluxError(reason, response.status);
     }
   } catch {
-    // Not JSON: shown as it is.
+    // The body is not JSON, so report it verbatim below.
   }
   const shown = text.slice(0, ERROR_BODY_BYTES_MAX);
   const message = `invalid response: code ${response.status}: body: ${shown}`;
   return new InfluxError(message, response.status);
 }
 
-/** InfluxDB 3 lists the lines that it left out; the error is put in the words of 1.x. */
-function refusedLines(json: object): string | undefined {
+/** Converts InfluxDB 3's list of rejected lines to the partial write message of 1.x. */
+function partialWriteMessage(json: object): string | undefined {
   const lines: unknown = "data" in json ? json.data : undefined;
   if (!Array.isArray(lines) || lines.length === 0) return undefined;
   const why: unknown = lines[0]?.error_message;
@@ -222,7 +228,7 @@ function tooLarge(response: Response, bytesMax: number): InfluxError {
   return new InfluxError(`answer is larger than ${bytesMax} bytes`, response.status);
 }
 
-/** The lines of a body as they arrive; without the empty ones. */
+/** Streams the non-empty lines of a response body. */
 export async function* lines(response: Response): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let parts: string[] = [];

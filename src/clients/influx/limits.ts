@@ -1,45 +1,58 @@
-/** Bounds of the InfluxDB client, with unit and reason. */
+/** Limits of the InfluxDB client. */
 
-/** Bytes of an answer that is read whole (`query`); larger ones are an error. Large results are streamed. */
-export const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
+/** Maximum size of a response that `query` buffers. Larger results must be streamed. */
+export const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Bytes of one object of a chunked answer (10,000 rows by default). */
+/** Maximum size of one chunk of a chunked response. */
 export const CHUNK_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Bytes of an error body that go into a message. */
+/** Maximum length of a response body quoted in an error message. */
 export const ERROR_BODY_BYTES_MAX = 4 * 1024;
 
-/** Rows InfluxDB puts into one object of a chunked answer. */
+/** Rows per chunk of a chunked response. */
 export const CHUNK_ROWS = 10_000;
 
-/** Rows of one series of a result, which is held until it is complete: about 20 bytes a row and number column. */
+/**
+ * Maximum rows in one result series. A series is buffered in full, at about 20 bytes per row and
+ * numeric column.
+ */
 export const SERIES_ROWS_MAX = 20_000_000;
 
-/** Rows of a Flux table that are collected before they are packed. */
+/** Number of Flux rows collected before they are converted to columnar form. */
 export const FLUX_ROWS_PACKED = 10_000;
 
-/** Smaller bodies are sent as they are: gzip would cost more than it saves. */
+/** Smaller request bodies are not compressed, because gzip would cost more than it saves. */
 export const GZIP_BYTES_MIN = 512;
 
-/** Bytes of lines that may wait in one write buffer, over all its targets; then the oldest batch goes. */
+/**
+ * Capacity of a write buffer across all its targets. When it is full, the oldest batch is dropped.
+ */
 export const WAITING_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Targets (database, policy, consistency, precision) one write buffer keeps apart. */
+/**
+ * Maximum distinct targets (database, retention policy, consistency, precision) per write buffer.
+ */
 export const WRITE_TARGETS_MAX = 1_000;
 
-/** Bytes of one write body: a batch is closed early when its lines are long. */
+/** Maximum size of a write request. A batch with long lines is sent early. */
 export const BATCH_BYTES_MAX = 8 * 1024 * 1024;
 
-/** First wait before a failed write is tried again, ms; grows by half up to the cap, ±50 %. */
+/**
+ * Backoff for failed writes. The delay grows by 50% per attempt up to the maximum, with ±50%
+ * jitter.
+ */
 export const WRITE_RETRY_FIRST_MS = 500;
 export const WRITE_RETRY_MAX_MS = 30_000;
 
-/** The longest time that closing waits for buffered lines, ms; the rest is dropped and counted. */
+/** How long closing waits for buffered points. The rest are dropped and counted. */
 export const WRITE_CLOSE_MS_MAX = 10_000;
 
-/** Further requests to find the points at fault in a batch that was refused; what is not found then is dropped. */
-export const REFUSED_REQUESTS_MAX = 100;
+/**
+ * Maximum extra requests for bisecting a rejected batch. Points that are still unresolved are
+ * dropped.
+ */
+export const BISECT_REQUESTS_MAX = 100;
 
-/** Refused points of a batch that are named in the log, and characters shown of each. */
-export const REFUSED_POINTS_NAMED = 5;
-export const REFUSED_POINT_SHOWN_LENGTH = 300;
+/** Maximum rejected points logged per batch, and the maximum length of each. */
+export const REJECTED_POINTS_LOGGED = 5;
+export const REJECTED_POINT_LOG_LENGTH = 300;

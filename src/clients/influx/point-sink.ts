@@ -1,8 +1,8 @@
 /**
- * Where an influxDBOut node puts its lines: a write buffer that makes the database first when it is asked to.
+ * The sink of an influxDBOut node: a write buffer that optionally creates the database first.
  *
- * While the database cannot be made because InfluxDB does not answer, writes count as failed and are tried again
- * like any other; when InfluxDB refuses to make it, that is logged once and the writes go on.
+ * While InfluxDB is unreachable, creation is retried together with the writes. If InfluxDB rejects
+ * the creation, the error is logged once and the writes proceed.
  */
 
 import type { PointSink, PointSinkSpec, PointTarget } from "#engine/io-ports.ts";
@@ -15,8 +15,11 @@ import type { InfluxClient } from "./client.ts";
 import { InfluxError } from "./influx-http.ts";
 import { WriteBuffer, type WriteBufferCounters } from "./write-buffer.ts";
 
-export interface InfluxSinkServices {
-  /** The client as it is configured now. Throws when the InfluxDB is gone. */
+export interface InfluxSinkDeps {
+  /**
+   * Returns the client for the current configuration. Throws if the InfluxDB is no longer
+   * configured.
+   */
   client(): Pick<InfluxClient, "createDatabase" | "write">;
   readonly clock: Clock;
   readonly random: Random;
@@ -25,16 +28,16 @@ export interface InfluxSinkServices {
 
 export class InfluxSink implements PointSink {
   readonly counters: WriteBufferCounters;
-  readonly #services: InfluxSinkServices;
+  readonly #deps: InfluxSinkDeps;
   readonly #buffer: WriteBuffer;
   /** The database that still has to be created. */
-  #wanted: Dbrp | undefined;
+  #toCreate: Dbrp | undefined;
   #creating: Promise<void> | undefined;
 
-  constructor(spec: PointSinkSpec, services: InfluxSinkServices) {
-    this.#services = services;
+  constructor(spec: PointSinkSpec, deps: InfluxSinkDeps) {
+    this.#deps = deps;
     const { buffer, flushIntervalMs, create } = spec;
-    const { clock, random, log } = services;
+    const { clock, random, log } = deps;
     this.#buffer = new WriteBuffer({
       client: {
         write: async (target, lines, signal) => {
@@ -50,8 +53,8 @@ export class InfluxSink implements PointSink {
     });
     this.counters = this.#buffer.counters;
     if (create === undefined) return;
-    this.#wanted = create;
-    // An error is logged in `#run`, and the first write tries again.
+    this.#toCreate = create;
+    // `#run` logs the error, and the first write retries.
     this.#create(undefined).catch(() => {});
   }
 
@@ -65,15 +68,15 @@ export class InfluxSink implements PointSink {
 
   #client(): Pick<InfluxClient, "createDatabase" | "write"> {
     try {
-      return this.#services.client();
+      return this.#deps.client();
     } catch (error) {
-      // The configuration may name it again.
+      // Make the error retryable, because the InfluxDB may be configured again.
       throw new InfluxError(errorMessage(error), undefined, { cause: error });
     }
   }
 
   #create(signal: AbortSignal | undefined): Promise<void> {
-    const wanted = this.#wanted;
+    const wanted = this.#toCreate;
     if (wanted === undefined) return Promise.resolve();
     this.#creating ??= this.#run(wanted, signal).finally(() => {
       this.#creating = undefined;
@@ -81,15 +84,15 @@ export class InfluxSink implements PointSink {
     return this.#creating;
   }
 
-  /** Rejects when another attempt may succeed. */
+  /** Rejects only if the error is retryable. */
   async #run(wanted: Dbrp, signal: AbortSignal | undefined): Promise<void> {
     try {
       await this.#client().createDatabase(wanted, signal);
     } catch (error) {
-      const { log } = this.#services;
+      const { log } = this.#deps;
       log.error("failed to create database", { ...wanted, err: errorMessage(error) });
       if (error instanceof InfluxError && error.retryable) throw error;
     }
-    this.#wanted = undefined;
+    this.#toCreate = undefined;
   }
 }

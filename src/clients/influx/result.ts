@@ -1,19 +1,19 @@
 /**
- * Answers of `/query`: from JSON to series (points are made in column-series.ts).
+ * Parses `/query` responses into series. `column-series.ts` converts those to points.
  *
- * The `time` column is RFC 3339 text (a number of nanoseconds is understood too).
+ * The `time` column may be an RFC 3339 string or a number of nanoseconds.
  */
 
 import { errorMessage } from "#lib/errors.ts";
 import { parseTime, type Time, timeFromNanos } from "#lib/time.ts";
 
-/** One series of a result. Rows are as InfluxDB sent them; cells are JSON values. */
+/** One series of a result, with its rows as raw JSON values. */
 export interface InfluxSeries {
   readonly name: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly columns: readonly string[];
   readonly values: readonly (readonly unknown[])[];
-  /** Its next rows come with the next part of the answer. */
+  /** Set if the series continues in the next chunk. */
   readonly isPartial?: true;
 }
 
@@ -22,13 +22,13 @@ export interface InfluxResult {
   readonly series: readonly InfluxSeries[];
 }
 
-export type ParsedAnswer =
+export type ParsedResponse =
   | { readonly ok: true; readonly results: readonly InfluxResult[] }
-  /** InfluxDB's own message, or what is wrong with the answer. */
+  /** InfluxDB's error message, or a description of the malformed response. */
   | { readonly ok: false; readonly error: string };
 
-/** Reads the JSON of an answer. The first error of any statement fails the whole. */
-export function parseAnswer(text: string): ParsedAnswer {
+/** Parses a JSON response. An error in any statement fails the whole response. */
+export function parseResponse(text: string): ParsedResponse {
   let json: unknown;
   try {
     json = JSON.parse(text);
@@ -50,17 +50,20 @@ export function parseAnswer(text: string): ParsedAnswer {
   return { ok: true, results };
 }
 
-/** Of a part of an answer the last series may go on, also where only the part says that there is more. */
-function parseSeries(value: unknown, mayGoOn: boolean): InfluxSeries[] {
+/**
+ * `mayContinue` is true for the last series of a partial result, which may continue even without
+ * its own `partial` flag.
+ */
+function parseSeries(value: unknown, mayContinue: boolean): InfluxSeries[] {
   if (!isRecord(value)) return [];
   const { name, tags, columns, values, partial } = value;
   return [
     {
       name: typeof name === "string" ? name : "",
-      tags: isRecord(tags) ? onlyTexts(tags) : {},
+      tags: isRecord(tags) ? onlyStrings(tags) : {},
       columns: list(columns).map(String),
       values: list(values).filter((row): row is readonly unknown[] => Array.isArray(row)),
-      ...(partial === true || mayGoOn ? { isPartial: true } : {}),
+      ...(partial === true || mayContinue ? { isPartial: true } : {}),
     },
   ];
 }
@@ -73,14 +76,14 @@ function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function onlyTexts(map: Record<string, unknown>): Record<string, string> {
+function onlyStrings(map: Record<string, unknown>): Record<string, string> {
   const out: Record<string, string> = {};
   for (const [key, value] of Object.entries(map)) if (typeof value === "string") out[key] = value;
   return out;
 }
 
-/** The texts of one column of all series: what the SHOW statements are asked for. */
-export function columnTexts(result: InfluxResult | undefined, column: string): string[] {
+/** Returns the string values of one column across all series. Used for SHOW statements. */
+export function columnStrings(result: InfluxResult | undefined, column: string): string[] {
   return (result?.series ?? []).flatMap(({ columns, values }) => {
     const at = columns.indexOf(column);
     return values.map((row) => row[at]).filter((cell) => typeof cell === "string");
@@ -90,7 +93,10 @@ export function columnTexts(result: InfluxResult | undefined, column: string): s
 let cachedDay = "";
 let cachedDayMs = 0;
 
-/** A `time` cell. The usual form is read without a regular expression, with the day remembered. */
+/**
+ * Parses a `time` cell. The common UTC format has a fast path that avoids regular expressions and
+ * caches the date.
+ */
 export function parseCellTime(cell: unknown): Time | undefined {
   if (typeof cell === "number") {
     return Number.isFinite(cell) ? timeFromNanos(BigInt(Math.trunc(cell))) : undefined;

@@ -1,16 +1,16 @@
 /**
- * Tokens for an InfluxDB that shares a secret with us: JWTs signed with HMAC-SHA256, made for each request.
+ * Creates JWTs for InfluxDB's shared-secret authentication, signed with HMAC-SHA256.
  *
- * They name the user and expire soon, so a token that leaks is worth little.
+ * Each request gets a new short-lived token, which limits the damage of a leak.
  */
 
 import { createHmac } from "node:crypto";
 import type { Clock } from "#lib/clock.ts";
 
-/** The time for which a token is valid, s. */
+/** Token lifetime in seconds. */
 const VALID_S = 60;
 
-/** Makes tokens of a user; `secret` must not be empty. */
+/** Returns a function that creates tokens for the user. `secret` must not be empty. */
 export function tokenMaker(clock: Clock, username: string, secret: string): () => string {
   const head = encoded({ alg: "HS256", typ: "JWT" });
   return () => {

@@ -1,9 +1,9 @@
 /**
- * Runs a SELECT and hands over one complete series after the other.
+ * Runs a SELECT and emits one complete series at a time.
  *
- * InfluxDB sends a large series in pieces, one after the other, and says of each but the last that it is partial; they are
- * packed until the series is complete. Two whole series of equal name and tags stay two. At any time one series is held,
- * the rest is still on its way: taking a series holds the answer back.
+ * InfluxDB sends a large series as consecutive chunks, marking all but the last as partial. These
+ * are joined, whereas two complete series with the same name and tags stay separate. Only one
+ * series is in memory at a time, and a slow consumer applies backpressure to the response.
  */
 
 import type { TakeSeries } from "#engine/io-ports.ts";
@@ -15,16 +15,14 @@ import { CHUNK_ROWS } from "./limits.ts";
 import type { InfluxSeries } from "./result.ts";
 
 export interface StreamOptions {
-  /** Keeps the event loop turning. */
+  /** Yields to the event loop between chunks. */
   readonly pace: Pace;
   readonly signal: AbortSignal;
-  /** The database and retention policy that the text reads from, if known. */
+  /** The database and retention policy that the query reads, if known. */
   readonly source?: Dbrp;
 }
 
-/**
- * Rejects with `InfluxError`; the series that was not complete then is not handed over.
- */
+/** Rejects with `InfluxError`. A series that is incomplete at that point is not emitted. */
 export async function streamSeries(
   client: Pick<InfluxClient, "queryStream">,
   text: string,
@@ -32,22 +30,22 @@ export async function streamSeries(
   { pace, signal, source }: StreamOptions,
 ): Promise<void> {
   let open: ColumnSeries | undefined;
-  /** Of the open series, while more of it may come. */
+  /** Key of the current series, while more chunks of it may follow. */
   let openKey: string | undefined;
   await client.queryStream(
     text,
-    async (piece) => {
-      const key = JSON.stringify([piece.name, piece.tags]);
+    async (chunk) => {
+      const key = JSON.stringify([chunk.name, chunk.tags]);
       if (open !== undefined && key !== openKey) {
         const complete = open;
         open = undefined;
         await take(complete);
       }
-      // A full piece may go on, too, where nothing says so.
-      const mayGoOn = piece.isPartial === true || piece.values.length >= CHUNK_ROWS;
-      openKey = mayGoOn ? key : undefined;
-      open ??= new ColumnSeries(piece.name, piece.tags);
-      open.addRows(columnsOf(piece), piece.columns.indexOf("time"), piece.values);
+      // A full chunk may continue even without the `partial` flag.
+      const mayContinue = chunk.isPartial === true || chunk.values.length >= CHUNK_ROWS;
+      openKey = mayContinue ? key : undefined;
+      open ??= new ColumnSeries(chunk.name, chunk.tags);
+      open.addRows(columnsOf(chunk), chunk.columns.indexOf("time"), chunk.values);
       await pace.step();
     },
     signal,
@@ -56,7 +54,10 @@ export async function streamSeries(
   if (open !== undefined) await take(open);
 }
 
-/** Every column but the time; of two with one name the first counts. Numbers are floats, also whole ones. */
+/**
+ * Maps all columns except `time`, keeping the first of any duplicates. All numbers are read as
+ * floats.
+ */
 function columnsOf({ columns }: InfluxSeries): readonly (ColumnSpec | undefined)[] {
   return columns.map((name, i) =>
     name === "time" || columns.indexOf(name) !== i ? undefined : { name, numbers: "float" },

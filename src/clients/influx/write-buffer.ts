@@ -1,11 +1,13 @@
 /**
- * Points on their way to an InfluxDB: collected per target, written in batches, kept while it is away.
+ * Buffers points for InfluxDB by target, writes them in batches, and retries during an outage.
  *
- * A batch is written when it has `buffer` points, at every flush interval and on close. One batch per target
- * is under way at a time, so points of a target arrive in order. A write that may succeed later (no answer,
- * 429, 5xx) is tried again with growing waits. Of a batch that InfluxDB refuses the points at fault are found by halving
- * it (points written twice are one), named in the log, dropped and counted; the others arrive. What waits is bounded in bytes: beyond, the oldest waiting batch is dropped and counted, since the newest points are the
- * ones somebody looks at. Difference: the original drops a batch at its first failed write.
+ * A batch is written when it has `buffer` points, at every flush interval, and on close. Each
+ * target has at most one batch in flight, which preserves order. Retryable failures (no response,
+ * 429, 5xx) are retried with backoff, whereas upstream drops a batch on its first failure.
+ *
+ * A rejected batch is bisected to find the invalid points, which are logged, dropped and counted.
+ * That is safe because writes are idempotent. When the buffer is full, the oldest waiting batch is
+ * dropped, because recent points matter most.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
@@ -16,9 +18,9 @@ import type { WriteTarget } from "./client.ts";
 import { InfluxError } from "./influx-http.ts";
 import {
   BATCH_BYTES_MAX,
-  REFUSED_POINT_SHOWN_LENGTH,
-  REFUSED_POINTS_NAMED,
-  REFUSED_REQUESTS_MAX,
+  BISECT_REQUESTS_MAX,
+  REJECTED_POINT_LOG_LENGTH,
+  REJECTED_POINTS_LOGGED,
   WAITING_BYTES_MAX,
   WRITE_CLOSE_MS_MAX,
   WRITE_RETRY_FIRST_MS,
@@ -36,47 +38,44 @@ export interface WriteBufferOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Points per batch; at least 1. */
+  /** Points per batch. At least 1. */
   readonly buffer: number;
-  /** ms; at least 1. */
+  /** At least 1. */
   readonly flushIntervalMs: number;
-  /** Default `WAITING_BYTES_MAX`. */
+  /** Defaults to `WAITING_BYTES_MAX`. */
   readonly waitingBytesMax?: number;
 }
 
-/** `points_written` and `write_errors` are the original's; why points were lost is counted in points. */
+/** `points_written` and `write_errors` match upstream. The others count lost points by cause. */
 export interface WriteBufferCounters {
   points_written: number;
-  /** Failed attempts. */
+  /** Number of failed write attempts. */
   write_errors: number;
-  /** Lost: InfluxDB refused them. */
+  /** Points that InfluxDB rejected. */
   points_refused: number;
-  /** Lost: the buffer was full, or had too many targets. */
+  /** Points dropped because the buffer was full or had too many targets. */
   points_overflowed: number;
-  /** Lost: still waiting when the buffer had to close. */
+  /** Points still unwritten when the buffer closed. */
   points_abandoned: number;
 }
 
 interface Batch {
   readonly lines: readonly string[];
-  /** Of the body, line ends included. */
+  /** Size of the request body, including newlines. */
   readonly bytes: number;
 }
 
-/**
- * The requests that may still be made to find the points at fault in a refused batch, and the number that may still be
- * logged.
- */
-interface Search {
+/** The remaining requests and log messages for bisecting one rejected batch. */
+interface BisectBudget {
   requests: number;
   named: number;
 }
 
-interface Lane {
+interface TargetQueue {
   readonly target: WriteTarget;
   lines: string[];
   bytes: number;
-  /** Closed batches, oldest first; the first may be under way. */
+  /** Complete batches, oldest first. The first may be in flight. */
   readonly batches: Batch[];
   sending: Promise<void> | undefined;
 }
@@ -93,7 +92,7 @@ export class WriteBuffer {
   };
   readonly #options: WriteBufferOptions;
   readonly #bytesMax: number;
-  readonly #lanes = new Map<string, Lane>();
+  readonly #queues = new Map<string, TargetQueue>();
   readonly #stop = new AbortController();
   readonly #cancelTick: Cancel;
   #bytes = 0;
@@ -105,38 +104,38 @@ export class WriteBuffer {
     this.#cancelTick = every(options.clock, options.flushIntervalMs, () => this.flush());
   }
 
-  /** Points that wait or are under way. */
+  /** Number of points that are buffered or in flight. */
   get waiting(): number {
     let points = 0;
-    for (const { lines, batches } of this.#lanes.values()) {
+    for (const { lines, batches } of this.#queues.values()) {
       points += lines.length + batches.reduce((sum, batch) => sum + batch.lines.length, 0);
     }
     return points;
   }
 
-  /** Takes one line without line end; false when it had to be dropped (counted). */
+  /** Adds one line, without its newline. Returns false if the point was dropped. */
   add(target: WriteTarget, line: string): boolean {
-    const lane = this.#closed ? undefined : this.#lane(target);
-    if (lane === undefined) {
+    const queue = this.#closed ? undefined : this.#queueFor(target);
+    if (queue === undefined) {
       this.counters.points_overflowed += 1;
       return false;
     }
-    lane.lines.push(line);
-    lane.bytes += line.length + 1;
+    queue.lines.push(line);
+    queue.bytes += line.length + 1;
     this.#bytes += line.length + 1;
-    if (lane.lines.length >= this.#options.buffer || lane.bytes >= BATCH_BYTES_MAX) {
-      this.#closeBatch(lane);
+    if (queue.lines.length >= this.#options.buffer || queue.bytes >= BATCH_BYTES_MAX) {
+      this.#closeBatch(queue);
     }
-    this.#makeRoom();
+    this.#enforceLimit();
     return true;
   }
 
-  /** Sends off what has been collected; does not wait. */
+  /** Starts writing all buffered points, without waiting. */
   flush(): void {
-    for (const lane of this.#lanes.values()) this.#closeBatch(lane);
+    for (const queue of this.#queues.values()) this.#closeBatch(queue);
   }
 
-  /** Flushes, waits a bounded time, and counts what could not be written by then. */
+  /** Flushes, waits up to `WRITE_CLOSE_MS_MAX`, and counts the remaining points as abandoned. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -144,45 +143,45 @@ export class WriteBuffer {
     this.flush();
     const late = new Error(`not written within ${WRITE_CLOSE_MS_MAX} ms of closing`);
     const cancel = this.#options.clock.after(WRITE_CLOSE_MS_MAX, () => this.#stop.abort(late));
-    await Promise.all([...this.#lanes.values()].map(({ sending }) => sending));
+    await Promise.all([...this.#queues.values()].map(({ sending }) => sending));
     cancel();
     this.counters.points_abandoned += this.waiting;
-    this.#lanes.clear();
+    this.#queues.clear();
   }
 
-  #lane(target: WriteTarget): Lane | undefined {
+  #queueFor(target: WriteTarget): TargetQueue | undefined {
     const { db, rp, consistency, precision } = target;
     const key = JSON.stringify([db, rp, consistency, precision]);
-    let lane = this.#lanes.get(key);
-    if (lane === undefined && this.#lanes.size < WRITE_TARGETS_MAX) {
-      lane = { target, lines: [], bytes: 0, batches: [], sending: undefined };
-      this.#lanes.set(key, lane);
+    let queue = this.#queues.get(key);
+    if (queue === undefined && this.#queues.size < WRITE_TARGETS_MAX) {
+      queue = { target, lines: [], bytes: 0, batches: [], sending: undefined };
+      this.#queues.set(key, queue);
     }
-    return lane;
+    return queue;
   }
 
-  #closeBatch(lane: Lane): void {
-    if (lane.lines.length === 0) return;
-    const { lines } = lane;
+  #closeBatch(queue: TargetQueue): void {
+    if (queue.lines.length === 0) return;
+    const { lines } = queue;
     const bytes = lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0);
-    this.#bytes += bytes - lane.bytes;
-    lane.batches.push({ lines, bytes });
-    lane.lines = [];
-    lane.bytes = 0;
-    lane.sending ??= this.#send(lane);
+    this.#bytes += bytes - queue.bytes;
+    queue.batches.push({ lines, bytes });
+    queue.lines = [];
+    queue.bytes = 0;
+    queue.sending ??= this.#send(queue);
   }
 
   /**
-   * Drops the oldest waiting batch of the lane that has most of them until the bound holds; without any,
-   * the lines collected last. Batches under way stay, one per lane.
+   * Drops data until the buffer is within its limit: the oldest waiting batch of the longest queue,
+   * or else the largest incomplete batch. Batches in flight are never dropped.
    */
-  #makeRoom(): void {
+  #enforceLimit(): void {
     while (this.#bytes > this.#bytesMax) {
-      let longest: Lane | undefined;
-      let fullest: Lane | undefined;
-      for (const lane of this.#lanes.values()) {
-        if (lane.batches.length > (longest?.batches.length ?? 1)) longest = lane;
-        if (lane.bytes > (fullest?.bytes ?? 0)) fullest = lane;
+      let longest: TargetQueue | undefined;
+      let fullest: TargetQueue | undefined;
+      for (const queue of this.#queues.values()) {
+        if (queue.batches.length > (longest?.batches.length ?? 1)) longest = queue;
+        if (queue.bytes > (fullest?.bytes ?? 0)) fullest = queue;
       }
       if (longest !== undefined) this.#dropBatch(longest);
       else if (fullest !== undefined) this.#dropLines(fullest);
@@ -190,33 +189,37 @@ export class WriteBuffer {
     }
   }
 
-  #dropBatch(lane: Lane): void {
-    for (const batch of lane.batches.splice(1, 1)) {
+  #dropBatch(queue: TargetQueue): void {
+    for (const batch of queue.batches.splice(1, 1)) {
       this.#bytes -= batch.bytes;
       this.counters.points_overflowed += batch.lines.length;
     }
   }
 
-  #dropLines(lane: Lane): void {
-    this.#bytes -= lane.bytes;
-    this.counters.points_overflowed += lane.lines.length;
-    lane.lines = [];
-    lane.bytes = 0;
+  #dropLines(queue: TargetQueue): void {
+    this.#bytes -= queue.bytes;
+    this.counters.points_overflowed += queue.lines.length;
+    queue.lines = [];
+    queue.bytes = 0;
   }
 
-  async #send(lane: Lane): Promise<void> {
-    for (let batch = lane.batches[0]; batch !== undefined; batch = lane.batches[0]) {
-      const search = { requests: REFUSED_REQUESTS_MAX, named: REFUSED_POINTS_NAMED };
-      if (!(await this.#write(lane.target, batch.lines, search))) break;
-      lane.batches.shift();
+  async #send(queue: TargetQueue): Promise<void> {
+    for (let batch = queue.batches[0]; batch !== undefined; batch = queue.batches[0]) {
+      const budget = { requests: BISECT_REQUESTS_MAX, named: REJECTED_POINTS_LOGGED };
+      if (!(await this.#write(queue.target, batch.lines, budget))) break;
+      queue.batches.shift();
       this.#bytes -= batch.bytes;
     }
-    lane.sending = undefined;
+    queue.sending = undefined;
   }
 
-  /** Until all lines are written or refused; false when there was no time left for that. */
-  async #write(target: WriteTarget, lines: readonly string[], search: Search): Promise<boolean> {
-    const error = await this.#untilAnswered(target, encoder.encode(`${lines.join("\n")}\n`));
+  /** Writes the lines, bisecting on rejection. Returns false if it was aborted by `close`. */
+  async #write(
+    target: WriteTarget,
+    lines: readonly string[],
+    budget: BisectBudget,
+  ): Promise<boolean> {
+    const error = await this.#writeWithRetry(target, encoder.encode(`${lines.join("\n")}\n`));
     if (this.#stop.signal.aborted) return false;
     const dropped = error === undefined ? 0 : droppedOf(error, lines.length);
     if (dropped !== undefined) {
@@ -224,32 +227,35 @@ export class WriteBuffer {
       this.counters.points_written += lines.length - dropped;
       return true;
     }
-    if (lines.length === 1 || search.requests <= 0) {
+    if (lines.length === 1 || budget.requests <= 0) {
       this.counters.points_refused += lines.length;
-      this.#name(target, lines[0] ?? "", error, search);
+      this.#logRejected(target, lines[0] ?? "", error, budget);
       return true;
     }
-    search.requests -= 2;
+    budget.requests -= 2;
     const half = lines.length >> 1;
-    const isDone = await this.#write(target, lines.slice(0, half), search);
-    return isDone && (await this.#write(target, lines.slice(half), search));
+    const isDone = await this.#write(target, lines.slice(0, half), budget);
+    return isDone && (await this.#write(target, lines.slice(half), budget));
   }
 
-  /** `undefined` when all was written, else why not; what may succeed later is repeated. */
-  async #untilAnswered(target: WriteTarget, body: Uint8Array): Promise<unknown> {
+  /**
+   * Retries until the write succeeds or fails permanently. Returns the error, or `undefined` on
+   * success.
+   */
+  async #writeWithRetry(target: WriteTarget, body: Uint8Array): Promise<unknown> {
     let waitMs = WRITE_RETRY_FIRST_MS;
     for (;;) {
       const error = await this.#attempt(target, body);
-      const mayPass = error instanceof InfluxError && error.retryable;
-      if (!mayPass || this.#stop.signal.aborted) return error;
+      const isRetryable = error instanceof InfluxError && error.retryable;
+      if (!isRetryable || this.#stop.signal.aborted) return error;
       await this.#pause(waitMs);
       waitMs = Math.min(waitMs * 1.5, WRITE_RETRY_MAX_MS);
     }
   }
 
-  #name({ db, rp }: WriteTarget, line: string, error: unknown, search: Search): void {
-    if (search.named-- <= 0) return;
-    const point = line.slice(0, REFUSED_POINT_SHOWN_LENGTH);
+  #logRejected({ db, rp }: WriteTarget, line: string, error: unknown, budget: BisectBudget): void {
+    if (budget.named-- <= 0) return;
+    const point = line.slice(0, REJECTED_POINT_LOG_LENGTH);
     this.#options.log.error("InfluxDB refused a point", {
       db,
       rp,
@@ -288,13 +294,14 @@ export class WriteBuffer {
 }
 
 /**
- * The number of points of a batch that InfluxDB did not store, where it reports that: `partial write: … dropped=3`, or in
- * 2.x `partial write error (2 written): …`. It reports 0 for lines that it could not read.
+ * Parses the number of dropped points from a partial write error: `partial write: … dropped=3` in
+ * 1.x, or `partial write error (2 written): …` in 2.x. Returns `undefined` if the count is missing
+ * or 0, which InfluxDB reports for unparsable lines.
  */
 function droppedOf(error: unknown, points: number): number | undefined {
   const message = errorMessage(error);
   const written = /partial write error \((\d+) written\)/.exec(message)?.[1];
-  const told = /(?:^|: )partial write: .* dropped=(\d+)$/s.exec(message)?.[1];
-  const dropped = written === undefined ? Number(told ?? 0) : points - Number(written);
+  const reported = /(?:^|: )partial write: .* dropped=(\d+)$/s.exec(message)?.[1];
+  const dropped = written === undefined ? Number(reported ?? 0) : points - Number(written);
   return dropped > 0 && dropped <= points ? dropped : undefined;
 }

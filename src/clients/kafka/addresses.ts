@@ -1,34 +1,37 @@
 /**
- * Addresses of brokers. The library ends a host at the first colon, so it gets IPv6 addresses with another character in place of
- * the colons. They are put right where sockets are opened and errors reported.
+ * Broker addresses. kafkajs splits an address at the first colon, so the colons of IPv6 addresses
+ * are escaped. They are restored when a socket is opened and in error messages.
  */
 
 import { isIP } from "node:net";
-import { refusal } from "../send-error.ts";
+import { permanentError } from "../send-error.ts";
 
 const PORT_DEFAULT = 9092;
 
-/** In no host's name, and in no address. */
+/** The replacement for colons. It cannot occur in a host name or IP address. */
 const COLON = "/";
 
-/** `host:port`, `[address]:port`, or either without a port. Throws a refusal. */
-export function brokerForLibrary(broker: string): string {
+/**
+ * Escapes `host:port` or `[address]:port`, where the port is optional. Throws a permanent
+ * `SendError` if it is invalid.
+ */
+export function escapeBroker(broker: string): string {
   const text = isIP(broker) === 6 ? `[${broker}]` : broker;
   const { host = "", port } =
     /^(?<host>\[[^\]]+\]|[^:[\]]+)(:(?<port>\d+))?$/.exec(text)?.groups ?? {};
   const number = Number(port ?? PORT_DEFAULT);
   if (host === "" || number > 65_535) {
-    throw refusal(`brokers: ${JSON.stringify(broker)} is not host:port`);
+    throw permanentError(`brokers: ${JSON.stringify(broker)} is not host:port`);
   }
   return `${host.replaceAll(":", COLON)}:${number}`;
 }
 
-/** The host that a socket is opened to. */
-export function hostOfLibrary(host: string): string {
+/** Restores the real host from an escaped one. */
+export function unescapeHost(host: string): string {
   return host.startsWith("[") ? host.slice(1, -1).replaceAll(COLON, ":") : host;
 }
 
-/** As people write it. */
-export function shownBroker(broker: string): string {
+/** Restores an escaped broker address for display. */
+export function unescapeBroker(broker: string): string {
   return broker.startsWith("[") ? broker.replaceAll(COLON, ":") : broker;
 }

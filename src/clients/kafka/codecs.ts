@@ -1,4 +1,6 @@
-/** Adds compressions of record batches to the library: it knows gzip alone, and producers use all four. */
+/**
+ * Registers Snappy, LZ4 and Zstandard decompression with kafkajs, which supports only gzip itself.
+ */
 
 import { gunzipSync, gzipSync, zstdDecompressSync } from "node:zlib";
 import { CompressionCodecs, CompressionTypes } from "kafkajs";
@@ -8,19 +10,22 @@ import { KAFKA_BATCH_BYTES_MAX } from "../limits.ts";
 
 const limited = { maxOutputLength: KAFKA_BATCH_BYTES_MAX };
 
-/** Packed by the Java client: blocks with their lengths behind this mark and two versions. */
+/**
+ * The Java client's Snappy framing: this magic number, two version fields, then length-prefixed
+ * blocks.
+ */
 const SNAPPY_JAVA = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]);
 const SNAPPY_JAVA_HEAD = 16;
 
-export function unpackSnappy(packed: Buffer): Buffer {
-  if (!packed.subarray(0, SNAPPY_JAVA.length).equals(SNAPPY_JAVA)) {
-    return Buffer.from(unpackBlock(packed, KAFKA_BATCH_BYTES_MAX).buffer);
+export function decompressSnappy(compressed: Buffer): Buffer {
+  if (!compressed.subarray(0, SNAPPY_JAVA.length).equals(SNAPPY_JAVA)) {
+    return Buffer.from(unpackBlock(compressed, KAFKA_BATCH_BYTES_MAX).buffer);
   }
   const blocks: Uint8Array[] = [];
   let left = KAFKA_BATCH_BYTES_MAX;
-  for (let at = SNAPPY_JAVA_HEAD; at < packed.length; ) {
-    const end = at + 4 + packed.readUInt32BE(at);
-    const block = unpackBlock(packed.subarray(at + 4, end), left);
+  for (let at = SNAPPY_JAVA_HEAD; at < compressed.length; ) {
+    const end = at + 4 + compressed.readUInt32BE(at);
+    const block = unpackBlock(compressed.subarray(at + 4, end), left);
     left -= block.length;
     blocks.push(block);
     at = end;
@@ -28,29 +33,29 @@ export function unpackSnappy(packed: Buffer): Buffer {
   return Buffer.concat(blocks);
 }
 
-function unpackLz4(packed: Buffer): Uint8Array {
-  const size = decompressBound(packed);
+function decompressLz4(compressed: Buffer): Uint8Array {
+  const size = decompressBound(compressed);
   if (size > KAFKA_BATCH_BYTES_MAX) throw tooLarge(KAFKA_BATCH_BYTES_MAX);
-  return decompress(packed, size);
+  return decompress(compressed, size);
 }
 
 function tooLarge(max: number): Error {
   return new Error(`a batch of records is larger than ${max} bytes`);
 }
 
-/** Once is enough: the library keeps them for the process. */
+/** The registration is global to the process. */
 export function addCodecs(): void {
-  const reading = (unpack: (packed: Buffer) => Uint8Array) => () => ({
+  const decompressOnly = (unpack: (compressed: Buffer) => Uint8Array) => () => ({
     compress: () => Promise.reject(new Error("records are packed by gzip alone")),
-    decompress: async (packed: Buffer) => Buffer.from(unpack(packed)),
+    decompress: async (compressed: Buffer) => Buffer.from(unpack(compressed)),
   });
   CompressionCodecs[CompressionTypes.GZIP] = () => ({
     compress: async ({ buffer }: { readonly buffer: Buffer }) => gzipSync(buffer),
-    decompress: async (packed: Buffer) => gunzipSync(packed, limited),
+    decompress: async (compressed: Buffer) => gunzipSync(compressed, limited),
   });
-  CompressionCodecs[CompressionTypes.Snappy] = reading(unpackSnappy);
-  CompressionCodecs[CompressionTypes.LZ4] = reading(unpackLz4);
-  CompressionCodecs[CompressionTypes.ZSTD] = reading((packed) =>
-    zstdDecompressSync(packed, limited),
+  CompressionCodecs[CompressionTypes.Snappy] = decompressOnly(decompressSnappy);
+  CompressionCodecs[CompressionTypes.LZ4] = decompressOnly(decompressLz4);
+  CompressionCodecs[CompressionTypes.ZSTD] = decompressOnly((compressed) =>
+    zstdDecompressSync(compressed, limited),
   );
 }

@@ -1,18 +1,19 @@
 /**
- * Reads topics as a member of a consumer group: the group gives each member its partitions, and takes them away.
+ * A Kafka consumer that reads topics as a member of a consumer group.
  *
- * For each partition that comes here, the caller gets the committed offset with the note beside it, and decides where to go on. A
- * partition that stays here when others come and go is read on without a gap. Only `commit` commits. When the connection or the
- * group is lost for good, everything begins anew, for as long as the consumer is open.
+ * For each newly assigned partition, the caller receives the committed offset and its metadata, and
+ * chooses where to start. A partition that stays assigned across a rebalance continues without a
+ * gap. Offsets are committed only by `commit`. After a fatal error, the consumer restarts until it
+ * is closed.
  */
 
 import type { Cluster, Consumer, EachBatchPayload, Kafka, PartitionAssigner } from "kafkajs";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { KAFKA_FETCH_BYTES, KAFKA_PARTITION_FETCH_BYTES } from "../limits.ts";
-import { kafkaTroubleText } from "./error-hints.ts";
-import { type AssignedPartition, placesOf, reachOf } from "./offsets.ts";
+import { kafkaErrorText } from "./error-hints.ts";
+import { type AssignedPartition, fetchBoundaryOffsets, fetchOffsets } from "./offsets.ts";
 import { type KafkaCluster, kafkaOptions } from "./options.ts";
-import { PartialAnswers } from "./partial-responses.ts";
+import { PartialResponses } from "./partial-responses.ts";
 import { batchOf, type KafkaBatch } from "./records.ts";
 import { keyOf, stickyAssigner, type TopicPartition } from "./sticky-assigner.ts";
 
@@ -26,92 +27,100 @@ export interface KafkaConsumerOptions {
   readonly group: string;
   readonly topics: readonly string[];
   readonly clock: Clock;
-  /** A member that says nothing for so long has lost its partitions, ms. */
+  /** The group's session timeout. */
   readonly sessionMs: number;
-  /** A partition comes here; returns the offset to read from. */
-  begin(partition: AssignedPartition): number;
-  /** Where reading a partition goes on, after the group has changed. */
+  /** Called when a partition is assigned. Returns the offset to start from. */
+  onAssigned(partition: AssignedPartition): number;
+  /** Returns the offset at which to resume a partition that stays assigned after a rebalance. */
   position(partition: TopicPartition): number;
-  /** A partition is read by others from now on. */
-  lost(partition: TopicPartition): void;
-  /** The group is changing: what is to be committed should be now. */
-  changing(): void;
-  /** Batches of a partition come one after the other. What rejects comes again, from where `begin` says. */
-  take(batch: KafkaBatch): Promise<void>;
-  /** Takes the end of a partition; called now and then, also while nothing is read. */
-  reaches(partition: TopicPartition, end: number): void;
-  /** It works, or why it does not. */
-  state(problem: string | undefined): void;
-  /** A topic, or one partition of it, is not read while the others are, and why; or it is again (`undefined`). */
-  trouble(topic: string, partition: number | undefined, problem: string | undefined): void;
+  /** Called when a partition is revoked. */
+  onRevoked(partition: TopicPartition): void;
+  /** Called when a rebalance starts, which is the last chance to commit. */
+  onRebalance(): void;
+  /**
+   * Processes a batch. Batches of one partition are sequential. If it rejects, reading restarts at
+   * the offset that `onAssigned` returns.
+   */
+  onBatch(batch: KafkaBatch): Promise<void>;
+  /** Reports a partition's end offset periodically, even while nothing is consumed. */
+  onEndOffset(partition: TopicPartition, end: number): void;
+  /** Reports the consumer's current error, or `undefined` if it is healthy. */
+  onStatus(problem: string | undefined): void;
+  /**
+   * Reports an error that affects only one topic or partition, or `undefined` when it has cleared.
+   */
+  onPartitionError(topic: string, partition: number | undefined, problem: string | undefined): void;
 }
 
 const HEARTBEAT_MS = 1_000;
-/** When others come or go, everybody has so long to end what is in hand. */
+/** Time that members have to finish their current batches during a rebalance. */
 const REBALANCE_MS = 30_000;
-/** A request for records is answered after this when there are none. */
+/** Maximum wait of a fetch request when no records are available. */
 const POLL_MS = 500;
-/** Between attempts to begin, and to learn where partitions stand. */
+/** Delay before a restart or a failed offset lookup is retried. */
 const RETRY_MS = 2_000;
-/** Between looks how far partitions reach. */
-const REACH_MS = 5_000;
-/** Between looks which topics and partitions there are: what was missing is read from then on. */
+/** Interval for polling the end offsets of partitions. */
+const END_OFFSETS_MS = 5_000;
+/** Metadata refresh interval, which determines how soon new topics and partitions are consumed. */
 const METADATA_MS = 5_000;
-/** The time for which a partition that gives no records is left alone, ms. */
+/** How long a partition is paused after a fetch error. */
 const UNREADABLE_MS = 10_000;
-/** Taking leave may last so long. */
+/** Timeout for committing and leaving the group on close. */
 const LEAVE_MS = 5_000;
-/** The library's retries until everything begins anew. To connect: few, because people want to learn of problems soon. */
-const CONNECT = { retries: 4, initialRetryTime: 100, maxRetryTime: 1_000 };
-/** To go on in the group: more, because beginning anew costs more there. */
-const GO_ON = { retries: 8, initialRetryTime: 100, maxRetryTime: 2_000 };
+/** Retry policy of kafkajs for connecting. It is short so that problems are reported quickly. */
+const CONNECT_RETRY = { retries: 4, initialRetryTime: 100, maxRetryTime: 1_000 };
+/** Retry policy once in the group. It is longer because a restart triggers a rebalance. */
+const GROUP_RETRY = { retries: 8, initialRetryTime: 100, maxRetryTime: 2_000 };
 
-interface Held extends TopicPartition {
-  isPlaced: boolean;
+interface Assignment extends TopicPartition {
+  isPositioned: boolean;
 }
 
 export class KafkaConsumer {
   readonly #options: KafkaConsumerOptions;
-  readonly #answers: PartialAnswers;
+  readonly #responses: PartialResponses;
   #consumer: Consumer | undefined;
-  /** The consumer's connections to the brokers, for questions about partitions. */
+  /** The consumer's broker connections, used for offset lookups. */
   #cluster: Cluster | undefined;
   #member = "";
-  #held = new Map<string, Held>();
-  #taking = new Set<Promise<void>>();
+  #assigned = new Map<string, Assignment>();
+  #processing = new Set<Promise<void>>();
   #cancelRetry: Cancel = () => {};
-  #cancelReach: Cancel = () => {};
-  /** Known with the first batch. The other way to commit tries again by itself, also when others have gone on by then. */
+  #cancelEndOffsets: Cancel = () => {};
+  /**
+   * Set by the first batch. Preferred to `commitOffsets`, which retries even after the partition
+   * has moved to another member.
+   */
   #commitNow: EachBatchPayload["commitOffsetsIfNecessary"] | undefined;
   #isClosing = false;
 
   constructor(options: KafkaConsumerOptions) {
     this.#options = options;
-    this.#answers = new PartialAnswers({
+    this.#responses = new PartialResponses({
       clock: options.clock,
-      trouble: (topic, partition, problem) => options.trouble(topic, partition, problem),
-      unreadable: (partition) => this.#leaveAlone(partition),
+      onError: (topic, partition, problem) => options.onPartitionError(topic, partition, problem),
+      onUnreadable: (partition) => this.#pauseTemporarily(partition),
     });
   }
 
-  /** Resolves when it tries to connect. Rejects for files that cannot be read. */
+  /** Starts connecting in the background. Rejects if the TLS files cannot be read. */
   async open(): Promise<void> {
     const { cluster, clock } = this.#options;
     const options = await kafkaOptions(cluster, clock);
-    // Most daemons read no Kafka, and a start has no time for its library.
+    // Load kafkajs lazily, because it slows startup and most servers do not use Kafka.
     const [{ Kafka }, { addCodecs }] = await Promise.all([
       import("./kafkajs-patches.ts"),
       import("./codecs.ts"),
     ]);
     addCodecs();
-    void this.#run(new Kafka({ ...options, retry: CONNECT }));
+    void this.#run(new Kafka({ ...options, retry: CONNECT_RETRY }));
   }
 
-  /** Rejects when the group did not take it; that may be tried again, or left. */
+  /** Rejects if the commit fails. The caller may retry or ignore that. */
   async commit(commits: readonly Commit[]): Promise<void> {
-    const held = commits.filter((one) => this.#held.get(keyOf(one))?.isPlaced === true);
-    if (held.length === 0) return;
-    const offsets = held.map(({ topic, partition, offset, note }) => ({
+    const assigned = commits.filter((one) => this.#assigned.get(keyOf(one))?.isPositioned === true);
+    if (assigned.length === 0) return;
+    const offsets = assigned.map(({ topic, partition, offset, note }) => ({
       topic,
       partition,
       offset: String(offset),
@@ -127,12 +136,12 @@ export class KafkaConsumer {
     });
   }
 
-  /** Ends what is in hand, has the caller commit, and leaves the group. */
+  /** Waits for the batches in progress, calls `commit`, and leaves the group. */
   async close(commit: () => Promise<void>): Promise<void> {
     this.#isClosing = true;
     this.#cancelRetry();
-    this.#cancelReach();
-    await Promise.allSettled(this.#taking);
+    this.#cancelEndOffsets();
+    await Promise.allSettled(this.#processing);
     const { promise: late, resolve } = Promise.withResolvers<void>();
     const cancel = this.#options.clock.after(LEAVE_MS, resolve);
     const leave = commit()
@@ -143,7 +152,7 @@ export class KafkaConsumer {
   }
 
   async #run(kafka: Kafka): Promise<void> {
-    const assigner = await stickyAssigner(() => [...this.#held.values()]);
+    const assigner = await stickyAssigner(() => [...this.#assigned.values()]);
     let consumer: Consumer | undefined;
     try {
       consumer = this.#make(kafka, assigner);
@@ -154,11 +163,11 @@ export class KafkaConsumer {
         autoCommit: false,
         eachBatchAutoResolve: false,
         partitionsConsumedConcurrently: CONCURRENT,
-        eachBatch: (payload) => this.#take(payload),
+        eachBatch: (payload) => this.#processBatch(payload),
       });
-      this.#watch(consumer);
+      this.#pollEndOffsets(consumer);
     } catch (error) {
-      if (this.#consumer === consumer) this.#again(kafka, error);
+      if (this.#consumer === consumer) this.#restart(kafka, error);
     }
   }
 
@@ -169,7 +178,7 @@ export class KafkaConsumer {
       partitionAssigners: [
         (parts) => {
           this.#cluster = parts.cluster;
-          this.#answers.guard(parts.cluster);
+          this.#responses.guard(parts.cluster);
           return assigner(parts);
         },
       ],
@@ -181,25 +190,25 @@ export class KafkaConsumer {
       maxBytesPerPartition: KAFKA_PARTITION_FETCH_BYTES,
       maxBytes: KAFKA_FETCH_BYTES,
       allowAutoTopicCreation: false,
-      retry: { ...GO_ON, restartOnFailure: () => Promise.resolve(false) },
+      retry: { ...GROUP_RETRY, restartOnFailure: () => Promise.resolve(false) },
     });
     const { GROUP_JOIN, REBALANCING, CRASH } = consumer.events;
     consumer.on(GROUP_JOIN, ({ payload }) => {
       if (this.#consumer === consumer) this.#joined(payload.memberId, payload.memberAssignment);
     });
-    consumer.on(REBALANCING, () => this.#options.changing());
+    consumer.on(REBALANCING, () => this.#options.onRebalance());
     consumer.on(CRASH, ({ payload }) => {
-      if (this.#consumer === consumer) this.#again(kafka, payload.error);
+      if (this.#consumer === consumer) this.#restart(kafka, payload.error);
     });
     return consumer;
   }
 
-  /** Gives up all partitions, and begins anew after a pause. */
-  #again(kafka: Kafka, error: unknown): void {
+  /** Releases all partitions and restarts the consumer after a delay. */
+  #restart(kafka: Kafka, error: unknown): void {
     if (this.#isClosing) return;
-    this.#options.state(kafkaTroubleText(error));
-    this.#cancelReach();
-    this.#letGo(new Map());
+    this.#options.onStatus(kafkaErrorText(error));
+    this.#cancelEndOffsets();
+    this.#replaceAssignments(new Map());
     void this.#disconnect();
     this.#cancelRetry = this.#options.clock.after(RETRY_MS, () => void this.#run(kafka));
   }
@@ -215,130 +224,135 @@ export class KafkaConsumer {
   #joined(member: string, assignment: Readonly<Record<string, readonly number[]>>): void {
     const isKnown = member === this.#member;
     this.#member = member;
-    const held = new Map<string, Held>();
+    const assigned = new Map<string, Assignment>();
     for (const [topic, partitions] of Object.entries(assignment)) {
       for (const partition of partitions) {
         const key = keyOf({ topic, partition });
-        const known = isKnown ? this.#held.get(key) : undefined;
-        held.set(key, known ?? { topic, partition, isPlaced: false });
+        const known = isKnown ? this.#assigned.get(key) : undefined;
+        assigned.set(key, known ?? { topic, partition, isPositioned: false });
       }
     }
-    this.#letGo(held);
-    if (held.size === 0) this.#options.state(undefined);
-    for (const one of held.values()) {
-      if (one.isPlaced) this.#seek(one, this.#options.position(one));
+    this.#replaceAssignments(assigned);
+    if (assigned.size === 0) this.#options.onStatus(undefined);
+    for (const one of assigned.values()) {
+      if (one.isPositioned) this.#seek(one, this.#options.position(one));
     }
-    this.#place([...held.values()].filter(({ isPlaced }) => !isPlaced));
+    this.#position([...assigned.values()].filter(({ isPositioned }) => !isPositioned));
   }
 
-  #letGo(held: Map<string, Held>): void {
-    const before = this.#held;
-    this.#held = held;
-    for (const [key, one] of before) if (held.get(key) !== one) this.#options.lost(one);
+  #replaceAssignments(assigned: Map<string, Assignment>): void {
+    const before = this.#assigned;
+    this.#assigned = assigned;
+    for (const [key, one] of before) if (assigned.get(key) !== one) this.#options.onRevoked(one);
   }
 
-  /** Nothing of them is read until it is known where to begin. */
-  #place(partitions: readonly Held[]): void {
+  /** Pauses the partitions until their start offsets are known. */
+  #position(partitions: readonly Assignment[]): void {
     for (const one of partitions) this.#pause(one);
     for (const [topic, own] of Map.groupBy(partitions, (one) => one.topic)) {
-      void this.#placeIn(topic, own);
+      void this.#positionTopic(topic, own);
     }
   }
 
-  #pause(one: Held): void {
-    one.isPlaced = false;
+  #pause(one: Assignment): void {
+    one.isPositioned = false;
     this.#consumer?.pause([{ topic: one.topic, partitions: [one.partition] }]);
   }
 
-  async #placeIn(topic: string, partitions: readonly Held[]): Promise<void> {
+  async #positionTopic(topic: string, partitions: readonly Assignment[]): Promise<void> {
     const [consumer, cluster] = [this.#consumer, this.#cluster];
     if (consumer === undefined || cluster === undefined) return;
     const numbers = partitions.map(({ partition }) => partition);
     try {
-      const places = await placesOf(cluster, this.#options.group, topic, numbers);
-      for (const [i, place] of places.entries()) {
+      const offsets = await fetchOffsets(cluster, this.#options.group, topic, numbers);
+      for (const [i, offset] of offsets.entries()) {
         const one = partitions[i];
-        if (one === undefined || !this.#isHeld(one) || this.#consumer !== consumer) continue;
-        this.#seek(one, this.#options.begin(place));
-        one.isPlaced = true;
+        if (one === undefined || !this.#isAssigned(one) || this.#consumer !== consumer) continue;
+        this.#seek(one, this.#options.onAssigned(offset));
+        one.isPositioned = true;
         consumer.resume([{ topic, partitions: [one.partition] }]);
       }
-      if (this.#consumer === consumer) this.#options.state(undefined);
+      if (this.#consumer === consumer) this.#options.onStatus(undefined);
     } catch (error) {
-      this.#options.state(kafkaTroubleText(error));
-      this.#placeLater(partitions);
+      this.#options.onStatus(kafkaErrorText(error));
+      this.#positionLater(partitions);
     }
   }
 
-  #placeLater(partitions: readonly Held[]): void {
+  #positionLater(partitions: readonly Assignment[]): void {
     const consumer = this.#consumer;
     this.#options.clock.after(RETRY_MS, () => {
-      const left = partitions.filter((one) => this.#isHeld(one));
-      if (this.#consumer === consumer && !this.#isClosing) this.#place(left);
+      const left = partitions.filter((one) => this.#isAssigned(one));
+      if (this.#consumer === consumer && !this.#isClosing) this.#position(left);
     });
   }
 
-  /** Reading goes on at the same place later. */
-  #leaveAlone({ topic, partition }: TopicPartition): void {
+  /** Pauses a partition for `UNREADABLE_MS`, then resumes at the same offset. */
+  #pauseTemporarily({ topic, partition }: TopicPartition): void {
     const consumer = this.#consumer;
-    const held = this.#held.get(keyOf({ topic, partition }));
-    const place = [{ topic, partitions: [partition] }];
-    consumer?.pause(place);
+    const assigned = this.#assigned.get(keyOf({ topic, partition }));
+    const target = [{ topic, partitions: [partition] }];
+    consumer?.pause(target);
     this.#options.clock.after(UNREADABLE_MS, () => {
       const isSame =
-        this.#consumer === consumer && this.#held.get(keyOf({ topic, partition })) === held;
-      if (isSame && held?.isPlaced === true) consumer?.resume(place);
+        this.#consumer === consumer && this.#assigned.get(keyOf({ topic, partition })) === assigned;
+      if (isSame && assigned?.isPositioned === true) consumer?.resume(target);
     });
   }
 
-  #isHeld(one: Held): boolean {
-    return this.#held.get(keyOf(one)) === one;
+  #isAssigned(one: Assignment): boolean {
+    return this.#assigned.get(keyOf(one)) === one;
   }
 
   #seek({ topic, partition }: TopicPartition, offset: number): void {
     this.#consumer?.seek({ topic, partition, offset: String(offset) });
   }
 
-  async #take(payload: EachBatchPayload): Promise<void> {
+  async #processBatch(payload: EachBatchPayload): Promise<void> {
     const { batch, heartbeat, isStale, resolveOffset } = payload;
     const { topic, partition } = batch;
-    const held = this.#held.get(keyOf({ topic, partition }));
-    if (held?.isPlaced !== true || isStale() || this.#isClosing) return;
+    const assigned = this.#assigned.get(keyOf({ topic, partition }));
+    if (assigned?.isPositioned !== true || isStale() || this.#isClosing) return;
     this.#commitNow = payload.commitOffsetsIfNecessary;
-    // An error of the group must not count as an error of the batch.
+    // Distinguish heartbeat errors from errors in processing the batch.
     let groupError: unknown;
     const alive = (): Promise<void> =>
       heartbeat().catch((error: unknown) => {
         groupError = error;
         throw error;
       });
-    const taking = this.#options.take(batchOf(batch, alive));
-    this.#taking.add(taking);
+    const processing = this.#options.onBatch(batchOf(batch, alive));
+    this.#processing.add(processing);
     try {
-      await taking;
+      await processing;
       resolveOffset(batch.lastOffset());
     } catch (error) {
       if (groupError !== undefined) throw groupError;
-      this.#options.state(kafkaTroubleText(error));
-      this.#pause(held);
-      this.#placeLater([held]);
+      this.#options.onStatus(kafkaErrorText(error));
+      this.#pause(assigned);
+      this.#positionLater([assigned]);
     } finally {
-      this.#taking.delete(taking);
+      this.#processing.delete(processing);
     }
   }
 
-  #watch(consumer: Consumer): void {
-    this.#cancelReach = this.#options.clock.after(REACH_MS, async () => {
-      for (const [topic, own] of Map.groupBy(this.#held.values(), (one) => one.topic)) {
+  #pollEndOffsets(consumer: Consumer): void {
+    this.#cancelEndOffsets = this.#options.clock.after(END_OFFSETS_MS, async () => {
+      for (const [topic, own] of Map.groupBy(this.#assigned.values(), (one) => one.topic)) {
         const numbers = own.map(({ partition }) => partition);
         const cluster = this.#cluster;
-        const ends = cluster && (await reachOf(cluster, topic, numbers, false).catch(() => []));
-        for (const [partition, end] of ends ?? []) this.#options.reaches({ topic, partition }, end);
+        const ends =
+          cluster && (await fetchBoundaryOffsets(cluster, topic, numbers, false).catch(() => []));
+        for (const [partition, end] of ends ?? [])
+          this.#options.onEndOffset({ topic, partition }, end);
       }
-      if (this.#consumer === consumer && !this.#isClosing) this.#watch(consumer);
+      if (this.#consumer === consumer && !this.#isClosing) this.#pollEndOffsets(consumer);
     });
   }
 }
 
-/** Batches of so many partitions are in hand at a time: while one's alerts are made safe, the next is processed. */
+/**
+ * Number of partitions processed concurrently, so that one batch can be evaluated while another's
+ * alerts are being persisted.
+ */
 const CONCURRENT = 4;

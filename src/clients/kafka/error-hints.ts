@@ -1,16 +1,16 @@
 /**
- * Explains why Kafka refuses a connection, and names the setting to check: the keys of `[[kafka]]` and `[[kafka-input]]`
- * are the same.
+ * Turns Kafka connection errors into messages that name the setting to check. `[[kafka]]` and
+ * `[[kafka-input]]` use the same keys.
  */
 
 import { errorMessage } from "#lib/errors.ts";
-import { textOf, troubleText } from "../send-error.ts";
-import { shownBroker } from "./addresses.ts";
+import { networkErrorText, textOf } from "../send-error.ts";
+import { unescapeBroker } from "./addresses.ts";
 
-/** The error inside the library's "gave up" and "will not repeat" wrappings. */
-export function rootOf(error: unknown): unknown {
+/** Unwraps the "retries exceeded" and "non-retriable" wrapper errors of kafkajs. */
+export function rootCause(error: unknown): unknown {
   let at = error;
-  // Wrappings are at most a few deep; the bound only guards against a ring.
+  // The depth limit guards against a cycle of causes.
   for (let depth = 0; depth < 8; depth++) {
     if (!(at instanceof Error)) return at;
     const wraps = /^KafkaJS(NumberOfRetriesExceeded|NonRetriableError)$/.test(at.name);
@@ -20,8 +20,8 @@ export function rootOf(error: unknown): unknown {
   return at;
 }
 
-/** By what was said: what to do about it, and plainer words for what it means. The first that fits counts. */
-const ADVICE: readonly (readonly [said: RegExp, advice: string, plain?: string])[] = [
+/** Each entry has a pattern, a hint, and optionally a clearer message. The first match wins. */
+const HINTS: readonly (readonly [said: RegExp, advice: string, plain?: string])[] = [
   [/unknown authority|self-signed/, "set ssl-ca to the file of the authority that signed it"],
   [/another name/, "write the broker's name in brokers as the certificate has it"],
   [/CERTIFICATE_REQUIRED/, "set ssl-cert and ssl-key", "TLS: the broker wants a certificate of us"],
@@ -46,16 +46,16 @@ const ADVICE: readonly (readonly [said: RegExp, advice: string, plain?: string])
   ],
 ];
 
-export function kafkaTroubleText(error: unknown): string {
-  const root = rootOf(error);
+export function kafkaErrorText(error: unknown): string {
+  const root = rootCause(error);
   const [type, broker, message] = [
     textOf(root, "type"),
-    shownBroker(textOf(root, "broker")),
+    unescapeBroker(textOf(root, "broker")),
     errorMessage(root),
   ];
-  const text = type === "" ? troubleText(root) : `${type}: ${troubleText(root)}`;
-  const known = ADVICE.find(([said]) => said.test(text) || said.test(message));
+  const text = type === "" ? networkErrorText(root) : `${type}: ${networkErrorText(root)}`;
+  const known = HINTS.find(([said]) => said.test(text) || said.test(message));
   if (known === undefined) return text;
-  const [, advice, plain = text] = known;
-  return `${broker === "" ? "" : `${broker}: `}${plain}; ${advice}`;
+  const [, hint, plain = text] = known;
+  return `${broker === "" ? "" : `${broker}: `}${plain}; ${hint}`;
 }

@@ -1,4 +1,4 @@
-/** Types for parts of `kafkajs` that have none. */
+/** Type declarations for internal modules of kafkajs. */
 
 declare module "kafkajs/src/network/requestQueue/index.js" {
   export default class RequestQueue {

@@ -1,4 +1,7 @@
-/** The library, mended: after each answer a connection looked a thousand times a second whether requests wait in it. */
+/**
+ * The library, mended: after each answer a connection looked a thousand times a second whether
+ * requests wait in it.
+ */
 
 import RequestQueue from "kafkajs/src/network/requestQueue/index.js";
 

@@ -1,37 +1,37 @@
-/** Where partitions stand: what their group has committed, and how far they reach. */
+/** Looks up the committed, start and end offsets of partitions. */
 
 import type { Cluster } from "kafkajs";
 import type { TopicPartition } from "./sticky-assigner.ts";
 
-/** A partition as it comes to this member. */
+/** A newly assigned partition and its offsets. */
 export interface AssignedPartition extends TopicPartition {
-  /** Where the group goes on; `undefined` when it has read nothing. */
+  /** The group's committed offset, or `undefined` if it has none. */
   readonly committed: number | undefined;
-  /** The note that was committed with it; "" = none. */
+  /** The metadata of that commit, or an empty string. */
   readonly note: string;
-  /** The first record that is there, and the place behind the last. */
+  /** The offset of the first available record, and the offset after the last one. */
   readonly start: number;
   readonly end: number;
 }
 
-/** Of partitions of one topic. Rejects when one of them cannot be asked about. */
-export async function placesOf(
+/** Fetches the offsets for partitions of one topic. Rejects if any lookup fails. */
+export async function fetchOffsets(
   cluster: Cluster,
   groupId: string,
   topic: string,
   partitions: readonly number[],
 ): Promise<readonly AssignedPartition[]> {
   const coordinator = await cluster.findGroupCoordinator({ groupId });
-  const asked = partitions.map((partition) => ({ partition, offset: "-1" }));
+  const requested = partitions.map((partition) => ({ partition, offset: "-1" }));
   const [committed, starts, ends] = await Promise.all([
-    coordinator.offsetFetch({ groupId, topics: [{ topic, partitions: asked }] }),
-    reachOf(cluster, topic, partitions, true),
-    reachOf(cluster, topic, partitions, false),
+    coordinator.offsetFetch({ groupId, topics: [{ topic, partitions: requested }] }),
+    fetchBoundaryOffsets(cluster, topic, partitions, true),
+    fetchBoundaryOffsets(cluster, topic, partitions, false),
   ]);
-  // The library's types leave the note out.
-  const said = (committed.responses[0]?.partitions ?? []) as readonly Committed[];
+  // The types of kafkajs omit the `metadata` field.
+  const result = (committed.responses[0]?.partitions ?? []) as readonly Committed[];
   return partitions.map((partition) => {
-    const own = said.find((one) => one.partition === partition);
+    const own = result.find((one) => one.partition === partition);
     const offset = Number(own?.offset ?? -1);
     return {
       topic,
@@ -50,17 +50,22 @@ interface Committed {
   readonly metadata?: string | null;
 }
 
-/** The first place of each partition, or the one behind its last record. */
-export async function reachOf(
+/**
+ * Fetches the start offset of each partition if `fromBeginning` is true, and otherwise the end
+ * offset.
+ */
+export async function fetchBoundaryOffsets(
   cluster: Cluster,
   topic: string,
   partitions: readonly number[],
   fromBeginning: boolean,
 ): Promise<ReadonlyMap<number, number>> {
-  const asked = partitions.map((partition) => ({ partition }));
-  const [said] = await cluster.fetchTopicsOffset([{ topic, partitions: asked, fromBeginning }]);
-  const places = new Map(said?.partitions.map((one) => [one.partition, Number(one.offset)]));
-  const lost = partitions.find((partition) => !places.has(partition));
+  const requested = partitions.map((partition) => ({ partition }));
+  const [result] = await cluster.fetchTopicsOffset([
+    { topic, partitions: requested, fromBeginning },
+  ]);
+  const offsets = new Map(result?.partitions.map((one) => [one.partition, Number(one.offset)]));
+  const lost = partitions.find((partition) => !offsets.has(partition));
   if (lost !== undefined) throw new Error(`partition ${lost} of ${topic} has no leader`);
-  return places;
+  return offsets;
 }

@@ -1,17 +1,17 @@
-/** The options that producers and consumers of a Kafka cluster have in common: brokers, TLS and credentials. */
+/** Connection options shared by Kafka producers and consumers: brokers, TLS and SASL. */
 
 import type { KafkaConfig, SASLOptions } from "kafkajs";
 import type { Clock } from "#lib/clock.ts";
 import { type OauthSettings, OauthToken } from "../oauth-token.ts";
 import { readTlsFiles, type TlsFiles } from "../tls-files.ts";
-import { brokerForLibrary, hostOfLibrary } from "./addresses.ts";
+import { escapeBroker, unescapeHost } from "./addresses.ts";
 
 export interface KafkaCluster {
-  /** `host:port` or `[address]:port` each, port 9092 when it is missing; at least one. */
+  /** At least one `host:port` or `[address]:port`. The port defaults to 9092. */
   readonly brokers: readonly string[];
-  /** Of connecting and of each request, ms. */
+  /** Timeout for connecting and for each request. */
   readonly timeoutMs: number;
-  /** `undefined` = plain text. */
+  /** `undefined` disables TLS. */
   readonly tls: TlsFiles | undefined;
   readonly sasl: KafkaSasl | undefined;
 }
@@ -24,18 +24,21 @@ export type KafkaSasl =
     }
   | {
       readonly mechanism: "oauthbearer";
-      /** A token that does not change, or how to get one. */
+      /** A static token, or the OAuth settings for fetching one. */
       readonly token: string | OauthSettings;
       readonly extensions: Readonly<Record<string, string>>;
     };
 
-/** Pause between the library's own attempts to find a broker that answers, ms. */
+/** Initial delay between attempts to reach a broker. */
 const NEXT_BROKER_MS = 50;
 
-/** Attempts of the library in one go; more brokers than this are not all asked at once. */
+/** Maximum connection retries. With more brokers than this, one attempt does not try them all. */
 const BROKER_ATTEMPTS_MAX = 8;
 
-/** Builds the library's options for a cluster. Rejects with a refusal for invalid addresses and for files that cannot be read. */
+/**
+ * Builds the kafkajs configuration. Rejects with a permanent `SendError` for invalid addresses or
+ * unreadable TLS files.
+ */
 export async function kafkaOptions(cluster: KafkaCluster, clock: Clock): Promise<KafkaConfig> {
   const { logLevel, socketFactory } = await import("./kafkajs-patches.ts");
   const open = socketFactory();
@@ -43,8 +46,8 @@ export async function kafkaOptions(cluster: KafkaCluster, clock: Clock): Promise
   const retries = Math.min(brokers.length, BROKER_ATTEMPTS_MAX);
   return {
     clientId: "kapacitor",
-    brokers: brokers.map(brokerForLibrary),
-    socketFactory: ({ host, ...others }) => open({ host: hostOfLibrary(host), ...others }),
+    brokers: brokers.map(escapeBroker),
+    socketFactory: ({ host, ...others }) => open({ host: unescapeHost(host), ...others }),
     connectionTimeout: timeoutMs,
     authenticationTimeout: timeoutMs,
     requestTimeout: timeoutMs,
@@ -67,8 +70,8 @@ function saslOptions(sasl: KafkaSasl, clock: Clock): SASLOptions {
     mechanism: "oauthbearer",
     oauthBearerProvider: async () => {
       const value = source === undefined ? String(token) : await source.get();
-      const answer = { value, extensions };
-      return answer;
+      const result = { value, extensions };
+      return result;
     },
   };
 }

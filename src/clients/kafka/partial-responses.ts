@@ -1,31 +1,36 @@
 /**
- * Keeps the good parts of a broker's answer when it has errors for other topics or partitions.
+ * Salvages the valid parts of a broker response that has errors for some topics or partitions.
  *
- * The library takes one error for an error of the whole answer: with one missing or forbidden topic, or one partition
- * without a leader or with a batch that cannot be unpacked, it reads nothing. So answers pass through here before the
- * library judges them. Parts with errors are taken out and reported, and later requests ask for them again.
+ * kafkajs fails a whole response on any error, so one missing topic, leaderless partition or
+ * corrupt batch would stop all consumption. This file intercepts responses before kafkajs validates
+ * them, and removes and reports the failed parts. Later requests ask for those parts again.
  */
 
 import type { Cluster } from "kafkajs";
 import type { Clock } from "#lib/clock.ts";
-import { kafkaTroubleText } from "./error-hints.ts";
+import { kafkaErrorText } from "./error-hints.ts";
 import type { TopicPartition } from "./sticky-assigner.ts";
 
-export interface PartialAnswersParts {
+export interface PartialResponsesDeps {
   readonly clock: Clock;
-  /** Called when the problem of a topic, or of one of its partitions, changes or is over (`undefined`). */
-  trouble(topic: string, partition: number | undefined, problem: string | undefined): void;
-  /** A partition gives no records now: others can be read while it is left alone. */
-  unreadable(partition: TopicPartition): void;
+  /**
+   * Called when the error of a topic or partition changes. `undefined` means that it has cleared.
+   */
+  onError(topic: string, partition: number | undefined, problem: string | undefined): void;
+  /** Called when a partition cannot be fetched and should be paused. */
+  onUnreadable(partition: TopicPartition): void;
 }
 
 const API = { fetch: 1, metadata: 3, offsetCommit: 8 };
 
 const LEADER_NOT_AVAILABLE = 5;
-/** A partition that changes its leader has one again soon. */
+/**
+ * How long a partition may be without a leader before it is reported, to allow for leader
+ * elections.
+ */
 const LEADER_WAIT_MS = 5_000;
 
-/** The library knows what to do about these. */
+/** Errors that kafkajs recovers from by itself. */
 const HANDLED = new Set([
   "OFFSET_OUT_OF_RANGE",
   "UNKNOWN_TOPIC_OR_PARTITION",
@@ -35,29 +40,29 @@ const HANDLED = new Set([
   "UNKNOWN_LEADER_EPOCH",
 ]);
 
-/** The parts of the library that it has no types for. */
+/** Untyped internals of kafkajs. */
 interface Inside {
   readonly brokerPool: { createBroker: (options: object) => { lookupRequest: Lookup } };
 }
-type Lookup = (api: number, definition: unknown) => (asked: Asked) => Exchange;
+type Lookup = (api: number, definition: unknown) => (request: RequestOptions) => Exchange;
 interface Exchange {
-  readonly response: Response;
+  readonly codec: ResponseCodec;
 }
-interface Response {
-  decode(answer: Buffer): Promise<Answer>;
-  /** Rejects when there is any error in it. */
-  parse(answer: Answer): Promise<Answer>;
+interface ResponseCodec {
+  decode(body: Buffer): Promise<Decoded>;
+  /** Rejects if the response contains any error code. */
+  parse(body: Decoded): Promise<Decoded>;
 }
-interface Asked {
-  readonly topics: readonly AskedTopic[];
+interface RequestOptions {
+  readonly topics: readonly RequestedTopic[];
 }
-interface AskedTopic {
+interface RequestedTopic {
   readonly topic: string;
   readonly partitions: readonly { readonly partition: number }[];
 }
-interface Answer {
+interface Decoded {
   readonly topicMetadata?: readonly TopicMetadata[];
-  readonly responses?: readonly TopicAnswer[];
+  readonly responses?: readonly TopicResponse[];
 }
 interface TopicMetadata {
   readonly topic: string;
@@ -69,28 +74,31 @@ interface PartitionMetadata {
   readonly partitionErrorCode: number;
   readonly leader: number;
 }
-interface TopicAnswer {
-  /** In answers to Fetch. */
+interface TopicResponse {
+  /** Set in Fetch responses. */
   readonly topicName?: string;
-  /** In those to OffsetCommit. */
+  /** Set in OffsetCommit responses. */
   readonly topic?: string;
   readonly partitions: readonly { readonly partition: number; readonly errorCode: number }[];
 }
 
-export class PartialAnswers {
-  readonly #parts: PartialAnswersParts;
-  /** The problems as reported last, by place. */
-  readonly #told = new Map<string, string>();
-  /** Since when partitions have no leader, ms. */
+export class PartialResponses {
+  readonly #deps: PartialResponsesDeps;
+  /** The last reported error, by partition and topic. */
+  readonly #reported = new Map<string, string>();
+  /** When each partition lost its leader, in monotonic ms. */
   readonly #leaderless = new Map<string, number>();
-  /** Of an answer that could not be read: each is asked for by itself, to find the one. */
+  /**
+   * The partitions of a response that could not be decoded. They are fetched one at a time to find
+   * the corrupt one.
+   */
   #suspects: readonly string[] = [];
 
-  constructor(parts: PartialAnswersParts) {
-    this.#parts = parts;
+  constructor(deps: PartialResponsesDeps) {
+    this.#deps = deps;
   }
 
-  /** Before the cluster's first connection. */
+  /** Installs the interceptor. Call it before the cluster's first connection. */
   guard(cluster: Cluster): void {
     const { brokerPool } = cluster as unknown as Inside;
     const create = brokerPool.createBroker;
@@ -107,94 +115,106 @@ export class PartialAnswers {
     };
   }
 
-  #guarded(api: number, make: (asked: Asked) => Exchange): (asked: Asked) => Exchange {
-    const parsing = (parse: (response: Response, answer: Answer) => Promise<Answer>) => {
-      return (asked: Asked): Exchange => {
-        const { response, ...others } = make(asked);
-        const { decode } = response;
-        return { ...others, response: { decode, parse: (answer) => parse(response, answer) } };
+  #guarded(
+    api: number,
+    make: (request: RequestOptions) => Exchange,
+  ): (request: RequestOptions) => Exchange {
+    const parsing = (parse: (codec: ResponseCodec, body: Decoded) => Promise<Decoded>) => {
+      return (request: RequestOptions): Exchange => {
+        const { codec, ...others } = make(request);
+        const { decode } = codec;
+        return { ...others, codec: { decode, parse: (body) => parse(codec, body) } };
       };
     };
     switch (api) {
       case API.metadata:
-        return parsing((response, answer) => this.#metadata(response, answer));
+        return parsing((codec, body) => this.#metadata(codec, body));
       case API.offsetCommit:
-        return parsing((response, answer) => this.#committed(response, answer));
+        return parsing((codec, body) => this.#committed(codec, body));
       case API.fetch:
-        return (asked) => this.#fetch(make, asked);
+        return (request) => this.#fetch(make, request);
       default:
         return make;
     }
   }
 
-  async #metadata(response: Response, answer: Answer): Promise<Answer> {
+  async #metadata(codec: ResponseCodec, body: Decoded): Promise<Decoded> {
     const topicMetadata: TopicMetadata[] = [];
-    for (const one of answer.topicMetadata ?? []) {
+    for (const one of body.topicMetadata ?? []) {
       const { topic, topicErrorCode } = one;
       const error =
         topicErrorCode === 0
           ? undefined
-          : await errorOf(response, { topicMetadata: [{ ...one, partitionMetadata: [] }] });
-      this.#tell(topic, undefined, error);
-      const partitionMetadata = error === undefined ? await this.#led(response, one) : [];
+          : await errorOf(codec, { topicMetadata: [{ ...one, partitionMetadata: [] }] });
+      this.#report(topic, undefined, error);
+      const partitionMetadata = error === undefined ? await this.#withLeader(codec, one) : [];
       topicMetadata.push({ ...one, topicErrorCode: 0, partitionMetadata });
     }
-    return { ...answer, topicMetadata };
+    return { ...body, topicMetadata };
   }
 
-  /** Partitions that have a leader, perhaps not all replicas. Rejects while one may soon have another. */
-  async #led(response: Response, one: TopicMetadata): Promise<readonly PartitionMetadata[]> {
+  /**
+   * Returns the partitions that have a leader. Rejects while a leader election may still be in
+   * progress.
+   */
+  async #withLeader(
+    codec: ResponseCodec,
+    one: TopicMetadata,
+  ): Promise<readonly PartitionMetadata[]> {
     const led: PartitionMetadata[] = [];
     for (const partition of one.partitionMetadata) {
       const key = `${partition.partitionId} ${one.topic}`;
       if (partition.leader >= 0) {
         this.#leaderless.delete(key);
-        this.#tell(one.topic, partition.partitionId, undefined);
+        this.#report(one.topic, partition.partitionId, undefined);
         led.push({ ...partition, partitionErrorCode: 0 });
         continue;
       }
-      const now = this.#parts.clock.monoMs();
+      const now = this.#deps.clock.monoMs();
       const since = this.#leaderless.get(key) ?? now;
       this.#leaderless.set(key, since);
       const lost = { ...partition, partitionErrorCode: LEADER_NOT_AVAILABLE };
       const alone = { topicMetadata: [{ ...one, partitionMetadata: [lost] }] };
-      const error = await errorOf(response, alone);
+      const error = await errorOf(codec, alone);
       if (now - since < LEADER_WAIT_MS) throw error;
-      this.#tell(one.topic, partition.partitionId, error);
+      this.#report(one.topic, partition.partitionId, error);
     }
     return led;
   }
 
-  /** Ignores errors for topics that this member may not read: it has read nothing of them that it could commit. */
-  async #committed(response: Response, answer: Answer): Promise<Answer> {
-    const refused = await this.#errorsIn(response, answer);
+  /**
+   * Ignores authorization errors, because this member cannot have consumed anything from those
+   * topics.
+   */
+  async #committed(codec: ResponseCodec, body: Decoded): Promise<Decoded> {
+    const refused = await this.#errorsIn(codec, body);
     const others = refused.filter(({ error }) => typeOf(error) !== "TOPIC_AUTHORIZATION_FAILED");
     if (others[0] !== undefined) throw others[0].error;
-    return answer;
+    return body;
   }
 
-  #fetch(make: (asked: Asked) => Exchange, asked: Asked): Exchange {
-    const topics = this.#alone(asked.topics);
-    const { response, ...others } = make({ ...asked, topics });
+  #fetch(make: (request: RequestOptions) => Exchange, request: RequestOptions): Exchange {
+    const topics = this.#isolateSuspect(request.topics);
+    const { codec, ...others } = make({ ...request, topics });
     const partitions = topics.flatMap(({ topic, partitions }) =>
       partitions.map(({ partition }) => ({ topic, partition })),
     );
-    const decode = async (answer: Buffer): Promise<Answer> => {
+    const decode = async (body: Buffer): Promise<Decoded> => {
       try {
-        const decoded = await response.decode(answer);
+        const decoded = await codec.decode(body);
         const read = new Set(partitions.map(keyOf));
         this.#suspects = this.#suspects.filter((key) => !read.has(key));
         return decoded;
       } catch (error) {
-        this.#unread(partitions, error);
+        this.#onDecodeError(partitions, error);
         return { responses: [] };
       }
     };
-    return { ...others, response: { decode, parse: (answer) => this.#fetched(response, answer) } };
+    return { ...others, codec: { decode, parse: (body) => this.#fetched(codec, body) } };
   }
 
-  /** The first suspect among what is asked for, or all when there is none. */
-  #alone(topics: readonly AskedTopic[]): readonly AskedTopic[] {
+  /** Narrows a fetch to the first suspect partition, if it includes any. */
+  #isolateSuspect(topics: readonly RequestedTopic[]): readonly RequestedTopic[] {
     for (const one of this.#suspects.length === 0 ? [] : topics) {
       const { topic } = one;
       const found = one.partitions.find(({ partition }) =>
@@ -205,70 +225,70 @@ export class PartialAnswers {
     return topics;
   }
 
-  #unread(partitions: readonly TopicPartition[], error: unknown): void {
+  #onDecodeError(partitions: readonly TopicPartition[], error: unknown): void {
     const [first, second] = partitions;
     if (second !== undefined) {
       this.#suspects = [...new Set([...this.#suspects, ...partitions.map(keyOf)])];
     } else if (first !== undefined) {
       this.#suspects = this.#suspects.filter((key) => key !== keyOf(first));
-      this.#leaveAlone(first, error);
+      this.#markUnreadable(first, error);
     }
   }
 
-  async #fetched(response: Response, answer: Answer): Promise<Answer> {
-    const errors = await this.#errorsIn(response, answer);
+  async #fetched(codec: ResponseCodec, body: Decoded): Promise<Decoded> {
+    const errors = await this.#errorsIn(codec, body);
     const handled = errors.find(({ error }) => HANDLED.has(typeOf(error)));
     if (handled !== undefined) throw handled.error;
-    for (const { error, ...partition } of errors) this.#leaveAlone(partition, error);
-    const responses = (answer.responses ?? []).map((one) => {
+    for (const { error, ...partition } of errors) this.#markUnreadable(partition, error);
+    const responses = (body.responses ?? []).map((one) => {
       const partitions = one.partitions.filter(({ errorCode }) => errorCode === 0);
-      for (const { partition } of partitions) this.#tell(nameOf(one), partition, undefined);
+      for (const { partition } of partitions) this.#report(nameOf(one), partition, undefined);
       return { ...one, partitions };
     });
-    return { ...answer, responses };
+    return { ...body, responses };
   }
 
-  #leaveAlone({ topic, partition }: TopicPartition, error: unknown): void {
-    this.#tell(topic, partition, error);
-    this.#parts.unreadable({ topic, partition });
+  #markUnreadable({ topic, partition }: TopicPartition, error: unknown): void {
+    this.#report(topic, partition, error);
+    this.#deps.onUnreadable({ topic, partition });
   }
 
   async #errorsIn(
-    response: Response,
-    { responses = [] }: Answer,
+    codec: ResponseCodec,
+    { responses = [] }: Decoded,
   ): Promise<readonly (TopicPartition & { readonly error: unknown })[]> {
     const errors: (TopicPartition & { readonly error: unknown })[] = [];
     for (const one of responses) {
       for (const partition of one.partitions) {
         if (partition.errorCode === 0) continue;
-        const error = await errorOf(response, { responses: [{ ...one, partitions: [partition] }] });
+        const error = await errorOf(codec, { responses: [{ ...one, partitions: [partition] }] });
         errors.push({ topic: nameOf(one), partition: partition.partition, error });
       }
     }
     return errors;
   }
 
-  #tell(topic: string, partition: number | undefined, error: unknown): void {
-    if (error === undefined && this.#told.size === 0) return;
-    const place = `${partition ?? ""} ${topic}`;
-    const problem = error === undefined ? undefined : kafkaTroubleText(error);
-    if (this.#told.get(place) === problem) return;
-    if (problem === undefined) this.#told.delete(place);
-    else this.#told.set(place, problem);
-    this.#parts.trouble(topic, partition, problem);
+  #report(topic: string, partition: number | undefined, error: unknown): void {
+    if (error === undefined && this.#reported.size === 0) return;
+    const key = `${partition ?? ""} ${topic}`;
+    const problem = error === undefined ? undefined : kafkaErrorText(error);
+    if (this.#reported.get(key) === problem) return;
+    if (problem === undefined) this.#reported.delete(key);
+    else this.#reported.set(key, problem);
+    this.#deps.onError(topic, partition, problem);
   }
 }
 
 const keyOf = ({ topic, partition }: TopicPartition): string => `${partition} ${topic}`;
 
-const nameOf = ({ topicName, topic }: TopicAnswer): string => topicName ?? topic ?? "";
+const nameOf = ({ topicName, topic }: TopicResponse): string => topicName ?? topic ?? "";
 
 const typeOf = (error: unknown): string => String(Reflect.get(Object(error), "type"));
 
-/** The error that the library makes of an answer with one error. */
-async function errorOf(response: Response, answer: Answer): Promise<unknown> {
+/** Returns the error that kafkajs throws for a response. */
+async function errorOf(codec: ResponseCodec, body: Decoded): Promise<unknown> {
   try {
-    await response.parse(answer);
+    await codec.parse(body);
   } catch (error) {
     return error;
   }

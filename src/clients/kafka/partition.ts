@@ -1,8 +1,9 @@
 /**
- * Chooses the partition of a Kafka message by a hash of its key, as other producers do.
+ * Chooses the partition of a Kafka message by hashing its key, compatibly with other producers.
  *
- * `crc32` is librdkafka's, `murmur2` the Java client's, `fnv-1a` Sarama's. Messages without a key, and those that shall
- * not be placed by key, go to the partition that has got the fewest bytes from this producer.
+ * `crc32` matches librdkafka, `murmur2` the Java client, and `fnv-1a` Sarama. If there is no key or
+ * hashing is disabled, the message goes to the partition that has received the fewest bytes from
+ * this producer.
  */
 
 export type PartitionAlgorithm = "crc32" | "murmur2" | "murmur3" | "fnv-1a";
@@ -17,7 +18,7 @@ export const PARTITION_ALGORITHMS: readonly PartitionAlgorithm[] = [
 /** The Java client's seed. */
 const MURMUR2_SEED = 0x9747b28c;
 
-/** The index of a key's partition among `count` ones, which must be ≥ 1. */
+/** Returns the partition index for a key. `count` must be at least 1. */
 export function partitionOf(
   algorithm: PartitionAlgorithm,
   key: Uint8Array<ArrayBuffer>,
@@ -41,14 +42,14 @@ function fnv1a(bytes: Uint8Array): number {
   return hash;
 }
 
-/** Partitions of topics that are remembered; beyond it counting starts anew. */
+/** Maximum number of topics with byte counts. Beyond it, all counts are reset. */
 const COUNTED_TOPICS_MAX = 1_000;
 
-/** Spreads messages over the partitions of their topics, evenly by bytes. */
+/** Balances messages across a topic's partitions by bytes sent. */
 export class PartitionSpread {
   readonly #bytes = new Map<string, number[]>();
 
-  /** The index with the fewest bytes so far among `count`; `size` bytes are added to it. */
+  /** Returns the index of the partition with the fewest bytes so far, and adds `size` to it. */
   next(topic: string, count: number, size: number): number {
     let bytes = this.#bytes.get(topic);
     if (bytes === undefined || bytes.length !== count) {

@@ -1,39 +1,36 @@
 /**
- * Produces messages to a Kafka cluster, one request each, acknowledged by all in-sync replicas.
+ * A Kafka producer that sends one message per request and waits for all in-sync replicas.
  *
- * The library finds partition leaders and follows them when they move; connections are kept while they are used.
+ * kafkajs tracks partition leaders. Connections are reused and closed when idle.
  */
 
 import type { Producer } from "kafkajs";
 import type { Clock } from "#lib/clock.ts";
-import { refusal, SendError, textOf, trouble } from "../send-error.ts";
+import { permanentError, retryableError, SendError, textOf } from "../send-error.ts";
 import { abortable, SharedConnection } from "../shared-connection.ts";
-import { kafkaTroubleText, rootOf } from "./error-hints.ts";
+import { kafkaErrorText, rootCause } from "./error-hints.ts";
 import { type KafkaCluster, kafkaOptions } from "./options.ts";
 import { type PartitionAlgorithm, PartitionSpread, partitionOf } from "./partition.ts";
 
 export interface KafkaSettings extends KafkaCluster {
-  /** By which hash of its key a message is placed; `undefined` = spread evenly. */
+  /** The hash for partitioning by key. `undefined` balances messages evenly instead. */
   readonly partitionBy: PartitionAlgorithm | undefined;
 }
 
 export interface KafkaMessage {
   readonly topic: string;
-  /** Empty = none; the message is then spread. */
+  /** A message with an empty key is balanced across partitions. */
   readonly key: string;
   readonly value: string;
 }
 
-/** Unused connections are closed after this time, ms. */
+/** Idle connections are closed after this time. */
 const IDLE_MS = 60_000;
 
-/**
- * The longest time that a disconnect may take, ms. The library waits for answers that it still expects, up to its own
- * time limit.
- */
-const LEAVE_TIMEOUT_MS = 2_000;
+/** Timeout for disconnecting. kafkajs would otherwise wait for outstanding responses. */
+const DISCONNECT_TIMEOUT_MS = 2_000;
 
-/** All in-sync replicas. */
+/** The `acks` value that waits for all in-sync replicas. */
 const ACKS_ALL = -1;
 
 export class KafkaClient {
@@ -49,18 +46,18 @@ export class KafkaClient {
       clock,
       idleMs: IDLE_MS,
       open: () => this.#open(),
-      close: (producer) => this.#leave(producer),
-      // The library itself connects again.
+      close: (producer) => this.#disconnect(producer),
+      // kafkajs reconnects by itself.
       isAlive: () => true,
     });
   }
 
-  /** Resolves when the cluster has the message; else throws `SendError` or the signal's reason. */
+  /** Resolves when the message is acknowledged. Rejects with `SendError` or the signal's reason. */
   send(message: KafkaMessage, signal: AbortSignal): Promise<void> {
     return this.#shared.use((producer) => this.#send(producer, message, signal), signal);
   }
 
-  /** Waits for messages under way, then disconnects. */
+  /** Waits for in-flight messages, then disconnects. */
   close(): Promise<void> {
     return this.#shared.close();
   }
@@ -73,14 +70,14 @@ export class KafkaClient {
       await producer.connect();
       return producer;
     } catch (error) {
-      void this.#leave(producer);
+      void this.#disconnect(producer);
       throw asSendError(error);
     }
   }
 
-  #leave(producer: Producer): Promise<void> {
+  #disconnect(producer: Producer): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.#clock.after(LEAVE_TIMEOUT_MS, resolve);
+      const cancel = this.#clock.after(DISCONNECT_TIMEOUT_MS, resolve);
       const left = (): void => {
         cancel();
         resolve();
@@ -132,8 +129,8 @@ function bytesOf(value: unknown): Uint8Array<ArrayBuffer> {
   return value instanceof Uint8Array ? new Uint8Array(value) : new Uint8Array();
 }
 
-/** Protocol errors that the library calls final, though a cluster in motion gives them too. */
-const PASSING = new Set([
+/** Errors that kafkajs treats as permanent, but that also occur while brokers restart. */
+const TRANSIENT = new Set([
   "UNKNOWN",
   "BROKER_NOT_AVAILABLE",
   "ILLEGAL_SASL_STATE",
@@ -141,12 +138,12 @@ const PASSING = new Set([
 ]);
 
 function asSendError(error: unknown): SendError {
-  const root = rootOf(error);
+  const root = rootCause(error);
   if (root instanceof SendError) return root;
   const [name, type] = [textOf(root, "name"), textOf(root, "type")];
-  const text = kafkaTroubleText(root);
+  const text = kafkaErrorText(root);
   const isTimeout = name === "KafkaJSTimeout" || name === "KafkaJSLockTimeout";
   const isFinal = Reflect.get(Object(root), "retriable") === false;
-  if (isFinal && !isTimeout && !PASSING.has(type)) return refusal(text, root);
-  return trouble(text, root);
+  if (isFinal && !isTimeout && !TRANSIENT.has(type)) return permanentError(text, root);
+  return retryableError(text, root);
 }

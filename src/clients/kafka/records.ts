@@ -1,4 +1,4 @@
-/** Records of Kafka as their reader gets them. */
+/** Kafka records and batches as passed to the consumer's caller. */
 
 import type { Batch } from "kafkajs";
 import type { TopicPartition } from "./sticky-assigner.ts";
@@ -6,18 +6,21 @@ import type { TopicPartition } from "./sticky-assigner.ts";
 export interface KafkaRecord {
   readonly offset: number;
   readonly value: Uint8Array;
-  /** When it was written, ms since 1970. */
+  /** The record's timestamp in Unix ms. */
   readonly timeMs: number;
 }
 
 export interface KafkaBatch extends TopicPartition {
-  /** In order; without those that have no value. */
+  /** The records in order, without tombstones (null values). */
   readonly records: readonly KafkaRecord[];
-  /** Behind the last record of the batch, and of the partition. */
+  /** `next` is the offset after this batch, and `end` is the partition's end offset. */
   readonly next: number;
   readonly end: number;
-  /** Sends the group a sign of life of this member. Rejects when the partition is about to move: stop then. */
-  alive(): Promise<void>;
+  /**
+   * Sends a heartbeat to the group. Rejects during a rebalance, in which case processing should
+   * stop.
+   */
+  heartbeat(): Promise<void>;
 }
 
 export function batchOf(batch: Batch, alive: () => Promise<void>): KafkaBatch {
@@ -28,5 +31,5 @@ export function batchOf(batch: Batch, alive: () => Promise<void>): KafkaBatch {
     records.push({ offset: Number(offset), value, timeMs: Number(timestamp) });
   }
   const next = Number(batch.lastOffset()) + 1;
-  return { topic, partition, records, next, end: Number(highWatermark), alive };
+  return { topic, partition, records, next, end: Number(highWatermark), heartbeat: alive };
 }

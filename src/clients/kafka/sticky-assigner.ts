@@ -1,9 +1,8 @@
 /**
- * Divides the partitions of a consumer group equally among its members; each partition stays with its member where it
- * can.
+ * A sticky partition assigner: it balances partitions across the group's members and moves as few
+ * as possible.
  *
- * The member that takes over a partition reads again all that its tasks remember of it, so each partition that stays
- * saves work.
+ * Moves are expensive, because the new owner must replay the partition to rebuild its tasks' state.
  */
 
 import type { Assigner, GroupMember, PartitionAssigner } from "kafkajs";
@@ -13,7 +12,10 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
-/** By member. Partitions that several have stay with the first of them. */
+/**
+ * Returns the partitions of each member. A partition claimed by several members stays with the
+ * first.
+ */
 export function assignSticky(
   partitions: readonly TopicPartition[],
   owned: ReadonlyMap<string, readonly TopicPartition[]>,
@@ -22,7 +24,7 @@ export function assignSticky(
   const left = new Map(partitions.map((one) => [keyOf(one), one]));
   const given = new Map<string, TopicPartition[]>(members.map((member) => [member, []]));
   const least = Math.floor(partitions.length / members.length);
-  // So many may have one more than the others.
+  // Number of members that may get one extra partition.
   let larger = partitions.length - least * members.length;
   for (const [member, own] of given) {
     for (const one of owned.get(member) ?? []) {
@@ -33,19 +35,19 @@ export function assignSticky(
     }
   }
   for (const one of left.values()) {
-    const [poorest] = [...given.values()].sort((a, b) => a.length - b.length);
-    poorest?.push(one);
+    const [smallest] = [...given.values()].sort((a, b) => a.length - b.length);
+    smallest?.push(one);
   }
   return given;
 }
 
 export const keyOf = ({ topic, partition }: TopicPartition): string => `${partition} ${topic}`;
 
-/** Version 0 of what members say to each other: topics, or partitions, and what the program adds. */
+/** Version of the consumer group protocol's member metadata and assignment. */
 const version = 0;
 const name = "kapacitor-sticky";
 
-/** `own`: what this member reads now. */
+/** `own` returns the partitions that this member currently consumes. */
 export async function stickyAssigner(
   own: () => readonly TopicPartition[],
 ): Promise<PartitionAssigner> {
@@ -60,7 +62,7 @@ export async function stickyAssigner(
     version,
     async assign({ members }) {
       const all = members.map(read);
-      // While a configuration changes, members want different topics.
+      // Members may subscribe to different topics during a configuration change.
       const topics = [...new Set(all.flatMap((member) => member.topics))];
       await cluster.addMultipleTargetTopics(topics);
       const partitions = topics.flatMap((topic) =>
@@ -68,7 +70,7 @@ export async function stickyAssigner(
           .findTopicPartitionMetadata(topic)
           .map(({ partitionId }) => ({ topic, partition: partitionId })),
       );
-      return [...assignWanted(partitions, all)].map(([memberId, given]) => ({
+      return [...assignBySubscription(partitions, all)].map(([memberId, given]) => ({
         memberId,
         memberAssignment: MemberAssignment.encode({
           version,
@@ -90,25 +92,28 @@ export async function stickyAssigner(
 
 export interface Member {
   readonly memberId: string;
-  /** The topics that it wants to read. */
+  /** The topics that the member subscribes to. */
   readonly topics: readonly string[];
-  /** The partitions that it reads now. */
+  /** The partitions that the member currently consumes. */
   readonly owned: readonly TopicPartition[];
 }
 
-/** Each topic goes to members that want it: those that the same ones want are divided together. */
-export function assignWanted(
+/**
+ * Assigns each topic only to its subscribers. Topics with the same subscribers are balanced
+ * together.
+ */
+export function assignBySubscription(
   partitions: readonly TopicPartition[],
   members: readonly Member[],
 ): ReadonlyMap<string, readonly TopicPartition[]> {
   const given = new Map(members.map(({ memberId }) => [memberId, [] as TopicPartition[]]));
-  const wanting = (topic: string) => members.filter(({ topics }) => topics.includes(topic));
+  const subscribersOf = (topic: string) => members.filter(({ topics }) => topics.includes(topic));
   const shared = Map.groupBy(partitions, ({ topic }) =>
-    JSON.stringify(wanting(topic).map(({ memberId }) => memberId)),
+    JSON.stringify(subscribersOf(topic).map(({ memberId }) => memberId)),
   );
   for (const own of shared.values()) {
     const owned = new Map(
-      wanting(own[0]?.topic ?? "").map((member) => [member.memberId, member.owned]),
+      subscribersOf(own[0]?.topic ?? "").map((member) => [member.memberId, member.owned]),
     );
     for (const [member, more] of assignSticky(own, owned)) given.get(member)?.push(...more);
   }
@@ -123,10 +128,10 @@ function byTopic(partitions: readonly TopicPartition[]): Record<string, number[]
   return topics;
 }
 
-/** Nothing where it is not understood. */
-function readOwned(said: Buffer | undefined): readonly TopicPartition[] {
+/** Parses a member's current partitions from its user data. Invalid data means none. */
+function readOwned(userData: Buffer | undefined): readonly TopicPartition[] {
   try {
-    const topics: unknown = JSON.parse(said?.toString() ?? "");
+    const topics: unknown = JSON.parse(userData?.toString() ?? "");
     return Object.entries(Object(topics)).flatMap(([topic, partitions]) =>
       (Array.isArray(partitions) ? partitions : [])
         .filter((one): one is number => Number.isInteger(one))

@@ -1,16 +1,19 @@
-/** Bounds of what is read from databases that speak PromQL, each with its reason. */
+/** Limits of the Prometheus query client. */
 
-/** Characters of one series of an answer: 11,000 points, the most that Prometheus gives, take 400,000. */
+/**
+ * Maximum JSON length of one series. Prometheus returns at most 11,000 points, which take about
+ * 400,000 characters.
+ */
 export const PROM_SERIES_LENGTH_MAX = 64 * 1024 * 1024;
 
-/** Characters of an answer outside its series: warnings and statistics. */
+/** Maximum length of the response outside its series, such as warnings and statistics. */
 export const PROM_REMARKS_LENGTH_MAX = 1024 * 1024;
 
-/** Bytes of an answer that is an error. */
+/** Maximum size of an error response. */
 export const PROM_ERROR_BYTES_MAX = 64 * 1024;
 
-/** Bytes of a list of names: 50,000 of 100 characters are more than databases have. */
+/** Maximum size of a list of metric or label names, ample for 50,000 names of 100 characters. */
 export const PROM_NAMES_BYTES_MAX = 8 * 1024 * 1024;
 
-/** Characters of an error or a warning that are shown. */
+/** Errors and warnings are truncated to this length. */
 export const PROM_SHOWN_LENGTH_MAX = 500;

@@ -1,8 +1,9 @@
 /**
- * Asks the query API of Prometheus, which VictoriaMetrics, Mimir, Cortex and Thanos have too.
+ * A client for the Prometheus query API, which VictoriaMetrics, Mimir, Cortex and Thanos also
+ * implement.
  *
- * Series are handed over while they arrive; the end of the answer says whether any may be missing. The time limit counts what the
- * database takes, not what is done with its answer.
+ * Series are streamed as they arrive. Whether the result is partial is known only at the end. The
+ * timeout counts time spent waiting for the server, not time spent processing series.
  */
 
 import type { AnswerEnd, ResultSeries, Retryable, TakeSeries } from "#engine/io-ports.ts";
@@ -12,7 +13,7 @@ import { parseJson } from "#lib/formats/json.ts";
 import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
 import { boundedText } from "../bounded-text.ts";
 import { Pace } from "../pace.ts";
-import { troubleText } from "../send-error.ts";
+import { networkErrorText } from "../send-error.ts";
 import type { TlsContents } from "../tls-files.ts";
 import { PROM_ERROR_BYTES_MAX, PROM_NAMES_BYTES_MAX, PROM_SHOWN_LENGTH_MAX } from "./limits.ts";
 import { seriesOf, singleOf } from "./series.ts";
@@ -22,75 +23,78 @@ export interface PrometheusAccess {
   /** The part of the URL before `/api/v1`. */
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** ms. */
   readonly timeoutMs: number;
   readonly tls: TlsContents;
 }
 
-export interface PrometheusQuestion {
+export interface PrometheusRequest {
   readonly path: "/api/v1/query" | "/api/v1/query_range";
   readonly params: Readonly<Record<string, string>>;
 }
 
-interface Around {
+interface QueryContext {
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
-/** Rejects with `Error` when there is no answer, or when it is an error; series that came before it are complete. */
-export function askPrometheus(
+/**
+ * Runs a query. Rejects on a network error or an error response. Series emitted before the error
+ * are complete.
+ */
+export function queryPrometheus(
   access: PrometheusAccess,
-  { path, params }: PrometheusQuestion,
+  { path, params }: PrometheusRequest,
   take: TakeSeries,
-  around: Around,
+  context: QueryContext,
 ): Promise<AnswerEnd> {
   const { headers, timeoutMs } = access;
   const request = {
     method: "POST",
     headers: { ...headers, "Content-Type": "application/x-www-form-urlencoded" },
-    // The database stops working on what nobody waits for.
+    // Pass the timeout on, so that the server stops evaluating when we give up.
     body: new URLSearchParams({ ...params, timeout: `${Math.ceil(timeoutMs)}ms` }).toString(),
   };
-  return askedFor(access, path, request, around, (answer, limit) =>
-    readAnswer(answer, take, limit, around.clock),
+  return send(access, path, request, context, (response, limit) =>
+    readResponse(response, take, limit, context.clock),
   );
 }
 
-/** Names of metrics, or of the labels that one has, among series of the last hour. Rejects as `askPrometheus`. */
-export function namesInPrometheus(
+/** Lists the metric names of the last hour, or the label names of `metric` if it is given. */
+export function listPrometheusNames(
   access: PrometheusAccess,
   metric: string | undefined,
-  around: Around,
+  context: QueryContext,
 ): Promise<readonly string[]> {
-  const start = String(Math.floor(around.clock.now().ms / 1000) - 3600);
+  const start = String(Math.floor(context.clock.now().ms / 1000) - 3600);
   const selector =
     metric === undefined ? {} : { "match[]": `{__name__=${JSON.stringify(metric)}}` };
   const what = metric === undefined ? "label/__name__/values" : "labels";
   const path = `/api/v1/${what}?${new URLSearchParams({ start, ...selector })}`;
-  return askedFor(access, path, { headers: access.headers }, around, async (answer, limit) => {
-    const parsed = parseJson(await limit.wait(boundedText(answer, PROM_NAMES_BYTES_MAX)));
-    if (!parsed.ok) throw new Refusal("the answer is none of Prometheus' API");
+  return send(access, path, { headers: access.headers }, context, async (response, limit) => {
+    const parsed = parseJson(await limit.wait(boundedText(response, PROM_NAMES_BYTES_MAX)));
+    if (!parsed.ok) throw new ResponseError("the answer is none of Prometheus' API");
     return listAt(parsed.value, "data").map(String);
   });
 }
 
 /**
- * The mistake that the database finds in a query, which it only reads. `undefined`: there is none, or the database has no such
- * request. Rejects when it does not answer.
+ * Has the server parse a query without running it, and returns the syntax error. Returns
+ * `undefined` if the query is valid or the server lacks this endpoint. Rejects if there is no
+ * response.
  */
-export async function mistakeInQuery(
+export async function findQueryError(
   access: PrometheusAccess,
   query: string,
-  around: Around,
+  context: QueryContext,
 ): Promise<string | undefined> {
   const path = `/api/v1/format_query?${new URLSearchParams({ query })}`;
   try {
-    await askedFor(access, path, { headers: access.headers }, around, async ({ body }) =>
+    await send(access, path, { headers: access.headers }, context, async ({ body }) =>
       body?.cancel(),
     );
   } catch (error) {
     const { cause } = error as Error;
-    if (!(cause instanceof Refusal)) throw error;
+    if (!(cause instanceof ResponseError)) throw error;
     return BAD_QUERY.exec(cause.message)?.[1];
   }
   return undefined;
@@ -98,37 +102,40 @@ export async function mistakeInQuery(
 
 const BAD_QUERY = /^400: bad_data: (?:invalid parameter "query": )?(.+)/s;
 
-async function askedFor<T>(
+async function send<T>(
   access: PrometheusAccess,
   path: string,
   request: BunFetchRequestInit,
-  { clock, signal }: Around,
-  read: (answer: Response, limit: TimeLimit) => Promise<T>,
+  { clock, signal }: QueryContext,
+  read: (response: Response, limit: TimeLimit) => Promise<T>,
 ): Promise<T> {
   const url = `${access.url.replace(/\/+$/, "")}${path}`;
   const limit = new TimeLimit(access.timeoutMs, clock, signal);
   try {
     const { tls } = access;
-    const asking = fetch(url, { ...request, signal: limit.signal, redirect: "manual", tls });
-    const answer = await limit.wait(asking);
-    const { status } = answer;
+    const pending = fetch(url, { ...request, signal: limit.signal, redirect: "manual", tls });
+    const response = await limit.wait(pending);
+    const { status } = response;
     if (status !== 200)
-      throw new Refusal(await limit.wait(refusalOf(answer)), status === 429 || status >= 500);
-    return await read(answer, limit);
+      throw new ResponseError(
+        await limit.wait(errorTextOf(response)),
+        status === 429 || status >= 500,
+      );
+    return await read(response, limit);
   } catch (error) {
     const { aborted, reason } = limit.signal;
-    const isRefusal = error instanceof Refusal;
-    const why = aborted && !isRefusal ? errorMessage(reason) : troubleText(error);
-    const retryable = !isRefusal || error.retryable;
+    const isResponseError = error instanceof ResponseError;
+    const why = aborted && !isResponseError ? errorMessage(reason) : networkErrorText(error);
+    const retryable = !isResponseError || error.retryable;
     throw Object.assign(new Error(`${shownUrl(url)}: ${why}`, { cause: error }), { retryable });
   } finally {
     limit.end();
   }
 }
 
-/** It answered. */
-class Refusal extends Error implements Retryable {
-  override name = "Refusal";
+/** The server sent an error or an invalid response. */
+class ResponseError extends Error implements Retryable {
+  override name = "ResponseError";
   readonly retryable: boolean;
 
   constructor(message: string, retryable = false) {
@@ -137,8 +144,8 @@ class Refusal extends Error implements Retryable {
   }
 }
 
-async function readAnswer(
-  answer: Response,
+async function readResponse(
+  response: Response,
   take: TakeSeries,
   limit: TimeLimit,
   clock: Clock,
@@ -146,16 +153,16 @@ async function readAnswer(
   const splitter = new SeriesSplitter();
   const pace = new Pace(clock);
   const decoder = new TextDecoder();
-  const reader = (answer.body ?? new Blob([]).stream()).getReader();
+  const reader = (response.body ?? new Blob([]).stream()).getReader();
   for (;;) {
     const { done, value } = await limit.wait(reader.read());
     if (done) break;
-    for (const json of splitter.take(decoder.decode(value, { stream: true }))) {
+    for (const json of splitter.push(decoder.decode(value, { stream: true }))) {
       await take(readSeries(json));
       await pace.step();
     }
   }
-  splitter.take(decoder.decode());
+  splitter.push(decoder.decode());
   return await endOf(splitter, take);
 }
 
@@ -163,51 +170,55 @@ function readSeries(json: string): ResultSeries {
   try {
     return seriesOf(json);
   } catch (error) {
-    throw new Refusal(`the answer holds what is no series: ${errorMessage(error)}`);
+    throw new ResponseError(`the answer holds what is no series: ${errorMessage(error)}`);
   }
 }
 
 async function endOf(splitter: SeriesSplitter, take: TakeSeries): Promise<AnswerEnd> {
-  let around: unknown;
+  let envelope: unknown;
   try {
-    around = splitter.end();
+    envelope = splitter.end();
   } catch {
-    throw new Refusal("the answer broke off, or is none of Prometheus' API");
+    throw new ResponseError("the answer broke off, or is none of Prometheus' API");
   }
-  if (textAt(around, "status") !== "success") throw new Refusal(reasonIn(around) || "no success");
-  const single = singleOf(around);
+  if (textAt(envelope, "status") !== "success")
+    throw new ResponseError(reasonIn(envelope) || "no success");
+  const single = singleOf(envelope);
   if (single !== undefined) await take(single);
-  const warnings = listAt(around, "warnings").map(String);
-  const isPartial = memberAt(around, "isPartial") === true || warnings.some(isAboutData);
-  const remarks = [...warnings, ...listAt(around, "infos").map(String)];
-  if (memberAt(around, "isPartial") === true) remarks.unshift("some storage did not answer");
+  const warnings = listAt(envelope, "warnings").map(String);
+  const isPartial = memberAt(envelope, "isPartial") === true || warnings.some(isAboutData);
+  const remarks = [...warnings, ...listAt(envelope, "infos").map(String)];
+  if (memberAt(envelope, "isPartial") === true) remarks.unshift("some storage did not answer");
   return { isWhole: !isPartial, remarks: remarks.map(shown) };
 }
 
 /**
- * Prometheus, Mimir and Thanos warn of data that they could not get, and of questions that may be meant differently. Only what
- * begins so is of the second sort.
+ * True if a warning means that data may be missing. Warnings about the query itself have a "PromQL"
+ * prefix.
  */
 function isAboutData(warning: string): boolean {
   return !/^PromQL (?:info|warning): /.test(warning);
 }
 
-async function refusalOf(answer: Response): Promise<string> {
-  const { status, headers } = answer;
+async function errorTextOf(response: Response): Promise<string> {
+  const { status, headers } = response;
   if (status >= 300 && status < 400) {
-    await answer.body?.cancel();
+    await response.body?.cancel();
     const to = shownUrl(headers.get("Location") ?? "");
     return `${status}: it sends on to ${to}; write that into url`;
   }
-  const text = await boundedText(answer, PROM_ERROR_BYTES_MAX).catch(() => "");
+  const text = await boundedText(response, PROM_ERROR_BYTES_MAX).catch(() => "");
   const parsed = parseJson(text);
-  const said = parsed.ok ? reasonIn(parsed.value) : "";
-  return `${status}: ${said || shown(text.trim()) || "no reason given"}`;
+  const reason = parsed.ok ? reasonIn(parsed.value) : "";
+  return `${status}: ${reason || shown(text.trim()) || "no reason given"}`;
 }
 
-/** `bad_data: 1:5: parse error: …` */
-function reasonIn(answer: unknown): string {
-  const parts = [textAt(answer, "errorType"), textAt(answer, "error") || textAt(answer, "message")];
+/** Formats an error response, such as `bad_data: 1:5: parse error: …`. */
+function reasonIn(response: unknown): string {
+  const parts = [
+    textAt(response, "errorType"),
+    textAt(response, "error") || textAt(response, "message"),
+  ];
   return shown(parts.filter((part) => part !== "").join(": "));
 }
 
@@ -215,13 +226,13 @@ function shown(text: string): string {
   return text.slice(0, PROM_SHOWN_LENGTH_MAX);
 }
 
-/** Without user, password and query. */
+/** Removes the credentials and the query string. */
 function shownUrl(address: string): string {
   const url = URL.parse(address);
   return url === null ? shown(address.split("?")[0] ?? "") : `${url.origin}${url.pathname}`;
 }
 
-/** Counts while somebody waits for the database. */
+/** A timeout that runs only while waiting for the server. */
 class TimeLimit {
   readonly signal: AbortSignal;
   readonly #late = new AbortController();
@@ -249,7 +260,7 @@ class TimeLimit {
     }
   }
 
-  /** Lets go of the connection, whatever is left of the answer. */
+  /** Aborts the request to release its connection. */
   end(): void {
     this.#late.abort(new Error("the answer is read"));
   }

@@ -1,8 +1,9 @@
 /**
- * Takes an answer of the query API apart while it arrives: each series as JSON of its own, and what stands around them.
+ * Splits a streamed query response into the JSON text of each series in `data.result`, plus the
+ * surrounding envelope.
  *
- * Series are the objects in the list `data.result`. An answer of many thousand would stop everything else if it were read at once,
- * and none of them has to wait for the last.
+ * Parsing a response with thousands of series at once would block the event loop and delay the
+ * first series.
  */
 
 import { PROM_REMARKS_LENGTH_MAX, PROM_SERIES_LENGTH_MAX } from "./limits.ts";
@@ -14,38 +15,38 @@ const CLOSE_LIST = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 
-/** Brackets around a series: those of the answer, of `data`, and of `result`. */
+/** Nesting depth of a series: inside the response, `data` and `result`. */
 const DEPTH = 3;
 
 export class SeriesSplitter {
   #depth = 0;
-  #isInText = false;
+  #isInString = false;
   #isEscaped = false;
-  /** The list at `DEPTH` is in an object in an object. */
+  /** True if the open brackets are `{ { [`, as they are inside `data.result`. */
   #isResult = false;
   readonly #opened = [0, 0, 0];
-  /** Of the series at hand; `undefined` outside. */
+  /** The text of the current series so far, or `undefined` between series. */
   #series: string | undefined;
-  #around = "";
+  #envelope = "";
 
-  /** The series that are complete with this piece. Throws `Error` for one that is too large. */
-  take(text: string): readonly string[] {
+  /** Consumes a chunk and returns the series that it completes. Throws if a series is too large. */
+  push(text: string): readonly string[] {
     const found: string[] = [];
     let from = 0;
-    // Fields of the object would be read for each character.
-    let isInText = this.#isInText;
+    // Use locals in the hot loop instead of reading private fields for every character.
+    let isInString = this.#isInString;
     let isEscaped = this.#isEscaped;
     for (let i = 0; i < text.length; i++) {
       const code = text.charCodeAt(i);
-      if (isInText) {
+      if (isInString) {
         if (isEscaped) isEscaped = false;
         else if (code === BACKSLASH) isEscaped = true;
-        else if (code === QUOTE) isInText = false;
+        else if (code === QUOTE) isInString = false;
       } else if (code === QUOTE) {
-        isInText = true;
+        isInString = true;
       } else if (code === OPEN_OBJECT || code === OPEN_LIST) {
         if (this.#depth === DEPTH && this.#isResult && code === OPEN_OBJECT) {
-          this.#keepAround(text.slice(from, i));
+          this.#appendEnvelope(text.slice(from, i));
           this.#series = "";
           from = i;
         }
@@ -58,10 +59,10 @@ export class SeriesSplitter {
         from = i + 1;
       }
     }
-    this.#isInText = isInText;
+    this.#isInString = isInString;
     this.#isEscaped = isEscaped;
     const rest = text.slice(from);
-    if (this.#series === undefined) this.#keepAround(rest);
+    if (this.#series === undefined) this.#appendEnvelope(rest);
     else this.#series += rest;
     if ((this.#series?.length ?? 0) > PROM_SERIES_LENGTH_MAX) {
       throw new Error(`a series of the answer has more than ${PROM_SERIES_LENGTH_MAX} characters`);
@@ -69,9 +70,9 @@ export class SeriesSplitter {
     return found;
   }
 
-  /** The answer without its series. Throws `SyntaxError` when it is not whole. */
+  /** Parses the envelope. Throws `SyntaxError` if the response is truncated. */
   end(): unknown {
-    return JSON.parse(this.#around);
+    return JSON.parse(this.#envelope);
   }
 
   #open(code: number): void {
@@ -84,11 +85,11 @@ export class SeriesSplitter {
     this.#depth++;
   }
 
-  /** Keeps text from outside the series, without the separators between them. */
-  #keepAround(text: string): void {
+  /** Appends text to the envelope, skipping the commas between series. */
+  #appendEnvelope(text: string): void {
     const isBetween = this.#isResult && this.#depth === DEPTH && /^[\s,]*$/.test(text);
-    if (!isBetween) this.#around += text;
-    if (this.#around.length > PROM_REMARKS_LENGTH_MAX) {
+    if (!isBetween) this.#envelope += text;
+    if (this.#envelope.length > PROM_REMARKS_LENGTH_MAX) {
       throw new Error(`the answer has more than ${PROM_REMARKS_LENGTH_MAX} characters of remarks`);
     }
   }

@@ -1,8 +1,8 @@
 /**
- * One series of an answer of the query API, as a batch takes it.
+ * Converts a series from a Prometheus query response to a `ResultSeries`.
  *
- * Values are floats, also NaN and the infinities, which JSON has as texts. A native histogram has no single value: its points
- * have the fields `count` and `sum`.
+ * Values are floats, including NaN and the infinities. A native histogram has no single value, so
+ * its points have the fields `count` and `sum`.
  */
 
 import type { PointCursor, ResultSeries } from "#engine/io-ports.ts";
@@ -13,7 +13,7 @@ import type { Series } from "#model/series.ts";
 import { type FieldValue, internShape, type Shape } from "#model/shape.ts";
 
 const NAME = "__name__";
-/** Of series that PromQL has computed. */
+/** The measurement name for series without `__name__`, such as computed ones. */
 const NAMELESS = "prometheus";
 
 const VALUE = internShape(["value"], ["float"]);
@@ -25,7 +25,7 @@ interface Sample extends Time {
   readonly values: readonly FieldValue[];
 }
 
-/** Throws `Error` for what is no series. */
+/** Throws if the JSON is not a valid series. */
 export function seriesOf(json: string): ResultSeries {
   const input: unknown = JSON.parse(json);
   const tags: Record<string, string> = {};
@@ -49,10 +49,13 @@ export function seriesOf(json: string): ResultSeries {
   return new SampledSeries(name, tags, all);
 }
 
-/** Converts an answer that has no series, a `scalar` or a `string`, into one. `undefined` for any other answer. */
-export function singleOf(answer: unknown): ResultSeries | undefined {
-  const type = textAt(answer, "data", "resultType");
-  const result = memberAt(answer, "data", "result");
+/**
+ * Converts a `scalar` or `string` result to a series with one sample. Returns `undefined` for other
+ * result types.
+ */
+export function singleOf(response: unknown): ResultSeries | undefined {
+  const type = textAt(response, "data", "resultType");
+  const result = memberAt(response, "data", "result");
   if (type === "scalar") return new SampledSeries(NAMELESS, {}, [floatOf(result)]);
   if (type !== "string") return undefined;
   const [time, text] = pairOf(result);
@@ -108,13 +111,13 @@ function pairOf(sample: unknown): readonly [unknown, unknown] {
   return [sample[0], sample[1]];
 }
 
-/** Seconds since 1970, which have at most three decimals. */
+/** Prometheus timestamps are Unix seconds with up to three decimals. */
 function timeOf(seconds: unknown): Time {
   if (typeof seconds !== "number") throw new Error("a sample has no time");
   return { ms: Math.round(seconds * 1000), ns: 0 };
 }
 
-const WORDS: ReadonlyMap<unknown, number> = new Map([
+const SPECIAL_VALUES: ReadonlyMap<unknown, number> = new Map([
   ["NaN", Number.NaN],
   ["+Inf", Number.POSITIVE_INFINITY],
   ["Inf", Number.POSITIVE_INFINITY],
@@ -122,8 +125,8 @@ const WORDS: ReadonlyMap<unknown, number> = new Map([
 ]);
 
 function numberOf(text: unknown): number {
-  const word = WORDS.get(text);
-  if (word !== undefined) return word;
+  const special = SPECIAL_VALUES.get(text);
+  if (special !== undefined) return special;
   const number = typeof text === "string" && text.trim() !== "" ? Number(text) : Number.NaN;
   if (Number.isNaN(number)) throw new Error(`${JSON.stringify(text)} is no value of a sample`);
   return number;

@@ -1,7 +1,9 @@
 /**
- * Was a request sent by Twilio? It signs the address that it was given and every field of the form with the account's auth token.
+ * Verifies the signature of a Twilio webhook. Twilio signs the URL and all form fields with the
+ * account's auth token.
  *
- * The address is signed with or without its port, whichever Twilio has at hand; its own libraries try both.
+ * The signed URL may or may not include the port, so both forms are tried, as Twilio's own
+ * libraries do.
  */
 
 import { createHmac, timingSafeEqual } from "node:crypto";
@@ -9,7 +11,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 export const SIGNATURE_HEADER = "X-Twilio-Signature";
 
 export interface SignedRequest {
-  /** As Twilio was given it, not as a proxy passes it on. */
+  /** The URL that Twilio called, before any proxy rewrote it. */
   readonly url: string;
   readonly form: URLSearchParams;
   readonly signature: string;
@@ -30,7 +32,10 @@ export function signatureOf(text: string, authToken: string): string {
   return createHmac("sha1", authToken).update(text).digest("base64");
 }
 
-/** Names and values without anything between them, by name; a field that comes twice has each value once, in order. */
+/**
+ * Concatenates names and values, sorted by name. The values of a repeated field are deduplicated
+ * and sorted.
+ */
 export function fieldsText(form: URLSearchParams): string {
   const names = [...new Set(form.keys())].sort();
   return names
@@ -40,7 +45,7 @@ export function fieldsText(form: URLSearchParams): string {
 
 const USUAL_PORTS: Readonly<Record<string, string>> = { "http:": "80", "https:": "443" };
 
-/** `URL` itself leaves the usual port out. */
+/** Returns the URL with and without a port. `URL` omits default ports, so they are added back. */
 function spellings({ protocol, hostname, port, pathname, search }: URL): readonly string[] {
   const rest = pathname + search;
   const named = port === "" ? (USUAL_PORTS[protocol] ?? "") : port;

@@ -1,25 +1,28 @@
-/** Builds the XML that controls a call of Twilio. */
+/** Builds the TwiML documents that control a Twilio voice call. */
 
-/** Longest document that can go with the request for a call, characters. */
+/** Maximum length of the inline TwiML in a call request. */
 export const CALL_LENGTH_MAX = 4_000;
 
-/** Where a pressed key goes. */
+/** The webhook that receives a key press. */
 export interface Keys {
   readonly url: string;
-  /** Said when none was pressed. */
+  /** Spoken if no key is pressed. */
   readonly otherwise: string;
 }
 
-/** Reads a text out, then hangs up. */
-export function reading(text: string): string {
+/** Speaks a text and hangs up. */
+export function sayOnce(text: string): string {
   return response(say(text));
 }
 
-/** Reads a text out twice, as whoever is woken by it misses the beginning. Any key ends that, and goes to an address. */
-export function readingTwice(text: string, keys: Keys | undefined): string {
+/**
+ * Speaks a text twice, because someone who has just woken up may miss the start. Any key press
+ * interrupts it and calls the webhook.
+ */
+export function sayTwice(text: string, keys: Keys | undefined): string {
   const twice = say(text, ' loop="2"');
   if (keys === undefined) return response(twice);
-  // Without `finishOnKey=""` the # key would be none.
+  // `finishOnKey=""` makes # count as a normal key.
   const gather = `<Gather numDigits="1" finishOnKey="" timeout="10" action="${Bun.escapeHTML(keys.url)}">`;
   return response(`${gather}${twice}</Gather>${say(keys.otherwise)}`);
 }

@@ -68,12 +68,12 @@ function readInventory(input: unknown): Holdings {
     ...(raw["tasks"] === undefined ? {} : { tasks: strings("tasks") }),
     ...(raw["handlers"] === undefined ? {} : { handlers: strings("handlers") }),
     sections: Object.fromEntries(sections.map(([name, value]) => [name, wireText(value, name)])),
-    waiting: texts("waiting"),
-    ...(raw["mistakes"] === undefined ? {} : { mistakes: texts("mistakes") }),
+    waiting: strings("waiting"),
+    ...(raw["mistakes"] === undefined ? {} : { mistakes: strings("mistakes") }),
     ...(raw["protocolMismatches"] === undefined
       ? {}
-      : { protocolMismatches: texts("protocolMismatches") }),
-    ...(raw["behind"] === undefined ? {} : { behind: texts("behind") }),
+      : { protocolMismatches: strings("protocolMismatches") }),
+    ...(raw["behind"] === undefined ? {} : { behind: strings("behind") }),
     ...(raw["aside"] === true ? { aside: true as const } : {}),
     ...(raw["oneReceiver"] === true ? { oneReceiver: true as const } : {}),
     ...(raw["lacksAdmin"] === true ? { lacksAdmin: true as const } : {}),

@@ -6,19 +6,19 @@
 import { WireError } from "../ports.ts";
 import { type Ack, ack } from "./ack.ts";
 import { type Alive, alive } from "./alive.ts";
+import { type Oversize, oversize } from "./big.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { type Dead, dead } from "./dead.ts";
 import { type Left, left } from "./left.ts";
 import type { IdTable } from "./member-id.ts";
 import { type Nack, nack } from "./nack.ts";
-import { type Oversize, oversize } from "./oversize.ts";
+import { type UserEvent, userEvent } from "./note.ts";
 import { type Pad, pad } from "./pad.ts";
 import { type Ping, ping } from "./ping.ts";
 import { type PingReq, pingReq } from "./ping-req.ts";
 import { type Removed, removed } from "./removed.ts";
 import { type Suspect, suspect } from "./suspect.ts";
 import { type Sync, sync } from "./sync.ts";
-import { type UserEvent, userEvent } from "./user-event.ts";
 
 export type GossipRecord =
   | Ping

@@ -278,7 +278,7 @@ export class GossipConnections {
       onEnd: () => {},
     };
     this.#connections.set(id, conn);
-    this.#setTimeout(conn, HELLO_MS);
+    this.#resetDeadline(conn, HELLO_MS);
     return conn;
   }
 
@@ -344,7 +344,7 @@ export class GossipConnections {
     conn.state = "ready";
     conn.splitter.trust();
     core.codec.ring.recordUse(key, core.now);
-    this.#setTimeout(conn, conn.persistent ? IDLE_CONNECTION_MS : FRAME_MS);
+    this.#resetDeadline(conn, conn.persistent ? IDLE_CONNECTION_MS : FRAME_MS);
     conn.onReady(conn);
   }
 
@@ -391,11 +391,11 @@ export class GossipConnections {
     }
     core.codec.ring.recordUse(opened.key, core.now);
     const idle = conn.purpose === "ping" && conn.received > 1 ? IDLE_CONNECTION_MS : FRAME_MS;
-    this.#setTimeout(conn, idle);
+    this.#resetDeadline(conn, idle);
     this.#receive(opened, conn);
   }
 
-  #setTimeout(conn: GossipConnection, ms: number): void {
+  #resetDeadline(conn: GossipConnection, ms: number): void {
     const core = this.#core;
     core.timers.cancel(conn.timer);
     conn.timer = core.timers.add(core.now + ms, () => {

@@ -1,6 +1,6 @@
 /** Self-tests of databases that speak PromQL, clouds, orchestrators and places where scrapers find targets: does it let us in? */
 
-import type { Asking } from "#clients/cloud/request.ts";
+import type { RequestContext } from "#clients/cloud/request.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { discovererOf } from "../discoverers.ts";
@@ -16,7 +16,7 @@ type Check = () => Promise<void>;
 export async function checkSource(
   { name, id }: { readonly name: string; readonly id: string },
   config: DaemonConfig,
-  asking: Asking,
+  asking: RequestContext,
 ): Promise<void> {
   const checks = checksOf(name, config, asking).filter(([own]) => id === "" || own === id);
   if (checks.length === 0) {
@@ -42,7 +42,7 @@ function absent(name: string, id: string): string {
 function checksOf(
   name: string,
   config: DaemonConfig,
-  asking: Asking,
+  asking: RequestContext,
 ): readonly (readonly [id: string, check: Check])[] {
   switch (name) {
     case "kubernetes":
@@ -78,7 +78,7 @@ const enabled = <E extends { readonly enabled: boolean }>(elements: readonly E[]
 async function findTargets(
   of: { readonly service: string; readonly id: string },
   config: DaemonConfig,
-  { clock }: Asking,
+  { clock }: RequestContext,
 ): Promise<void> {
   const discoverer = await discovererOf(of, config, clock);
   const problems: string[] = [];

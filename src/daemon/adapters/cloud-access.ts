@@ -5,9 +5,9 @@ import {
   type AwsCredentials,
   credentialsFile,
   environmentKeys,
-  givenKeys,
   profileKeys,
   RoleKeys,
+  staticKeys,
 } from "#clients/cloud/aws-credentials.ts";
 import { SwarmApi } from "#clients/cloud/docker.ts";
 import { accessFromPod, KubernetesApi } from "#clients/cloud/kubernetes.ts";
@@ -50,14 +50,14 @@ export function awsCredentials(
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): AwsCredentials {
   if (element["access-key"] !== "") {
-    return givenKeys({
+    return staticKeys({
       accessKeyId: element["access-key"],
       secretAccessKey: element["secret-key"],
     });
   }
   if (element["instance-role"]) return new RoleKeys(element["metadata-endpoint"]);
   const keys = element.profile === "" ? environmentKeys(env) : undefined;
-  if (keys !== undefined) return givenKeys(keys);
+  if (keys !== undefined) return staticKeys(keys);
   const profile = element.profile || env["AWS_PROFILE"] || "default";
   return profileKeys(profile, credentialsFile(env));
 }

@@ -5,10 +5,10 @@
  */
 
 import {
-  askPrometheus,
-  mistakeInQuery,
-  namesInPrometheus,
+  findQueryError,
+  listPrometheusNames,
   type PrometheusAccess,
+  queryPrometheus,
 } from "#clients/prometheus/prometheus.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -45,7 +45,7 @@ export class PrometheusQueries {
         const ask = async (): Promise<AnswerEnd> => {
           const { clock } = this.#options;
           const access = await accessOf(element);
-          return askPrometheus(access, questionOf(text, range), take, { clock, signal });
+          return queryPrometheus(access, questionOf(text, range), take, { clock, signal });
         };
         return this.#slotsOf(element).run(ask, signal);
       },
@@ -60,7 +60,7 @@ export class PrometheusQueries {
     const { signal } = new AbortController();
     try {
       const access = { ...(await accessOf(element)), timeoutMs: PROM_CHECK_MS };
-      return await mistakeInQuery(access, text, { clock, signal });
+      return await findQueryError(access, text, { clock, signal });
     } catch {
       this.#silentUntilMs.set(element.name, clock.monoMs() + PROM_CHECK_PAUSE_MS);
       return undefined;
@@ -78,7 +78,7 @@ export class PrometheusQueries {
   /** Metrics that a database has, or labels of one. Rejects with `Error`. */
   async names(database: string, metric: string | undefined, signal: AbortSignal) {
     const access = await accessOf(prometheusOf(this.#options.config(), database));
-    return namesInPrometheus(access, metric, { clock: this.#options.clock, signal });
+    return listPrometheusNames(access, metric, { clock: this.#options.clock, signal });
   }
 
   #slotsOf({ name }: PrometheusConfig): Slots {
@@ -118,7 +118,7 @@ async function accessOf(element: PrometheusConfig): Promise<PrometheusAccess> {
 function questionOf(
   query: string,
   { time, steps }: PromRange,
-): Parameters<typeof askPrometheus>[1] {
+): Parameters<typeof queryPrometheus>[1] {
   if (steps === undefined) return { path: "/api/v1/query", params: { query, time: seconds(time) } };
   const { count, distance } = steps;
   const length = -(count - 1) * Number(distance);
@@ -151,7 +151,7 @@ export function prometheusChecks(
           points += series.size;
           return Promise.resolve();
         };
-        await askPrometheus(await accessOf(element), question, take, { clock, signal });
+        await queryPrometheus(await accessOf(element), question, take, { clock, signal });
         if (points !== 1) throw new Error("it has no answer to vector(1)");
       },
     ]);

@@ -1,15 +1,15 @@
 /** Changes what autoscale nodes name, in the terms of each API. Loaded when a node asks first. */
 
 import { xmlAt, xmlTextAt } from "#clients/cloud/aws.ts";
-import type { Asking } from "#clients/cloud/request.ts";
+import type { RequestContext } from "#clients/cloud/request.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { ScaledResource } from "#engine/io-ports.ts";
 import { awsOf, kubernetesOf, swarmOf } from "./cloud-access.ts";
 
 /** The operations that the API of each platform offers. */
 export interface Scalable {
-  size(resource: ScaledResource, asking: Asking): Promise<number>;
-  resize(resource: ScaledResource, copies: number, asking: Asking): Promise<void>;
+  size(resource: ScaledResource, asking: RequestContext): Promise<number>;
+  resize(resource: ScaledResource, copies: number, asking: RequestContext): Promise<void>;
 }
 
 export async function workloadsOf(element: DaemonConfig["kubernetes"][number]): Promise<Scalable> {

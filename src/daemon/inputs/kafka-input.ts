@@ -118,14 +118,14 @@ export class KafkaInput {
       clock: this.#parts.clock,
       cluster: this.#cluster,
       sessionMs: milliseconds(this.#section["session-timeout"]),
-      begin: (partition) => reader.begin(partition),
+      onAssigned: (partition) => reader.begin(partition),
       position: (partition) => reader.position(partition),
-      lost: (partition) => reader.lost(partition),
-      changing: () => void reader.commit().catch(() => {}),
-      take: (batch) => reader.take(batch),
-      reaches: (partition, end) => reader.reaches(partition, end),
-      state: (problem) => this.#tell(problem),
-      trouble: (topic, partition, problem) => this.#tellPart(topic, partition, problem),
+      onRevoked: (partition) => reader.lost(partition),
+      onRebalance: () => void reader.commit().catch(() => {}),
+      onBatch: (batch) => reader.take(batch),
+      onEndOffset: (partition, end) => reader.reaches(partition, end),
+      onStatus: (problem) => this.#tell(problem),
+      onPartitionError: (topic, partition, problem) => this.#tellPart(topic, partition, problem),
     });
     this.#consumer = consumer;
     consumer.open().catch((error: unknown) => this.#tell(errorMessage(error)));

@@ -7,7 +7,7 @@
 
 import type { Outcome } from "#alert/outcome.ts";
 import { SENT } from "#alert/outcome.ts";
-import type { Unreached } from "#clients/smtp.ts";
+import type { RejectedRecipient } from "#clients/smtp.ts";
 import { MAILS_REMEMBERED_MAX } from "../limits.ts";
 
 /** RFC 5321: a server takes at least so many recipients at a time, and many take no more. */
@@ -20,7 +20,9 @@ const SLOWER = /too many|rate limit|limit exceeded|throttl/i;
 export type SendGroup = (
   group: readonly string[],
   only: readonly string[],
-) => Promise<{ readonly unreached: readonly Unreached[] } | Exclude<Outcome, { kind: "sent" }>>;
+) => Promise<
+  { readonly unreached: readonly RejectedRecipient[] } | Exclude<Outcome, { kind: "sent" }>
+>;
 
 export class MailProgress {
   /** By event: those who need it no more, with the reason where the server refused them for good. */
@@ -76,7 +78,7 @@ function outcomeOf(
 
 function textOf(
   done: ReadonlyMap<string, string>,
-  missed: readonly Pick<Unreached, "address" | "reason">[],
+  missed: readonly Pick<RejectedRecipient, "address" | "reason">[],
 ): string {
   const told = [...done.values()].filter((reason) => reason === "").length;
   const names = missed.map(({ address }) => address).join(", ");

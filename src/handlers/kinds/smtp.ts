@@ -14,7 +14,7 @@ import { type HandlerTemplates, SAMPLE_DELIVERY, templateFlaws } from "#alert/ha
 import { optionsSchema, textsOption } from "#alert/options.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { OauthSettings } from "#clients/oauth-token.ts";
-import { SmtpClient, type SmtpSettings, type Unreached } from "#clients/smtp.ts";
+import { type RejectedRecipient, SmtpClient, type SmtpSettings } from "#clients/smtp.ts";
 import { Calls, strings } from "#engine/calls.ts";
 import { list } from "#engine/properties.ts";
 import type { Template } from "#template/template.ts";
@@ -119,7 +119,7 @@ export const smtp = defineHandler<SmtpOptions>({
           const { clientSecret = "", refreshToken = "" } = settings.oauth ?? {};
           const secrets = [settings.password, clientSecret, refreshToken];
           return told.tell(eventKey(delivery.event), to, async (group, only) => {
-            let unreached: readonly Unreached[] = [];
+            let unreached: readonly RejectedRecipient[] = [];
             const outcome = await clientOutcome({ service: "smtp", signal, secrets }, async () => {
               const mail = { ...mailOf(delivery, section, group), only };
               unreached = await lease.client("smtp", settings).send(mail, signal);

@@ -10,7 +10,7 @@ import { defineHandler } from "#alert/handler.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
 import { SENT } from "#alert/outcome.ts";
-import { CALL_LENGTH_MAX, readingTwice } from "#clients/twilio/twiml.ts";
+import { CALL_LENGTH_MAX, sayTwice } from "#clients/twilio/twiml.ts";
 import { keyAddress } from "#lib/http/ack-path.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import { valueAt } from "../http/response.ts";
@@ -193,9 +193,6 @@ function callText({ ackUrl, id, level, message }: AlertEvent, section: SectionRe
   const keys = takesKey ? { url: keyAddress(ackUrl), otherwise: "No key was pressed." } : undefined;
   const said = firstText(spokenText(message, SPOKEN_TEXT_MAX), spokenText(id, SPOKEN_TEXT_MAX));
   return fittingBody(said, CALL_LENGTH_MAX, (text) =>
-    readingTwice(
-      `${word} alert from kapacitor. ${text} ${keys === undefined ? NO_KEY : KEY}`,
-      keys,
-    ),
+    sayTwice(`${word} alert from kapacitor. ${text} ${keys === undefined ? NO_KEY : KEY}`, keys),
   );
 }

@@ -9,7 +9,7 @@ import type { AckDraft } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { isSigned, SIGNATURE_HEADER } from "#clients/twilio/signature.ts";
-import { reading } from "#clients/twilio/twiml.ts";
+import { sayOnce } from "#clients/twilio/twiml.ts";
 import { ACK_PATH, KEY_PATH } from "#lib/http/ack-path.ts";
 import { CALL_FORM_BYTES_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
@@ -41,7 +41,7 @@ export async function answerCall(
     return new Response("The signature does not fit.\n", { status: 403 });
   }
   const said = await press(claim, form, services);
-  return new Response(reading(said), { headers: HEADERS });
+  return new Response(sayOnce(said), { headers: HEADERS });
 }
 
 /** Takes the alert if a key was pressed. Returns the text that the called person hears. */

@@ -8,7 +8,11 @@
  */
 
 import { allPages } from "#clients/cloud/pagination.ts";
-import { type Asking, askCloudJson, CloudRefusal } from "#clients/cloud/request.ts";
+import {
+  CloudResponseError,
+  cloudRequestJson,
+  type RequestContext,
+} from "#clients/cloud/request.ts";
 import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
@@ -22,13 +26,13 @@ export interface AzureSource {
 
 export async function azureTargets(
   { endpoint, subscription, port, token }: AzureSource,
-  asking: Asking,
+  asking: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const headers = { Authorization: `Bearer ${await token()}` };
   const list = (path: string, version: string): Promise<readonly unknown[]> =>
     allPages(path, async (next) => {
       const from = next || `${path}?api-version=${version}`;
-      const answer = await askCloudJson({ server: endpoint, path: from, headers }, asking);
+      const answer = await cloudRequestJson({ server: endpoint, path: from, headers }, asking);
       const link = URL.parse(textAt(answer, "nextLink"));
       // Only the path: the token is for the endpoint alone.
       return {
@@ -52,7 +56,7 @@ export async function azureTargets(
 
 /** It was removed since the list was made. */
 function noneIfGone(error: unknown): readonly unknown[] {
-  if (error instanceof CloudRefusal && error.status === 404) return [];
+  if (error instanceof CloudResponseError && error.status === 404) return [];
   throw error;
 }
 

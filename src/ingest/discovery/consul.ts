@@ -4,7 +4,11 @@
  * Source: https://developer.hashicorp.com/consul/api-docs/catalog.
  */
 
-import { type Asking, askCloudJson, type CloudRequest } from "#clients/cloud/request.ts";
+import {
+  type CloudRequest,
+  cloudRequestJson,
+  type RequestContext,
+} from "#clients/cloud/request.ts";
 import { memberAt, textAt, textsAt } from "#lib/formats/json-access.ts";
 import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
@@ -23,11 +27,11 @@ export interface ConsulSource {
 
 export async function consulTargets(
   { server, headers, tls, datacenter, services, tagSeparator }: ConsulSource,
-  asking: Asking,
+  asking: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const query = datacenter === "" ? "" : `?${new URLSearchParams({ dc: datacenter })}`;
   const ask = (path: string): Promise<unknown> =>
-    askCloudJson({ server, headers, tls, path: `/v1/catalog/${path}${query}` }, asking);
+    cloudRequestJson({ server, headers, tls, path: `/v1/catalog/${path}${query}` }, asking);
   const known =
     services.length > 0 ? services : textsAt(await ask("services")).map(([name]) => name);
   const groups: TargetGroup[] = [];

@@ -6,7 +6,7 @@
 
 import { type AwsApi, xmlAt, xmlTextAt } from "#clients/cloud/aws.ts";
 import { allPages } from "#clients/cloud/pagination.ts";
-import type { Asking } from "#clients/cloud/request.ts";
+import type { RequestContext } from "#clients/cloud/request.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
 const RUNNING = { "Filter.1.Name": "instance-state-name", "Filter.1.Value.1": "running" };
@@ -14,7 +14,7 @@ const RUNNING = { "Filter.1.Name": "instance-state-name", "Filter.1.Value.1": "r
 export async function ec2Targets(
   api: Pick<AwsApi, "call">,
   port: number,
-  asking: Asking,
+  asking: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const instances = await allPages("ec2: instances", async (next) => {
     const more = next === "" ? {} : { NextToken: next };

@@ -5,7 +5,7 @@
  */
 
 import { allPages } from "#clients/cloud/pagination.ts";
-import { type Asking, askCloudJson } from "#clients/cloud/request.ts";
+import { cloudRequestJson, type RequestContext } from "#clients/cloud/request.ts";
 import { listAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
@@ -19,12 +19,12 @@ export interface GceSource {
   /** Between the tags of an instance, in the label `tags`. */
   readonly tagSeparator: string;
   /** For `Authorization: Bearer`. */
-  token(asking: Asking): Promise<string>;
+  token(asking: RequestContext): Promise<string>;
 }
 
 export async function gceTargets(
   source: GceSource,
-  asking: Asking,
+  asking: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const { endpoint: server, project, zone, filter } = source;
   const headers = { Authorization: `Bearer ${await source.token(asking)}` };
@@ -35,7 +35,7 @@ export async function gceTargets(
       ...(filter === "" ? {} : { filter }),
       ...(next === "" ? {} : { pageToken: next }),
     });
-    const answer = await askCloudJson({ server, path: `${path}?${query}`, headers }, asking);
+    const answer = await cloudRequestJson({ server, path: `${path}?${query}`, headers }, asking);
     return { items: listAt(answer, "items"), next: textAt(answer, "nextPageToken") };
   });
   return instances.flatMap((instance) => instanceOf(instance, source));

@@ -5,7 +5,7 @@
  */
 
 import type { KubernetesApi } from "#clients/cloud/kubernetes.ts";
-import { type Asking, CloudRefusal } from "#clients/cloud/request.ts";
+import { CloudResponseError, type RequestContext } from "#clients/cloud/request.ts";
 import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
 import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
@@ -17,7 +17,7 @@ const OVER: readonly string[] = ["Succeeded", "Failed"];
 export async function kubernetesTargets(
   api: Pick<KubernetesApi, "list">,
   { resource, namespace }: { readonly resource: string; readonly namespace: string },
-  asking: Asking,
+  asking: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const within = namespace === "" ? "" : `namespaces/${encodeURIComponent(namespace)}/`;
   const list = (path: string): Promise<readonly unknown[]> => api.list(path, asking);
@@ -34,7 +34,8 @@ export async function kubernetesTargets(
         return slices.flatMap(sliceTargets);
       } catch (error) {
         // Old clusters have none, and accounts of old ones may not read them.
-        if (!(error instanceof CloudRefusal && [403, 404].includes(error.status))) throw error;
+        if (!(error instanceof CloudResponseError && [403, 404].includes(error.status)))
+          throw error;
         return (await list(`/api/v1/${within}endpoints`)).flatMap(endpointTargets);
       }
     default:

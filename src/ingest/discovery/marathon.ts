@@ -4,7 +4,12 @@
  * Source: https://mesosphere.github.io/marathon/api-console/ (`GET /v2/apps`).
  */
 
-import { type Asking, askAny, askCloudJson, type CloudRequest } from "#clients/cloud/request.ts";
+import {
+  type CloudRequest,
+  cloudRequestJson,
+  type RequestContext,
+  tryEachServer,
+} from "#clients/cloud/request.ts";
 import { listAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
@@ -16,10 +21,10 @@ export interface MarathonSource {
 
 export async function marathonTargets(
   { servers, headers, tls }: MarathonSource,
-  asking: Asking,
+  asking: RequestContext,
 ): Promise<readonly TargetGroup[]> {
-  const answer = await askAny(servers, (server) =>
-    askCloudJson({ server, headers, tls, path: "/v2/apps/?embed=apps.tasks" }, asking),
+  const answer = await tryEachServer(servers, (server) =>
+    cloudRequestJson({ server, headers, tls, path: "/v2/apps/?embed=apps.tasks" }, asking),
   );
   return listAt(answer, "apps").flatMap((app) =>
     listAt(app, "tasks").flatMap((task) => {

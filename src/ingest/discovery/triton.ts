@@ -4,7 +4,11 @@
  * Source: https://github.com/TritonDataCenter/rfd/blob/master/rfd/0027/README.md.
  */
 
-import { type Asking, askCloudJson, type CloudRequest } from "#clients/cloud/request.ts";
+import {
+  type CloudRequest,
+  cloudRequestJson,
+  type RequestContext,
+} from "#clients/cloud/request.ts";
 import { listAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
@@ -20,9 +24,9 @@ export interface TritonSource {
 
 export async function tritonTargets(
   { server, version, dnsSuffix, port, tls }: TritonSource,
-  asking: Asking,
+  asking: RequestContext,
 ): Promise<readonly TargetGroup[]> {
-  const answer = await askCloudJson({ server, tls, path: `/v${version}/discover` }, asking);
+  const answer = await cloudRequestJson({ server, tls, path: `/v${version}/discover` }, asking);
   return listAt(answer, "containers").map((container) => ({
     targets: [`${textAt(container, "vm_uuid")}.${dnsSuffix}:${port}`],
     labels: {

@@ -157,7 +157,7 @@ export class PartitionReader {
       held.lastMs = last.timeMs;
       this.counters.messages += run.length;
       this.#commitSoon();
-      await batch.alive();
+      await batch.heartbeat();
     }
     held.next = Math.max(held.next, batch.next);
     this.#commitSoon();
@@ -209,7 +209,7 @@ export class PartitionReader {
         return;
       }
       await new Promise<void>((resolve) => void clock.after(OVERLOAD_PAUSE_MS, resolve));
-      await batch.alive();
+      await batch.heartbeat();
     }
   }
 

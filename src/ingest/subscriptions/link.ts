@@ -17,7 +17,7 @@ import {
   SHOW_SUBSCRIPTIONS,
   showRetentionPolicies,
 } from "#clients/influx/ddl.ts";
-import { columnTexts } from "#clients/influx/result.ts";
+import { columnStrings } from "#clients/influx/result.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -108,7 +108,7 @@ export class SubscriptionLink {
   async #pass(names: SubscriptionNames, signal: AbortSignal): Promise<void> {
     const { client } = this.#options;
     await client.ping(signal);
-    const generation = await client.generation(signal);
+    const generation = await client.majorVersion(signal);
     if (generation !== 1) {
       this.#cannot(generation);
       return;
@@ -158,7 +158,7 @@ export class SubscriptionLink {
 
   /** Drops some subscriptions. */
   async dropWhere(isMeant: (row: SubscriptionRow) => boolean, signal: AbortSignal): Promise<void> {
-    if ((await this.#options.client.generation(signal)) !== 1) return;
+    if ((await this.#options.client.majorVersion(signal)) !== 1) return;
     for (const row of await this.#rows(signal)) if (isMeant(row)) await this.#drop(row, signal);
   }
 
@@ -173,9 +173,9 @@ export class SubscriptionLink {
     const { client } = this.#options;
     const [databases] = await client.query(SHOW_DATABASES, signal);
     const all: Policy[] = [];
-    for (const db of columnTexts(databases, "name")) {
+    for (const db of columnStrings(databases, "name")) {
       const [policies] = await client.query(showRetentionPolicies(db), signal);
-      for (const rp of columnTexts(policies, "name")) all.push({ db, rp });
+      for (const rp of columnStrings(policies, "name")) all.push({ db, rp });
       if (all.length > SUBSCRIPTIONS_MAX) {
         throw new Error(`more than ${SUBSCRIPTIONS_MAX} retention policies`);
       }

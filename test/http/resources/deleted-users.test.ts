@@ -51,5 +51,5 @@ test("a join token ends with the user who asked for it, and other tokens stay", 
   const other = await issue("root", "/cluster/tokens", "token");
   expect(own).toBeString();
   await call("root", "DELETE", "/users/dev");
-  expect([joinTokens.admits(own), joinTokens.admits(other)]).toEqual([false, true]);
+  expect([joinTokens.consume(own), joinTokens.consume(other)]).toEqual([false, true]);
 });

@@ -1,9 +1,12 @@
-/** The tree of an InfluxQL SELECT. It keeps what printing needs: parentheses are nodes, literals keep their kind. */
+/**
+ * The syntax tree of an InfluxQL SELECT. Parentheses and literal types are preserved so that the
+ * query can be printed again.
+ */
 
 import type { DurationNs } from "#lib/int64.ts";
 
 export type Expr =
-  /** A field, tag or `time`; parts of a dotted name are joined by dots. */
+  /** A field, tag or `time`. A dotted name is stored as one string. */
   | { readonly kind: "ref"; readonly name: string; readonly type: string }
   | { readonly kind: "call"; readonly name: string; readonly args: readonly Expr[] }
   | { readonly kind: "binary"; readonly op: string; readonly left: Expr; readonly right: Expr }
@@ -18,7 +21,9 @@ export type Expr =
   | { readonly kind: "wildcard"; readonly type: string }
   | { readonly kind: "distinct"; readonly name: string };
 
-/** A name with up to two parts before it; absent parts are empty. */
+/**
+ * A measurement, optionally qualified by database and retention policy. Missing parts are empty.
+ */
 export interface Measurement {
   readonly kind: "measurement";
   readonly db: string;
@@ -47,7 +52,7 @@ export interface Select {
   readonly dimensions: readonly Expr[];
   readonly fill: Fill;
   readonly order: readonly SortField[];
-  /** 0 = not given. */
+  /** 0 means no limit. */
   readonly limit: number;
   readonly offset: number;
   readonly seriesLimit: number;

@@ -1,4 +1,4 @@
-/** Reads InfluxQL expressions: operators by precedence, literals, calls, references. */
+/** Parses InfluxQL expressions: operators, literals, calls and references. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
 import type { DurationNs } from "#lib/int64.ts";
@@ -6,7 +6,7 @@ import type { Expr } from "./ast.ts";
 import { InfluxqlError, type Token } from "./lex.ts";
 import type { TokenCursor } from "./token-cursor.ts";
 
-/** Lower binds looser. */
+/** A higher number binds more tightly. */
 const PRECEDENCE: Readonly<Record<string, number>> = {
   OR: 1,
   AND: 2,
@@ -43,7 +43,7 @@ export class Expressions {
     return this.#binary(1);
   }
 
-  /** Operators that bind at least so strongly; equal ones group to the left. */
+  /** Parses left-associative operators with a precedence of at least `least`. */
   #binary(least: number): Expr {
     return this.#tokens.nested(() => this.#operations(least));
   }
@@ -130,7 +130,10 @@ export class Expressions {
     }
   }
 
-  /** A sign belongs to a literal; anything else is multiplied by −1, as InfluxDB does. */
+  /**
+   * As in InfluxDB, a minus sign is folded into a literal, and any other operand is multiplied by
+   * −1.
+   */
   #signed(negative: boolean): Expr {
     const operand = this.#tokens.nested(() => {
       const token = this.#tokens.peek();

@@ -1,7 +1,8 @@
 /**
- * Tokens of InfluxQL 1.x. A regular expression is a token only where one may stand, so the parser asks for it.
+ * The lexer for InfluxQL 1.x. Whether `/` starts a regular expression depends on context, so the
+ * parser requests those tokens explicitly.
  *
- * Positions are counted from 1 as InfluxDB's messages do.
+ * Lines and columns are 1-based, as in InfluxDB's error messages.
  */
 
 import { isReserved } from "../ident.ts";
@@ -18,14 +19,14 @@ export interface Token {
     | "bound"
     | "end"
     | "bad";
-  /** The word, the text of a literal without quotes, or the symbol; keywords in upper case. */
+  /** The identifier, unquoted literal or symbol. Keywords are in upper case. */
   readonly text: string;
-  /** Offset in the source, and where the token ends. */
+  /** Start and end offsets in the source. */
   readonly at: number;
   readonly end: number;
 }
 
-/** Not an InfluxQL statement; the message is worded as InfluxDB's. */
+/** An InfluxQL syntax error, with the same message as InfluxDB's. */
 export class InfluxqlError extends Error {
   override name = "InfluxqlError";
 }
@@ -45,7 +46,7 @@ export class Lexer {
     this.#text = text;
   }
 
-  /** The token at or behind an offset. */
+  /** Returns the next token at or after an offset. */
   token(from: number): Token {
     const at = from + (this.#match(SPACE, from)?.length ?? 0);
     const first = this.#text[at];
@@ -60,7 +61,10 @@ export class Lexer {
     return this.#numeric(at) ?? this.#rest(at);
   }
 
-  /** A regular expression at or behind an offset, its `\/` taken for `/`; `undefined` when there is none. */
+  /**
+   * Returns the regular expression that is next after an offset, with `\/` unescaped, or
+   * `undefined`.
+   */
   regex(from: number): { readonly source: string; readonly end: number } | undefined {
     const at = from + (this.#match(SPACE, from)?.length ?? 0);
     const text = this.#match(REGEX, at);
@@ -68,16 +72,16 @@ export class Lexer {
     return { source: text.slice(1, -1).replaceAll("\\/", "/"), end: at + text.length };
   }
 
-  /** True when a dot stands right here: `db.rp.name` allows no space inside. */
+  /** True if a dot is at exactly this offset. `db.rp.name` allows no whitespace. */
   isDot(at: number): boolean {
     return this.#text[at] === ".";
   }
 
   /**
-   * ` at line L, char C` of a token, counted as InfluxDB counts: a string one before its quote, the end of
-   * the text one behind when a word or comma stands right before it.
+   * Formats a token's position as ` at line L, char C`. It reproduces InfluxDB's quirks: a string
+   * is reported one column early, and EOF one column late after a word or comma.
    */
-  place({ at, kind }: Token): string {
+  formatPosition({ at, kind }: Token): string {
     const before = this.#text.slice(0, at).split("\n");
     const isQuoted = kind === "string" || /["']/.test(this.#text[at] ?? "");
     const shift = isQuoted ? 0 : kind === "end" && /[A-Za-z_,]$/.test(this.#text) ? 2 : 1;

@@ -1,6 +1,6 @@
 /**
- * Reads InfluxQL SELECT statements, as far as the query node and recordings need them. InfluxDB judges whether a
- * statement makes sense (aggregates, types).
+ * Parses the InfluxQL SELECT statements of query nodes and recordings. Semantic checks are left to
+ * InfluxDB.
  */
 
 import { quoteIdent } from "../ident.ts";
@@ -11,11 +11,7 @@ import { TokenCursor } from "./token-cursor.ts";
 
 const STATEMENTS = "SELECT DELETE SHOW CREATE DROP EXPLAIN GRANT REVOKE ALTER SET KILL".split(" ");
 
-/**
- * Reads a text that must be exactly one SELECT. Throws `InfluxqlError` worded as the original:
- * `failed to parse InfluxQL query: …`, `query must be a single select statement, got N statements`,
- * `query is not a select statement "…"`.
- */
+/** Parses exactly one SELECT. Otherwise throws `InfluxqlError` with upstream's message. */
 export function parseSingleSelect(text: string): Select {
   let statements: readonly (Select | string)[];
   try {
@@ -44,7 +40,7 @@ class Parser {
     this.#expressions = new Expressions(this.#tokens);
   }
 
-  /** All statements; other kinds than SELECT as their text. */
+  /** Parses all statements. Those other than SELECT are returned as text. */
   statements(): (Select | string)[] {
     const all: (Select | string)[] = [];
     for (;;) {
@@ -114,7 +110,7 @@ class Parser {
     return { kind: "subquery", select };
   }
 
-  /** `name`, `rp.name`, `db.rp.name`, `db..name`, with a regular expression for the name. */
+  /** Parses `name`, `rp.name`, `db.rp.name` or `db..name`. The name may be a regular expression. */
   #measurement(): Measurement {
     const parts: string[] = [];
     let regex: string | undefined;

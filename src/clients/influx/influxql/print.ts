@@ -1,8 +1,9 @@
 /**
- * Prints InfluxQL SELECT statements the way InfluxDB's own formatter does (compared with `SHOW CONTINUOUS
- * QUERIES` of 1.6.7): quotes only where needed, one space around operators, the largest exact unit.
+ * Formats InfluxQL SELECT statements like InfluxDB 1.6.7: minimal quoting, one space around
+ * operators, and durations in the largest exact unit.
  *
- * Difference: numbers get three decimals as there, but more when three would change the value.
+ * InfluxDB prints floats with three decimals. This formatter adds more if three would change the
+ * value.
  */
 
 import { formatTickDuration } from "#lib/duration.ts";
@@ -24,7 +25,7 @@ export function formatHead({ fields, into, sources }: Select): string {
   return `SELECT ${columns.join(", ")}${target} FROM ${sources.map(formatSource).join(", ")}`;
 }
 
-/** ` GROUP BY …` and ` fill(…)`; nothing for what is not given. */
+/** Formats the optional GROUP BY and fill clauses. */
 export function formatGroupBy(dimensions: readonly Expr[], fill: Fill): string {
   const groups = dimensions.map(formatExpr).join(", ");
   return `${groups === "" ? "" : ` GROUP BY ${groups}`}${formatFill(fill)}`;
@@ -41,7 +42,7 @@ function formatFill(fill: Fill): string {
   }
 }
 
-/** Formats the clauses behind the grouping: order, limits, time zone. */
+/** Formats the clauses after GROUP BY: order, limits and time zone. */
 export function formatTail(select: Select): string {
   const order = select.order.map(({ name, ascending }) => {
     const direction = ascending ? "ASC" : "DESC";
@@ -113,7 +114,7 @@ function formatNumber(value: number): string {
   return text.includes("e") ? expand(value) : text;
 }
 
-/** Digits without an exponent, which InfluxQL cannot read. */
+/** Formats a number without an exponent, because InfluxQL cannot parse one. */
 function expand(value: number): string {
   const [mantissa = "", exponent = "0"] = Math.abs(value).toString().split("e");
   const [whole = "", fraction = ""] = mantissa.split(".");

@@ -1,8 +1,8 @@
-/** Goes through the tokens of an InfluxQL text; what does not fit is refused in InfluxDB's words. */
+/** A cursor over InfluxQL tokens. Syntax errors use InfluxDB's wording. */
 
 import { InfluxqlError, Lexer, type Token } from "./lex.ts";
 
-/** Depth of parentheses and subqueries that is followed. */
+/** Maximum nesting depth of parentheses and subqueries. */
 export const DEPTH_MAX = 200;
 
 export class TokenCursor {
@@ -26,24 +26,24 @@ export class TokenCursor {
     return token;
   }
 
-  /** The text from a token up to here. */
+  /** Returns the source text from a token to the current position. */
   textFrom(first: Token): string {
     return this.#text.slice(first.at, this.#at).trim();
   }
 
-  /** Takes a regular expression if one comes next. */
+  /** Consumes a regular expression if one is next. */
   regex(): string | undefined {
     const found = this.#lexer.regex(this.#at);
     if (found !== undefined) this.#at = found.end;
     return found?.source;
   }
 
-  /** A dot right here, without space before it? */
+  /** True if the next character is a dot, with no whitespace before it. */
   get isAtDot(): boolean {
     return this.#lexer.isDot(this.#at);
   }
 
-  /** Takes that dot. */
+  /** Consumes a dot if it is the next character. */
   skipDot(): boolean {
     const isDot = this.isAtDot;
     if (isDot) this.#at += 1;
@@ -54,7 +54,7 @@ export class TokenCursor {
     return this.#take("symbol", symbol);
   }
 
-  /** Takes a keyword if it comes next. */
+  /** Consumes the keyword if it is next. */
   word(word: string): boolean {
     return this.#take("keyword", word);
   }
@@ -73,14 +73,14 @@ export class TokenCursor {
     return token.text;
   }
 
-  /** One or more, with commas between them. */
+  /** Parses one or more comma-separated items. */
   list<T>(item: () => T): T[] {
     const all = [item()];
     while (this.skip(",")) all.push(item());
     return all;
   }
 
-  /** Reads what may hold itself. */
+  /** Runs a recursive rule and enforces the depth limit. */
   nested<T>(read: () => T): T {
     this.#depth += 1;
     if (this.#depth > DEPTH_MAX) throw new InfluxqlError(`more than ${DEPTH_MAX} levels deep`);
@@ -90,8 +90,8 @@ export class TokenCursor {
   }
 
   unexpected(token: Token, expected: string): InfluxqlError {
-    const place = this.#lexer.place(token);
-    return new InfluxqlError(`found ${token.text}, expected ${expected}${place}`);
+    const position = this.#lexer.formatPosition(token);
+    return new InfluxqlError(`found ${token.text}, expected ${expected}${position}`);
   }
 
   #take(kind: Token["kind"], text: string): boolean {

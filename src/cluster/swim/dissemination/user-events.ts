@@ -6,7 +6,7 @@
  * its earlier numbers. A wrong clock can at worst cause an event to be lost.
  */
 
-import { USER_EVENT_BYTES_MAX, type UserEvent } from "../../messages/user-event.ts";
+import { USER_EVENT_BYTES_MAX, type UserEvent } from "../../messages/note.ts";
 import type { MemberId } from "../../ports.ts";
 import type { Core } from "../core.ts";
 import { ReplayWindow } from "../packets/replay-window.ts";

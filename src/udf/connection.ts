@@ -1,9 +1,10 @@
 /**
- * A conversation with one running UDF: questions and their answers, keepalives, and points both ways.
+ * The protocol session with one running UDF: requests and responses, keepalives, and data in both
+ * directions.
  *
- * Requests and answers are not in step: a program may give points while it is asked for its state. Any message proves
- * that it lives; one that says nothing for `timeoutMs` has failed, and is killed when it is not gone after twice that, or
- * after `END_MS_MAX`.
+ * Responses are asynchronous, so a UDF may emit points while a snapshot request is pending. Any
+ * message counts as a sign of life. A UDF that is silent for `timeoutMs` has failed, and is killed
+ * if it has not exited after twice that time or after `END_MS_MAX`, whichever is shorter.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
@@ -17,53 +18,53 @@ import { type Response, ResponseReader } from "./responses.ts";
 
 /** Points and batches. */
 export type Output = Extract<Response, { readonly kind: "point" | "batch" }>;
-type Answer = Extract<Response, { readonly kind: "info" | "init" | "restore" | "snapshot" }>;
+type Reply = Extract<Response, { readonly kind: "info" | "init" | "restore" | "snapshot" }>;
 
-export interface LinkOptions {
+export interface ConnectionOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
 }
 
-export interface LinkEvents {
+export interface ConnectionEvents {
   output(output: Output): void;
-  /** It has given everything after `end` and is gone. Nothing follows. */
+  /** Called when the UDF has exited normally after `end`. No further events follow. */
   ended(): void;
-  /** It is given up, and may still run for a while. Nothing follows. */
+  /** Called when the UDF has failed. Its process may still be running. No further events follow. */
   failed(error: Error): void;
-  /** It has read some of what waited. */
+  /** Called when the write buffer has drained. */
   drained(): void;
 }
 
-interface Question {
-  readonly kind: Answer["kind"];
-  readonly resolve: (answer: Answer) => void;
+interface PendingRequest {
+  readonly kind: Reply["kind"];
+  readonly resolve: (reply: Reply) => void;
   readonly reject: (error: Error) => void;
 }
 
-export class Link {
-  readonly #options: LinkOptions;
-  readonly #events: LinkEvents;
+export class UdfConnection {
+  readonly #options: ConnectionOptions;
+  readonly #events: ConnectionEvents;
   readonly #channel: Channel;
   readonly #frames = new FrameReader();
   readonly #responses = new ResponseReader();
-  /** Not answered yet, in order. */
-  readonly #questions: Question[] = [];
+  /** Requests that are waiting for a response, oldest first. */
+  readonly #pending: PendingRequest[] = [];
   readonly #gone = Promise.withResolvers<void>();
   readonly #cancelKeepalive: Cancel;
-  #heardMs: number;
+  #receivedAtMs: number;
   #hasEnded = false;
   #isGone = false;
-  /** The reason why the conversation is over; `undefined` while it goes on. */
+  /** Why the session has ended, or `undefined` while it is active. */
   #reason: Error | undefined;
   #cancelKill: Cancel = () => {};
 
-  constructor(address: Address, options: LinkOptions, events: LinkEvents) {
+  constructor(address: Address, options: ConnectionOptions, events: ConnectionEvents) {
     const { clock, timeoutMs } = options;
     this.#options = options;
     this.#events = events;
-    this.#heardMs = clock.monoMs();
+    this.#receivedAtMs = clock.monoMs();
     this.#channel = new Channel(address, {
-      data: (piece) => this.#read(piece),
+      data: (chunk) => this.#read(chunk),
       closed: (error) => this.#closed(error),
       drained: () => events.drained(),
     });
@@ -78,26 +79,28 @@ export class Link {
     this.#channel.write(bytes);
   }
 
-  /** Asks and waits for the answer. Rejects when the program failed or went away. */
-  ask<K extends Answer["kind"]>(
+  /** Sends a request and returns its response. Rejects if the UDF fails or exits. */
+  call<K extends Reply["kind"]>(
     kind: K,
     request: Uint8Array,
-  ): Promise<Extract<Answer, { readonly kind: K }>> {
+  ): Promise<Extract<Reply, { readonly kind: K }>> {
     if (this.#reason !== undefined) return Promise.reject(this.#reason);
-    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
-    this.#questions.push({ kind, resolve, reject });
+    const { promise, resolve, reject } = Promise.withResolvers<Reply>();
+    this.#pending.push({ kind, resolve, reject });
     this.write(request);
-    return promise as Promise<Extract<Answer, { readonly kind: K }>>;
+    return promise as Promise<Extract<Reply, { readonly kind: K }>>;
   }
 
-  /** There is no more input: the program is to give what it has and end. */
+  /** Closes the input, which tells the UDF to flush its output and exit. */
   end(): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#channel.end();
   }
 
-  /** Ends it, by force when it is not gone soon. Resolves when it is. */
+  /**
+   * Closes the input and kills the UDF if it does not exit in time. Resolves when it has exited.
+   */
   close(): Promise<void> {
     this.#cancelKeepalive();
     this.end();
@@ -110,19 +113,22 @@ export class Link {
     return this.#gone.promise;
   }
 
-  /** Gives it up. */
+  /** Marks the session as failed and closes it. */
   fail(error: Error): void {
     if (this.#reason !== undefined) return;
-    this.#over(error);
+    this.#rejectAll(error);
     void this.close();
     this.#events.failed(error);
   }
 
-  /** Checks that the program still answers. After its last input it may be silent: callers wait only for a while then. */
+  /**
+   * Sends a keepalive, or fails the UDF if it has timed out. After `end`, the timeout of `close`
+   * applies instead.
+   */
   #keepalive(): void {
     if (this.#hasEnded) return;
     const { clock, timeoutMs } = this.#options;
-    const silentMs = clock.monoMs() - this.#heardMs;
+    const silentMs = clock.monoMs() - this.#receivedAtMs;
     if (silentMs > timeoutMs) {
       this.fail(new Error(`keepalive timedout, last heard ${Math.round(silentMs)}ms ago`));
       return;
@@ -131,12 +137,12 @@ export class Link {
     this.write(keepaliveRequest(timeToNanos(ms, ns)));
   }
 
-  #read(piece: Uint8Array): void {
-    this.#heardMs = this.#options.clock.monoMs();
+  #read(chunk: Uint8Array): void {
+    this.#receivedAtMs = this.#options.clock.monoMs();
     if (this.#reason !== undefined) return;
     try {
-      for (const message of this.#frames.push(piece)) {
-        this.#take(this.#responses.read(message));
+      for (const message of this.#frames.push(chunk)) {
+        this.#dispatch(this.#responses.read(message));
         if (this.#reason !== undefined) return;
       }
     } catch (error) {
@@ -144,7 +150,7 @@ export class Link {
     }
   }
 
-  #take(response: Response): void {
+  #dispatch(response: Response): void {
     switch (response.kind) {
       case "point":
       case "batch":
@@ -156,14 +162,14 @@ export class Link {
       case "alive":
         break;
       default:
-        this.#answer(response);
+        this.#resolve(response);
     }
   }
 
-  /** Answers that nobody asked for are passed over. */
-  #answer(answer: Answer): void {
-    const at = this.#questions.findIndex(({ kind }) => kind === answer.kind);
-    if (at >= 0) this.#questions.splice(at, 1)[0]?.resolve(answer);
+  /** Resolves the oldest matching request. Unsolicited responses are ignored. */
+  #resolve(reply: Reply): void {
+    const at = this.#pending.findIndex(({ kind }) => kind === reply.kind);
+    if (at >= 0) this.#pending.splice(at, 1)[0]?.resolve(reply);
   }
 
   #closed(error: Error | undefined): void {
@@ -174,15 +180,15 @@ export class Link {
     if (error !== undefined) this.fail(error);
     else if (isCut) this.fail(new Error("the program ended too early"));
     else if (this.#reason === undefined) {
-      this.#over(new Error("the program has ended"));
+      this.#rejectAll(new Error("the program has ended"));
       this.#events.ended();
     }
     this.#gone.resolve();
   }
 
-  /** Nothing is answered any more. */
-  #over(reason: Error): void {
+  /** Rejects all pending and future requests. */
+  #rejectAll(reason: Error): void {
     this.#reason = reason;
-    for (const { reject } of this.#questions.splice(0)) reject(reason);
+    for (const { reject } of this.#pending.splice(0)) reject(reason);
   }
 }
