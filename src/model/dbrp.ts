@@ -1,4 +1,4 @@
-/** A database and retention policy: where a task's data comes from. */
+/** A database and retention policy pair, which identifies a task's data source. */
 
 import { tickReference } from "#lib/formats/tick-text.ts";
 
@@ -7,7 +7,7 @@ export interface Dbrp {
   readonly rp: string;
 }
 
-/** `"db"."rp"` as TICKscript and the command line print it. */
+/** Formats the pair as `"db"."rp"`, as in TICKscript and the CLI. */
 export function formatDbrp(dbrp: Dbrp): string {
   return `${tickReference(dbrp.db)}.${tickReference(dbrp.rp)}`;
 }

@@ -1,19 +1,23 @@
 /**
- * Groups: which points belong together, and what is remembered for them.
+ * A group of points that have the same values for a set of dimensions, and the per-node state of
+ * that group.
  *
- * A grouping node makes one `Group` per distinct value of its dimensions and passes it along with every
- * point, so no node below ever builds a key. Each downstream node keeps its own state for the group in the group
- * (slot numbers are dealt out per task, see engine/runtime/pipeline/pipeline.ts); deleting a group drops it everywhere.
+ * A grouping node creates one `Group` per distinct value and passes it downstream with every point,
+ * so other nodes never compute a key. Each node stores its state in a numbered slot of the group
+ * (see `engine/runtime/pipeline/pipeline.ts`). Deleting a group therefore drops all of its state.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
 import { Series } from "./series.ts";
 
 declare const groupId: unique symbol;
-/** Text form of a group, see `groupIdOf`. */
+/** The string form of a group. See `groupIdOf`. */
 export type GroupId = string & { readonly [groupId]: true };
 
-/** The tags, and perhaps the name, by which a stream or batch is grouped. `tagNames` are in the order of the group's ID. */
+/**
+ * The tags, and optionally the measurement name, that data is grouped by. `tagNames` is in the
+ * order used by the group ID.
+ */
 export interface Dimensions {
   readonly byName: boolean;
   readonly tagNames: readonly string[];
@@ -21,34 +25,38 @@ export interface Dimensions {
 
 export const NO_DIMENSIONS: Dimensions = { byName: false, tagNames: [] };
 
-/** States that are fields. */
+/** Number of state slots that are stored as object fields. */
 const STATE_FIELDS = 4;
 
-/** Owner of groups that nobody takes back. */
+/** Placeholder owner for groups that are not in a table and never expire. */
 const NO_OWNER = {};
 
 /**
- * There may be millions of groups, and each point visits one per task: parts that are seldom used are made on demand, and the
- * first states are fields, because each list between a point and its state is another cache miss.
+ * There may be millions of groups, and each point touches one per task. Rarely used parts are
+ * therefore created lazily, and the first state slots are fields, which avoids the cache miss of an
+ * array lookup.
  */
 export class Group {
-  /** The table that made the group; `undefined` when the group is over, and its holders must look up the new one. */
+  /**
+   * The table that created the group. `undefined` once the group is deleted, which invalidates
+   * cached references.
+   */
   owner: object | undefined;
-  // Fields that are read for each point stand in front: they are then in one line of the processor's cache.
+  // Hot fields come first so that they share a CPU cache line.
   #state0: unknown;
   #state1: unknown;
   #state2: unknown;
   #state3: unknown;
-  /** When a message of the group last passed, in the ticks of its task. */
+  /** When the group last received a message, in ticks of its task. */
   seen = 0;
-  /** The value of `seen` at the last look; −1 before the first. */
+  /** The value of `seen` at the last idle check, or −1 before the first check. */
   known = -1;
-  /** The longest time between two messages lately, in the same ticks; 0: not known. */
+  /** The longest recent interval between messages, in ticks. 0 if unknown. */
   gap = 0;
   /** Measurement of the group's first message. */
   readonly name: string;
   readonly dimensions: Dimensions;
-  /** The group's tags, aligned with `dimensions.tagNames`; a missing tag is the empty string. */
+  /** The tag values, parallel to `dimensions.tagNames`. A missing tag is an empty string. */
   readonly tagValues: readonly string[];
   #states: unknown[] | undefined;
   #id: GroupId | undefined;
@@ -66,7 +74,7 @@ export class Group {
     this.tagValues = tagValues;
   }
 
-  /** The state that a node keeps for the group in its slot. Slots are numbered per task, from 0. */
+  /** Returns a node's state for this group. Slots are numbered from 0 within each task. */
   state(slot: number): unknown {
     switch (slot) {
       case 0:
@@ -82,7 +90,7 @@ export class Group {
     }
   }
 
-  /** `undefined` forgets. */
+  /** Pass `undefined` to clear the slot. */
   setState(slot: number, state: unknown): void {
     switch (slot) {
       case 0:
@@ -114,8 +122,8 @@ export class Group {
   }
 
   /**
-   * The series of group-level output (aggregates, joins): name and group tags, no db and rp. A tag that the group's
-   * points lack is there and empty, so that lambdas can compare it.
+   * The series for group-level output such as aggregates and joins. It has the name and group tags
+   * but no database. Missing tags are included as empty strings, so that lambdas can compare them.
    */
   get series(): Series {
     if (this.#series === undefined) {
@@ -132,11 +140,13 @@ interface SeriesOrder {
   readonly keys: readonly string[];
   /** For each of `keys`, its index in the dimensions. */
   readonly from: readonly number[];
-  /** True when the dimensions are in that order. */
+  /** True if the dimensions are already sorted. */
   readonly isSame: boolean;
 }
 
-/** Groups of one grouping share their tag keys, so that lambdas see them as one sort of series. */
+/**
+ * Groups with the same dimensions share one array of tag keys, so lambdas can reuse their bindings.
+ */
 const seriesOrders = new WeakMap<Dimensions, SeriesOrder>();
 
 function seriesOrder(dimensions: Dimensions): SeriesOrder {
@@ -152,7 +162,10 @@ function seriesOrder(dimensions: Dimensions): SeriesOrder {
   return order;
 }
 
-/** No dimensions: the name when grouped by name, else "". Otherwise `[name\n]k1=v1,k2=v2`. */
+/**
+ * Formats a group ID as `[name<newline>]k1=v1,k2=v2`. Without tags, it is the name if grouped by
+ * name, and otherwise empty.
+ */
 export function groupIdOf(
   name: string,
   dimensions: Dimensions,

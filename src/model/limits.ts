@@ -1,40 +1,57 @@
-/** Bounds of line protocol and of what is kept of it, each with its reason. */
+/** Limits of the line protocol parser and the series table. */
 
-/** Longest series key, and longest series key plus field key plus four, in bytes: InfluxDB's limit. Longer ones are bad lines. */
+/**
+ * InfluxDB's limit in bytes for a series key, and for a series key plus a field key plus four.
+ * Longer lines are rejected.
+ */
 export const KEY_BYTES_MAX = 65_535;
 
-/** Fields of one line; a line with more is bad. Ten times what the widest tables have, read in a fifth of a second. */
+/**
+ * Maximum fields per line: ten times the widest real tables. Parsing such a line takes about 0.2 s.
+ */
 export const LINE_FIELDS_MAX = 200_000;
 
-/** Error messages kept per body; the count goes on, and a last message says how many were left out. */
+/** Maximum error messages per request body. A final message reports how many were omitted. */
 export const LINE_ERRORS_MAX = 1_000;
 
-/** Bytes of a bad line quoted in its message; the rest is left out. */
+/** An invalid line is truncated to this many bytes in its error message. */
 export const LINE_QUOTED_MAX = 64 * 1024;
 
-/** Interned shapes kept at most; beyond, the table starts anew (old shapes stay valid where they are used). */
+/** Maximum interned shapes. The table is then cleared, but existing shapes remain valid. */
 export const SHAPES_MAX = 65_536;
 
-/** Field names of all interned shapes together: wide lines must not fill the memory with shapes that never come again. */
+/**
+ * Maximum total field names across interned shapes, so that wide one-off lines cannot exhaust
+ * memory.
+ */
 export const SHAPE_NAMES_MAX = 2_000_000;
 
-/** Spellings of series kept at most; about 0.5 KB each with five tags. */
+/** Maximum interned series keys. Each takes about 0.5 KB with five tags. */
 export const SERIES_KEYS_MAX = 2_000_000;
 
-/** Bytes of stored keys at most. */
+/** Maximum total size of interned series keys. */
 export const SERIES_KEY_BYTES_MAX = 512 * 1024 * 1024;
 
-/** Measurements with a counter of their own; the rest share one named `OTHER_MEASUREMENTS` per (db, rp). */
+/**
+ * Maximum measurements with their own counter. The rest are counted as `OTHER_MEASUREMENTS` per
+ * database and retention policy.
+ */
 export const MEASUREMENT_COUNTS_MAX = 100_000;
 
-/** Tag strings shared between series; beyond, the pool starts anew (strings stay valid). */
+/** Maximum interned tag strings. The pool is cleared when it is full. */
 export const POOLED_STRINGS_MAX = 65_536;
 
-/** Field layouts remembered per measurement, to be tried for a series seen first. */
+/**
+ * Recent field layouts cached per measurement. They are tried when a line does not match its
+ * series' layout.
+ */
 export const LAYOUTS_MAX = 8;
 
-/** Tags of a measurement whose values are counted; people name few. */
+/** Maximum tags per measurement whose cardinality is tracked. */
 export const TAGS_COUNTED_MAX = 64;
 
-/** Values counted of each tag: tags with so many distinguish senders equally well. */
+/**
+ * Tag cardinality is counted up to this value, which is enough to recognize tags that identify
+ * senders.
+ */
 export const TAG_VALUES_MAX = 1_000;

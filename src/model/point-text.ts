@@ -1,4 +1,4 @@
-/** A point for people to read: as line protocol where that can hold it, else as JSON. */
+/** Formats a point for display: as line protocol if possible, otherwise as JSON. */
 
 import { encodeJson } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";

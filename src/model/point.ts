@@ -1,8 +1,9 @@
 /**
  * A point: one timestamped set of fields of one series.
  *
- * Immutable once emitted. A node that changes tags, fields or time makes a new point and shares what it can
- * (series, shape, values array). `values` are in shape order; see `shape.ts` for how each type is held.
+ * A point is immutable once emitted. A node that changes it creates a new point, reusing the
+ * series, shape and values where it can. `values` is in shape order. `shape.ts` describes how each
+ * type is represented.
  */
 
 import type { Series } from "./series.ts";
@@ -12,14 +13,15 @@ export class Point {
   readonly series: Series;
   readonly shape: Shape;
   readonly values: readonly FieldValue[];
-  /** Time, first half: whole milliseconds since 1970. */
+  /** Unix time in whole milliseconds. */
   readonly timeMs: number;
-  /** Time, second half: 0 … 999,999 nanoseconds. */
+  /** The sub-millisecond part of the time, from 0 to 999,999 ns. */
   readonly timeNs: number;
   /**
-   * Place in the run of points that is being pushed into the tasks, −1 outside of one. Conditions that many tasks share are
-   * evaluated once for a point, and their answers kept by place (engine/filters/point-filters.ts). Costs no memory: the object's
-   * other five fields leave room for it.
+   * Index in the run of points that is currently being pushed into tasks, or −1. Conditions shared
+   * by many tasks are evaluated once per point and cached by this index
+   * (`engine/filters/point-filters.ts`). The field fits in the object's padding, so it costs no
+   * memory.
    */
   seat = -1;
 

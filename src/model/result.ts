@@ -1,8 +1,9 @@
 /**
- * Rows: the JSON form in which points leave the engine (httpOut, httpPost, alert data, query results).
+ * Result rows: the JSON format of points in httpOut, httpPost, alert data and query results.
  *
- * Key order is fixed: name, tags, columns, values; an empty name or tag set is left out. Columns are `time`
- * and then names in ascending byte order; absent values are null. Times are RFC 3339 text.
+ * The key order is fixed: name, tags, columns, values. An empty name or tag set is omitted. The
+ * first column is `time` in RFC 3339 format, and the others are sorted by name. Missing values are
+ * null.
  */
 
 import { formatTime } from "#lib/time.ts";
@@ -10,7 +11,7 @@ import type { Group } from "./group.ts";
 import type { Point } from "./point.ts";
 import type { Shape } from "./shape.ts";
 
-/** A cell. Int64 beyond 2^53 is a bigint; `lib/formats/json.ts` writes it exactly. */
+/** Integers beyond 2^53 are bigints, which `lib/formats/json.ts` encodes exactly. */
 export type Cell = string | number | bigint | boolean | null;
 
 export interface Row {
@@ -20,12 +21,15 @@ export interface Row {
   readonly values?: readonly (readonly Cell[])[];
 }
 
-/** The `data` of an alert, or the answer of an httpOut endpoint. `series` is `null` when there is nothing yet. */
+/**
+ * The `data` of an alert, or the response of an httpOut endpoint. `series` is `null` until there is
+ * data.
+ */
 export interface Result {
   readonly series: readonly Row[] | null;
 }
 
-/** The row of one stream point: all its tags, `time` and its fields. */
+/** Converts a stream point to a row with all its tags and fields. */
 export function rowOfPoint(point: Point): Row {
   const { series, shape, values } = point;
   if (columnsOfPoint?.shape !== shape) columnsOfPoint = columnsOf(shape);
@@ -38,7 +42,7 @@ export function rowOfPoint(point: Point): Row {
   return { ...heading(name, tags), columns, values: [cells] };
 }
 
-/** Does the test hold for all cells of these rows? */
+/** True if the predicate holds for every cell. */
 export function everyCell(rows: readonly Row[], holds: (cell: Cell) => boolean): boolean {
   for (let r = 0; r < rows.length; r++) {
     const { values = [] } = rows[r] as Row;
@@ -50,14 +54,14 @@ export function everyCell(rows: readonly Row[], holds: (cell: Cell) => boolean):
   return true;
 }
 
-/** Columns of a shape's points, and the slots of all but the first. */
+/** The column names for a shape, and the value slot of each column after `time`. */
 interface Columns {
   readonly shape: Shape;
   readonly columns: readonly string[];
   readonly slots: readonly number[];
 }
 
-/** Those last asked for: points of one shape come together, and their rows may be kept for long. */
+/** Caches the columns of the last shape, so that consecutive rows share one array. */
 let columnsOfPoint: Columns | undefined;
 
 function columnsOf(shape: Shape): Columns {
@@ -69,7 +73,7 @@ function columnsOf(shape: Shape): Columns {
   };
 }
 
-/** The row of a batch: group tags; columns from the first point's fields and non-group tags. */
+/** Converts a batch to a row. The columns are the first point's fields and non-group tags. */
 export function rowOfBatch(name: string, group: Group, points: readonly Point[]): Row {
   const groupTags = group.series.tags();
   const first = points[0];

@@ -1,40 +1,49 @@
 /**
- * A series: database, retention policy, measurement and tag set, interned and shared by its points.
+ * A series: database, retention policy, measurement and tag set. It is interned and shared by its
+ * points.
  *
- * Parsed tags are kept once per series instead of once per point. `slots` lets a node remember what it
- * computed from the tags alone (its group, the answer of a tag-only filter) without a map look-up per
- * point: a node takes a slot number with `takeSlot` when it starts and gives it back when it stops. A slot
- * may hold a leftover of an earlier owner, so what is stored must name its owner and be checked.
+ * `slots` lets a node cache values that depend only on tags, such as the group or the result of a
+ * tag filter, without a map lookup per point. A node reserves a slot number with `takeSlot` and
+ * releases it when it stops. Slot numbers are reused, so a cached value must identify its owner,
+ * and the node must check that.
  */
 
 import { TAG_VALUES_MAX, TAGS_COUNTED_MAX } from "./limits.ts";
 
 /** Data that the series of one measurement share. */
 export interface SeriesHome {
-  /** Like `Series.slots`, for what depends on the measurement alone. */
+  /** Like `Series.slots`, for values that depend only on the measurement. */
   readonly slots: unknown[];
 }
 
-/** Places between two values that are filled. */
+/** Largest gap in `slots` that is filled in to keep the array dense. */
 const GAP_FILLED_MAX = 1_024;
 
-/** Many series, those of groups for example, never keep anything. */
+/** Shared empty array, because many series never cache anything. */
 const NO_SLOTS: readonly unknown[] = [];
 
 export class Series {
   readonly db: string;
   readonly rp: string;
   readonly name: string;
-  /** Tag keys in ascending byte order. Line protocol has no empty values; groups and nodes make them. */
+  /**
+   * Tag keys in ascending byte order. Values from line protocol are never empty, but nodes may
+   * create empty ones.
+   */
   readonly tagKeys: readonly string[];
   readonly tagValues: readonly string[];
-  /** The measurement of the series, which all its series share as one object. Absent for series that are not interned. */
+  /**
+   * State shared by all series of the measurement. `undefined` for series that are not interned.
+   */
   readonly home: SeriesHome | undefined;
-  /** Number in `home`, counted from 0: with it, what is known of each of its series fits in a list. */
+  /** Index of the series within `home`, so that per-series data can be stored in an array. */
   readonly place: number;
-  /** Per-node caches, see above. Written by `keep`. */
+  /** Per-node caches. Write to them with `setSlot`. */
   slots: readonly unknown[] = NO_SLOTS;
-  /** The part of a divided source that its last point came from; 0 = none. */
+  /**
+   * The source partition that the series' last point came from, or 0 if the source is not
+   * partitioned.
+   */
   part = 0;
 
   constructor(
@@ -55,16 +64,17 @@ export class Series {
     this.place = place;
   }
 
-  /** Puts a value into a slot. */
   keep(slot: number, value: unknown): void {
     if (this.slots === NO_SLOTS) this.slots = [];
     const slots = this.slots as unknown[];
-    // Lists without gaps are the fastest, but of a hundred thousand holders a series may meet ten.
+    // Dense arrays are faster, but do not fill large gaps: a series may use ten of 100,000 slots.
     if (slot - slots.length < GAP_FILLED_MAX) while (slots.length < slot) slots.push(undefined);
     slots[slot] = value;
   }
 
-  /** The value of a tag, or `undefined`. Linear: tag sets are small. */
+  /**
+   * Returns the value of a tag, or `undefined`. A linear search is fast because tag sets are small.
+   */
   tag(key: string): string | undefined {
     const at = this.tagKeys.indexOf(key);
     return at < 0 ? undefined : this.tagValues[at];
@@ -79,7 +89,7 @@ export class Series {
   }
 }
 
-/** A series from an unsorted tag map. Not interned. */
+/** Creates a series from an unsorted tag map, without interning it. */
 export function makeSeries(
   db: string,
   rp: string,
@@ -99,21 +109,24 @@ export function makeSeries(
 const freeSlots: number[] = [];
 let nextSlot = 0;
 
-/** Reserves a number for `Series.slots`, unique among current holders. */
+/** Reserves an unused index for `Series.slots`. */
 export function takeSlot(): number {
   return freeSlots.pop() ?? nextSlot++;
 }
 
-/** Gives a slot number back. Values stored under it may still be found by the next holder. */
+/** Releases a slot index. Its next owner may still see values stored under it. */
 export function releaseSlot(slot: number): void {
   freeSlots.push(slot);
 }
 
-/** Counts the values of each tag of a measurement: the tag with the most values distinguishes its senders. */
+/**
+ * Tracks the cardinality of each tag of a measurement. The tag with the most values usually
+ * identifies the sender.
+ */
 export class TagValues {
   readonly #values = new Map<string, Set<string>>();
 
-  /** The tags of a series that has not been there before. */
+  /** Counts the tags of a new series. */
   add(keys: readonly string[], values: readonly string[]): void {
     for (let i = 0; i < keys.length; i++) {
       const key = keys[i] as string;
@@ -127,13 +140,13 @@ export class TagValues {
     }
   }
 
-  /** At most `TAG_VALUES_MAX`. */
+  /** Returns the number of distinct values, capped at `TAG_VALUES_MAX`. */
   count(key: string): number {
     return this.#values.get(key)?.size ?? 0;
   }
 }
 
-/** Are these the same tag keys, or the same tag values, in the same order? */
+/** True if both arrays have the same strings in the same order. */
 export function sameTexts(a: readonly string[], b: readonly string[]): boolean {
   if (a === b) return true;
   if (a.length !== b.length) return false;

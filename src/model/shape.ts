@@ -1,19 +1,17 @@
 /**
- * The shape of a point: its field names and types, in order, shared by all points that have them.
+ * The shape of a point: its ordered field names and types.
  *
- * Values live in the point as a plain array in shape order, so a point costs one small object, and a
- * compiled lambda reads `values[i]`. Shapes are interned: two points with the same fields in the same
- * order normally share one shape. Identity is an optimisation only; compare with `sameShape` where it
- * matters.
+ * A point stores its values in a plain array in shape order, which keeps it small and lets compiled
+ * lambdas read `values[i]`. Shapes are interned, but the intern table can be cleared, so identity
+ * is only an optimization. Use `sameShape` where correctness depends on equality.
  */
 
 import { SHAPE_NAMES_MAX, SHAPES_MAX } from "./limits.ts";
 
 /**
- * Types of field values and how they are held:
- * float → number · int, duration → `Int64` · string → string · boolean → boolean · null → null
- * (`null` fields come from outer joins only). `uint` is line protocol's unsigned integer, an `Int64`-like
- * number or bigint up to 2^64−1.
+ * Field types. `float`, `string` and `boolean` use the JavaScript primitive. `int` and `duration`
+ * are `Int64`, and `uint` is a number or bigint up to 2^64−1. `null` fields come only from outer
+ * joins.
  */
 export type FieldType = "float" | "int" | "uint" | "string" | "boolean" | "duration" | "null";
 
@@ -23,7 +21,7 @@ export class Shape {
   readonly names: readonly string[];
   readonly types: readonly FieldType[];
   readonly #index = new Map<string, number>();
-  /** Field names in ascending byte order, and for each its slot: the order of result columns. */
+  /** Field names in ascending order, which is the order of result columns. */
   readonly sortedNames: readonly string[];
 
   constructor(names: readonly string[], types: readonly FieldType[]) {
@@ -40,10 +38,10 @@ export class Shape {
 }
 
 const table = new Map<string, Shape>();
-/** Field names of all shapes in the table. */
+/** Total number of field names in the table. */
 let held = 0;
 
-/** The shared shape for these fields. Names must be distinct. */
+/** Returns the interned shape for these fields. Names must be distinct. */
 export function internShape(names: readonly string[], types: readonly FieldType[]): Shape {
   let key = "";
   for (let i = 0; i < names.length; i++) key += `${types[i]}${names[i]?.length}:${names[i]}`;

@@ -1,6 +1,6 @@
 /**
- * Checks call arguments against parameter types. There are no conversions; the complaints are those of Go's
- * reflection, which is what clients have always seen.
+ * Checks call arguments against parameter types, without conversions. Error messages match those of
+ * Go's reflection, which upstream returns.
  */
 
 import type { ParamType, TickValue } from "./environment.ts";
@@ -9,11 +9,11 @@ import { goTypeOf, goTypeOfParam } from "./values.ts";
 export interface Parameters {
   readonly params: readonly ParamType[];
   readonly rest?: ParamType | undefined;
-  /** Number of trailing `params` that may be left out. */
+  /** Number of trailing `params` that are optional. */
   readonly optional?: number | undefined;
 }
 
-/** The error of a method's arguments; `undefined` when they are good. */
+/** Returns an error message if the arguments do not match the method's parameters. */
 export function methodProblem(
   { params, rest, optional = 0 }: Parameters,
   args: readonly TickValue[],
@@ -33,7 +33,7 @@ export function methodProblem(
   return undefined;
 }
 
-/** The error of a plain property's one argument; `undefined` when it is good. */
+/** Returns an error message if the argument cannot be assigned to a property of the wanted type. */
 export function assignmentProblem(wanted: ParamType, arg: TickValue): string | undefined {
   if (accepts(wanted, arg)) return undefined;
   const [got, type] = [goTypeOf(arg), goTypeOfParam(wanted)];

@@ -1,4 +1,4 @@
-/** Shows how to write a call whose arguments are refused in the words of Go's reflection. */
+/** Hints that show the correct form of a call, to accompany the cryptic Go reflection errors. */
 
 import type { Parameters } from "./arguments.ts";
 import type { PropertySpec, TickValue } from "./environment.ts";
@@ -6,9 +6,9 @@ import { formatExpression } from "./syntax/format.ts";
 import { literalOf } from "./values.ts";
 
 export interface Called extends Parameters {
-  /** As it is written: `|window`, `.slack`. */
+  /** The operator and name, such as `|window` or `.slack`. */
   readonly name: string;
-  /** Properties of what it makes. */
+  /** Properties of the node or object that the call creates. */
   readonly properties: readonly PropertySpec[];
 }
 
@@ -30,14 +30,14 @@ export function callAdvice(called: Called, args: readonly TickValue[]): string |
   return arg === undefined ? undefined : valueAdvice(arg, params[wrong] ?? rest ?? "any");
 }
 
-/** `90,5` is two numbers here. */
+/** Hint for a decimal comma: `90,5` parses as two arguments. */
 export function commaAdvice([first, second, ...more]: readonly TickValue[]): string | undefined {
   if (first === undefined || second?.kind !== "int" || more.length > 0) return undefined;
   const whole = /\d+$/.exec(textOf(first))?.[0];
   return whole === undefined ? undefined : `write ${whole}.${second.value}`;
 }
 
-/** Shows how to write a value where another type is wanted. */
+/** Returns a hint for converting a value to the wanted type. */
 export function valueAdvice(arg: TickValue, wanted: string): string | undefined {
   if (wanted === "duration") {
     if (arg.kind === "int") return "write its unit: 10s, 5m, 1h";
@@ -56,7 +56,7 @@ export function valueAdvice(arg: TickValue, wanted: string): string | undefined 
   return undefined;
 }
 
-/** Properties that say where to, the most likely first; then those of other nodes. */
+/** Properties that a stray argument was probably meant for, most likely first. */
 const FIRST: readonly string[] = [
   "channel",
   "room",

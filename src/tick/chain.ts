@@ -1,6 +1,6 @@
 /**
- * Performs the links of chains: `|method()` makes a node, `.property()` is recorded on one, `.name` reads
- * a plain property back, `@udf()` makes a node of a dynamic type.
+ * Evaluates chain operators: `|method()` creates a node, `.property()` records a call on a node,
+ * `.name` reads a property, and `@udf()` creates a UDF node.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -37,12 +37,14 @@ import { goTypeOf, zeroValue } from "./values.ts";
 /** The left side of a chain operator, before it is known to be a node. */
 export type ChainLeft = TickValue | OpenedObject | Reference;
 
-/** An argument; a bare reference is always a mistake, with its own complaint. */
+/**
+ * A bare reference is never a valid argument. It is kept here to produce a specific error message.
+ */
 export type Argument = TickValue | Reference;
 
 const isValue = (arg: Argument): arg is TickValue => arg.kind !== "reference";
 
-/** Finds mistakes in arguments, and shows what to write instead. */
+/** Validates arguments and produces a hint for invalid ones. */
 interface Check {
   problemOf(values: readonly TickValue[]): string | undefined;
   adviceOf(values: readonly TickValue[]): string | undefined;
@@ -154,7 +156,8 @@ export class ChainEvaluator {
       const on = isObject(owner) ? owner : undefined;
       return { kind: "object", spec: spec.opens, call: made, on, node: nodeOf(owner) };
     }
-    // Setting a property gives the object back; a method gives back what it belongs to.
+    // An assignment returns the object it was called on, whereas a method returns the object that
+    // declares it.
     return asValue(assignable ? target : owner);
   }
 
@@ -181,7 +184,7 @@ export class ChainEvaluator {
     });
   }
 
-  /** The arguments, when they are what the call takes. */
+  /** Validates the arguments and returns their values. */
   #checked(
     target: Target,
     call: Call,
@@ -218,7 +221,7 @@ export class ChainEvaluator {
     return this.#failAt(text, call.position, advice);
   }
 
-  /** Fails with the position as part of the text. */
+  /** Fails with the position included in the message. */
   #failAt(message: string, position: Position, hint?: string): never {
     return this.#fail(`line ${position.line} char ${position.char}: ${message}`, position, hint);
   }

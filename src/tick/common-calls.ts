@@ -1,9 +1,10 @@
 /**
- * Shares data between tasks of one script: the arguments and calls of nodes that vars and constants do not change.
+ * Saves memory by sharing identical node arguments and property calls between tasks of the same
+ * script.
  *
- * Each evaluation makes its own data. Where a node says the same as in the evaluation before, it gets the lists of that
- * evaluation: a hundred thousand tasks of a template then hold them once, and their options are read once. The lists are kept as
- * long as the tree of the script.
+ * If a node equals the corresponding node of the previous evaluation, it reuses that node's arrays.
+ * Thousands of tasks from one template then hold one copy, and their options are parsed once. The
+ * cache lives as long as the script's syntax tree.
  */
 
 import type { NodeDefinition, PropertyCall, TickEnvironment, TickValue } from "./environment.ts";
@@ -19,10 +20,12 @@ interface Known {
   readonly nodes: readonly Said[];
 }
 
-/** By form, or tree. */
+/** Keyed by the script's form, or by its tree if it has no form. */
 const known = new WeakMap<object, Known>();
 
-/** Nodes whose calls are the same list have the same arguments, too. */
+/**
+ * Arguments and calls are shared together, so identical `calls` arrays imply identical arguments.
+ */
 export function shareCalls(
   program: Program,
   environment: TickEnvironment,
@@ -82,7 +85,10 @@ function isSameValue(a: TickValue, b: TickValue): boolean {
   }
 }
 
-/** For trees of one form: at the same place they differ only in constants and in the values of vars. */
+/**
+ * Compares expressions from trees of the same form, which can differ only in literals and var
+ * values.
+ */
 function isSameExpression(a: Expression, b: Expression): boolean {
   if (a === b) return true;
   if (a.kind !== b.kind || a.position !== b.position) return false;

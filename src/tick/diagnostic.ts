@@ -1,9 +1,8 @@
 /**
- * An error in a script, with its place and a hint.
+ * An error in a script, with its position and a hint.
  *
- * `message` is the exact one-line text that clients know; the API puts `invalid TICKscript: ` before it.
- * Line, column, source line and hint are for people: the command line prints them below, as a caret block.
- * The script's author has to correct it. Nothing was changed; trying again is useless.
+ * `message` is the exact one-line text that API clients expect after `invalid TICKscript: `. The
+ * CLI also prints the source line, a caret and the hint.
  */
 
 import type { Position } from "./environment.ts";
@@ -39,14 +38,20 @@ export class TickError extends Error {
     }
   }
 
-  /** The message for those who show the place by themselves. */
+  /**
+   * The message without its `line L char C: ` prefix, for callers that show the position
+   * separately.
+   */
   get withoutPlace(): string {
     const place = `line ${this.line} char ${this.char}: `;
     const isRepeated = this.line !== undefined && this.message.startsWith(place);
     return isRepeated ? this.message.slice(place.length) : this.message;
   }
 
-  /** Source line, caret and hint on lines of their own; empty when none is known. No final newline. */
+  /**
+   * Formats the source line, a caret and the hint on separate lines, without a final newline. Empty
+   * if none is known.
+   */
   caretBlock(): string {
     const lines: string[] = [];
     if (this.sourceLine !== undefined) {
@@ -58,7 +63,7 @@ export class TickError extends Error {
   }
 }
 
-/** Characters of a line shown before and after the column when the line is longer than both. */
+/** Long lines are truncated to this many characters on each side of the column. */
 const EXCERPT_SIDE = 100;
 
 function excerptAt(script: string, position: Position): { text: string; caretAt: number } {
@@ -80,7 +85,7 @@ function lineText(script: string, line: number): string {
   return script.slice(start, end < 0 ? undefined : end).replace(/\r$/, "");
 }
 
-/** UTF-16 index of a 1-based byte column. */
+/** Converts a 1-based byte column to a UTF-16 index. */
 function unitColumn(line: string, char: number): number {
   let bytes = 1;
   let i = 0;

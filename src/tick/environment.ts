@@ -1,26 +1,25 @@
 /**
- * The nodes and properties that scripts may use, as data: given to the language, never imported by it.
+ * Types that describe the nodes and properties available to scripts.
  *
- * The engine's node registry and the handler registry describe their methods and properties with these
- * types; `evaluate.ts` checks every call against them and records it. The result of evaluating a script is
- * plain data (`ScriptResult`): nodes with their parents, arguments and property calls in order. The engine
- * turns that data into a running pipeline. So the language knows nothing about nodes, and nodes nothing about
- * syntax.
+ * The engine and the handlers describe themselves with these types, and `evaluate.ts` checks every
+ * call against them. Evaluating a script produces plain data (`ScriptResult`), from which the
+ * engine builds a pipeline. The language thus does not depend on any node, and nodes do not depend
+ * on the syntax.
  */
 
 import type { Int64 } from "#lib/int64.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Expression } from "./syntax/ast.ts";
 
-/** 1-based line and 1-based byte column, as error texts show them. */
+/** A 1-based line and a 1-based byte column. */
 export interface Position {
   readonly line: number;
   readonly char: number;
 }
 
 /**
- * Types of parameters. Arguments must have the exact type; there are no conversions. `any` takes every value
- * (checked later by the node), `node` takes another pipeline node.
+ * Parameter types. An argument must match exactly, without conversion. `any` accepts every value
+ * and leaves validation to the node. `node` accepts another pipeline node.
  */
 export type ParamType =
   | "int"
@@ -45,41 +44,52 @@ export type TickValue =
   | { readonly kind: "star" }
   | { readonly kind: "list"; readonly value: readonly TickValue[] }
   | { readonly kind: "node"; readonly value: NodeDefinition }
-  /** `time(d[, offset])`, the only global function; for groupBy. */
+  /** The result of `time(d[, offset])`, used in groupBy. */
   | { readonly kind: "timeDimension"; readonly interval: Int64; readonly offset: Int64 };
 
-/** `.name(params…)` on a node, or on an object that an earlier property opened (an alert handler). */
+/**
+ * `.name(params…)` on a node, or on an object that an earlier property opened (an alert handler).
+ */
 export interface PropertySpec {
   readonly name: string;
   readonly params: readonly ParamType[];
-  /** Type of any further arguments. */
+  /** Type of variadic arguments. */
   readonly rest?: ParamType;
-  /** Number of trailing `params` that may be left out. */
+  /** Number of trailing `params` that are optional. */
   readonly optional?: number;
   /**
-   * True for a plain assignable value (`.period(10s)`): takes exactly one argument, a later call replaces the
-   * earlier one, can be read back, and a wrong type or count gives the "set property" error texts.
-   * False for a method with behaviour (`.groupBy(…)`, flags, repeatable calls): "call func" error texts.
+   * True for a simple value such as `.period(10s)`, which takes one argument, is replaced by a
+   * later call, and can be read back. False for methods, such as `.groupBy(…)`, flags and
+   * repeatable calls. The two kinds have different error messages.
    */
   readonly assignable?: boolean;
-  /** Go's name of the object that further `.x()` calls apply to (`*pipeline.PostHandler`), with its properties. */
+  /**
+   * The object that the call opens, such as an alert handler. Subsequent property calls apply to
+   * it.
+   */
   readonly opens?: ObjectSpec;
   readonly doc: string;
-  /** Finds mistakes that let the task run although the call can never work, such as those in templates. */
+  /**
+   * Finds errors that do not prevent the task from running but make this call useless, such as
+   * invalid templates.
+   */
   flaws?(call: PropertyCall): readonly string[];
 }
 
 export interface ObjectSpec {
-  /** Type name in error texts. */
+  /** Upstream's Go type name, used in error messages. */
   readonly goType: string;
   readonly properties: readonly PropertySpec[];
-  /** True when its properties are not known: any is taken, with any arguments. */
+  /** True if any property is accepted, with any arguments. */
   readonly isOpen?: boolean;
 }
 
 /** A node type as the language sees it. */
 export interface NodeType extends ObjectSpec {
-  /** Chain method that makes it (`window`), or the source's identifier (`stream`, `batch`). */
+  /**
+   * The chain method that creates the node, such as `window`, or the source identifier `stream` or
+   * `batch`.
+   */
   readonly method: string;
   /** Prefix of node names (`http_out` in `http_out3`). */
   readonly desc: string;
@@ -87,38 +97,46 @@ export interface NodeType extends ObjectSpec {
   readonly rest?: ParamType;
   readonly optional?: number;
   readonly wants: "stream" | "batch" | "either";
-  /** `same` = as its input; `none` = nothing can be chained to it. */
+  /**
+   * `same` means the same edge type as the input. `none` means that nothing can be chained to the
+   * node.
+   */
   readonly provides: "stream" | "batch" | "same" | "none";
-  /** True when only these methods may follow (`batch` allows `query` and `queryFlux`). */
+  /** If set, only these methods may follow the node. */
   readonly onlyChildren?: readonly string[];
-  /** Methods after which alone this node may come (`from` on `stream` and `from`; `query` on `batch`). */
+  /** If set, the node may follow only these methods. */
   readonly onlyParents?: readonly string[];
-  /** True when arguments of type `node` become further parents (`join`, `union`), each taking one node ID. */
+  /**
+   * True if `node` arguments become additional parents, as in `join` and `union`. Each consumes one
+   * node ID.
+   */
   readonly joinsArguments?: boolean;
   /**
-   * True for `stats`: it is not fed by its parent but watches what the parent emits. A parent that has no
-   * children yet gets a hidden `noop` child (node type `noop`, if the environment has it),
-   * with the ID after the watcher's.
+   * True for `stats`, which observes its parent's output instead of receiving it. A parent without
+   * children gets a hidden `noop` child, whose ID follows the observer's.
    */
   readonly observesParent?: boolean;
   /** True for nodes that scripts cannot call (`noop`). */
   readonly hidden?: boolean;
-  /** Name of a chain method that builds a sub-pipeline instead of one node (`deadman`). See `expand`. */
+  /** Builds several nodes instead of one, as `deadman` does, and returns the last. */
   readonly expand?: (call: ExpandCall) => NodeDefinition;
-  /** The reason why the call itself is wrong; reported with its place. */
+  /** Returns an error message if the call is invalid. It is reported with the call's position. */
   readonly refuses?: (call: NodeCall) => string | undefined;
-  /** Called when the script has been read; throws `Error` with the node's own message (no position). */
+  /**
+   * Validates the node after the whole script is evaluated. Throws an `Error` whose message has no
+   * position.
+   */
   readonly validate?: (definition: NodeDefinition) => void;
   readonly doc: string;
 }
 
-/** A chain method as it is called, before anything is known of the node's properties. */
+/** A chain method call, before any properties are set on the new node. */
 export interface NodeCall {
   readonly parent: NodeDefinition;
   readonly args: readonly TickValue[];
 }
 
-/** The call of a chain method that expands into several nodes: the method adds them and returns the last. */
+/** The context for a chain method that expands into several nodes. */
 export interface ExpandCall {
   readonly parent: NodeDefinition;
   readonly args: readonly TickValue[];
@@ -130,10 +148,10 @@ export interface ExpandCall {
   ): NodeDefinition;
 }
 
-/** One `.x(…)` in a script. `calls` are those made on the object it opened. */
+/** A property call in a script. `calls` holds the calls on the object that it opened. */
 export interface PropertyCall {
   readonly name: string;
-  /** As the script spells it, where that is not the name's own form: `url` for `uRL`. */
+  /** The spelling in the script, if it differs from `name`, such as `url` for `uRL`. */
   readonly written?: string;
   readonly args: readonly TickValue[];
   readonly calls: PropertyCall[];
@@ -142,17 +160,17 @@ export interface PropertyCall {
 
 /** A node of the pipeline that a script describes. */
 export interface NodeDefinition {
-  /** Source 0; each link takes the next number. */
+  /** The source has ID 0, and each edge takes the next ID. */
   readonly id: number;
   /** `desc` + `id`. */
   readonly name: string;
   readonly type: NodeType;
   readonly args: readonly TickValue[];
-  /** In link order: the node it was chained to first, then joined ones. */
+  /** The node that this one was chained to, followed by any joined nodes. */
   readonly parents: readonly NodeDefinition[];
   /** Property calls in script order. */
   readonly calls: PropertyCall[];
-  /** Where the call stands; `undefined` for nodes that no call made alone (source, `noop`, parts of `deadman`). */
+  /** `undefined` for implicit nodes: the source, `noop` and the parts of `deadman`. */
   readonly position: Position | undefined;
 }
 
@@ -161,11 +179,11 @@ export interface TickEnvironment {
   readonly nodes: ReadonlyMap<string, NodeType>;
   /** Dynamic methods (`@name`): UDFs. */
   readonly dynamic: ReadonlyMap<string, NodeType>;
-  /** Chain methods called on the source of every script, after its own statements. */
+  /** Chain methods to call on the source of every script, after its own statements. */
   readonly appended?: readonly AppendedCall[];
 }
 
-/** A chain method that the environment itself calls. */
+/** A chain method call that the environment adds to every script. */
 export interface AppendedCall {
   readonly method: string;
   readonly args: readonly TickValue[];
@@ -187,7 +205,7 @@ export type VarType =
 
 export interface Var {
   readonly type: VarType;
-  /** `undefined` = declared without a value (required). */
+  /** `undefined` for a required var, which is declared without a default. */
   readonly value: TickValue | undefined;
   readonly description: string;
 }

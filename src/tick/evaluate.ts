@@ -1,9 +1,9 @@
 /**
- * Runs a script: vars get values, chains make nodes. The result is plain data; nothing is started.
+ * Evaluates a script into plain data: var values and node definitions. Nothing is started.
  *
- * The nodes and properties that scripts may use are given as data (`TickEnvironment`), and every call is checked against it here,
- * with the exact texts that clients know. Statements run in order and vars never change, so a script either describes one
- * pipeline or fails at one place. `vetScript` goes on after failures to report as many as make sense.
+ * Every call is checked against the `TickEnvironment`, with upstream's exact error messages.
+ * Statements run in order and vars are immutable. `evaluateScript` stops at the first error, while
+ * `vetScript` continues and collects as many as it can.
  */
 
 import { nearestName } from "#lib/did-you-mean.ts";
@@ -66,17 +66,20 @@ export interface EvaluateOptions {
   readonly environment: TickEnvironment;
   /** Inferred from the script's use of `stream` and `batch` when absent. */
   readonly type?: TaskType;
-  /** Values that override defaults; those of unknown names are ignored. */
+  /** Overrides for var defaults. Unknown names are ignored. */
   readonly vars?: Readonly<Record<string, TickValue>>;
   /** True for templates: vars without a value get the zero value of their type. */
   readonly template?: boolean;
-  /** For functions used outside of lambdas that need the clock. */
+  /** Enables `now()` and `rand()` outside of lambdas. */
   readonly services?: LambdaServices;
-  /** Nobody asks for columns in the result: it may have parts in common with those of other scripts. */
+  /**
+   * Set if the caller does not need exact columns. The result may then share its syntax tree with
+   * similar scripts.
+   */
   readonly isToRun?: boolean;
 }
 
-/** Evaluates a script. Throws `TickError` at its first fault. */
+/** Evaluates a script. Throws `TickError` for the first error. */
 export function evaluateScript(script: string, options: EvaluateOptions): ScriptResult {
   if (script.trim() === "") throw new TickError("must provide TICKscript", { script });
   if (options.isToRun !== true) return evaluated(script, parseScript(script), options);
@@ -95,12 +98,15 @@ function evaluated(script: string, program: Program, options: EvaluateOptions): 
   return new Evaluator(script, type, options).run(program);
 }
 
-/** The type a script has by its use of `stream` and `batch`; `undefined` when it uses neither or both. */
+/**
+ * Infers the task type from the use of `stream` or `batch`. Returns `undefined` if the script uses
+ * neither or both.
+ */
 export function inferTaskType(script: string): TaskType | undefined {
   return inferTypeOf(firstTree(script).program);
 }
 
-/** Are there vars that only a task will give a value? False also for what does not parse. */
+/** True if the script declares vars without a default. False if it does not parse. */
 export function hasOpenVars(script: string): boolean {
   try {
     return parseScript(script).statements.some(({ kind }) => kind === "typedVar");
@@ -110,7 +116,7 @@ export function hasOpenVars(script: string): boolean {
   }
 }
 
-/** The faults of a script, without those that follow from others, at most `ERRORS_MAX`; none when it is good. */
+/** Returns up to `ERRORS_MAX` errors in a script, omitting follow-on errors. */
 export function vetScript(script: string, options: EvaluateOptions): readonly TickError[] {
   if (script.trim() === "") return [new TickError("must provide TICKscript", { script })];
   let parsed: ReturnType<typeof parseAll>;
@@ -136,10 +142,12 @@ function noTaskType(script: string): TickError {
   return new TickError(NO_TASK_TYPE, { script, hint });
 }
 
-/** Clients know it without any words before it. */
+/** Clients expect this message without the usual prefix. */
 export const NO_TASK_TYPE = "invalid task type: invalid";
 
-/** A statement used the result of another that has failed; not reported again. */
+/**
+ * Aborts a statement that depends on an earlier failed one, without reporting a follow-on error.
+ */
 class PoisonError extends Error {}
 
 class Evaluator {
@@ -152,7 +160,7 @@ class Evaluator {
   readonly #resolver: Resolver;
   readonly #dbrps: Dbrp[] = [];
   readonly #vars = new Map<string, Var>();
-  /** Faults inside of chains, when all are wanted. */
+  /** Collects errors inside chains. Set only by `vet`. */
   #found: TickError[] | undefined;
 
   constructor(script: string, type: TaskType, options: EvaluateOptions) {
@@ -208,7 +216,7 @@ class Evaluator {
     return errors.slice(0, ERRORS_MAX);
   }
 
-  /** Finds errors that show only in the finished pipeline. */
+  /** Runs the validations that need the complete pipeline. */
   #faults(): readonly TickError[] {
     const { nodes } = this.#graph;
     if (nodes.length === 1 && this.#options.template !== true) {
@@ -230,7 +238,7 @@ class Evaluator {
     return faults;
   }
 
-  /** Expressions that can be defined, but not enabled. */
+  /** Finds static type errors, which would otherwise surface only when the task is enabled. */
   *#impossible(): Iterable<TickError> {
     for (const node of this.#graph.nodes) {
       const problem = certainProblemOf(node);
@@ -293,7 +301,7 @@ class Evaluator {
     this.#scope.set(name, value);
   }
 
-  /** The value given from outside, which must have the var's type. */
+  /** Returns the caller's override for a var, after checking its type. */
   #supplied(name: string, type: Var["type"], position: Position): TickValue | undefined {
     const { vars } = this.#options;
     if (vars === undefined || !Object.hasOwn(vars, name)) return undefined;
@@ -306,12 +314,13 @@ class Evaluator {
     return this.#fail(text, position);
   }
 
-  /** A lambda from outside may name the vars declared before it, like any other. */
+  /** Resolves a supplied lambda, which may refer to previously declared vars. */
   #suppliedLambda(value: TickValue & { kind: "lambda" }, position: Position): TickValue {
     try {
       return { kind: "lambda", value: this.#resolver.resolve(value.value) };
     } catch (error) {
-      // Positions inside the supplied text mean nothing in this script.
+      // Report the declaration's position, because the error's own position refers to the supplied
+      // text.
       return this.#fail(errorMessage(error), position);
     }
   }
@@ -360,7 +369,7 @@ class Evaluator {
     return this.#fail(text, position, undefinedHint(name, names));
   }
 
-  /** The value of an expression where something is done with it. */
+  /** Evaluates an expression to a concrete value. */
   #used(node: Expression): TickValue {
     return this.#use(this.#value(node));
   }
@@ -415,7 +424,10 @@ class Evaluator {
     return this.#fail(`line ${line} char ${char}: ${text}`, node.position);
   }
 
-  /** Operators outside of lambdas: evaluated at once, by the rules of lambdas, with no point. */
+  /**
+   * Evaluates an operator outside of a lambda immediately, using the lambda interpreter with an
+   * empty scope.
+   */
   #binary(node: Binary): TickValue {
     const expression = this.#resolver.resolve(node);
     const reference = firstReference(expression);
@@ -435,7 +447,7 @@ class Evaluator {
     }
   }
 
-  /** The literal that a var's name stands for inside an expression. */
+  /** Returns the literal that replaces a var's name inside an expression. */
   #literalFor(identifier: Identifier): Expression {
     const { position } = identifier;
     const value = this.#lookUp(identifier);
@@ -446,7 +458,7 @@ class Evaluator {
     return literalOf(plain, position) ?? unsupported();
   }
 
-  /** A chain of methods and properties, evaluated from its root on; chains may be very long. */
+  /** Evaluates a chain iteratively from its root, because long chains would overflow the stack. */
   #chain(node: Chain): ScriptValue {
     const links: Chain[] = [];
     let root: Expression = node;
@@ -461,7 +473,10 @@ class Evaluator {
     return value;
   }
 
-  /** A link that goes on after a fault: behind a wrong property, and as if a wrong operator were the right one. */
+  /**
+   * Evaluates a link with error recovery: it retries with the other operator, and skips an invalid
+   * property.
+   */
   #vetLink(left: ScriptValue, link: Chain): ScriptValue {
     try {
       return this.#link(left, link);
@@ -485,7 +500,10 @@ class Evaluator {
     return this.#chains.call(target, operator, right, this.#arguments(right));
   }
 
-  /** Evaluated arguments; a list that is the only one is spread. References are left to be complained about. */
+  /**
+   * Evaluates call arguments. A single list argument is spread. References are passed through so
+   * that the caller can report them.
+   */
   #arguments(call: Identifier | Call): readonly (TickValue | Reference)[] {
     if (call.kind === "identifier") return [];
     const args = call.args.map((arg) => {
@@ -497,7 +515,9 @@ class Evaluator {
   }
 }
 
-/** Never asked for the time: the functions that need services are not offered without them. */
+/**
+ * This clock is never read, because functions that need services are removed when there are none.
+ */
 const NO_SERVICES: LambdaServices = { now: () => ({ ms: 0, ns: 0 }) };
 const WITHOUT_SERVICES: ReadonlyMap<string, FunctionSpec> = new Map(
   [...builtins].filter(([name]) => name !== "now" && name !== "rand"),
@@ -515,7 +535,10 @@ function isTickValue(value: ScriptValue): value is TickValue {
   }
 }
 
-/** The value of an evaluated expression; `undefined` for types that scripts cannot hold. */
+/**
+ * Converts a lambda result to a script value. Returns `undefined` for types that scripts cannot
+ * hold.
+ */
 function valueOfResult(type: LambdaType, value: LambdaValue): TickValue | undefined {
   if (value instanceof Regex) return { kind: "regex", value: value.pattern };
   switch (typeof value) {
@@ -556,7 +579,7 @@ function undefinedHint(name: string, names: readonly string[]): string | undefin
   if (word !== undefined) return `write ${word}`;
   const near = nearestName(name, names);
   if (near !== undefined) return `did you mean ${near}?`;
-  // Fields outside of a lambda see no names at all.
+  // An empty list of names means that a field reference was used outside of a lambda.
   if (names.length === 0) return "write lambda: before what reads fields and tags";
   return `write "${name}" for a field or tag, '${name}' for a string`;
 }

@@ -1,11 +1,11 @@
 /**
- * Floats as error texts and `string()` show them.
+ * Formats floats for error messages and `string()`.
  *
- * Clients and log searches compare these texts, so they follow Go where JavaScript's own forms differ
- * (exponents, signs of infinity).
+ * The output follows Go, which differs from JavaScript in exponents and infinities, because clients
+ * and log searches match on it.
  */
 
-/** Shortest digits that read back to the same float, never with an exponent (`1`, `0.00001`, `+Inf`). */
+/** Formats the shortest digits that round-trip, never with an exponent: `1`, `0.00001`, `+Inf`. */
 export function plainFloat(value: number): string {
   if (!Number.isFinite(value)) return notFinite(value);
   if (Object.is(value, -0)) return "-0";

@@ -1,9 +1,9 @@
 /**
- * The nodes a script makes, in order, with their numbers.
+ * Builds the list of a script's nodes and assigns their IDs.
  *
- * The source has number 0. Every link takes the next number, so a node with several parents consumes one per
- * parent and is known by the last. A node that only watches its parent gives a childless parent a hidden
- * `noop` child, so that there is an edge to watch.
+ * The source has ID 0. Each edge takes the next ID, so a node with several parents consumes one ID
+ * per parent and keeps the last. An observing node such as `stats` gives a childless parent a
+ * hidden `noop` child, so that there is an edge to observe.
  */
 
 import type {
@@ -15,7 +15,7 @@ import type {
   TickValue,
 } from "./environment.ts";
 
-/** Hidden node type that gives a watched parent an edge. */
+/** The hidden node type that gives an observed parent an outgoing edge. */
 const NOOP = "noop";
 
 export class Graph {
@@ -37,7 +37,7 @@ export class Graph {
     return this.#push(type, [], [], undefined, this.#nextId++);
   }
 
-  /** Adds the node that a chain method makes, or the last of the nodes it stands for. */
+  /** Adds the node for a chain method. If the method expands to several nodes, returns the last. */
   add(
     type: NodeType,
     parent: NodeDefinition,

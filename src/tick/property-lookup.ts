@@ -1,9 +1,9 @@
 /**
- * Finds what a name means on a node or on an object that a property opened, and says what is wrong if it
- * means nothing there.
+ * Looks up methods and properties on a node or an opened object, and builds the error for an
+ * unknown name.
  *
- * Only the first letter's case is free. An object's own properties hide those of what it was opened on. A name
- * called with the wrong operator gets an error that shows the right one.
+ * Only the first letter is case-insensitive. An object's properties shadow those of its parent. If
+ * a name is called with the wrong operator, the error shows the right one.
  */
 
 import { nearestName } from "#lib/did-you-mean.ts";
@@ -17,7 +17,7 @@ import type {
 import type { OpenedObject } from "./scope.ts";
 import type { Chain, ChainOperator } from "./syntax/ast.ts";
 
-/** A node, or an object opened on one: chain operators apply to both. */
+/** The receiver of a chain operator: a node, or an object that a property opened. */
 export type Target = NodeDefinition | OpenedObject;
 
 export function isObject(target: Target): target is OpenedObject {
@@ -34,11 +34,11 @@ export function specOf(target: Target): ObjectSpec {
 
 export interface FoundProperty {
   readonly spec: PropertySpec;
-  /** The target itself, or what it was opened on. */
+  /** The target or ancestor that declares the property. */
   readonly owner: Target;
 }
 
-/** The property of a target, own ones first. */
+/** Looks up a property on the target and then on its ancestors. */
 export function findProperty(target: Target, name: string): FoundProperty | undefined {
   const folded = foldFirst(name);
   let owner: Target | undefined = target;
@@ -51,7 +51,7 @@ export function findProperty(target: Target, name: string): FoundProperty | unde
   return undefined;
 }
 
-/** The original's `uRL` and `avatarURL` are `url` and `avatarUrl`, too. */
+/** Accepts `url` and `avatarUrl` as aliases of upstream's `uRL` and `avatarURL`. */
 function isNamed({ name }: PropertySpec, folded: string): boolean {
   return name === folded || plainUrl(name) === folded;
 }
@@ -60,7 +60,7 @@ const plainUrl = (name: string): string => name.replace("uRL", "url").replace("U
 
 const anyProperty = (name: string): PropertySpec => ({ name, params: [], rest: "any", doc: "" });
 
-/** The node type that a chain method makes from this parent. */
+/** Looks up a chain method that is allowed after this parent. */
 export function findChainMethod(
   environment: TickEnvironment,
   parent: NodeType,
@@ -70,7 +70,7 @@ export function findChainMethod(
   return type !== undefined && mayFollow(type, parent) ? type : undefined;
 }
 
-/** The node type of a UDF; its name is matched exactly. */
+/** Looks up a UDF by its exact name. */
 export function findDynamic(environment: TickEnvironment, name: string): NodeType | undefined {
   return environment.dynamic.get(name);
 }
@@ -89,12 +89,12 @@ const KINDS: Readonly<Record<ChainOperator, string>> = {
   "@": "dynamic method",
 };
 
-/** When no name is near. */
+/** Fallback hints for when there is no similar name. */
 const HINTS: Readonly<Partial<Record<ChainOperator, string>>> = {
   "@": "functions are those of [udf.functions] in the configuration of the daemon",
 };
 
-/** Words of other tools, with the names that mean the same here. */
+/** Maps terms from other tools to their TICKscript equivalents. */
 const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   critical: ["crit"],
   error: ["crit"],
@@ -120,7 +120,7 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   write: ["influxDBOut"],
 };
 
-/** The sources take one kind of node only. */
+/** Returns a hint for a node that is chained directly to `stream` or `batch`. */
 function sourceHint({ nodes }: TickEnvironment, target: Target, name: string): string | undefined {
   const { method } = nodeOf(target).type;
   const isSource = method === "stream" || method === "batch";
@@ -136,7 +136,7 @@ export interface Complaint {
   readonly hint: string | undefined;
 }
 
-/** The error of `operator name(…)` when the target has no such member. */
+/** Builds the error for an unknown method or property. */
 export function unknownMember(
   environment: TickEnvironment,
   target: Target,
@@ -189,7 +189,7 @@ function memberNames(environment: TickEnvironment, target: Target): readonly str
   return names;
 }
 
-/** The name as specifications spell it: they begin with a small letter. */
+/** Lowercases the first letter, as in property specs. */
 export function foldFirst(name: string): string {
   return name.charAt(0).toLowerCase() + name.slice(1);
 }

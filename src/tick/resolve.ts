@@ -1,9 +1,8 @@
 /**
- * Replaces the identifiers of a lambda by the values of vars, once, when the lambda is created.
+ * Replaces the identifiers in a lambda with the values of their vars when the lambda is created.
  *
- * A var that holds a lambda becomes a nested lambda. Every occurrence is a node of its own, because
- * nested lambdas have their own function state. As nesting can double with every step, the number of nodes
- * that one script may produce is bounded.
+ * A lambda var becomes a nested lambda. Each occurrence is copied, because it has its own function
+ * state. Inlining can grow exponentially, so the total number of nodes is limited.
  */
 
 import { EXPRESSION_DEPTH_MAX, INLINED_NODES_MAX } from "./limits.ts";
@@ -11,9 +10,9 @@ import type { Expression, Identifier, LambdaExpression } from "./syntax/ast.ts";
 import { measure, withChildren } from "./syntax/inspect.ts";
 
 export interface Inlining {
-  /** The literal that an identifier stands for. Throws when it has none. */
+  /** Returns the literal for an identifier. Throws if there is none. */
   literalFor(identifier: Identifier): Expression;
-  /** Refuses an expression that has grown out of bounds. */
+  /** Throws an error for an expression that exceeds a limit. */
   fail(message: string, at: Expression): never;
 }
 
@@ -25,7 +24,7 @@ export class Resolver {
     this.#inlining = inlining;
   }
 
-  /** The expression without identifiers. */
+  /** Returns the expression with all identifiers replaced. */
   resolve(root: Expression): Expression {
     const resolved = this.#resolve(root);
     if (resolved !== root && measure(resolved).depth > EXPRESSION_DEPTH_MAX) {
@@ -34,7 +33,7 @@ export class Resolver {
     return resolved;
   }
 
-  /** Parts without identifiers are those of the script's tree: its tasks have them in common. */
+  /** Subtrees without identifiers are reused, so tasks of the same script share them. */
   #resolve(node: Expression): Expression {
     switch (node.kind) {
       case "identifier":
@@ -58,7 +57,7 @@ export class Resolver {
   }
 }
 
-/** A copy with new nested lambda nodes; parts without them are shared. */
+/** Copies the nested lambda nodes and shares all other subtrees. */
 function copyLambda(node: LambdaExpression): LambdaExpression {
   return { ...node, body: copied(node.body) };
 }

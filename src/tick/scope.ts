@@ -1,32 +1,34 @@
 /**
- * Names of a script and what they stand for.
+ * The variable scope of a script.
  *
- * Vars never change. Beside the values that the outside world knows, a name may stand for three things that
- * exist only while a script is read: a bare reference, a call that has not been used yet, and an object
- * that a property opened.
+ * Vars are immutable. Besides ordinary values, a var can hold three things that exist only during
+ * evaluation: a bare reference, an unevaluated call, and an object that a property opened.
  */
 
 import type { NodeDefinition, ObjectSpec, PropertyCall, TickValue } from "./environment.ts";
 import type { Call, Reference } from "./syntax/ast.ts";
 
-/** An alert handler or the like: further `.x()` calls apply to it, then to what it was opened on. */
+/**
+ * An object such as an alert handler. Property calls are looked up on it first, and then on its
+ * parent.
+ */
 export interface OpenedObject {
   readonly kind: "object";
   readonly spec: ObjectSpec;
-  /** The call that opened it; calls on the object are recorded there. */
+  /** The call that opened the object. Calls on the object are recorded in it. */
   readonly call: PropertyCall;
-  /** The object on which it was opened; `undefined` when that is the node. */
+  /** The parent object, or `undefined` if the parent is the node. */
   readonly on: OpenedObject | undefined;
   readonly node: NodeDefinition;
 }
 
-/** `name(args)` outside of a chain: nothing happens before something uses the result. */
+/** A call outside of a chain. It is evaluated only when its result is used. */
 export interface UnboundCall {
   readonly kind: "unbound";
   readonly call: Call;
 }
 
-/** The name of a statement that failed, when all errors of a script are collected. */
+/** The value of a var whose declaration failed. It suppresses follow-on errors. */
 export interface Poison {
   readonly kind: "poison";
 }
@@ -40,7 +42,7 @@ export class ScriptScope {
     return this.#values.get(name);
   }
 
-  /** The caller has made sure that the name is new. */
+  /** The caller must check that the name is new. */
   set(name: string, value: ScriptValue): void {
     this.#values.set(name, value);
   }

@@ -1,14 +1,14 @@
 /**
- * Decides by the roots of its chains whether a script is a stream or a batch task.
+ * Infers whether a script is a stream or a batch task from the roots of its chains.
  *
- * Every chain that stands alone or is given to a var, and starts at `stream` or `batch`, must agree. A var may also
- * be the source itself (`var data = stream`).
+ * All top-level chains and var values that start at `stream` or `batch` must agree. That includes a
+ * plain alias such as `var data = stream`.
  */
 
 import type { TaskType } from "./environment.ts";
 import type { Expression, Program } from "./syntax/ast.ts";
 
-/** `undefined` when the script uses neither source or both. */
+/** Returns `undefined` if the script uses neither source or both. */
 export function inferTypeOf(program: Program): TaskType | undefined {
   const found = new Set<TaskType>();
   for (const statement of program.statements) {
@@ -20,7 +20,7 @@ export function inferTypeOf(program: Program): TaskType | undefined {
   return found.size === 1 ? only : undefined;
 }
 
-/** The identifier at which a chain starts; of a lone one itself. */
+/** Returns the identifier at the root of a chain. */
 function rootOf(expression: Expression): string | undefined {
   let node: Expression = expression;
   while (node.kind === "chain") node = node.left;

@@ -1,4 +1,4 @@
-/** Values of scripts: their names in error texts, their literals, their zero values. */
+/** Helpers for script values: type names for error messages, literals and zero values. */
 
 import { formatTickDuration } from "#lib/duration.ts";
 import type { ParamType, Position, TickValue, VarType } from "./environment.ts";
@@ -39,7 +39,7 @@ export function goTypeOf(value: TickValue): string {
   }
 }
 
-/** The type of a value that a var may have; `undefined` for nodes and time dimensions. */
+/** Returns the var type of a value, or `undefined` for nodes and time dimensions. */
 export function varTypeOf(value: TickValue): VarType | undefined {
   return value.kind === "node" || value.kind === "timeDimension" ? undefined : value.kind;
 }
@@ -58,7 +58,7 @@ export function isVarType(name: string): name is VarType {
   return VAR_TYPES.has(name);
 }
 
-/** The value that a template's var without default has while the template is checked. */
+/** Returns the placeholder for a var without a default while a template is validated. */
 export function zeroValue(type: VarType): TickValue {
   switch (type) {
     case "bool":
@@ -81,7 +81,7 @@ export function zeroValue(type: VarType): TickValue {
 
 const NOWHERE: Position = { line: 1, char: 1 };
 
-/** An expression with the value; `undefined` when there is no way to write one down. */
+/** Converts a value to a literal expression. Returns `undefined` if it has no literal form. */
 export function literalOf(value: TickValue, position: Position): Expression | undefined {
   switch (value.kind) {
     case "bool":
@@ -116,7 +116,7 @@ function listLiteral(values: readonly TickValue[], position: Position): List | u
   return { kind: "list", items, position };
 }
 
-/** A value as Go's `%v` prints it, roughly for what has no plain text. */
+/** Formats a value like Go's `%v`. Values without a simple text form are approximated. */
 export function displayValue(value: TickValue | Reference): string {
   switch (value.kind) {
     case "float":

@@ -1,8 +1,9 @@
 /**
- * Vars as the API takes and shows them: `{"name": {"type": "int", "value": 42, "description": "…"}}`.
+ * Converts vars to and from the API's format: `{"name": {"type": "int", "value": 42, "description":
+ * "…"}}`.
  *
- * Durations come as nanoseconds or text and go as nanoseconds; lambdas are expression source. A var without a
- * value has `null`.
+ * Durations are accepted as nanoseconds or strings, and returned as nanoseconds. Lambdas are source
+ * text. A var without a value has `null`.
  */
 
 import { withKnownNames } from "#lib/case-insensitive.ts";
@@ -16,7 +17,7 @@ import { formatExpression } from "./syntax/format.ts";
 import { parseExpression } from "./syntax/parser.ts";
 import { isVarType } from "./values.ts";
 
-/** A var in a request has a type or value that is none. The client's fault; nothing was changed. */
+/** A var in a request has an invalid type or value. */
 export class VarError extends Error {
   override name = "VarError";
 }
@@ -27,7 +28,7 @@ export interface VarJson {
   readonly description: string;
 }
 
-/** Reads vars with their descriptions; absent and null are no vars. Throws `VarError`. */
+/** Parses vars with their descriptions. `undefined` and `null` mean no vars. Throws `VarError`. */
 export function parseVars(input: unknown): Record<string, Var> {
   const vars: Record<string, Var> = {};
   if (input === undefined || input === null) return vars;
@@ -38,7 +39,10 @@ export function parseVars(input: unknown): Record<string, Var> {
   return vars;
 }
 
-/** The values alone, for `evaluateScript`. Vars without a value are left out. Throws `VarError`. */
+/**
+ * Parses only the values, for `evaluateScript`. Vars without a value are omitted. Throws
+ * `VarError`.
+ */
 export function varsFromJson(input: unknown): Record<string, TickValue> {
   return varValues(parseVars(input));
 }
@@ -52,7 +56,7 @@ export function varValues(vars: Readonly<Record<string, Var>>): Record<string, T
   return values;
 }
 
-/** Vars in the API's form, keys in the order type, value, description. */
+/** Converts vars to the API's format, with keys in the order type, value, description. */
 export function varsToJson(
   vars: Readonly<Record<string, Var>> | ReadonlyMap<string, Var>,
 ): Record<string, VarJson> {

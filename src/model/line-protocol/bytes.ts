@@ -1,16 +1,17 @@
 /**
- * The common parts of the line protocol readers: the sign for unexpected input, digits, and bytes as text.
+ * Byte-level helpers shared by the line protocol parsers.
  *
- * Text is UTF-8. A line that is none was written by an old program of Windows: it is read as Windows-1252, so that Müller and
- * Möller stay two hosts. The fast reader leaves such lines to the complete one, because `utf8` gives it `undefined`.
+ * Input is expected to be UTF-8. A line that is not valid UTF-8 is decoded as Windows-1252, so that
+ * hosts such as Müller and Möller stay distinct. `utf8` returns `undefined` for such lines, which
+ * sends them from the fast path to the full parser.
  */
 
 import type { FieldValue } from "../shape.ts";
 
-/** Not the expected form. */
+/** Returned by a scanner when the input does not match the fast path. */
 export const UNKNOWN = -1;
 
-/** The values of points without fields. Nothing is ever written to it. */
+/** Shared value array for points without fields. It must never be modified. */
 export const NO_VALUES: FieldValue[] = [];
 
 const ZERO = 48;
@@ -20,14 +21,14 @@ export function isDigit(byte: number | undefined): boolean {
 }
 
 /**
- * Node's reader of bytes as Latin-1, which its types leave out: some 45 ns for a text. A decoder takes several times as
- * long, and adding up characters makes an object for each.
+ * Node's untyped Latin-1 decoder, which takes about 45 ns per string. `TextDecoder` is several
+ * times slower, and concatenating characters allocates for each one.
  */
 const { latin1Slice } = Buffer.prototype as unknown as {
   latin1Slice(this: Uint8Array, from: number, end: number): string;
 };
 
-/** Text of bytes below 128. */
+/** Decodes bytes that are known to be ASCII. */
 export function ascii(bytes: Uint8Array, from: number, end: number): string {
   return from < end ? latin1Slice.call(bytes, from, end) : "";
 }
@@ -35,7 +36,7 @@ export function ascii(bytes: Uint8Array, from: number, end: number): string {
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Text of bytes, or `undefined` when they are no UTF-8. */
+/** Decodes UTF-8. Returns `undefined` if the bytes are invalid. */
 export function utf8(bytes: Uint8Array, from: number, end: number): string | undefined {
   for (let i = from; i < end; i++) {
     if ((bytes[i] as number) <= 127) continue;
@@ -48,12 +49,14 @@ export function utf8(bytes: Uint8Array, from: number, end: number): string | und
   return ascii(bytes, from, end);
 }
 
-/** Text to be shown, of which the end may be cut off. */
+/** Decodes UTF-8 leniently, for error messages that may be truncated mid-character. */
 export function shownText(bytes: Uint8Array, from: number, end: number): string {
   return lenient.decode(bytes.subarray(from, end));
 }
 
-/** The line in UTF-8 when it is none, else `undefined`. */
+/**
+ * Transcodes a line from Windows-1252 to UTF-8. Returns `undefined` if it is already valid UTF-8.
+ */
 export function recoded(line: Uint8Array): Uint8Array | undefined {
   if (utf8(line, 0, line.length) !== undefined) return undefined;
   return new TextEncoder().encode(new TextDecoder("windows-1252").decode(line));

@@ -1,4 +1,7 @@
-/** Reads several messages as one: a bad one does not keep the others from being taken. `firstBad` is a message's number. */
+/**
+ * Reads several messages through one cursor. An invalid message does not affect the others.
+ * `firstBad` is a message index.
+ */
 
 import { errorMessage } from "#lib/errors.ts";
 import { LINE_ERRORS_MAX } from "../limits.ts";
@@ -16,7 +19,7 @@ export class ChainedCursor implements PointCursor {
   #at = 0;
   #cursor: PointCursor | undefined;
 
-  /** Each is opened when its turn comes, so that no more than one is unpacked. */
+  /** Cursors are opened lazily, so only one message is decoded at a time. */
   constructor(parts: readonly (() => PointCursor)[]) {
     this.#parts = parts;
   }

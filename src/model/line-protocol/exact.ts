@@ -1,6 +1,7 @@
 /**
- * Finds names that line protocol cannot hold. It has no form for names, tags and keys that end in a backslash, as `C:\` does, or
- * have one before certain characters, and none for line breaks in them: its readers would find another series, or none.
+ * Detects names that line protocol cannot represent. It has no escape for line breaks, for a
+ * trailing backslash as in `C:\`, or for a backslash before certain characters. A parser would read
+ * such a line as a different series or reject it.
  */
 
 import { Point } from "../point.ts";
@@ -18,7 +19,7 @@ interface Names {
 const encoder = new TextEncoder();
 const MEASUREMENT = makeSeries("", "", "m", {});
 
-/** The reason why line protocol cannot hold a series' measurement and tags; `undefined` when it can. */
+/** Returns why line protocol cannot represent the measurement or tags, or `undefined` if it can. */
 export function unwritable({ name, tagKeys, tagValues }: Names): string | undefined {
   if (![name, ...tagKeys, ...tagValues].some(isOdd)) return undefined;
   if (!isReadBack({ name, tagKeys: [], tagValues: [] })) return because("measurement", name);
@@ -33,7 +34,10 @@ export function unwritable({ name, tagKeys, tagValues }: Names): string | undefi
 
 const fieldProblems = new WeakMap<Shape, string>();
 
-/** The reason why line protocol cannot hold the name of a field; worked out once for each shape. */
+/**
+ * Returns why line protocol cannot represent a field name, or `undefined` if it can. Cached per
+ * shape.
+ */
 export function unwritableFields(shape: Shape): string | undefined {
   let problem = fieldProblems.get(shape);
   if (problem === undefined) {
@@ -44,7 +48,7 @@ export function unwritableFields(shape: Shape): string | undefined {
   return problem === "" ? undefined : problem;
 }
 
-/** All others are written and read without doubt. */
+/** True if the text needs a round-trip check. All other text is safe. */
 const isOdd = (text: string): boolean => /[\\\n\r]|^[#\t\0]/.test(text);
 
 function isReadBack({ name, tagKeys, tagValues }: Names): boolean {
@@ -64,8 +68,8 @@ function isFieldReadBack(key: string): boolean {
 }
 
 /**
- * Readers look for the end of a line first, and take a backslash for an escape whatever follows. Would one that begins like this end with
- * itself, whether a quote behind it opens a text or does not?
+ * True if a line with this prefix ends at the right newline, whether or not a later quote opens a
+ * string. Parsers find the line end first, and treat every backslash as an escape while doing so.
  */
 function endsThere(begun: string): boolean {
   return ['v="\n"\n', '"v=1\n'].every((rest) => {

@@ -1,8 +1,9 @@
 /**
- * The scanner of floats, where most of the time of reading points goes.
+ * Float scanners for the fast path, where most of the parsing time is spent.
  *
- * Digits are collected in whole numbers of 32 bits, which are several times faster than floats, and joined once. As the
- * other scanners, these return where they stopped, or `UNKNOWN`; a newline follows the bytes.
+ * Digits are accumulated in 32-bit integers, which is several times faster than using floats, and
+ * combined at the end. Like all scanners, these return the end offset or `UNKNOWN`, and rely on a
+ * trailing newline instead of bounds checks.
  */
 
 import type { FieldValue } from "../shape.ts";
@@ -16,15 +17,15 @@ const DOT = 46;
 const ZERO = 48;
 const UPPER_E = 69;
 const LOWER_E = 101;
-/** Digits of a float read here; longer ones may leave the range. */
+/** Maximum digits on the fast path. Longer numbers may overflow. */
 const FLOAT_DIGITS_MAX = 300;
 
-/** Whole numbers below are exact in a float64, and a sum or product that comes out below was not rounded. */
+/** Integers below this are exact in a float64, so a sum or product below it was not rounded. */
 const EXACT_END = 2 ** 53;
 
 /**
- * The usual float, in whole numbers of 32 bits: up to 9 digits, a dot, up to 8 digits, up to 9 more. Others are left to
- * `readAnyFloat`.
+ * Parses the common case with 32-bit integers: up to 9 integer digits and up to 8 + 9 decimals.
+ * Everything else falls back to `readAnyFloat`.
  */
 export function readFloat(
   body: Uint8Array,
@@ -78,7 +79,7 @@ export function readFloat(
   return i;
 }
 
-/** Digits and at most one dot, converted while scanned; exponents take the text. */
+/** Parses any float. Numbers with an exponent are converted through a string. */
 function readAnyFloat(body: Uint8Array, at: number, values: FieldValue[], slot: number): number {
   let i = at;
   const negative = body[i] === MINUS;
@@ -115,7 +116,7 @@ function readAnyFloat(body: Uint8Array, at: number, values: FieldValue[], slot: 
     if (extra === 0) value = high / (POWERS[decimals] as number);
     else if (extra <= 4) value = longDecimal(high, low, extra, decimals);
   }
-  // The methods above cannot decide: the text does.
+  // The fast conversions could not guarantee correct rounding, so convert through a string.
   if (Number.isNaN(value)) value = Number(ascii(body, first, i));
   values[slot] = negative ? -value : value;
   return i;
@@ -140,8 +141,8 @@ function readExponent(
 }
 
 /**
- * The check of `readFloat` without the conversion. Decimals are many and are checked four at a time; the few digits before the dot
- * are faster one by one. Other forms are left to `checkAnyFloat`.
+ * Validates a float without converting it. Decimals are checked four at a time, while the short
+ * integer part is faster byte by byte. Other forms fall back to `checkAnyFloat`.
  */
 export function checkFloat(body: Uint8Array, view: DataView, at: number, end: number): number {
   let i = at;

@@ -1,12 +1,12 @@
 /**
- * Points as line protocol text: tags and fields in ascending byte order, exact escapes and numbers.
- *
- * The text of a point read back by `LineProtocolReader` is the same point. Line protocol has no form for NaN, infinities,
- * durations and nulls: NaN, infinite and null fields are left out, durations are written as strings such as "5m0s", the type that
- * their fields have in databases filled by the original. Some texts cannot be written at all: names, tags and field keys that end
- * in a backslash or have one before a space, and field keys that have one before a comma or `=` (every reader takes them for
- * escapes); measurements that begin with `#`, a tab or NUL. A newline in a name, tag or field key is written behind a backslash
- * and read back with it, so no text can begin a line of its own.
+ * Formats points as line protocol, with tags and fields sorted by byte order. The output
+ * round-trips through `LineProtocolReader`, with these exceptions:
+ * - NaN, infinite and null fields are omitted.
+ * - Durations are written as strings such as "5m0s", as upstream does.
+ * - A newline in a name, tag or field key is written after a backslash, which is kept when it is
+ *   read back. This prevents line injection.
+ * - Some text cannot be represented: a backslash at the end or before a space, a backslash before a
+ *   comma or `=` in a field key, and a measurement that starts with `#`, a tab or NUL.
  */
 
 import { formatGoDuration } from "#lib/duration.ts";
@@ -16,10 +16,10 @@ import { nanosText } from "#lib/time.ts";
 import type { Point } from "../point.ts";
 import type { FieldType, FieldValue, Shape } from "../shape.ts";
 
-/** Unit of time stamps: `ns` (also written `n`), `u`, `ms`, `s`, `m`, `h`. */
+/** Timestamp precision. `ns` is also spelled `n` in requests. */
 export type LinePrecision = "ns" | "u" | "ms" | "s" | "m" | "h";
 
-/** Nanoseconds per unit of a time stamp. */
+/** Nanoseconds per unit of each precision. */
 export const PRECISION_NS: Readonly<Record<LinePrecision, number>> = {
   ns: 1,
   u: 1_000,
@@ -30,8 +30,8 @@ export const PRECISION_NS: Readonly<Record<LinePrecision, number>> = {
 };
 
 /**
- * One line without line end, or `undefined` when no field can be written. Times are divided down to the
- * precision (towards earlier).
+ * Formats one line without a newline. Returns `undefined` if no field can be written. The timestamp
+ * is rounded down to the precision.
  */
 export function formatPoint(point: Point, precision: LinePrecision = "ns"): string | undefined {
   const { series } = point;
@@ -39,7 +39,7 @@ export function formatPoint(point: Point, precision: LinePrecision = "ns"): stri
   return formatLine(key, point, precision);
 }
 
-/** Like `formatPoint` with a key made by `formatKey`, for callers that keep keys. */
+/** Like `formatPoint`, for callers that cache the key from `formatKey`. */
 export function formatLine(
   key: string,
   point: Point,
@@ -60,7 +60,7 @@ function guardNewlines(text: string): string {
   return text.includes("\n") ? text.replace(/(?<!\\)\n/g, "\\\n") : text;
 }
 
-/** A field of a shape and what stands before its value. */
+/** A field of a shape, with its escaped `key=` prefix. */
 interface Head {
   readonly slot: number;
   readonly type: FieldType;
@@ -69,7 +69,7 @@ interface Head {
 
 const heads = new WeakMap<Shape, readonly Head[]>();
 
-/** In the byte order of their names. */
+/** Returns the fields sorted by name. Cached per shape. */
 function headsOf(shape: Shape): readonly Head[] {
   const known = heads.get(shape);
   if (known !== undefined) return known;
@@ -82,7 +82,7 @@ function headsOf(shape: Shape): readonly Head[] {
   return made;
 }
 
-/** Measurement and tags; tags in the order given, empty values left out. */
+/** Formats the series key. Tags keep their order, and empty ones are omitted. */
 export function formatKey(
   name: string,
   tagKeys: readonly string[],
@@ -96,7 +96,7 @@ export function formatKey(
   return key;
 }
 
-/** An integer time stamp in units of the precision. */
+/** Formats a timestamp as an integer in the given precision. */
 export function formatStamp(ms: number, ns: number, precision: LinePrecision): string {
   switch (precision) {
     case "ns":
@@ -129,14 +129,14 @@ function formatValue(value: FieldValue, type: FieldType): string | undefined {
   }
 }
 
-/** Decimal without exponent below 1e21, as InfluxDB writes floats; exponents beyond. */
+/** Uses the shortest representation that round-trips, and preserves negative zero. */
 function formatFloat(value: number): string | undefined {
   if (!Number.isFinite(value)) return undefined;
   if (Object.is(value, -0)) return "-0";
   return String(value);
 }
 
-/** Escapes comma and space, and a backslash that a quote, comma, space or `=` would make an escape. */
+/** Escapes commas, spaces, and backslashes before a quote or `=`. */
 export function escapeMeasurement(text: string): string {
   return /[, \\]/.test(text) ? text.replace(/[, ]|\\(?=["=])/g, "\\$&") : text;
 }

@@ -1,16 +1,16 @@
 /**
- * The layout of a line's fields: the raw bytes of their keys, their order and types.
+ * The field layout of a line: the raw bytes, order and types of its field keys.
  *
- * A line with the layout of its series' last line needs no strings: the reader compares key bytes and
- * parses values straight into slots. A layout belongs to one `Shape`; several layouts (different escapes)
- * may share one.
+ * If a line has the same layout as its series' previous line, the parser allocates no key strings:
+ * it compares key bytes and parses values directly into slots. Each layout has one `Shape`. Layouts
+ * that differ only in escaping share a shape.
  */
 
 import { type FieldType, internShape, type Shape } from "../shape.ts";
 import { OTHERS_LATER } from "./point-cursor.ts";
 import { isExactWord, WORD_BYTES } from "./words.ts";
 
-/** Type codes in the order of how often they are met. */
+/** Type codes, most common first. */
 export const FLOAT = 0;
 export const INT = 1;
 export const STRING = 2;
@@ -25,37 +25,45 @@ const CODES: Readonly<Record<string, number>> = {
   uint: UINT,
 };
 
-/** The slot of a field that nobody wants. */
+/** Slot value for a field that is validated but not converted. */
 const UNWANTED = -1;
-/** The slot of a field that may be converted later, so that even its text must be good. */
+/**
+ * Slot value for a field that may be converted lazily, so its string content must be validated too.
+ */
 export const LATER = -2;
 
-/** The fields to convert, and the shape they make. `slots[i]` is below 0 for a field that is only checked. */
+/**
+ * The fields to convert and their resulting shape. `slots[i]` is negative for a field that is only
+ * validated.
+ */
 export interface Selection {
   readonly shape: Shape;
   readonly slots: Int8Array | Int32Array;
-  /** True when some fields may be converted later. */
+  /** True if some fields may be converted lazily. */
   readonly leaves: boolean;
 }
 
 export class FieldLayout {
   readonly shape: Shape;
-  /** Bytes of `key=` of all fields, one after the other. */
+  /** The concatenated `key=` bytes of all fields. */
   readonly bytes: Uint8Array;
-  /** `ends[i]` is where field i's key ends in `keys`. */
+  /** `ends[i]` is the end offset of field i's key in `bytes`. */
   readonly ends: Int32Array;
   readonly codes: Uint8Array;
-  /** The same keys as words, and the place of each word in its key. A key without words is compared byte by byte. */
+  /**
+   * The keys as 8-byte words, and each word's offset in its key. A key without words is compared
+   * byte by byte.
+   */
   readonly words: readonly number[];
   readonly wordPlaces: readonly number[];
-  /** `wordEnds[i]` is where the words of field i end. */
+  /** `wordEnds[i]` is the end index of field i's words. */
   readonly wordEnds: readonly number[];
   readonly #all: Selection;
   readonly #none: Selection;
   #lastWanted: readonly string[] | undefined;
   #lastSelection: Selection;
 
-  /** `keys` are the raw bytes of each key with its `=`; names in `shape` are in the same order. */
+  /** `keys` holds the raw bytes of each key including its `=`, in the order of `shape`. */
   constructor(shape: Shape, keys: readonly Uint8Array[]) {
     this.shape = shape;
     this.bytes = new Uint8Array(keys.reduce((sum, key) => sum + key.length, 0));
@@ -78,8 +86,8 @@ export class FieldLayout {
   }
 
   /**
-   * Chooses the fields to convert: all, none, or those that `wanted` names (in line order). The last list is remembered by
-   * identity, so callers pass the same array while its names stay the same.
+   * Selects all fields, none, or those named in `wanted`. The last result is cached by array
+   * identity, so callers should reuse the array.
    */
   select(wanted: boolean | readonly string[]): Selection {
     if (wanted === true) return this.#all;
@@ -103,7 +111,10 @@ export class FieldLayout {
   }
 }
 
-/** Words that cover each key, the last one overlapping. A key has none when it is too short, or one of them is not exact. */
+/**
+ * Splits each key into 8-byte words, where the last may overlap. A key gets none if it is too short
+ * or a word fails `isExactWord`.
+ */
 function wordsOf(
   bytes: Uint8Array,
   ends: Int32Array,
@@ -131,7 +142,7 @@ function wordsOf(
   return { words, places, wordEnds };
 }
 
-/** The part of a shape that is wanted, in the shape's order. */
+/** Projects a shape onto the wanted fields, preserving their order. */
 export function selectFields(shape: Shape, wanted: readonly string[]): Selection {
   const names: string[] = [];
   const types: FieldType[] = [];

@@ -1,6 +1,6 @@
 /**
- * Fields of a body's lines that were only checked when they were read, since few of them are ever looked at: where they stand,
- * by the place of their point among the points of the body.
+ * Fields of a body's lines that were only checked when they were read, since few of them are ever
+ * looked at: where they stand, by the place of their point among the points of the body.
  *
  * Converting numbers is a quarter of the cost of parsing a line, and few points raise an event, so
  * an alert converts most fields only when it raises one.
@@ -17,7 +17,7 @@ const NEWLINE = 10;
 export class LeftFields {
   readonly #body: Uint8Array;
   readonly #view: DataView;
-  /** Behind the last newline: scans may run to here without asking for the end. */
+  /** Offset after the last newline. Scanners need no bounds checks before it. */
   readonly #end: number;
   readonly #layouts: (FieldLayout | undefined)[] = [];
   readonly #places: number[] = [];
@@ -28,7 +28,7 @@ export class LeftFields {
     this.#end = body.lastIndexOf(NEWLINE) + 1;
   }
 
-  /** The fields of the point at `index` begin at `at`. */
+  /** Records that the fields of point `index` start at offset `at`. */
   add(index: number, layout: FieldLayout, at: number): void {
     while (this.#layouts.length < index) {
       this.#layouts.push(undefined);
@@ -38,7 +38,7 @@ export class LeftFields {
     this.#places.push(at);
   }
 
-  /** The point with all fields of its line; `undefined` when it has them. */
+  /** Returns the point with all fields of its line, or `undefined` if it has no lazy fields. */
   whole({ series, timeMs, timeNs }: Point, index: number): Point | undefined {
     const layout = this.#layouts[index];
     if (layout === undefined) return undefined;
@@ -48,7 +48,7 @@ export class LeftFields {
     const values = new Array<FieldValue>(shape.names.length);
     const end = readFields(this.#body, this.#view, at, this.#end, layout, all, values);
     if (end === UNKNOWN) {
-      // The last line, behind which no newline stands.
+      // The last line has no trailing newline, so parse a copy that has one.
       const tail = new Uint8Array(this.#body.length - at + 1);
       tail.set(this.#body.subarray(at));
       tail[tail.length - 1] = NEWLINE;

@@ -1,14 +1,13 @@
 /**
- * Reads bodies of line protocol into points, fast.
+ * The fast line protocol parser.
  *
- * Idea: senders repeat themselves, so every line is first compared with what is expected: the series that
- * followed last time (series-table.ts) and the field layout this series had last time
- * (layout.ts). When both match, no string is made and numbers are converted while they are
- * scanned. Lines that do not match exactly go to the complete reader (line.ts), which also words the errors and
- * renews the expectation.
+ * Senders repeat themselves, so the parser predicts each line: the series that came next last time
+ * (`series-table.ts`) and that series' previous field layout (`layout.ts`). If both match, no key
+ * strings are allocated and numbers are converted while they are scanned. Any other line goes to
+ * the full parser (`line.ts`), which reports errors and updates the prediction.
  *
- * A body is read whole before any point leaves, because one bad line means that nothing is written. A
- * cursor reads it in slices, so that a large body does not hold up its thread.
+ * A body is parsed completely before any point is emitted, because one invalid line rejects the
+ * whole write. A cursor parses in slices so that a large body does not block the event loop.
  */
 
 import { markLength, readUserText, TextError } from "#lib/formats/user-text.ts";
@@ -37,25 +36,27 @@ export interface ReadOptions {
   readonly db: string;
   readonly rp: string;
   readonly precision: LinePrecision;
-  /** The time of lines without one; cut down to the precision. */
+  /** The default timestamp. It is truncated to the precision. */
   readonly now: Time;
-  /** Where parts of the body have times of their own, instead of `now`. */
+  /** Default timestamps for individual parts of the body. Overrides `now`. */
   readonly times?: PartTimes | undefined;
   readonly wants?: Wants;
-  /** Bad lines are left out and named, good ones count: for senders that cannot repeat what was refused. */
+  /** Skip and report invalid lines instead of rejecting the body, for senders that cannot retry. */
   readonly keepsGood?: boolean | undefined;
 }
 
-/** A body put together of parts: where each ends, in order, and when it was written, ms since 1970. */
+/**
+ * For a body concatenated from several messages: the end offset of each, and its time in Unix ms.
+ */
 export interface PartTimes {
   readonly ends: readonly number[];
   readonly ms: readonly number[];
 }
 
 export interface ReadResult {
-  /** Good lines, also those nobody wanted. */
+  /** Number of valid lines, including those that no task wants. */
   readonly points: number;
-  /** One message per bad line, in order. Not empty: the body must be refused as a whole. */
+  /** One message per invalid line. If there are any, the whole body must be rejected. */
   readonly errors: readonly string[];
 }
 
@@ -66,14 +67,14 @@ export class LineProtocolReader {
     this.#table = table;
   }
 
-  /** Reads a body and emits its wanted points in order, or none when any line is bad. */
+  /** Parses a body and emits its wanted points in order. Emits nothing if any line is invalid. */
   read(body: Uint8Array, options: ReadOptions, emit: (point: Point) => void): ReadResult {
     const { points, lines, errors } = this.readAll(body, options);
     if (errors.length === 0) for (const point of points) emit(point);
     return { points: lines, errors };
   }
 
-  /** Reads a body at once. `points` are the wanted ones; they are not to be used when there are errors. */
+  /** Parses a body in one go. `points` must not be used if there are errors. */
   readAll(
     body: Uint8Array,
     options: ReadOptions,
@@ -83,21 +84,24 @@ export class LineProtocolReader {
     return cursor;
   }
 
-  /** A reader of one body in slices. The body must not change until it is done. */
+  /**
+   * Returns a cursor that parses the body in slices. The body must not change until the cursor is
+   * done.
+   */
   open(body: Uint8Array, options: ReadOptions): LineProtocolCursor {
     return new LineProtocolCursor(this.#table.space(options.db, options.rp), body, options);
   }
 }
 
 /**
- * Smaller bodies are copied here to be read, with a newline behind them: views of its own for each are felt by bodies of one
- * line. Nobody else reads before `next` is done.
+ * Small bodies are copied into this shared buffer and given a trailing newline, because creating a
+ * DataView is measurable for one-line bodies. Sharing is safe because `next` is synchronous.
  */
 const SMALL_BYTES = 2_048;
 const SMALL = new Uint8Array(SMALL_BYTES);
 const SMALL_VIEW = new DataView(SMALL.buffer);
 
-/** Long lines take long, whatever they hold. */
+/** Maximum bytes per slice, so that long lines cannot block the event loop. */
 const STEP_BYTES_MAX = 256 * 1024;
 
 const NEWLINE = 10;
@@ -105,16 +109,19 @@ const RETURN = 13;
 const SPACE = 32;
 const HASH = 35;
 const ZERO = 48;
-/** Times this far from 1970 (ms) are left to the exact reader's range check. */
+/** Later timestamps are left to the full parser's range check. */
 const SAFE_MS = 9_223_372_036_853;
 
 export class LineProtocolCursor implements PointCursor {
-  /** Wanted points so far, in order. Complete, and valid, when `next` said true and `errors` is empty. */
+  /**
+   * The wanted points so far. The list is complete and valid once `next` returns true and `errors`
+   * is empty.
+   */
   readonly points: Point[] = [];
   readonly errors: string[] = [];
-  /** Good lines so far. */
+  /** Number of valid lines so far. */
   lines = 0;
-  /** Lines that were no UTF-8 and were read as Windows-1252. */
+  /** Number of lines decoded as Windows-1252 because they were not valid UTF-8. */
   recoded = 0;
   bad = 0;
   firstBad = 0;
@@ -128,19 +135,22 @@ export class LineProtocolCursor implements PointCursor {
   #part = -1;
   readonly #wants: Wants | undefined;
   readonly #keepsGood: boolean;
-  /** Behind the last newline of what is read: scans may run to here without asking for the end. */
+  /** Offset after the last newline. Scanners need no bounds checks before it. */
   readonly #fastEnd: number;
   #counts: Map<MeasurementCount, number> | undefined;
   #counted: MeasurementCount | undefined;
   #run = 0;
   #at = 0;
-  /** Where what is being read begins in the body. */
+  /** Offset in the body of the buffer being parsed. Nonzero only in `#fastTail`. */
   #shift = 0;
   #left: LeftFields | undefined;
-  /** Time of the line just read, set by `#stamp`. */
+  /** Timestamp of the current line, set by `#stamp`. */
   #ms = 0;
   #ns = 0;
-  /** The bytes that this time was read from, with the end of their line; 0 bytes when it had no time stamp. */
+  /**
+   * The source bytes of that timestamp, including the newline. The size is 0 if the line had no
+   * timestamp.
+   */
   #stampAt = 0;
   #stampSize = 0;
 
@@ -164,7 +174,7 @@ export class LineProtocolCursor implements PointCursor {
     return this.#ownView;
   }
 
-  /** The body, or its text in UTF-8 when it is marked as UTF-16, which PowerShell makes of what it saves. */
+  /** Transcodes a body with a UTF-16 byte order mark, as PowerShell writes it, to UTF-8. */
   #utf8Body(body: Uint8Array): Uint8Array {
     const isMarked =
       (body[0] === 0xff && body[1] === 0xfe) || (body[0] === 0xfe && body[1] === 0xff);
@@ -178,7 +188,10 @@ export class LineProtocolCursor implements PointCursor {
     }
   }
 
-  /** Reads on until about `linesMax` more lines are read, fewer when they are long; true when the body is done. */
+  /**
+   * Parses up to about `linesMax` more lines, or fewer if they are long. Returns true when the body
+   * is done.
+   */
   next(linesMax: number): boolean {
     const { length } = this.#body;
     const isSmall = length < SMALL_BYTES;
@@ -205,7 +218,7 @@ export class LineProtocolCursor implements PointCursor {
     return true;
   }
 
-  /** The last line of a body that does not end in a newline: the same with one. */
+  /** Runs the fast path on a final line without a newline, by copying it and appending one. */
   #fastTail(at: number): boolean {
     const tail = new Uint8Array(this.#body.length - at + 1);
     tail.set(this.#body.subarray(at));
@@ -221,8 +234,8 @@ export class LineProtocolCursor implements PointCursor {
   }
 
   /**
-   * Reads the line at `at` if it is as expected and returns where the next one starts, or `UNKNOWN` with
-   * nothing done. `end` lies behind a newline, so scans over digits need no bound.
+   * Parses the line at `at` on the fast path. Returns the offset of the next line, or `UNKNOWN`
+   * without emitting a point. `end` follows a newline, so digit scans need no bounds checks.
    */
   #fast(body: Uint8Array, view: DataView, at: number, end: number): number {
     const entry = this.#entry(body, view, at, end);
@@ -247,7 +260,7 @@ export class LineProtocolCursor implements PointCursor {
     return next;
   }
 
-  /** Notes where the fields of the next point stand. */
+  /** Records the offset of the next point's fields for lazy conversion. */
   #leave(layout: FieldLayout, at: number): void {
     this.#left ??= new LeftFields(this.#body);
     this.#left.add(this.points.length, layout, this.#shift + at);
@@ -258,7 +271,7 @@ export class LineProtocolCursor implements PointCursor {
     return this.#left?.whole(point, index) ?? point;
   }
 
-  /** The fields are not as last time: tries the other layouts of the measurement. */
+  /** Tries the measurement's other recent layouts after the predicted one has failed. */
   #otherLayout(
     body: Uint8Array,
     view: DataView,
@@ -286,7 +299,10 @@ export class LineProtocolCursor implements PointCursor {
     return UNKNOWN;
   }
 
-  /** The entry whose key stands at `at`, by guess or by look-up; `undefined` when it is new or not plain. */
+  /**
+   * Finds the entry for the series key at `at`, by prediction or hash lookup. Returns `undefined`
+   * if the key needs the full parser.
+   */
   #entry(body: Uint8Array, view: DataView, at: number, end: number): SeriesEntry | undefined {
     const guess = this.#space.last?.next;
     if (
@@ -307,7 +323,7 @@ export class LineProtocolCursor implements PointCursor {
     return entry.plain ? entry : undefined;
   }
 
-  /** A new series among known measurements: its fields are expected to be as those of the others. */
+  /** Adds a new series. Its predicted layout is the measurement's most recent one. */
   #newEntry(body: Uint8Array, view: DataView, at: number, size: number): SeriesEntry | undefined {
     const first = body[at] as number;
     if (first <= SPACE || first === HASH || size > KEY_BYTES_MAX) return undefined;
@@ -353,12 +369,12 @@ export class LineProtocolCursor implements PointCursor {
   }
 
   /**
-   * Reads what stands between the fields and the newline into `#ms` and `#ns` and returns where the next
-   * line starts; `UNKNOWN` for all but a plain time stamp or none.
+   * Parses the rest of the line into `#ms` and `#ns`, and returns the offset of the next line.
+   * Returns `UNKNOWN` unless the timestamp is absent or a plain number.
    */
   #stamp(body: Uint8Array, view: DataView, from: number, end: number): number {
     const size = this.#stampSize;
-    // Senders give all points of one collection the same time.
+    // Consecutive lines usually have the same timestamp, so compare with the previous one first.
     if (size > 0 && from + size <= end && sameBytes(view, this.#stampAt, view, from, size)) {
       return from + size;
     }
@@ -390,7 +406,7 @@ export class LineProtocolCursor implements PointCursor {
     return this.#setTime(head, tail, i - tailStart) ? next : UNKNOWN;
   }
 
-  /** A line without a time stamp has that of its body. */
+  /** Applies the default timestamp to a line without one. */
   #unstamped(body: Uint8Array, from: number): number {
     if (this.#times !== undefined) this.#turnTo(this.#times, from);
     this.#ms = this.#now.ms;
@@ -398,7 +414,7 @@ export class LineProtocolCursor implements PointCursor {
     return body[from] === NEWLINE ? from + 1 : afterReturn(body, from);
   }
 
-  /** Lines without a time have that of their part. */
+  /** Sets the default timestamp to that of the part containing offset `at`. */
   #turnTo({ ends, ms }: PartTimes, at: number): void {
     let part = Math.max(0, this.#part);
     while (part + 1 < ends.length && (ends[part] as number) <= at) part += 1;
@@ -407,7 +423,10 @@ export class LineProtocolCursor implements PointCursor {
     this.#now = { ms: ms[part] ?? this.#now.ms, ns: 0 };
   }
 
-  /** Splits head · 10^tailDigits + tail units into ms and ns; false when that may leave the range. */
+  /**
+   * Converts the timestamp head · 10^tailDigits + tail to ms and ns. Returns false if it may be out
+   * of range.
+   */
   #setTime(head: number, tail: number, tailDigits: number): boolean {
     if (this.#precision === "ns") {
       const unit = POWERS[6 - tailDigits] as number;
@@ -427,14 +446,14 @@ export class LineProtocolCursor implements PointCursor {
     return this.#ms < SAFE_MS;
   }
 
-  /** Reads one line the complete way: blank lines, comments, everything new, everything bad. */
+  /** Parses one line with the full parser. Also handles blank lines, comments and errors. */
   #slow(at: number): void {
     const body = this.#body;
     const end = lineEnd(body, at);
     this.#at = end + 1;
     const start = skipBlank(body, at, end);
     if (start >= end || body[start] === HASH) return;
-    // An unfinished quote takes the newline at the very end into the line; it is no part of it.
+    // After an unclosed quote, `lineEnd` includes the body's final newline. Strip it.
     let stop = body[end - 1] === NEWLINE ? end - 1 : end;
     if (body[stop - 1] === RETURN) stop -= 1;
     if (stop <= start) return;
@@ -458,7 +477,8 @@ export class LineProtocolCursor implements PointCursor {
     if (this.bad++ === 0) this.firstBad = start;
     if (this.errors.length < LINE_ERRORS_MAX) this.errors.push(badLine(line, reason));
     if (!this.#keepsGood) return;
-    // An open quote takes the lines behind it along, which may be good.
+    // An unclosed quote swallows the following lines, which may be valid. Resume at the next
+    // newline.
     const end = this.#body.indexOf(NEWLINE, start);
     if (end >= 0 && end < this.#at) this.#at = end + 1;
   }
@@ -472,7 +492,10 @@ export class LineProtocolCursor implements PointCursor {
     return entry;
   }
 
-  /** The bytes as they were sent are not remembered: they may mean another text in UTF-8. */
+  /**
+   * Interns the decoded key rather than the raw bytes, which could mean a different string in
+   * UTF-8.
+   */
   #recodedEntry({ key }: ParsedLine): SeriesEntry {
     this.recoded += 1;
     return this.#space.internKey(key);
@@ -500,7 +523,7 @@ export class LineProtocolCursor implements PointCursor {
   }
 }
 
-/** Where the next line starts when this one ends at `at` as those of Windows do, else `UNKNOWN`. */
+/** Returns the offset after a CRLF at `at`, or `UNKNOWN` if there is none. */
 function afterReturn(body: Uint8Array, at: number): number {
   return body[at] === RETURN && body[at + 1] === NEWLINE ? at + 2 : UNKNOWN;
 }

@@ -1,14 +1,14 @@
 /**
- * One line of line protocol, read exactly as InfluxDB 1.x reads it, with its error texts.
+ * The full line protocol parser. It matches InfluxDB 1.x exactly, including its error messages.
  *
- * This is the slow and complete reader: the fast one in line-protocol.ts hands over every line that is new
- * or unusual. The rules were taken from the answers of InfluxDB 1.6.7 (test/model/line-protocol.vectors.json):
- *
- * - A line ends at a newline outside of quotes; a backslash takes the next byte with it. Quotes count only
- *   behind a space and behind more `=` than commas.
- * - In measurement and tags a byte is escaped when the byte before it is a backslash; in fields a backslash
- *   takes the next byte with it. A carriage return is an ordinary byte, except (here) before the line's end.
- * - Difference: unsigned integers (`1u`) are accepted; InfluxDB 1.x does so only when built to.
+ * The fast parser in `line-protocol.ts` delegates every new or unusual line to it. The rules were
+ * derived from the responses of InfluxDB 1.6.7 (`test/model/line-protocol.vectors.json`):
+ * - A line ends at an unquoted newline, and a backslash escapes the next byte. Quotes count only
+ *   after a space and after more `=` than commas.
+ * - In the measurement and tags, a byte is escaped if the previous byte is a backslash. In fields,
+ *   a backslash consumes the next byte.
+ * - A carriage return is an ordinary byte, except that we strip one at the end of a line.
+ * - Unsigned integers (`1u`) are accepted, whereas InfluxDB 1.x needs a build flag for them.
  */
 
 import { fromBigInt, INT64_MAX, INT64_MIN } from "#lib/int64.ts";
@@ -34,27 +34,30 @@ const UINT64_MAX = 18446744073709551615n;
 const TIME_MAX = 9223372036854775806n;
 
 export interface ParsedLine {
-  /** The key is `bytes[start … keyEnd − 1]`. */
+  /** Length of the series key in bytes. */
   readonly keyEnd: number;
   readonly key: ParsedKey;
   readonly names: readonly string[];
   readonly types: readonly FieldType[];
   readonly values: readonly FieldValue[];
   /**
-   * Raw bytes of each field key with its `=`; `undefined` when the line is no model for others: a name came
-   * twice (the last one won) or is empty.
+   * The raw bytes of each field key including its `=`. `undefined` if the line cannot serve as a
+   * layout because a field name is empty or repeated.
    */
   readonly rawKeys: readonly Uint8Array[] | undefined;
-  /** `undefined`: no time stamp. */
+  /** `undefined` if the line has no timestamp. */
   readonly time: Time | undefined;
 }
 
-/** The error of a bad line. Thrown inside this file only. */
+/** A parse error. It never escapes this file. */
 class BadLine extends Error {
   override name = "BadLine";
 }
 
-/** Where the line that starts at `from` ends: the index of its newline, or the length of the body. */
+/**
+ * Returns the offset of the newline that ends the line starting at `from`, or the length of the
+ * body.
+ */
 export function lineEnd(bytes: Uint8Array, from: number): number {
   const length = bytes.length;
   let inFields = false;
@@ -77,14 +80,14 @@ export function lineEnd(bytes: Uint8Array, from: number): number {
   return i;
 }
 
-/** The first index ≥ `from` and < `end` that holds no space, tab or NUL, or `end`. */
+/** Skips spaces, tabs and NUL bytes, and returns the next offset, at most `end`. */
 export function skipBlank(bytes: Uint8Array, from: number, end: number): number {
   let i = from;
   while (i < end && (bytes[i] === SPACE || bytes[i] === TAB || bytes[i] === 0)) i += 1;
   return i;
 }
 
-/** Reads a line without leading blanks; a text is the reason why it is bad. */
+/** Parses a line that has no leading whitespace. Returns an error message if it is invalid. */
 export function parseLine(line: Uint8Array, precision: LinePrecision): ParsedLine | string {
   try {
     const { key, end: keyEnd } = parseKey(line);
@@ -98,7 +101,10 @@ export function parseLine(line: Uint8Array, precision: LinePrecision): ParsedLin
   }
 }
 
-/** The key of a line whose fast scan found its end, or `undefined` when it is bad or ends elsewhere. */
+/**
+ * Parses a series key found by the fast scanner. Returns `undefined` if it is invalid or does not
+ * end at `end`.
+ */
 export function parsePlainKey(line: Uint8Array, end: number): ParsedKey | undefined {
   try {
     const parsed = parseKey(line);
@@ -161,7 +167,7 @@ function tagValueEnd(line: Uint8Array, from: number): number {
   throw new BadLine("missing fields");
 }
 
-/** `marks`: 0, then for each tag where its key starts and where its `=` is. */
+/** `marks` holds 0, followed by the offsets of each tag's key and its `=`. */
 function takeKey(line: Uint8Array, marks: readonly number[], end: number): ParsedKey {
   const tagKeys: string[] = [];
   const tagValues: string[] = [];
@@ -176,7 +182,7 @@ function takeKey(line: Uint8Array, marks: readonly number[], end: number): Parse
   return { name: unescapeName(decode(line, 0, nameEnd)), tagKeys, tagValues };
 }
 
-/** Sorted keys, the usual case, need no set. */
+/** Avoids allocating a Set in the common case of sorted keys. */
 function hasRepeated(keys: readonly string[]): boolean {
   for (let i = 1; i < keys.length; i++) {
     const ascending = (keys[i - 1] as string) < (keys[i] as string);
@@ -185,7 +191,10 @@ function hasRepeated(keys: readonly string[]): boolean {
   return false;
 }
 
-/** Checks keys and values and returns where the fields end: at a space outside of quotes, or the end. */
+/**
+ * Validates the fields and returns their end offset, which is an unquoted space or the end of the
+ * line.
+ */
 function checkFields(line: Uint8Array, from: number): number {
   let i = from;
   let quoted = false;
@@ -212,7 +221,9 @@ function checkFields(line: Uint8Array, from: number): number {
   return i;
 }
 
-/** Checks what stands around the `=` at `at`; returns where to go on. */
+/**
+ * Validates the key and value around the `=` at `at`, and returns the offset at which to continue.
+ */
 function checkValue(line: Uint8Array, at: number): number {
   const before = line[at - 1];
   if ((before === SPACE || before === COMMA) && line[at - 2] !== BACKSLASH) {
@@ -293,7 +304,7 @@ function parseBoolean(text: string): boolean | undefined {
 
 type Fields = Pick<ParsedLine, "names" | "types" | "values" | "rawKeys">;
 
-/** Takes apart fields that `checkFields` has accepted. */
+/** Decodes fields that `checkFields` has validated. */
 function takeFields(line: Uint8Array, from: number, end: number, keyBytes: number): Fields {
   const names: string[] = [];
   const types: FieldType[] = [];
@@ -318,7 +329,8 @@ function takeFields(line: Uint8Array, from: number, end: number, keyBytes: numbe
     }
     const known = slots.find(name);
     const slot = known < 0 ? names.length : known;
-    // Without a name the byte before decides whether the line is good, so it is never expected again.
+    // Whether an empty field name is valid depends on the preceding byte, so never cache such a
+    // layout.
     repeated ||= known >= 0 || name === "";
     names[slot] = name;
     types[slot] = type;
@@ -329,10 +341,10 @@ function takeFields(line: Uint8Array, from: number, end: number, keyBytes: numbe
   return { names, types, values, rawKeys: repeated ? undefined : rawKeys };
 }
 
-/** Names up to here are looked through; for more there is an index. */
+/** Up to this many field names are searched linearly. More use a Map. */
 const NAMES_SEARCHED = 32;
 
-/** Where a name stands among those so far. */
+/** Finds the index of a field name among those parsed so far. */
 class FieldSlots {
   readonly #names: readonly string[];
   readonly #index = new Map<string, number>();
@@ -369,7 +381,10 @@ function fieldValueEnd(line: Uint8Array, from: number, end: number): number {
   return end;
 }
 
-/** Escapes can make a value end elsewhere than `checkFields` saw it end; then it is checked again here. */
+/**
+ * Validates the value again, because escapes can make it end at a different offset than in
+ * `checkFields`.
+ */
 function parseValue(text: string, name: string): [FieldType, FieldValue] {
   if (text.startsWith('"')) return ["string", unescapeString(text.slice(1, -1))];
   const boolean = parseBoolean(text);
@@ -382,7 +397,7 @@ function parseValue(text: string, name: string): [FieldType, FieldValue] {
   return ["float", Number(text)];
 }
 
-/** A number while it is a safe integer, else the bigint. */
+/** Converts to a number if the value is a safe integer. */
 export function toUnsigned(value: bigint): number | bigint {
   return value <= 9007199254740991n ? Number(value) : value;
 }
@@ -423,7 +438,7 @@ function unescapeTag(text: string): string {
   return text.includes("\\") ? text.replace(/\\([,= ])/g, "$1") : text;
 }
 
-/** Measurements and field keys: also `\"` loses its backslash. */
+/** Unescapes a measurement or field key. Unlike in tags, `\"` is an escape too. */
 function unescapeName(text: string): string {
   return text.includes("\\") ? text.replace(/\\([,"= ])/g, "$1") : text;
 }

@@ -1,13 +1,13 @@
 /**
- * Decimal digits to float64, correctly rounded, without making a string.
+ * Converts decimal digits to a correctly rounded float64 without allocating a string.
  *
- * A mantissa up to 2^53 divided by a power of ten up to 10^22 is one correctly rounded division. Longer ones
- * (17-digit floats) go through a double-double division whose last rounding is
- * checked: when the error bound could change the result, or there are more digits, the caller converts
- * text. Source: Clinger 1990 for the fast case; Dekker 1971 for the exact products.
+ * For a mantissa up to 2^53 and a power of ten up to 10^22, one division is correctly rounded
+ * (Clinger 1990). Longer mantissas, such as those of 17-digit floats, use double-double division
+ * (Dekker 1971). If its error bound could change the result, the caller converts through a string
+ * instead.
  */
 
-/** Mantissas below this take one more digit and stay ≤ 2^53. */
+/** A mantissa below this can take another digit without exceeding 2^53. */
 export const MANTISSA_ROOM = 900_719_925_474_099;
 
 /** Powers of ten that are exact float64 values. */
@@ -19,14 +19,17 @@ const HIGH: readonly number[] = POWERS.map((d) => {
   return t - (t - d);
 });
 const LOW: readonly number[] = POWERS.map((d, i) => d - (HIGH[i] as number));
-/** Multiplying by these is several times faster than dividing, and what it is off by is found with the rest. */
+/**
+ * Multiplying by a reciprocal is several times faster than dividing. The remainder step corrects
+ * its error.
+ */
 const INVERSE: readonly number[] = POWERS.map((d) => 1 / d);
-/** Far above the relative error of the quotient's second half, far below what matters. */
+/** A generous bound on the relative error of the quotient's low part. */
 const DOUBT = 2 ** -40;
 
 /**
- * (high · 10^extra + low) / 10^decimals, correctly rounded; NaN when this method cannot decide.
- * Needs whole numbers 0 < high ≤ 2^53 and low < 10^extra, extra 0 … 9, decimals 0 … 22.
+ * Returns (high · 10^extra + low) / 10^decimals correctly rounded, or NaN if that cannot be
+ * guaranteed. Requires integers with 0 < high ≤ 2^53, low < 10^extra, extra ≤ 9 and decimals ≤ 22.
  */
 export function longDecimal(high: number, low: number, extra: number, decimals: number): number {
   const a = high * (POWERS[extra] as number);
@@ -36,7 +39,8 @@ export function longDecimal(high: number, low: number, extra: number, decimals: 
   const sh = HIGH[extra] as number;
   const sl = LOW[extra] as number;
   const s = a + low;
-  // The rounding errors of the product and the sum. That of the sum is exact, because `low` is less than `a`.
+  // The rounding errors of the product and the sum. That of the sum is exact, because `low` is less
+  // than `a`.
   const e = low - (s - a) + (hh * sh - a + hh * sl + hl * sh + hl * sl);
   const divisor = POWERS[decimals] as number;
   const inverse = INVERSE[decimals] as number;

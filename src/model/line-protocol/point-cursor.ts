@@ -1,4 +1,7 @@
-/** The way to read a sender's points in slices, so that a large body does not hold up its thread. */
+/**
+ * The interface for parsing points incrementally, so that a large body does not block the event
+ * loop.
+ */
 
 import type { Time } from "#lib/time.ts";
 import type { Point } from "../point.ts";
@@ -6,38 +9,45 @@ import type { Series } from "../series.ts";
 import type { SeriesSpace } from "../series-table.ts";
 
 /**
- * Returns the fields of a series that the caller wants: all (`true`), none (`false`: lines are only checked and counted), or
- * these (a point has those of them that its line has, maybe none). Called once per line, so it must be cheap, and should return
- * the same array while its answer is the same.
+ * Returns which fields of a series the caller needs: `true` for all, `false` to only validate and
+ * count the line, or a list of names. It is called for every line, so it must be cheap and should
+ * return the same array while the list is unchanged.
  */
 export type Wants = (series: Series) => boolean | readonly string[];
 
 /**
- * Among the names of wanted fields: `whole` will be asked for the others of some points. Only line protocol is read so; the
- * fields of other protocols come converted.
+ * Include this in a list of wanted fields to make the other fields available later through `whole`.
+ * Only line protocol converts fields lazily.
  */
 export const OTHERS_LATER = "\0later";
 
 export interface PointCursor {
-  /** Wanted points so far, in order. */
+  /** The wanted points so far, in order. */
   readonly points: readonly Point[];
-  /** Good lines or points so far, also those that nobody wanted. */
+  /** Number of valid lines or points so far, including unwanted ones. */
   readonly lines: number;
-  /** Bad ones so far. */
+  /** Number of invalid lines or points so far. */
   readonly bad: number;
-  /** Where the first of them is: a place in the body, or a number of a point. */
+  /**
+   * Position of the first invalid item: a byte offset or a point index, depending on the protocol.
+   */
   readonly firstBad: number;
-  /** One message for each of them, in order; when there are very many, the last one says how many more there are. */
+  /**
+   * One message per invalid item, up to a limit. A final message may report how many were omitted.
+   */
   readonly errors: readonly string[];
-  /** Lines that were no UTF-8 and were read as Windows-1252. */
+  /** Number of lines decoded as Windows-1252 because they were not valid UTF-8. */
   readonly recoded: number;
-  /** Reads on until about so many more are read; true when all is done. Throws `Error` when nothing of it can be used. */
+  /**
+   * Parses about `linesMax` more items and returns true when done. Throws if the whole input is
+   * unusable.
+   */
   next(linesMax: number): boolean;
-  /** The point at this place of `points` with all fields of its line, where `OTHERS_LATER` was wanted. */
+  /** Returns `points[index]` with all fields of its line, if `OTHERS_LATER` was requested. */
   whole?(index: number): Point;
 }
 
-/** The data that a cursor needs to make points. */
+/** The context that a cursor needs to create points. */
 export interface PointReading {
   readonly space: SeriesSpace;
   readonly wants: Wants;

@@ -1,9 +1,9 @@
 /**
- * Scanners of the fast reader: from an offset to the offset behind, converting on the way.
+ * Scanners for the fast line protocol parser.
  *
- * Each returns where it stopped, or `UNKNOWN` for anything but the plain form it knows; the complete reader
- * then has the last word. None accepts what that one would refuse. Runs of digits are scanned without asking
- * for the end of the bytes: the caller sees to it that a newline follows.
+ * Each returns its end offset, or `UNKNOWN` for any unusual input, which then goes to the full
+ * parser. A scanner must never accept input that the full parser rejects. Digit scans have no
+ * bounds checks, so the caller must guarantee a trailing newline.
  */
 
 import { fromBigInt, INT64_MAX, INT64_MIN } from "#lib/int64.ts";
@@ -24,10 +24,10 @@ const BACKSLASH = 92;
 const LOWER_I = 105;
 const LOWER_U = 117;
 const MAX = Number.MAX_SAFE_INTEGER;
-/** A number of so many digits is always an int64. */
+/** A number with up to this many digits always fits in int64. */
 const INT_DIGITS_SURE = 18;
 
-/** The first space that no backslash precedes, or `UNKNOWN` when the line ends before. */
+/** Returns the offset of the first unescaped space, or `UNKNOWN` if the line ends first. */
 export function scanKey(body: Uint8Array, at: number, end: number): number {
   for (let i = at; i < end; i++) {
     const byte = body[i] as number;
@@ -39,8 +39,8 @@ export function scanKey(body: Uint8Array, at: number, end: number): number {
 }
 
 /**
- * Reads fields of exactly this layout into `values` and returns where they end (at a space or the line's end), or
- * `UNKNOWN`. Fields that are not selected are only checked.
+ * Parses fields that match the layout exactly into `values`, and returns their end offset or
+ * `UNKNOWN`. Unselected fields are only validated.
  */
 export function readFields(
   body: Uint8Array,
@@ -97,7 +97,7 @@ export function readFields(
   return UNKNOWN;
 }
 
-/** The check of `readInt` without the conversion. */
+/** Validates an integer without converting it. */
 function checkInt(body: Uint8Array, at: number): number {
   let i = at;
   while (isDigit(body[i])) i += 1;
@@ -136,7 +136,7 @@ function readUint(body: Uint8Array, at: number, values: FieldValue[], slot: numb
   return i + 1;
 }
 
-/** A quoted text that ends right before a separator. */
+/** Parses a quoted string and returns the offset after its closing quote. */
 function readString(
   body: Uint8Array,
   at: number,

@@ -1,6 +1,6 @@
 /**
- * Points of senders that speak no line protocol. They travel to the engine as they are: line protocol has no form for a tag that
- * ends in a backslash, as the name of a Windows disk does, and none for a line break.
+ * Points from protocols other than line protocol. They go to the engine without being converted to
+ * it, because line protocol cannot represent line breaks or a tag such as `C:\`.
  */
 
 import { KEY_BYTES_MAX, LINE_ERRORS_MAX } from "../limits.ts";
@@ -19,9 +19,12 @@ export interface SentPoint {
   readonly timeNs: number;
 }
 
-/** A series as its sender names it. Made once, it is known to the engine from the second point on. */
+/**
+ * A series key from a sender. It caches its interned series, so reusing the object avoids a lookup
+ * per point.
+ */
 export class SentSeries {
-  /** In a space, its series, which says the same: there may be millions of them. */
+  /** Replaced by the equivalent interned series after the first lookup, to save memory. */
   #key: ParsedKey | Series;
   #space = 0;
 
@@ -33,7 +36,7 @@ export class SentSeries {
     return this.#key.name;
   }
 
-  /** Throws `Error` for one that cannot be. */
+  /** Returns the interned series in the given space. Throws if the key is invalid. */
   in(space: SeriesSpace): Series {
     if (this.#space !== space.number) {
       checkKey(this.#key);
@@ -44,7 +47,7 @@ export class SentSeries {
   }
 }
 
-/** Throws `Error` for names that no series has. */
+/** Throws if the measurement is empty or the key is too long. */
 export function checkKey({ name, tagKeys, tagValues }: ParsedKey): void {
   if (name === "") throw new Error("a point has no measurement");
   const length = [name, ...tagKeys, ...tagValues].reduce((sum, text) => sum + text.length + 1, 0);
@@ -53,8 +56,8 @@ export function checkKey({ name, tagKeys, tagValues }: ParsedKey): void {
 }
 
 /**
- * Makes a series key from the tags that a sender gives. Empty tags are left out. A tag with the name of a field is renamed to
- * `exported_…`, as Prometheus does, because conditions could not distinguish the two.
+ * Builds a series key from a sender's tags, omitting empty ones. A tag with the same name as a
+ * field gets the prefix `exported_`, as in Prometheus, because lambdas could not tell them apart.
  */
 export function keyOfTags(
   name: string,
@@ -76,14 +79,17 @@ export function keyOfTags(
   return { name, tagKeys: [...own.keys()], tagValues: [...own.values()] };
 }
 
-/** Times further from 1970 do not fit in 64 bits of nanoseconds, ms. */
+/** The largest Unix time in ms whose nanoseconds fit in int64. */
 const TIME_MS_MAX = 9_223_372_036_854;
 
 export function isTime(timeMs: number): boolean {
   return Math.abs(timeMs) < TIME_MS_MAX;
 }
 
-/** Reads points one by one: bad ones are counted and named, the others are taken. */
+/**
+ * A cursor over structured points. Invalid points are counted and reported, and the others are
+ * accepted.
+ */
 export class SentPointsCursor<T = SentPoint> implements PointCursor {
   readonly points: Point[] = [];
   readonly errors: string[] = [];
@@ -96,7 +102,10 @@ export class SentPointsCursor<T = SentPoint> implements PointCursor {
   readonly #read: (sent: T) => SentPoint | undefined;
   #at = 0;
 
-  /** `read` makes a point of what was sent, or `undefined` of what is none; it may throw `Error`. */
+  /**
+   * `read` converts an item to a point. It returns `undefined` to skip the item, or throws to
+   * reject it.
+   */
   constructor(sent: readonly T[], reading: PointReading, read: (sent: T) => SentPoint | undefined) {
     this.#sent = sent;
     this.#reading = reading;

@@ -1,21 +1,21 @@
 /**
- * Compares bytes and finds digits a word at a time. JavaScript's only number of eight bytes is the float, so words of that size
- * are read as floats.
+ * Compares bytes and finds digits several bytes at a time. Eight-byte words are read as float64,
+ * because JavaScript has no fast 64-bit integer.
  */
 
 export const WORD_BYTES = 8;
 
 const ZEROS = 0x30303030;
-/** Added to four bytes, this sets the high bit of each byte above "9". */
+/** Adding this to four bytes sets the high bit of each byte greater than "9". */
 const BEYOND_NINE = 0x46464646;
 const HIGH_BITS = 0x80808080 | 0;
 
-/** Does this float stand for one run of eight bytes only? Two runs are 0, and NaN equals nothing. */
+/** True if float equality with this word implies byte equality. That is not so for ±0 and NaN. */
 export function isExactWord(word: number): boolean {
   return word > 0 || word < 0;
 }
 
-/** True when both runs of `length` bytes are equal. Both must lie within their views. */
+/** Compares two byte ranges of `length` bytes. Both must be within their views. */
 export function sameBytes(
   a: DataView,
   aAt: number,
@@ -25,7 +25,7 @@ export function sameBytes(
 ): boolean {
   const last = length - WORD_BYTES;
   if (last < 0) return sameByteByByte(a, aAt, b, bAt, length);
-  // The last word overlaps the one before it.
+  // The last word may overlap the previous one.
   for (let i = 0; ; i += WORD_BYTES) {
     const at = i < last ? i : last;
     const word = a.getFloat64(aAt + at, true);
@@ -47,12 +47,15 @@ function sameByteByByte(
   return true;
 }
 
-/** Of four bytes read as a little-endian integer: 0 when all are digits. The lowest set bit lies in the first byte that is none. */
+/**
+ * Takes four bytes as a little-endian integer and returns 0 if all are digits. Otherwise the lowest
+ * set bit is in the first non-digit.
+ */
 export function nonDigits(four: number): number {
   return ((four + BEYOND_NINE) | (four - ZEROS)) & HIGH_BITS;
 }
 
-/** The number of digits before the first byte that `nonDigits` has found. */
+/** Converts a result of `nonDigits` to the number of leading digits. */
 export function digitsBefore(found: number): number {
   return (31 - Math.clz32(found & -found)) >> 3;
 }

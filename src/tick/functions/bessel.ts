@@ -1,20 +1,21 @@
 /**
- * Bessel functions of whole order.
+ * Bessel functions of integer order.
  *
- * Orders 0 and 1, small arguments: the defining power series, in double-double arithmetic because its terms
- * cancel. Large arguments: Hankel's asymptotic expansion, whose smallest term is far below a float's
- * precision there. `jn` and `yn`: the three-term recurrence, run in its stable direction (also for jn(1, x),
- * where it gives the reference's observed value to the last digit).
- * Source of the formulas: NIST Digital Library of Mathematical Functions, chapter 10 (10.2.2, 10.8.1,
- * 10.17.3–4, 10.6.1, 10.12.4).
+ * For orders 0 and 1, small arguments use the power series, in double-double arithmetic because its
+ * terms cancel. Large arguments use Hankel's asymptotic expansion. `jn` and `yn` run the three-term
+ * recurrence in its stable direction. jn(1, x) uses it too, because that matches upstream's result
+ * to the last digit.
+ *
+ * Formulas: NIST Digital Library of Mathematical Functions, 10.2.2, 10.8.1, 10.17.3–4, 10.6.1 and
+ * 10.12.4.
  */
 
 import { type DoubleDouble, double, over, plus, product, times } from "./double-double.ts";
 
-/** Orders beyond this are refused: the recurrence takes a step per order. */
+/** Maximum order, because the recurrence takes one step per order. */
 export const ORDER_MAX = 1_000_000;
 
-/** Up to here the power series keeps full precision. */
+/** Largest argument for which the power series has full precision. */
 const SERIES_MAX = 25;
 
 const EULER_GAMMA = 0.5772156649015329;
@@ -132,7 +133,10 @@ function upward(n: number, x: number, zeroth: number, first: number): number {
   return current;
 }
 
-/** Downward from far above the order, where J vanishes, normalised by J0 + 2 ΣJ2k = 1. */
+/**
+ * Runs the recurrence downward from far above the order, where J vanishes, and normalizes with J0 +
+ * 2 ΣJ2k = 1.
+ */
 function downward(n: number, x: number): number {
   const start = 2 * Math.ceil((Math.max(n, x) + 30 + Math.sqrt(200 * n)) / 2);
   let above = 0;

@@ -1,4 +1,4 @@
-/** Presence and choice. Both branches of `if` are evaluated before it chooses. */
+/** The functions `isPresent` and `if`. `if` evaluates both branches before choosing one. */
 
 import type { LambdaType } from "../lambda/value.ts";
 import { type FunctionSpec, type Signature, signature } from "./spec.ts";

@@ -1,7 +1,4 @@
-/**
- * Conversions: the only way from one type to another. Texts of errors are those of Go's number parsers, which
- * users see behind `error calling "int": `.
- */
+/** Type conversion functions. Their error messages match those of Go's number parsers. */
 
 import { formatTickDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { quoteGo } from "#lib/formats/go-quote.ts";

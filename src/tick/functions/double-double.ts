@@ -1,8 +1,8 @@
 /**
- * Numbers as unevaluated sums of two floats, about 32 decimal digits.
+ * Minimal double-double arithmetic: a number is the unevaluated sum of two floats, giving about 32
+ * decimal digits.
  *
- * Alternating series lose digits where large terms cancel; summed in this form, what is left is still exact
- * to a float's precision. Only what the series need.
+ * The extra digits keep an alternating series accurate when its large terms cancel.
  */
 
 /** The number hi + lo, with |lo| at most half a unit in the last place of hi. */
@@ -28,7 +28,7 @@ export function product(a: number, b: number): DoubleDouble {
   return { hi, lo: aHigh * bHigh - hi + aHigh * bLow + aLow * bHigh + aLow * bLow };
 }
 
-/** A float as the sum of two with 26 significant bits each. */
+/** Splits a float into two with 26 significant bits each. */
 function halves(a: number): readonly [number, number] {
   const scaled = 134217729 * a;
   const high = scaled - (scaled - a);

@@ -1,6 +1,6 @@
 /**
- * Mathematics on floats. The built-in functions serve where they agree with C's; `pow` differs at ones and
- * infinities, and what the platform lacks is in `special.ts` and `bessel.ts`.
+ * Math functions. JavaScript's built-ins are used where they agree with C. `pow` needs special
+ * cases, and functions that JavaScript lacks are in `special.ts` and `bessel.ts`.
  */
 
 import type { Int64 } from "#lib/int64.ts";
@@ -113,7 +113,7 @@ function ofOrder(
   return { name, doc, examples: [example], signatures, mayFail: true, pure: true };
 }
 
-/** C's pow: 1 to any power and any power of 0 are 1, also with NaN; −1 to an infinite power is 1. */
+/** Follows C rather than JavaScript: pow(1, y) is 1 even for NaN, and pow(−1, ±∞) is 1. */
 function power(x: number, y: number): number {
   if (x === 1) return 1;
   if (x === -1 && (y === Number.POSITIVE_INFINITY || y === Number.NEGATIVE_INFINITY)) return 1;

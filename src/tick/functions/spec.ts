@@ -1,9 +1,9 @@
 /**
- * Describes a lambda function: one object carries signature, documentation, examples and code.
+ * Describes a lambda function: its signatures, documentation, examples and implementation.
  *
- * Arguments must have exactly the types of one signature. `mayFail` functions throw plain `Error`s, which
- * callers turn into `error calling "name": …`; the others never throw. Functions that are not `pure` depend
- * on more than their arguments: on their state, the clock or chance.
+ * Arguments must match one signature exactly. Only `mayFail` functions throw, and callers wrap
+ * their errors as `error calling "name": …`. A function that is not `pure` also depends on its
+ * state, the clock or randomness.
  */
 
 import type { Random } from "#lib/random.ts";
@@ -15,13 +15,13 @@ import type { FunctionState } from "./state.ts";
 export interface LambdaServices {
   /** Wall-clock time, for `now()`. */
   now(): Time;
-  /** For `rand()`; without it the function is an error. */
+  /** Required by `rand()`. */
   readonly random?: Random;
-  /** Milliseconds that local time is ahead of UTC at an instant; UTC when absent. */
+  /** Returns the local time zone's offset from UTC at an instant. Defaults to 0. */
   zoneOffsetMs?(ms: number): number;
 }
 
-/** The data that a call gets beside its arguments. */
+/** Passed to functions that need state or services. */
 export interface CallContext {
   readonly services: LambdaServices;
   readonly state: FunctionState;
@@ -32,13 +32,16 @@ interface SignatureBase {
   readonly result: LambdaType;
 }
 
-/** A signature whose code looks at its arguments alone; compiled lambdas call it directly. */
+/**
+ * A signature whose implementation depends only on its arguments. Compiled lambdas call it
+ * directly.
+ */
 export interface PlainSignature extends SignatureBase {
   readonly kind: "plain";
   readonly call: (...args: readonly LambdaValue[]) => LambdaValue;
 }
 
-/** A signature whose code uses its state or the world. */
+/** A signature whose implementation needs state or services. */
 export interface ContextSignature extends SignatureBase {
   readonly kind: "context";
   readonly call: (context: CallContext, ...args: readonly LambdaValue[]) => LambdaValue;
@@ -48,7 +51,7 @@ export type Signature = PlainSignature | ContextSignature;
 
 export interface Example {
   readonly expression: string;
-  /** The result as `string()` would print it; times as nanoseconds. */
+  /** The result as `string()` would format it, with times in nanoseconds. */
   readonly result: string;
 }
 
@@ -63,13 +66,13 @@ export interface FunctionSpec {
 
 type ValuesOf<P extends readonly LambdaType[]> = { [I in keyof P]: LambdaValues[P[I]] };
 
-/** Builds a `PlainSignature`; the compiler checks the code against the parameter types. */
+/** Builds a `PlainSignature`. TypeScript checks the implementation against the parameter types. */
 export function signature<const P extends readonly LambdaType[], R extends LambdaType>(
   params: P,
   result: R,
   call: (...args: ValuesOf<P>) => LambdaValues[R],
 ): Signature {
-  // The one spot where parameter types are forgotten; `findSignature` proves them again per call.
+  // The cast is safe because `findSignature` checks the argument types of every call.
   return { kind: "plain", params, result, call: call as unknown as PlainSignature["call"] };
 }
 
@@ -82,7 +85,7 @@ export function contextSignature<const P extends readonly LambdaType[], R extend
   return { kind: "context", params, result, call: call as unknown as ContextSignature["call"] };
 }
 
-/** The signature whose parameters are exactly these types. */
+/** Returns the signature with exactly these parameter types. */
 export function findSignature(
   spec: FunctionSpec,
   types: readonly LambdaType[],
@@ -92,7 +95,7 @@ export function findSignature(
   );
 }
 
-/** True when some signature takes a missing value at this place. */
+/** True if any signature accepts a missing value for this parameter. */
 export function acceptsMissing(spec: FunctionSpec, index: number): boolean {
   return spec.signatures.some(({ params }) => params[index] === "missing");
 }

@@ -1,10 +1,12 @@
 /**
- * Error and gamma functions, which the platform lacks.
+ * The error and gamma functions, which JavaScript lacks.
  *
- * erf: its series with only positive terms near zero, a continued fraction for the tail. gamma: exact
- * products for small whole numbers, Lanczos' approximation elsewhere, reflection for negative arguments.
- * Source of the formulas: NIST Digital Library of Mathematical Functions, 7.6.2, 7.9.1, 5.5.3;
- * Lanczos coefficients (g = 607/128, n = 15) by Paul Godfrey.
+ * erf uses a series with only positive terms near zero, and a continued fraction for the tail.
+ * gamma uses exact products for small integers, the Lanczos approximation elsewhere, and reflection
+ * for negative arguments.
+ *
+ * Formulas: NIST Digital Library of Mathematical Functions, 7.6.2, 7.9.1 and 5.5.3. The Lanczos
+ * coefficients (g = 607/128, n = 15) are by Paul Godfrey.
  */
 
 const SERIES_MAX = 2;
@@ -35,13 +37,13 @@ function erfSeries(x: number): number {
   return (2 / Math.sqrt(Math.PI)) * gauss(x) * sum;
 }
 
-/** e^(−x²) with the square's rounding error put back. */
+/** Computes e^(−x²), compensating for the rounding error of x². */
 function gauss(x: number): number {
   const high = Math.round(x * 16) / 16;
   return Math.exp(-high * high) * Math.exp(-(x - high) * (x + high));
 }
 
-/** The tail's fraction needs more terms here, but converges. */
+/** The continued fraction converges more slowly in this range, so use more terms. */
 function erfcMiddle(x: number): number {
   return erfcFraction(x, 400);
 }
@@ -65,7 +67,7 @@ const LANCZOS: readonly number[] = [
   8.441822398385275e-5, -2.6190838401581408e-5, 3.6899182659531625e-6,
 ];
 
-/** Γ(x); NaN at negative whole numbers and −∞, ±∞ at ±0. */
+/** Γ(x). It is NaN at negative integers and −∞, and ±∞ at ±0. */
 export function gamma(x: number): number {
   if (x === 0) return 1 / x;
   if (x === Number.NEGATIVE_INFINITY || Number.isNaN(x)) return Number.NaN;
@@ -85,7 +87,7 @@ function factorial(n: number): number {
   return value;
 }
 
-/** sin(πx), with the whole part taken off first. */
+/** Computes sin(πx), reducing the argument first for accuracy. */
 function sinPi(x: number): number {
   const whole = Math.round(x);
   const value = Math.sin(Math.PI * (x - whole));
@@ -97,7 +99,7 @@ function lanczos(x: number): number {
   let sum = LANCZOS[0] ?? 0;
   for (let i = 1; i < LANCZOS.length; i++) sum += (LANCZOS[i] ?? 0) / (y + i);
   const base = y + LANCZOS_G + 0.5;
-  // The power is taken in two halves because it overflows before the result does.
+  // Compute the power in two halves, because it would overflow before the result does.
   const half = base ** ((y + 0.5) / 2);
   return Math.sqrt(2 * Math.PI) * half * Math.exp(-base) * half * sum;
 }

@@ -1,29 +1,29 @@
 /**
- * The memory of the stateful functions of one expression: one instance of each per expression and group, so two `sigma()` calls
- * in one lambda share their numbers.
+ * The state of the stateful functions, per expression and group. Two `sigma()` calls in one lambda
+ * therefore share their state.
  */
 
 import type { CallContext, LambdaServices } from "./spec.ts";
 
 export class FunctionState {
-  /** `count()`: calls so far. */
+  /** Number of calls to `count()`. */
   count = 0;
   /** `sigma()`: Welford's running mean and sum of squares. */
   sigmaCount = 0;
   sigmaMean = 0;
   sigmaSquares = 0;
-  /** `spread()`. */
+  /** Minimum and maximum for `spread()`. */
   spreadMin = Number.POSITIVE_INFINITY;
   spreadMax = Number.NEGATIVE_INFINITY;
 
-  /** The state as plain numbers, for snapshots. Infinite bounds (nothing seen yet) become null. */
+  /** Serializes the state for a snapshot. Non-finite values become null. */
   save(): readonly (number | null)[] {
     const finite = (value: number): number | null => (Number.isFinite(value) ? value : null);
     const { count, sigmaCount, sigmaMean, sigmaSquares, spreadMin, spreadMax } = this;
     return [count, sigmaCount, sigmaMean, sigmaSquares, spreadMin, spreadMax].map(finite);
   }
 
-  /** Takes back what `save` gave; anything else leaves the state as it is and returns false. */
+  /** Restores the result of `save`. Returns false and changes nothing if it is invalid. */
   load(saved: unknown): boolean {
     if (!Array.isArray(saved) || saved.length !== 6) return false;
     if (!saved.every((value) => value === null || typeof value === "number")) return false;
@@ -44,7 +44,7 @@ export function freshContext(services: LambdaServices): CallContext {
 
 const forgetful = new WeakMap<LambdaServices, CallContext>();
 
-/** For expressions that remember nothing: thousands of them have one. */
+/** Returns one shared context for all stateless expressions, to save memory. */
 export function sharedContext(services: LambdaServices): CallContext {
   let context = forgetful.get(services);
   if (context === undefined) {

@@ -1,6 +1,6 @@
 /**
- * Functions that remember: their state belongs to the expression and usually to the group, see
- * `lambda/state.ts`. They advance only when they are evaluated, so short-circuited calls do not count.
+ * Stateful functions. Their state belongs to the expression and usually to the group (see
+ * `lambda/state.ts`). A call that is skipped by short-circuiting does not update the state.
  */
 
 import { fromBigInt, INT64_MAX, type Int64 } from "#lib/int64.ts";
@@ -72,7 +72,7 @@ function random63(random: Random): Int64 {
   return fromBigInt((high << 32n) | BigInt(random.u32()));
 }
 
-/** Uniform: draws in the incomplete last stretch of the range are repeated. */
+/** Uses rejection sampling to avoid modulo bias. */
 function randomBelow(random: Random, n: Int64): Int64 {
   if (n < 0) throw new Error(`invalid argument ${n}, must not be negative`);
   if (n === 0) return 0;

@@ -1,8 +1,8 @@
 /**
- * String functions. Positions and lengths count bytes of UTF-8, as TICKscript always has.
+ * String functions. As in upstream, positions and lengths count UTF-8 bytes.
  *
- * Strings of plain ASCII, nearly all there are, take a path without encoding. A piece cut inside a character
- * cannot be held as text: its broken bytes become U+FFFD.
+ * ASCII strings take a fast path without encoding. If a substring splits a character, the partial
+ * bytes become U+FFFD.
  */
 
 import type { Int64 } from "#lib/int64.ts";
@@ -182,12 +182,12 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
 ];
 
-/** UTF-16 units of the longest string that a function makes; an error says so beyond. */
+/** Maximum length of a result in UTF-16 units. Longer results are an error. */
 const RESULT_MAX = 16 * 1024 * 1024;
-/** White space at the ends, by Unicode's White_Space property. */
+/** Leading and trailing whitespace, as defined by Unicode's White_Space property. */
 const SPACE_BEFORE = /^\p{White_Space}+/u;
 const SPACE_AFTER = /(?<!\p{White_Space})\p{White_Space}+$/u;
-/** Plain ASCII without a length limit; the class is one range test per character. */
+/** Matches strings that contain only ASCII. */
 const ASCII = /^[\x00-\x7f]*$/;
 
 const encoder = new TextEncoder();
@@ -216,7 +216,7 @@ function indexFunction(
   };
 }
 
-/** Length in UTF-8. */
+/** Returns the length in UTF-8 bytes. */
 export function byteLength(s: string): number {
   if (ASCII.test(s)) return s.length;
   return encoder.encode(s).length;
@@ -266,7 +266,7 @@ function replace(s: string, old: string, by: string, limit: Int64): string {
   return out + s.slice(from);
 }
 
-/** The empty string is found before every character and at the end. */
+/** The empty string matches before every character and at the end. */
 function replaceEmpty(s: string, by: string, limit: number): string {
   let out = "";
   let left = limit;
@@ -299,7 +299,7 @@ function substring(s: string, start: Int64, stop: Int64): string {
   return bytes === undefined ? s.slice(from, to) : decoder.decode(bytes.subarray(from, to));
 }
 
-/** Case is changed one character at a time: ß stays ß, as one character never becomes two. */
+/** Maps each character to exactly one character, as Go does, so ß stays ß. */
 function eachChar(s: string, change: (char: string) => string): string {
   if (ASCII.test(s)) return change(s);
   let out = "";
@@ -333,7 +333,7 @@ function trimRight(s: string, chars: string): string {
   return s.slice(0, to);
 }
 
-/** Go's conversion of a float to an unsigned integer, on the platforms that matter. */
+/** Converts a float to uint64 as Go does on common platforms. */
 function unsigned(x: number): bigint {
   const whole = Math.trunc(x);
   if (!Number.isFinite(whole) || Math.abs(whole) >= 2 ** 64) return 1n << 63n;
@@ -349,7 +349,7 @@ function humanBytes(size: bigint): string {
   return value < 10 ? `${value.toFixed(1)} ${unit}` : `${roundEven(value)} ${unit}`;
 }
 
-/** Whole digits as `%.0f` prints them: ties to even. */
+/** Rounds half to even, like `%.0f`. */
 function roundEven(value: number): string {
   const low = Math.floor(value);
   const tie = value - low === 0.5;

@@ -1,6 +1,6 @@
 /**
- * Functions of time. Calendar fields are those of a zone that the call names, or of the server's local zone, which the caller
- * supplies.
+ * Time functions. Calendar fields use the time zone given in the call, or else the server's local
+ * time zone.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -39,17 +39,17 @@ export const timeFunctions: readonly FunctionSpec[] = [
   },
 ];
 
-/** Functions that take the name of a zone behind the time. */
+/** Functions that accept a time zone name as their second argument. */
 export const ZONED: ReadonlySet<string> = new Set(
   timeFunctions.filter(({ signatures }) => signatures.length > 1).map(({ name }) => name),
 );
 
-/** The error of a text that names no time zone. */
+/** Returns an error message if the time zone is unknown. */
 export function zoneProblem(zone: string): string | undefined {
   return isZone(zone) ? undefined : `unknown time zone ${JSON.stringify(zone)}`;
 }
 
-/** Examples are for 2020-09-13T12:26:40.5Z in UTC. */
+/** Defines a calendar field function. Examples use 2020-09-13T12:26:40.5Z in UTC. */
 function field(
   name: string,
   doc: string,
@@ -69,14 +69,14 @@ function field(
   };
 }
 
-/** A date whose UTC fields are the local ones of the time. */
+/** Returns a Date whose UTC fields show the local time. */
 function local({ services }: CallContext, time: Time): Date {
   return new Date(time.ms + (services.zoneOffsetMs?.(time.ms) ?? 0));
 }
 
 const MINUTE_MS = 60_000;
 
-/** The same of a zone, to the minute. */
+/** Like `local`, for a named time zone and with minute resolution. */
 function inZone({ ms }: Time, zone: string): Date {
   try {
     const { day, minute } = localTime(zone, ms);

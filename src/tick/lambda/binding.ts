@@ -1,18 +1,16 @@
-/**
- * A compiled lambda tied to the places where one shape, tag set and extra scope keep the values it needs.
- */
+/** A compiled lambda bound to the slots of one shape, tag set and extra scope. */
 
 import type { Point } from "#model/point.ts";
 import type { ExtraScope } from "./scope.ts";
 import type { LambdaState } from "./state.ts";
 import type { LambdaError, LambdaType, LambdaValue } from "./value.ts";
 
-/** Evaluates for a point of the right shape. Throws `LambdaError`. */
+/** Evaluates the lambda for a point that matches the binding. Throws `LambdaError`. */
 export type Run = (point: Point, state: LambdaState, extra: ExtraScope | undefined) => LambdaValue;
 
 /**
- * Judges `points[first … end − 1]` as `Lambda.testRun` does, as far as they have the shape and tag keys of the state, and
- * returns the index of the first that has not; `end` if all have. Throws at a point that cannot be judged.
+ * Tests `points[first … end − 1]` like `Lambda.testRun`. Stops at the first point whose shape or
+ * tag keys differ from the state's, and returns its index, or `end`. Throws if an evaluation fails.
  */
 export type RunAll = (
   points: readonly Point[],
@@ -22,28 +20,30 @@ export type RunAll = (
   answers: Uint8Array,
 ) => number;
 
-/** Where a reference was found; slots and indexes are in the order of `Lambda.references`. */
+/** Where each reference is found. The arrays are parallel to `Lambda.references`. */
 export interface Places {
   /** Slot in the shape, or −1. */
   readonly slots: readonly number[];
   /** Index among the series' tags, or −1. */
   readonly tags: readonly number[];
-  /** Index in the extra scope, or −1. Only for what is neither field nor tag. */
+  /** Index in the extra scope, or −1. Used only if the name is neither a field nor a tag. */
   readonly extras: readonly number[];
 }
 
 export interface Bound extends Places {
   readonly run: Run;
-  /** `undefined` for code that is interpreted. */
+  /** `undefined` if the lambda is interpreted. */
   readonly runAll: RunAll | undefined;
-  /** Type of the results; "missing" when every evaluation throws before it has one. */
+  /** The result type, or "missing" if every evaluation throws. */
   readonly resultType: LambdaType;
-  /** Thrown by `test` because the result is no boolean. */
+  /** The error that `test` throws if the result is not a boolean. */
   readonly predicateError: LambdaError | undefined;
-  /** Thrown by `evaluate` because the result is of no use to a node. */
+  /** The error that `evaluate` throws if the result is a time or regex. */
   readonly valueError: LambdaError | undefined;
-  /** The names that `extras` index, compared by identity; `undefined` when there was no extra scope. */
+  /**
+   * The names that `extras` refers to, compared by identity. `undefined` without an extra scope.
+   */
   readonly extraNames: readonly string[] | undefined;
-  /** Types of the extra results that this code was made for, parallel to `extras`. */
+  /** The types that the code was compiled for, parallel to `extras`. */
   readonly extraTypes: readonly (LambdaType | undefined)[];
 }

@@ -1,12 +1,10 @@
 /**
- * Turns an expression and the types of its references into JavaScript.
+ * Compiles an expression to JavaScript for given reference types.
  *
- * With the types known, every operator is one native operator or one call, every error that types decide is a
- * ready-made object, and a field is read as `v[slot]`. The text depends on types alone; slots, tag indexes and constants
- * are parameters, so shapes that differ only in order share one compiled text, and so do the conditions of a
- * thousand tasks that differ in a threshold or a host.
- * Sub-expressions that depend on tags alone and cost more than a comparison are computed once per series and
- * remembered in one of the series' slots.
+ * Because the types are known, each operator becomes one native operator or call, type errors are
+ * preallocated, and a field is read as `v[slot]`. Slots, tag indexes and constants are parameters
+ * of the generated code, so lambdas that differ only in a threshold or field order share it.
+ * Expensive sub-expressions that depend only on tags are memoized per series.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -26,7 +24,7 @@ import { Typing } from "./typing.ts";
 import type { LambdaValue } from "./value.ts";
 import { LambdaError, type LambdaType } from "./value.ts";
 
-/** The origin and type of a reference, on which the compiled text depends. */
+/** Where a reference comes from, and its type. The generated code depends on both. */
 export type Source =
   | { readonly from: "field"; readonly type: LambdaType; readonly unsigned: boolean }
   | { readonly from: "tag" }
@@ -38,13 +36,13 @@ export interface CompileInput {
   readonly references: readonly string[];
   /** Parallel to `references`. */
   readonly sources: readonly Source[];
-  /** Number of each nested lambda, for its state. */
+  /** Index of each nested lambda in `LambdaState.nested`. */
   readonly nested: ReadonlyMap<Expression, number>;
-  /** Where results of tag-only parts are remembered. */
+  /** Stores the memoized results of tag-only sub-expressions. */
   readonly memos: SeriesMemos;
 }
 
-/** Ties code to slots, tag indexes and extra indexes, parallel to `references`. */
+/** Binds generated code to slots, tag indexes and extra indexes, all parallel to `references`. */
 type Bind<Code> = (
   slots: readonly number[],
   tags: readonly number[],
@@ -53,7 +51,7 @@ type Bind<Code> = (
 
 interface Binds {
   readonly bind: Bind<Run>;
-  /** The same expression as a condition on many points. */
+  /** Binds the variant that tests many points in one loop. */
   readonly bindAll: Bind<RunAll>;
 }
 
@@ -61,7 +59,10 @@ export interface Compiled extends Binds {
   readonly resultType: LambdaType;
 }
 
-/** Compiles; a text that is too deep for the JavaScript parser gives `undefined` (then interpret). */
+/**
+ * Returns `undefined` if the code is too deeply nested for the JavaScript parser. The caller then
+ * interprets the expression.
+ */
 export function compile(input: CompileInput): Compiled | undefined {
   const typing = typingOf(input);
   let resultType: LambdaType;
@@ -104,7 +105,7 @@ function typeOfSource(source: Source | undefined): LambdaType {
   }
 }
 
-/** Names that generated code may use, beside its constants. */
+/** Runtime helpers that generated code can call. */
 const TOOLS = {
   add,
   sub,
@@ -132,23 +133,23 @@ const TOOLS = {
   },
 };
 
-/** Code of an expression, its type, and what is known about it. */
+/** Generated code for an expression, with its type and properties. */
 interface Code {
   readonly text: string;
   readonly type: LambdaType;
-  /** It may throw. */
+  /** True if the code may throw. */
   readonly fails: boolean;
-  /** It depends on tags and constants alone. */
+  /** True if it depends only on tags and constants. */
   readonly ofTags: boolean;
-  /** It mentions a tag. */
+  /** True if it references a tag. */
   readonly usesTag: boolean;
-  /** Worth remembering: it matches a regex or calls a function. */
+  /** True if it is worth memoizing, because it matches a regex or calls a function. */
   readonly costly: boolean;
-  /** Set when it is nothing but this value. */
+  /** Set if the expression is a literal. */
   readonly constant: number | bigint | string | undefined;
 }
 
-/** Turns a compiled text into code with the constants of one lambda. */
+/** Instantiates generated code with the constants of one lambda. */
 type Maker = (constants: readonly unknown[], memos: SeriesMemos) => Binds;
 
 let makers = new Map<string, Maker>();
@@ -210,13 +211,16 @@ class Generator {
     return `c${known >= 0 ? known : this.#constants.push(value) - 1}`;
   }
 
-  /** A value of the script. Each has a place of its own, so that the text does not show which are equal. */
+  /**
+   * Emits a literal. Equal literals are not merged, so the generated code does not depend on their
+   * values.
+   */
   #literal(value: number | bigint | string, type: LambdaType): Code {
     const at = this.#constants.push(value) - 1;
     return { ...literal(`c${at}`, type), constant: value };
   }
 
-  /** Code for an expression that has been checked. */
+  /** Generates code for an expression that has passed type checking. */
   #code(node: Expression): Code {
     switch (node.kind) {
       case "bool":
@@ -248,7 +252,7 @@ class Generator {
     return { ...literal(text, "boolean"), fails: true };
   }
 
-  /** Code that first checks, at compile time; a failed check becomes code that throws. */
+  /** Runs a type check at compile time. If it fails, generates code that throws the error. */
   #checked(check: () => void, generate: () => Code): Code {
     try {
       check();
@@ -368,7 +372,7 @@ class Generator {
     return combined(left, right, text, "boolean");
   }
 
-  /** Both sides of a comparison; an integer beside a float becomes a float. */
+  /** Returns the operands of a comparison, converting an integer if the other side is a float. */
   #numbers(left: Code, right: Code): readonly [string, string] {
     if (left.type === "int" && right.type === "float") return [this.#asFloat(left), right.text];
     if (left.type === "float" && right.type === "int") return [left.text, this.#asFloat(right)];
@@ -384,7 +388,7 @@ class Generator {
     const signature = this.#typing.signatureOf(node);
     const spec = builtins.get(node.name);
     const pure = spec?.pure === true && signature.kind === "plain";
-    // A zone's offset may change, so results of functions with a context are not remembered.
+    // Functions that take a context are not memoized, because the time zone offset may change.
     const found = node.args.map((arg) => this.#code(arg));
     const ofTags = pure && found.every((arg) => arg.ofTags);
     const args = ofTags ? found : found.map((arg, i) => this.#remembered(arg, node.args[i]));
@@ -405,7 +409,7 @@ class Generator {
     };
   }
 
-  /** The name of the function to call; those that may fail get a frame that words their errors. */
+  /** Returns the name to call. A function that may fail gets a wrapper that formats its errors. */
   #callee(name: string, call: unknown, arity: number, mayFail: boolean): string {
     const constant = this.#constant(call);
     if (!mayFail) return constant;
@@ -418,13 +422,16 @@ class Generator {
     return guarded;
   }
 
-  /** Both sides of an operator; when only one depends on tags alone, it is remembered on its own. */
+  /**
+   * Memoizes either operand separately, unless both depend only on tags and the parent can be
+   * memoized whole.
+   */
   #settled(node: Binary, left: Code, right: Code): readonly [Code, Code] {
     if (left.ofTags && right.ofTags) return [left, right];
     return [this.#remembered(left, node.left), this.#remembered(right, node.right)];
   }
 
-  /** Wraps code that is worth computing once per series. */
+  /** Wraps code in a per-series memo if that is worthwhile. */
   #remembered(code: Code, node: Expression | undefined): Code {
     const { memos } = this.#input;
     if (!code.costly || !code.ofTags || !code.usesTag || node === undefined) return code;
@@ -437,7 +444,9 @@ class Generator {
   }
 }
 
-/** One loop in the code itself: a call for each point costs more than most conditions. */
+/**
+ * The loop is part of the generated code, because a call per point costs more than most conditions.
+ */
 const ALL_POINTS = `return function (points, first, end, state, answers) {
 const { shape, tagKeys } = state, extra = undefined;
 let i = first;
@@ -482,7 +491,7 @@ function combined(
   };
 }
 
-/** Calls with the arguments the other way round, evaluated in source order. */
+/** Generates a call with swapped arguments that still evaluates them in source order. */
 function swapped(tool: string, a: string, b: string): string {
   return `((a, b) => ${tool}(b, a))(${a}, ${b})`;
 }

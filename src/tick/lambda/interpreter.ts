@@ -1,9 +1,9 @@
 /**
- * Evaluates expressions by walking their tree: the reference meaning of lambdas.
+ * A tree-walking interpreter, which defines the reference semantics of lambdas.
  *
- * Compiled code must give the same value or the same error for every expression and scope; a property test
- * holds both against each other. The interpreter itself runs what is not worth compiling: expressions in
- * scripts, match conditions, and lambdas that meet very many different point shapes.
+ * A property test checks that compiled code returns the same values and errors. The interpreter
+ * also runs whatever is not worth compiling: script-level expressions, match conditions, and
+ * lambdas with too many type variants.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -17,14 +17,14 @@ import type { Scope } from "./scope.ts";
 import { Typing } from "./typing.ts";
 import { LambdaError, type LambdaType, type LambdaValue } from "./value.ts";
 
-/** The functions and state for an evaluation, beside the names that the expression references. */
+/** The functions and state available to an evaluation. */
 export interface Surroundings {
   readonly functions: ReadonlyMap<string, FunctionSpec>;
-  /** For the expression's own calls. */
+  /** The context for the expression's own function calls. */
   readonly context: CallContext;
-  /** For the calls of lambdas nested in it; those not listed use `context`. */
+  /** Returns the context for a nested lambda's function calls. */
   contextOf(nested: LambdaExpression): CallContext;
-  /** Every name that the whole expression references, for error texts. */
+  /** All names that the expression references, for error messages. */
   readonly references: readonly string[];
 }
 
@@ -33,7 +33,7 @@ export interface Evaluated {
   readonly value: LambdaValue;
 }
 
-/** Evaluates an expression. Throws `LambdaError`; a missing result is an error too. */
+/** Evaluates an expression. Throws `LambdaError` on failure or if the result is missing. */
 export function interpret(node: Expression, scope: Scope, around: Surroundings): Evaluated {
   const typing = new Typing(scope, around.functions, around.references);
   const type = typing.checkRoot(node);
@@ -45,7 +45,7 @@ class Walker {
   readonly #typing: Typing;
   readonly #around: Surroundings;
   #context: CallContext;
-  /** Type of the value that `run` returned last. */
+  /** Type of the last value returned by `run`. */
   #type: LambdaType = "missing";
 
   constructor(scope: Scope, typing: Typing, around: Surroundings) {
@@ -55,7 +55,7 @@ class Walker {
     this.#context = around.context;
   }
 
-  /** The value of an expression that has been checked. */
+  /** Evaluates an expression that has passed type checking. */
   run(node: Expression): LambdaValue {
     switch (node.kind) {
       case "bool":

@@ -1,10 +1,9 @@
 /**
- * A lambda expression, ready to be evaluated on points.
+ * A lambda expression that can be evaluated on points.
  *
- * Compiled lazily, once per combination of types that its references have; for each point the code is found
- * by the identity of its shape and tag keys, which is one comparison while nothing changes. Lambdas are
- * shared by expression: a thousand tasks with the same condition have one. Data that differs per task and group
- * is in `LambdaState`.
+ * It is compiled lazily, once per combination of reference types. The code for a point is selected
+ * by the identity of its shape and tag keys. Tasks with the same expression share one `Lambda`, and
+ * keep their own data in `LambdaState`.
  */
 
 import type { Point } from "#model/point.ts";
@@ -36,16 +35,18 @@ import { LambdaError, type LambdaType, type LambdaValue } from "./value.ts";
 const NOTHING_NESTED: ReadonlyMap<Expression, number> = new Map();
 const NO_CONTEXTS: readonly CallContext[] = [];
 
-/** Bindings remembered per shape; they differ in tag indexes and extra scopes. */
+/** Maximum cached bindings per shape. They differ in tag indexes and extra scopes. */
 const BOUNDS_MAX = 16;
 
-/** Lambdas used lately, and those before: the ones that many tasks share are used again and stay, the others are dropped. */
+/** A two-generation cache. A lambda survives as long as it is requested once per generation. */
 let recent = new Map<string, Lambda>();
 let earlier = new Map<string, Lambda>();
-/** Of those in `recent`: tasks of one script ask with the very same tree. */
+/** Fast lookup by tree identity, because tasks of the same script pass the same tree. */
 let byTree = new WeakMap<Expression, Lambda>();
 
-/** The shared lambda of an expression. Compiling proper happens when the first point comes. */
+/**
+ * Returns the shared `Lambda` for an expression. Code is generated when the first point arrives.
+ */
 export function compileLambda(expression: Expression): Lambda {
   const same = byTree.get(expression);
   if (same !== undefined) return same;
@@ -66,16 +67,25 @@ export function compileLambda(expression: Expression): Lambda {
 
 export class Lambda {
   readonly expression: Expression;
-  /** Fields and tags that the expression mentions, each once, in source order; `time` is the point's time. */
+  /**
+   * The distinct fields and tags that the expression references, in source order. `time` is the
+   * point's timestamp.
+   */
   readonly references: readonly string[];
-  /** True when a function remembers something between evaluations. */
+  /** True if the expression calls a stateful function. */
   readonly isStateful: boolean;
-  /** True when the result depends on the point alone: no state, clock, chance or local zone. */
+  /**
+   * True if the result depends only on the point, not on state, the clock, randomness or the local
+   * time zone.
+   */
   readonly isPure: boolean;
   readonly #nested: readonly LambdaExpression[];
   readonly #nestedIndex: ReadonlyMap<Expression, number>;
   #memos: SeriesMemos | undefined = undefined;
-  /** By the types of the references; made with the first point. `undefined` = interpreted. */
+  /**
+   * Compiled code by reference types, created lazily. An `undefined` entry means that the variant
+   * is interpreted.
+   */
   #variants: Map<string, Compiled | undefined> | undefined = undefined;
   #bounds: WeakMap<Shape, Bound[]> | undefined;
 
@@ -92,17 +102,17 @@ export class Lambda {
         : new Map(this.#nested.map((node, i) => [node, i]));
   }
 
-  /** Compiled type variants so far, for statistics. */
+  /** Number of type variants so far, for statistics. */
   get variants(): number {
     return this.#variants?.size ?? 0;
   }
 
-  /** True when the result is a function of the series' tags: every reference is one by `isTag`. */
+  /** True if the expression is pure and references only tags, according to `isTag`. */
   usesOnlyTags(isTag: (name: string) => boolean): boolean {
     return this.isPure && this.references.every((name) => name !== TIME_NAME && isTag(name));
   }
 
-  /** Fresh state; see `LambdaState` for how groups share. */
+  /** Creates a root state. See `LambdaState` for how groups share state. */
   newState(services: LambdaServices): LambdaState {
     const context = this.isStateful ? freshContext(services) : sharedContext(services);
     if (this.#nested.length === 0) return new LambdaState(context, NO_CONTEXTS);
@@ -113,8 +123,8 @@ export class Lambda {
   }
 
   /**
-   * The value for a point; `state.resultType` is its type afterwards. Throws `LambdaError` when there is none,
-   * also for results that no node can use (times and regular expressions).
+   * Evaluates the expression and sets `state.resultType`. Throws `LambdaError` on failure, or if
+   * the result is a time or regex, which nodes cannot use.
    */
   evaluate(point: Point, state: LambdaState, extra?: ExtraScope): LambdaValue {
     const bound = this.#boundFor(point, state, extra);
@@ -123,7 +133,10 @@ export class Lambda {
     return value;
   }
 
-  /** The value for a point as a condition. Throws `LambdaError`, also when it is no boolean. */
+  /**
+   * Evaluates the expression as a condition. Throws `LambdaError` on failure or if the result is
+   * not a boolean.
+   */
   test(point: Point, state: LambdaState, extra?: ExtraScope): boolean {
     const bound = this.#boundFor(point, state, extra);
     if (bound.predicateError !== undefined) {
@@ -134,8 +147,9 @@ export class Lambda {
   }
 
   /**
-   * Tests the points of a run from the first to the one before `end`, where `answers` has 0 at their seat, and writes 1 (it
-   * holds) or 2 there. Stops at a point without seat or one that cannot be judged, and returns where; `end` if at none.
+   * Tests the points in [first, end) and stores 1 (true) or 2 (false) in `results` at each point's
+   * run index. Points that already have a result are skipped. Stops at a point that has no run
+   * index or fails to evaluate, and returns its position, or `end`.
    */
   testRun(
     points: readonly Point[],
@@ -158,7 +172,7 @@ export class Lambda {
         if (bound.runAll !== undefined) i = bound.runAll(points, i, end, state, answers);
         else answers[seat] = bound.run(point, state, undefined) === true ? 1 : 2;
       } catch {
-        // The caller tests this point alone, and gets the error then.
+        // Return the failing point. The caller tests it individually to get the error.
         while (answers[(points[i] as Point).seat] !== 0) i++;
         return i;
       }
@@ -166,7 +180,7 @@ export class Lambda {
     return i;
   }
 
-  /** The code for a point: that of the point before if nothing that matters has changed. */
+  /** Returns the binding for a point, reusing the previous one if it still applies. */
   #boundFor(point: Point, state: LambdaState, extra: ExtraScope | undefined): Bound {
     const bound = state.bound;
     if (
@@ -179,7 +193,7 @@ export class Lambda {
       return bound;
     }
     if (bound !== undefined && state.shape === point.shape && extra === undefined) {
-      // Another series: the same code serves when the tags stand at the same places.
+      // Different tag keys can reuse the binding if the referenced tags have the same indexes.
       const { tagKeys } = point.series;
       if (bound.extraNames === undefined && this.#sameTags(bound, tagKeys)) {
         state.tagKeys = tagKeys;
@@ -217,7 +231,10 @@ export class Lambda {
     return bound;
   }
 
-  /** A binding of the point's shape that serves; found without making anything, as streams may alternate. */
+  /**
+   * Finds a matching cached binding. It does not allocate, because interleaved streams call it for
+   * every point.
+   */
   #fitting(
     known: readonly Bound[],
     tagKeys: readonly string[],
@@ -269,7 +286,7 @@ export class Lambda {
     return compiled;
   }
 
-  /** Code for types that are too rare to be compiled. */
+  /** Fallback for type variants that are not compiled. */
   #interpreted(): Run {
     return (point, state, extra) => this.interpret(point, state, extra).value;
   }
@@ -284,7 +301,10 @@ export class Lambda {
     }
   }
 
-  /** The value by the interpreter, whatever its type. The oracle of the compiled code. */
+  /**
+   * Evaluates with the interpreter and returns a result of any type. Tests use it as the oracle for
+   * compiled code.
+   */
   interpret(point: Point, state: LambdaState, extra?: ExtraScope): Evaluated {
     const conflict = conflictOf(point, this.references);
     if (conflict !== undefined) throw new LambdaError(conflict);
@@ -298,7 +318,7 @@ export class Lambda {
   }
 }
 
-/** Functions with memory, and those that read the local time zone. */
+/** Stateful functions, and functions that depend on the local time zone. */
 const STATEFUL: ReadonlySet<string> = new Set(["count", "sigma", "spread"]);
 const USES_ZONE: ReadonlySet<string> = new Set(
   [...builtins.values()]
@@ -326,7 +346,7 @@ function nestedLambdas(root: Expression): readonly LambdaExpression[] {
   return [...found];
 }
 
-/** Where a point keeps what the references name: field, else tag, else extra result. */
+/** Locates each reference in a point's fields and tags, or else in the extra scope. */
 function placesOf(
   point: Point,
   references: readonly string[],

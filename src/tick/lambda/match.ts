@@ -1,10 +1,10 @@
 /**
- * Match conditions of topic handlers: lambda bodies about an alert event instead of a point.
+ * Match conditions of topic handlers: lambda expressions that are evaluated on an alert event.
  *
- * `changed() level() name() taskName() alertDuration()`, `duration()` without arguments and `acknowledged()` describe the
- * event; `OK INFO WARNING CRITICAL` are level numbers; references are the event's tags and fields. Stateful functions and
- * chance make no sense here and stay undefined. `duration()` is accepted because
- * the original's documentation names it.
+ * The functions `changed()`, `level()`, `name()`, `taskName()`, `alertDuration()` and
+ * `acknowledged()` describe the event. `duration()` is an alias that upstream documents. `OK`,
+ * `INFO`, `WARNING` and `CRITICAL` are level constants, and references are the event's tags and
+ * fields. Stateful and random functions are not available.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -23,19 +23,19 @@ import { evaluatePartially } from "./partial-evaluation.ts";
 import { problemForAllTypes } from "./unknown-types.ts";
 import { LambdaError, type LambdaType, type LambdaValue } from "./value.ts";
 
-/** The facts about an event that a condition can use. */
+/** The event data available to a condition. */
 export interface MatchScope {
-  /** 0 OK … 3 CRITICAL. */
+  /** From 0 (OK) to 3 (CRITICAL). */
   readonly level: number;
-  /** The level differs from this event ID's previous one in the topic. */
+  /** True if the level differs from the alert's previous level in the topic. */
   readonly changed: boolean;
-  /** Measurement. */
+  /** The measurement name. */
   readonly name: string;
   readonly taskName: string;
   readonly duration: DurationNs;
-  /** Somebody has the alert. */
+  /** True if the alert is acknowledged. */
   readonly acknowledged: boolean;
-  /** A tag or a field; `undefined` when it has neither. */
+  /** Looks up a tag or field. Returns `undefined` if there is none. */
   find(name: string): Evaluated | undefined;
 }
 
@@ -43,19 +43,20 @@ export interface Match {
   readonly text: string;
   /** Throws `LambdaError`, for example when the result depends on a missing tag. */
   evaluate(scope: MatchScope): boolean;
-  /** The error that events would meet whatever they are like, found without one. */
+  /** Returns an error that the condition would raise for every event. */
   certainProblem(): string | undefined;
-  /** A warning about a condition that works, but hardly as meant: texts and levels between double quotes. */
+  /** Returns a warning if strings or levels seem to be in double quotes by mistake. */
   doubt(): string | undefined;
-  /** It can hold only where a reference is a field: tags are texts. */
+  /** True if the condition type-checks only with non-string references, which must be fields. */
   needsFields(): boolean;
 }
 
 const LEVELS: Readonly<Record<string, number>> = { OK: 0, INFO: 1, WARNING: 2, CRITICAL: 3 };
 
 /**
- * Reads a condition. Throws `TickError` with the parser's text, or `unknown identifier "x"`. Unknown functions
- * and bad types show when an event comes, or who defines one asks for `certainProblem`. Without services there is no `now()`.
+ * Parses a condition. Throws `TickError` for a syntax error or an unknown identifier. Unknown
+ * functions and type errors are reported by `staticError` or during evaluation. `now()` requires
+ * `services`.
  */
 export function compileMatch(text: string, services?: LambdaServices): Match {
   const expression = withLevels(parseExpression(text), text);
@@ -89,7 +90,7 @@ function problemOf(text: string, expression: Expression, around: Surroundings): 
   return hint === undefined ? problem : `${problem?.replace(/\.$/, "")}; ${hint}`;
 }
 
-/** Advice for words of tasks or other languages that mean something else in a condition. */
+/** Returns a hint for constructs that mean something different in a match condition. */
 function hintFor(text: string): string | undefined {
   const level = /(['"])(OK|INFO|WARNING|CRITICAL)\1/.exec(text)?.[2];
   if (level !== undefined) return `write ${level} without quotes`;
@@ -126,7 +127,7 @@ function evaluateMatch(expression: Expression, scope: MatchScope, around: Surrou
   throw new LambdaError(`no tag or field exists for ${result.missing}`);
 }
 
-/** The clock is never asked: `now()` is not offered without services. */
+/** This clock is never read, because `now()` is not available without services. */
 const NO_SERVICES: LambdaServices = { now: () => ({ ms: 0, ns: 0 }) };
 
 const NO_EVENT: MatchScope = {
@@ -139,7 +140,7 @@ const NO_EVENT: MatchScope = {
   find: () => undefined,
 };
 
-/** The stateless functions, and those about the event at hand. */
+/** Returns the pure built-in functions plus those that describe the current event. */
 function functionsFor(
   event: { readonly scope: MatchScope },
   hasClock: boolean,
@@ -171,7 +172,7 @@ function functionsFor(
   return functions;
 }
 
-/** The expression with level names replaced by their numbers. */
+/** Replaces level names with their numbers. */
 function withLevels(node: Expression, script: string): Expression {
   const replace = (inner: Expression): Expression => withLevels(inner, script);
   switch (node.kind) {

@@ -1,6 +1,6 @@
 /**
- * Applies operators to values whose types are known to be legal. Interpreter and compiled code share these functions for
- * everything that is more than one JavaScript operator.
+ * Applies operators to type-checked values. The interpreter and compiled code share these functions
+ * wherever a native JavaScript operator is not enough.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -35,7 +35,9 @@ export function shrink(duration: Int64, divisor: number): Int64 {
   return fromFloat(toFloat(duration) / divisor);
 }
 
-/** A binary operator on values; `AND` and `OR` are control flow and not here. */
+/**
+ * Applies a binary operator. `AND` and `OR` are handled by the caller, because they short-circuit.
+ */
 export function applyBinary(
   operator: Exclude<BinaryOperator, "AND" | "OR">,
   left: LambdaType,
@@ -65,7 +67,10 @@ export function applyBinary(
   }
 }
 
-/** Negative, 0 or positive; NaN when a float is NaN, for which every comparison but != is false. */
+/**
+ * Three-way comparison. Returns NaN if either float is NaN, which makes every comparison except !=
+ * false.
+ */
 function order(left: LambdaType, right: LambdaType, a: LambdaValue, b: LambdaValue): number {
   if (left === "string") return compareBytes(a as string, b as string);
   if (left === "boolean") return a === b ? 0 : 1;
@@ -106,7 +111,7 @@ function onFloats(operator: "+" | "-" | "*" | "/" | "%", a: number, b: number): 
   }
 }
 
-/** Integers and durations behave alike. */
+/** Arithmetic on integers and durations. */
 function onIntegers(operator: "+" | "-" | "*" | "/" | "%", a: Int64, b: Int64): Int64 {
   switch (operator) {
     case "+":

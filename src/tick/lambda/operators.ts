@@ -1,8 +1,7 @@
 /**
- * The operators of lambda expressions: which type pairs are legal, and the exact complaint about all others.
+ * The valid operand types of each lambda operator, and the error messages for invalid ones.
  *
- * This table is the whole truth of TICKscript's typing: there are no conversions, except that int and float
- * compare with each other.
+ * There are no implicit conversions, except that int and float can be compared.
  */
 
 import type { BinaryOperator } from "../syntax/ast.ts";
@@ -61,7 +60,7 @@ const PAIRS: Readonly<Record<BinaryOperator, Pairs>> = {
   "%": { int: { int: "int" } },
 };
 
-/** The result type of an operator on two types, or `undefined` when they do not go together. */
+/** Returns the result type of an operator, or `undefined` if the operand types are invalid. */
 export function binaryType(
   operator: BinaryOperator,
   left: LambdaType,
@@ -88,12 +87,12 @@ export function familyOf(operator: BinaryOperator): OperatorFamily {
   }
 }
 
-/** True when the operator accepts the type on its left at all. */
+/** True if the operator accepts this type as its left operand. */
 export function acceptsLeft(operator: BinaryOperator, left: LambdaType): boolean {
   return PAIRS[operator][left] !== undefined;
 }
 
-/** The error of an operator that cannot work on these types; both values are present. */
+/** Formats the error for invalid operand types. */
 export function binaryProblem(
   operator: BinaryOperator,
   left: LambdaType,
@@ -105,7 +104,7 @@ export function binaryProblem(
   return `mismatched type to binary operator. got ${got}. see ${functions}`;
 }
 
-/** An operator that its left side's type does not have. */
+/** Formats the error for an operator that the left operand's type does not support. */
 export function operatorProblem(operator: BinaryOperator, left: LambdaType): string {
   return `invalid ${familyOf(operator)} operator ${operator} for type ${left}`;
 }
@@ -114,7 +113,7 @@ export function missingOperand(side: "left" | "right", name: string): string {
   return `${side} reference value "${name}" is missing value`;
 }
 
-/** A value that has the wrong type for where it stands. */
+/** Formats the error for a value of an unexpected type. */
 export function wrongType(actual: LambdaType | "invalid type", expected: LambdaType): string {
   return `TypeGuard: expression returned unexpected type ${actual}, expected ${expected}`;
 }

@@ -1,4 +1,4 @@
-/** The exact texts of everything that can be wrong with an expression beyond its operators. */
+/** Error messages for expressions, other than those for operators. */
 
 import type { FunctionSpec } from "../functions/spec.ts";
 import type { Call } from "../syntax/ast.ts";
@@ -25,7 +25,7 @@ export function callProblem(name: string, problem: string): string {
   return `error calling "${name}": ${problem}`;
 }
 
-/** A call whose argument types fit no signature. */
+/** The argument types match no signature. */
 export function badSignature(call: Call, spec: FunctionSpec, types: readonly LambdaType[]): string {
   const args = call.args.map((arg, i) => `${formatExpression(arg)}: ${types[i]}`).join(",");
   const available = spec.signatures.map(({ params }) => `(${params.join(",")})`).join(",");
@@ -33,7 +33,7 @@ export function badSignature(call: Call, spec: FunctionSpec, types: readonly Lam
   return `${head}, available signatures are [${available}].`;
 }
 
-/** A call that was given missing values it does not take. `present` are the other referenced names. */
+/** A call has missing arguments. `present` lists the referenced names that do have values. */
 export function missingArguments(
   name: string,
   missing: readonly string[],
@@ -46,12 +46,12 @@ export function missingArguments(
   return `${head}, values in scope are [${quote(present)}]`;
 }
 
-/** A result that no node can use. */
+/** The result has a type that nodes cannot use. */
 export function unusableResult(type: LambdaType): string {
   return `expression returned unexpected type ${type}`;
 }
 
-/** A part of an expression that has no value in lambdas. */
+/** The syntax node is not allowed in a lambda. */
 export function unusableNode(kind: string): string {
   return `unsupported ${kind} in expression`;
 }

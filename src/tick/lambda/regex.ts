@@ -1,10 +1,8 @@
 /**
- * Regular expressions with RE2's meaning that never run away.
+ * Regular expressions with RE2 semantics and linear running time.
  *
- * Patterns of a small subset, in which the built-in engine agrees with RE2 and cannot backtrack more than a
- * bounded number of steps per character, run on the built-in engine, translated: see `simple-regex.ts`.
- * Everything else runs on a port of RE2, whose time is linear in the text for every pattern.
- * Compiled patterns are shared by text.
+ * Simple patterns that cannot backtrack excessively are translated to the faster built-in engine
+ * (see `simple-regex.ts`). All others run on a port of RE2. Compiled patterns are cached.
  */
 
 import { RE2JS } from "re2js";
@@ -17,7 +15,7 @@ export class Regex {
   readonly #simple: RegExp | undefined;
   #full: RE2JS | undefined;
 
-  /** Throws `Error` with RE2's text (`error parsing regexp: …`) for a bad pattern. */
+  /** Throws RE2's error (`error parsing regexp: …`) for an invalid pattern. */
   constructor(pattern: string) {
     if (pattern.length > REGEX_LENGTH_MAX) {
       throw new Error(
@@ -41,8 +39,8 @@ export class Regex {
   }
 
   /**
-   * Replaces every match. In the replacement `$name`, `${name}`, `$1` and `${1}` stand for groups (the
-   * longest name is taken, unknown ones are empty) and `$$` for a dollar sign.
+   * Replaces every match. In the replacement, `$name`, `${name}`, `$1` and `${1}` refer to groups,
+   * and `$$` is a dollar sign. Names match greedily, and unknown groups are empty.
    */
   replaceAll(text: string, replacement: string): string {
     const matcher = this.#re2().matcher(text);
@@ -53,7 +51,7 @@ export class Regex {
     let before = -1;
     while (matcher.find()) {
       const start = matcher.start();
-      // An empty match right after another match does not count.
+      // As in Go, ignore an empty match directly after another match.
       if (matcher.end() === start && start === before) continue;
       out += text.slice(end, start);
       for (const part of parts) out += "text" in part ? part.text : groupText(part.group, names);
@@ -76,7 +74,7 @@ export class Regex {
 
 let table = new Map<string, Regex>();
 
-/** The shared compiled form of a pattern. Throws `Error` with RE2's text for a bad one. */
+/** Returns the cached compiled pattern. Throws RE2's error for an invalid one. */
 export function compileRegex(pattern: string): Regex {
   let regex = table.get(pattern);
   if (regex === undefined) {
@@ -87,7 +85,7 @@ export function compileRegex(pattern: string): Regex {
   return regex;
 }
 
-/** RE2's complaint about a pattern, or `undefined` when it is good. */
+/** Returns RE2's error message for a pattern, or `undefined` if it is valid. */
 export function regexError(pattern: string): string | undefined {
   try {
     compileRegex(pattern);

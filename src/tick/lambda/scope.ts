@@ -1,40 +1,38 @@
-/**
- * Where references of an expression get their values from.
- */
+/** Scopes, which supply the values of an expression's references. */
 
 import { INT64_MAX } from "#lib/int64.ts";
 import type { Point } from "#model/point.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
 import { LambdaError, type LambdaType, type LambdaValue } from "./value.ts";
 
-/** Values by name, for the interpreter. `typeOf` is asked first, `valueOf` only for what is not missing. */
+/** The interpreter's view of a scope. It calls `valueOf` only if `typeOf` is not "missing". */
 export interface Scope {
   typeOf(name: string): LambdaType;
   valueOf(name: string): LambdaValue;
 }
 
 /**
- * Named results that an expression sees beside the point: those of the earlier expressions of an `eval`.
- * The point's own field or tag of the same name wins. The three arrays are parallel; the owner may change
- * `types` and `values` between evaluations, never `names`.
+ * The results of earlier expressions in an `eval` node. A field or tag with the same name takes
+ * precedence. The arrays are parallel. The owner may change `types` and `values` between
+ * evaluations, but never `names`.
  */
 export interface ExtraScope {
   readonly names: readonly string[];
-  /** `undefined` = no result yet. */
+  /** `undefined` if there is no result yet. */
   readonly types: readonly (LambdaType | undefined)[];
   readonly values: readonly LambdaValue[];
 }
 
-/** The reference that means the point's time. */
+/** The reference to the point's timestamp. */
 export const TIME_NAME = "time";
 
-/** The scope without names: expressions of a script outside of lambdas. */
+/** The scope for script expressions outside of lambdas. */
 export const EMPTY_SCOPE: Scope = {
   typeOf: () => "missing",
   valueOf: () => null,
 };
 
-/** Fields, then tags, then extra results of a point. */
+/** Looks up a name in a point's fields, then its tags, then the extra scope. */
 export class PointScope implements Scope {
   readonly #point: Point;
   readonly #extra: ExtraScope | undefined;
@@ -64,7 +62,7 @@ export class PointScope implements Scope {
   }
 }
 
-/** The complaint about a name that is both field and tag of the point, or `undefined`. */
+/** Returns an error message if a referenced name is both a field and a tag of the point. */
 export function conflictOf(point: Point, references: readonly string[]): string | undefined {
   for (const name of references) {
     if (name === TIME_NAME || point.shape.slot(name) < 0) continue;
@@ -77,7 +75,9 @@ export function conflictText(name: string): string {
   return `cannot have field and tags with same name "${name}"`;
 }
 
-/** The type of a field in expressions. A null field (outer join) is missing, an unsigned one an int. */
+/**
+ * Maps a field type to a lambda type. Null fields from outer joins are missing, and uints are ints.
+ */
 export function lambdaTypeOf(type: FieldType): LambdaType {
   switch (type) {
     case "uint":
@@ -89,7 +89,9 @@ export function lambdaTypeOf(type: FieldType): LambdaType {
   }
 }
 
-/** A field's value in expressions. Throws `LambdaError` for unsigned integers beyond int64. */
+/**
+ * Converts a field to a lambda value. Throws `LambdaError` for an unsigned integer beyond int64.
+ */
 export function fieldValue(type: FieldType, value: FieldValue): LambdaValue {
   return type === "uint" ? checkedUint(value) : value;
 }

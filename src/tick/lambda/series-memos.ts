@@ -1,10 +1,10 @@
 /**
- * Results of the tag-only parts of one lambda, remembered in each series it meets.
+ * Memoizes the results of a lambda's tag-only sub-expressions in each series.
  *
- * A lambda takes one slot number of `Series.slots` when it first has something worth remembering, and at most
- * `MEMO_LAMBDAS_MAX` lambdas do at a time: slots cost memory in every series. The number goes back when
- * the lambda is collected. Entries name their owner by a number that is never reused, so a leftover of an
- * earlier holder of the slot is ignored, and an entry does not keep its lambda alive.
+ * A lambda reserves one index in `Series.slots` on first use, and releases it when it is garbage
+ * collected. Slots cost memory in every series, so at most `MEMO_LAMBDAS_MAX` lambdas hold one.
+ * Entries identify their owner by a unique number, so stale entries are ignored and do not keep
+ * their lambda alive.
  */
 
 import { releaseSlot, type Series, takeSlot } from "#model/series.ts";
@@ -26,17 +26,17 @@ const released = new FinalizationRegistry<number>((slot) => {
 });
 
 export class SeriesMemos {
-  /** Names this lambda in entries; generated code checks it without a call. */
+  /** Identifies this lambda in entries. Generated code compares it inline. */
   readonly owner = ++owners;
   readonly #sites = new Map<Expression, number>();
   #slot = -1;
 
-  /** The slot held, or −1. */
+  /** The reserved slot, or −1. */
   get slot(): number {
     return this.#slot;
   }
 
-  /** Takes a slot if there is none yet; false when too many lambdas hold one. */
+  /** Reserves a slot if necessary. Returns false if none is available. */
   open(): boolean {
     if (this.#slot >= 0) return true;
     if (openCount >= MEMO_LAMBDAS_MAX) return false;
@@ -46,7 +46,7 @@ export class SeriesMemos {
     return true;
   }
 
-  /** The index of a sub-expression's result. */
+  /** Returns the index of a sub-expression's memoized result. */
   site(node: Expression): number {
     const known = this.#sites.get(node);
     if (known !== undefined) return known;
@@ -54,7 +54,7 @@ export class SeriesMemos {
     return this.#sites.size - 1;
   }
 
-  /** The remembered results of a series, empty at first. Only after `open`. */
+  /** Returns the memoized results for a series, initially empty. Call `open` first. */
   of(series: Series): (LambdaValue | undefined)[] {
     const entry = series.slots[this.#slot] as Entry | undefined;
     if (entry !== undefined && entry.owner === this.owner) return entry.results;

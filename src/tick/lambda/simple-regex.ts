@@ -1,25 +1,26 @@
 /**
- * Translates the harmless part of RE2's syntax to the built-in engine, which is several times faster.
+ * Translates a safe subset of RE2 syntax to the built-in engine, which is several times faster.
  *
- * Harmless means two things. The meaning is the same: literals, `.`, classes, anchors at the ends,
- * alternation, groups without a quantifier, quantifiers on single characters; classes are written out because
- * the two languages disagree on `\s` and `.`. And the time is linear: at most one unbounded quantifier, which
- * either follows an anchored beginning or ends the pattern, and few ways through the bounded rest, so a
- * search costs at most `PATHS_MAX` steps per character and pattern element.
- * Anything that is not plainly harmless gives `undefined`; correctness never depends on this file.
+ * The subset has the same meaning in both engines: literals, `.`, classes, anchors at the ends,
+ * alternation, unquantified groups, and quantifiers on single characters. Classes are expanded
+ * because the engines disagree on `\s` and `.`.
+ *
+ * It also runs in linear time. A pattern may have one unbounded quantifier, either after a start
+ * anchor or at the end, and at most `PATHS_MAX` backtracking paths. Any other pattern returns
+ * `undefined` and runs on RE2.
  */
 
-/** Ways through a pattern that the built-in engine may have to try from one place. */
+/** Maximum backtracking paths that the built-in engine may try from one position. */
 const PATHS_MAX = 64;
 const REPEAT_MAX = 100;
 const DEPTH_MAX = 20;
 const PATTERN_MAX = 1_000;
 
-/** A part of the pattern: its translation and what a search with it may cost. */
+/** A translated part of the pattern and its worst-case cost. */
 interface Part {
   readonly source: string;
   readonly paths: number;
-  /** Unbounded quantifiers on the worst way through. */
+  /** Number of unbounded quantifiers on the worst path. */
   readonly unbounded: number;
 }
 
@@ -81,7 +82,7 @@ class SubsetParser {
     return true;
   }
 
-  /** One top-level alternative with its anchors. */
+  /** Parses one top-level alternative with its anchors. */
   #branch(): Part {
     const anchored = this.#eat("^");
     const parts = this.#sequence(0);
@@ -132,7 +133,7 @@ class SubsetParser {
     };
   }
 
-  /** Something that matches exactly one character. */
+  /** Parses an atom that matches exactly one character. */
   #atom(): string {
     const char = this.#peek();
     this.#at++;
@@ -243,7 +244,7 @@ function joined(parts: readonly Part[]): Part {
   };
 }
 
-/** The character of an escape that RE2 takes literally. */
+/** Accepts only escaped punctuation, which RE2 treats literally. */
 function punctuation(char: string): string {
   if (!/^[!-/:-@[-`{-~]$/.test(char)) throw new NotSimple();
   return char;

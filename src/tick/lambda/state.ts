@@ -1,9 +1,9 @@
 /**
- * The memory of an expression between evaluations.
+ * The state of an expression between evaluations.
  *
- * A node makes one root state per lambda. Where state is per group, it makes one `forGroup()` from the root
- * for every group; where all groups share state, it uses the root itself. A lambda that was nested in another
- * by name keeps its own state, shared by all states that come from one root.
+ * A node creates one root state per lambda, and calls `forGroup()` if each group needs its own. A
+ * lambda var that is nested in another lambda has separate state, shared by all groups of the same
+ * root.
  */
 
 import type { Shape } from "#model/shape.ts";
@@ -13,13 +13,16 @@ import type { Bound } from "./binding.ts";
 import type { LambdaType } from "./value.ts";
 
 export class LambdaState {
-  /** For the expression's own functions. */
+  /** The context for the expression's own function calls. */
   readonly context: CallContext;
-  /** For those of nested lambdas, in the order in which they stand in the expression. */
+  /** The contexts of nested lambdas, in source order. */
   readonly nested: readonly CallContext[];
   /** Type of the last result. */
   resultType: LambdaType = "missing";
-  /** The code chosen for the last point and what it was chosen by; tried first for the next point. */
+  /**
+   * The previous point's binding, with the shape and tag keys that it applies to. It is tried first
+   * for the next point.
+   */
   bound: Bound | undefined;
   shape: Shape | undefined;
   tagKeys: readonly string[] | undefined;
@@ -29,12 +32,14 @@ export class LambdaState {
     this.nested = nested;
   }
 
-  /** Fresh state of the expression itself, for another group; nested lambdas keep sharing theirs. */
+  /** Creates fresh state for another group. Nested lambdas keep their shared state. */
   forGroup(): LambdaState {
     return new LambdaState(freshContext(this.context.services), this.nested);
   }
 
-  /** Plain data for snapshots. Nested state is saved with every state that shares it. */
+  /**
+   * Serializes the state for a snapshot. Shared nested state is included in every group's result.
+   */
   save(): unknown {
     return {
       own: this.context.state.save(),
@@ -42,7 +47,10 @@ export class LambdaState {
     };
   }
 
-  /** Takes back what `save` gave. False, with nothing or only a part taken, when it does not fit. */
+  /**
+   * Restores the result of `save`. Returns false if it does not match, in which case it may be
+   * partly applied.
+   */
   load(saved: unknown): boolean {
     if (typeof saved !== "object" || saved === null) return false;
     const { own, nested } = saved as { own?: unknown; nested?: unknown };

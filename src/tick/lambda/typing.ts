@@ -1,9 +1,9 @@
 /**
- * Finds the type of an expression for given types of its references, or the exact complaint about it.
+ * Type-checks an expression for given reference types, with upstream's error messages.
  *
- * Arithmetic and calls are checked with everything below them. Comparisons, AND/OR and `!` are always boolean:
- * their operands are checked only when they are evaluated, so a short-circuited operand is never looked at.
- * `operandTypes` and friends are those later checks; interpreter and compiler call them at the same places.
+ * Arithmetic and calls are checked recursively. Comparisons, AND, OR and `!` are always boolean,
+ * and their operands are checked only when evaluated, so a short-circuited operand cannot cause an
+ * error. The interpreter and the compiler run those deferred checks at the same points.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -41,7 +41,7 @@ export interface TypingScope {
 export class Typing {
   readonly #scope: TypingScope;
   readonly #functions: ReadonlyMap<string, FunctionSpec>;
-  /** Every name that the whole expression references, for error texts. */
+  /** All names that the expression references, for error messages. */
   readonly #references: readonly string[];
 
   constructor(
@@ -54,14 +54,17 @@ export class Typing {
     this.#references = references;
   }
 
-  /** The type of the whole expression; a missing value is an error here. */
+  /** Returns the type of the whole expression. Throws if its value is missing. */
   checkRoot(node: Expression): LambdaType {
     const type = this.check(node);
     if (type === "missing") throw new LambdaError(missingValue(nameOf(node)));
     return type;
   }
 
-  /** The type of an expression. Throws when a part that is always evaluated with it cannot work. */
+  /**
+   * Returns the type of an expression. Throws for a type error in any part that is always
+   * evaluated.
+   */
   check(node: Expression): LambdaType {
     switch (node.kind) {
       case "bool":
@@ -90,7 +93,7 @@ export class Typing {
   #checkUnary(node: Unary): LambdaType {
     if (node.operator === "!") return "boolean";
     const type = this.#checkPresent(node.operand);
-    // Before a truth value a minus is a `!`.
+    // A minus sign before a boolean negates it, like `!`.
     if (type === "int" || type === "float" || type === "duration" || type === "boolean")
       return type;
     throw new LambdaError(wrongType("invalid type", type));
@@ -108,7 +111,7 @@ export class Typing {
     if (type !== "boolean") throw new LambdaError(wrongType(type, "boolean"));
   }
 
-  /** The result type of arithmetic or a comparison, both operands checked. */
+  /** Checks both operands of arithmetic or a comparison, and returns the result type. */
   checkOperands(node: Binary): LambdaType {
     return checkPair(node, this.check(node.left), this.check(node.right));
   }
@@ -122,12 +125,12 @@ export class Typing {
     }
   }
 
-  /** Checks the right side of AND and OR, once the left one did not decide. */
+  /** Checks the right side of AND and OR. Called only if the left side does not short-circuit. */
   checkRight(node: Binary): void {
     checkPair(node, "boolean", this.check(node.right));
   }
 
-  /** The signature that a call uses. */
+  /** Resolves the overload that a call uses. */
   signatureOf(node: Call): Signature {
     const spec = this.#functions.get(node.name);
     if (spec === undefined) throw new LambdaError(undefinedFunction(node.name));
@@ -161,7 +164,7 @@ function checkPair(node: Binary, left: LambdaType, right: LambdaType): LambdaTyp
   return type;
 }
 
-/** The name of an expression whose value is missing; only references can be. */
+/** Returns the name of the reference whose value is missing. */
 function nameOf(node: Expression): string {
   let inner = node;
   while (inner.kind === "lambda") inner = inner.body;

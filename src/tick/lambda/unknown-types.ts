@@ -1,6 +1,7 @@
 /**
- * Finds what is certainly wrong with an expression although nobody knows the types of its references: a part that fails for
- * each type that they may have. Also in parts that an evaluation would reach for some values only.
+ * Finds type errors in an expression whose reference types are unknown, by looking for a
+ * sub-expression that fails for every possible type. This includes branches that may be
+ * short-circuited.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -11,16 +12,19 @@ import { familyOf, wrongType } from "./operators.ts";
 import { Typing } from "./typing.ts";
 import type { LambdaType } from "./value.ts";
 
-/** Of tags and fields; texts first, as the complaint is about the first. */
+/**
+ * The possible types of a tag or field. String comes first because the first error is the one
+ * reported.
+ */
 const TYPES: readonly LambdaType[] = ["string", "float", "int", "boolean", "duration"];
 
-/** A part with so many references that this does not do is not judged. */
+/** Maximum type combinations to try. A sub-expression with more is assumed to be valid. */
 const TRIES_MAX = 1_000;
 
 type Functions = ReadonlyMap<string, FunctionSpec>;
 type Check = (typing: Typing) => void;
 
-/** The complaint about a condition that fails for all types of its references; `undefined` when it may hold. */
+/** Returns an error message if the condition fails for all possible types of its references. */
 export function problemForAllTypes(
   root: Expression,
   functions: Functions,
@@ -47,7 +51,7 @@ function problemInside(
   return undefined;
 }
 
-/** Makes the checks of an evaluation that reaches this node. */
+/** Runs the checks that evaluating this node would run. */
 function checkOne(node: Expression, typing: Typing): void {
   if (node.kind === "unary" && node.operator === "!") typing.checkNegated(node);
   else if (node.kind !== "binary") typing.check(node);
@@ -57,13 +61,13 @@ function checkOne(node: Expression, typing: Typing): void {
   } else typing.checkOperands(node);
 }
 
-/** The first error, when `check` throws for every choice of types. */
+/** Returns the first error if `check` throws for every combination of types. */
 function problemOf(
   functions: Functions,
   types: readonly LambdaType[],
   check: Check,
 ): string | undefined {
-  // References in the order in which they were asked for, each with its place in `types`.
+  // The index in `types` currently chosen for each reference, in order of first use.
   const chosen = new Map<string, number>();
   const typeOf = (name: string): LambdaType => {
     const at = chosen.get(name) ?? 0;
@@ -83,7 +87,7 @@ function problemOf(
   return undefined;
 }
 
-/** False when all choices were tried. */
+/** Advances to the next combination of types. Returns false when all have been tried. */
 function chooseNext(chosen: Map<string, number>, types: number): boolean {
   for (const [name, at] of [...chosen].reverse()) {
     chosen.delete(name);

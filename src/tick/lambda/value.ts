@@ -1,12 +1,13 @@
-/**
- * Values of lambda expressions and how they are held: the same way as field values, plus times and regexes.
- */
+/** Types and representations of lambda values: those of fields, plus times and regexes. */
 
 import type { Int64 } from "#lib/int64.ts";
 import type { Time } from "#lib/time.ts";
 import type { Regex } from "./regex.ts";
 
-/** Type names as error texts print them. `missing` is the type of a reference that the point lacks. */
+/**
+ * Type names as they appear in error messages. `missing` is the type of a reference that the point
+ * lacks.
+ */
 export type LambdaType =
   | "float"
   | "int"
@@ -17,7 +18,7 @@ export type LambdaType =
   | "duration"
   | "missing";
 
-/** float → number · int, duration → `Int64` · missing → null */
+/** See `LambdaValues` for the representation of each type. */
 export type LambdaValue = number | bigint | string | boolean | Regex | Time | null;
 
 /** The representation of each type. */
@@ -33,9 +34,10 @@ export interface LambdaValues {
 }
 
 /**
- * An expression met a point that it cannot be evaluated on. `message` is the text that users see as `err="…"`.
- * The point's or the expression's fault; the state of functions that ran before it has advanced. Instances are
- * shared between points, so that a stream of bad points costs no stack traces: never change one.
+ * An expression could not be evaluated for a point. Stateful functions that ran before the error
+ * have already updated their state.
+ *
+ * Instances are shared between points to avoid the cost of stack traces, so never modify one.
  */
 export class LambdaError extends Error {
   override name = "LambdaError";

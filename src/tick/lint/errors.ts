@@ -1,8 +1,8 @@
 /**
- * Finds parts of a good script that can never work although its task runs: mistakes in templates of messages, addresses and other
- * texts, and patterns that are written as texts.
+ * Finds errors that do not prevent a task from running but break part of it, such as invalid
+ * templates or a string used as a regex.
  *
- * They are warnings for the author of the task. Properties find such mistakes in their own calls (`PropertySpec.flaws`).
+ * They are reported as warnings. Each property checks its own calls through `PropertySpec.flaws`.
  */
 
 import { TickError } from "../diagnostic.ts";
@@ -12,7 +12,9 @@ import { binaryProblem } from "../lambda/operators.ts";
 import type { Expression } from "../syntax/ast.ts";
 import { children } from "../syntax/inspect.ts";
 
-/** Each at the call that has it. Throws `TickError` for a script with faults. */
+/**
+ * Returns each error with the position of its call. Throws `TickError` if the script is invalid.
+ */
 export function scriptFlaws(script: string, options: EvaluateOptions): readonly TickError[] {
   return flawsIn(script, evaluateScript(script, options).nodes);
 }
@@ -30,7 +32,7 @@ function* patternFlaws(script: string, values: readonly TickValue[]): Iterable<T
   }
 }
 
-/** `=~ 'web'` fails for each point. */
+/** Finds a string used as a regex, as in `=~ 'web'`, which fails for every point. */
 function* patternFlawsIn(script: string, node: Expression): Iterable<TickError> {
   for (const child of children(node)) yield* patternFlawsIn(script, child);
   if (node.kind !== "binary" || (node.operator !== "=~" && node.operator !== "!~")) return;

@@ -1,6 +1,7 @@
 /**
- * `"team" == "infra"`: double quotes name a tag or a field here, and mean a text in most other languages. The comparison may
- * be meant, so it is no fault; but who meant the text is never notified.
+ * Finds comparisons such as `"team" == "infra"`. Double quotes reference a tag or field, but users
+ * often mean a string, and their condition then never matches. The comparison is valid, so it is
+ * only a warning.
  */
 
 import type { Position } from "../environment.ts";
@@ -8,13 +9,13 @@ import type { Expression } from "../syntax/ast.ts";
 import { children } from "../syntax/inspect.ts";
 
 export interface MistakenQuotes {
-  /** The name that may be meant as a text. */
+  /** The reference that was probably meant as a string. */
   readonly name: string;
   readonly position: Position;
   readonly message: string;
 }
 
-/** Every `==` and `!=` between two references. */
+/** Yields every `==` and `!=` between two references. */
 export function* mistakenQuotes(node: Expression): Iterable<MistakenQuotes> {
   for (const child of children(node)) yield* mistakenQuotes(child);
   if (node.kind !== "binary" || (node.operator !== "==" && node.operator !== "!=")) return;

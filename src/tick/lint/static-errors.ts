@@ -1,7 +1,7 @@
 /**
- * Combinations of types, and names of time zones, that are certainly wrong before any point is seen, because constants and
- * operators alone decide it.
- * Nodes refuse such an expression when their task is enabled; `vet` and the editor show where it is.
+ * Finds type errors and unknown time zones that follow from literals and operators alone, before
+ * any point arrives. Nodes reject such expressions when the task is enabled, and `vet` and the
+ * editor show their position.
  */
 
 import type { NodeDefinition, Position, PropertyCall, TickValue } from "../environment.ts";
@@ -16,7 +16,7 @@ export interface CertainProblem {
   readonly hint: string | undefined;
 }
 
-/** The first one in an expression. */
+/** Returns the first static error in an expression. */
 export function certainProblem(root: Expression): CertainProblem | undefined {
   switch (root.kind) {
     case "unary":
@@ -32,7 +32,7 @@ export function certainProblem(root: Expression): CertainProblem | undefined {
   }
 }
 
-/** The first one in what a node was given. */
+/** Returns the first static error in a node's arguments and property calls. */
 export function certainProblemOf(node: NodeDefinition): CertainProblem | undefined {
   return firstOf(node.args, problemOfValue) ?? firstOf(node.calls, problemOfCall);
 }
@@ -72,7 +72,7 @@ function pairProblem(node: Binary): CertainProblem | undefined {
   return { message: binaryProblem(node.operator, left, right), position, hint: quotesHint(node) };
 }
 
-/** A name between the wrong quotes is what people mistake most. */
+/** The most common cause is a field name in single quotes. */
 function quotesHint({ left, right }: Binary): string | undefined {
   const text = left.kind === "string" ? left : right;
   if (text.kind !== "string" || left.kind === right.kind) return numberHint([left, right]);
@@ -86,7 +86,7 @@ function numberHint(operands: readonly Expression[]): string | undefined {
   return isMixed && whole?.kind === "int" ? `write ${whole.value}.0` : undefined;
 }
 
-/** The type of an expression when it does not depend on any reference or function. */
+/** Returns the type of an expression if it does not depend on any reference or function. */
 function constantType(node: Expression): LambdaType | undefined {
   switch (node.kind) {
     case "bool":

@@ -1,4 +1,7 @@
-/** Finds parts of a script that work, but hardly as meant: an alert without a level, a text between double quotes. */
+/**
+ * Warns about valid constructs that are probably mistakes: an alert without a level, or a string in
+ * double quotes.
+ */
 
 import type { TickValue } from "../environment.ts";
 import { type EvaluateOptions, evaluateScript } from "../evaluate.ts";
@@ -15,10 +18,10 @@ const HAS_ALERT = /\|\s*alert\s*\(/;
 
 const NO_LEVEL = "this alert never begins, because it has no level; add .crit(lambda: …)";
 
-/** In the order of their lines; none for a script with faults. */
+/** Returns the warnings sorted by line, or none if the script is invalid. */
 export function scriptDoubts(script: string, options: EvaluateOptions): readonly Doubt[] {
   const hasNoLevel = HAS_ALERT.test(script) && !HAS_LEVEL.test(script);
-  // Most scripts are not read again.
+  // Skip evaluation unless a cheap text search finds a candidate.
   if (!hasNoLevel && !MAY_BE_MISTAKEN.test(script)) return [];
   try {
     const { nodes } = evaluateScript(script, options);
@@ -36,7 +39,10 @@ export function scriptDoubts(script: string, options: EvaluateOptions): readonly
   }
 }
 
-/** A name that the script has elsewhere, too, is a field or tag indeed, and so is one of a join: `a.host`. */
+/**
+ * Ignores names that also occur elsewhere in the script or have a join prefix such as `a.host`,
+ * because those are real references.
+ */
 function quotesIn(value: TickValue, script: string): readonly Doubt[] {
   if (value.kind !== "lambda") return [];
   return [...mistakenQuotes(value.value)]

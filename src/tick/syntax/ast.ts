@@ -1,15 +1,15 @@
 /**
- * Syntax tree of TICKscript.
+ * The syntax tree of TICKscript, as plain data tagged by `kind`.
  *
- * Plain readonly data tagged `kind`. Positions are 1-based lines and 1-based byte columns; a binary
- * expression is positioned at its operator, a chain link at its operator, a call at its name (error texts and
- * the formatter's line breaking depend on it). Comments hang on the node they stand before.
+ * Binary expressions and chain links are positioned at their operator, and calls at their name.
+ * Error messages and the formatter's line breaks depend on that. Comments are attached to the node
+ * that follows them.
  */
 
 import type { Int64 } from "#lib/int64.ts";
 import type { Position } from "../environment.ts";
 
-/** Lines of one block of `//` comments, without the slashes and the one blank after them. */
+/** The lines of one block of `//` comments, without the slashes and the following space. */
 export type CommentBlock = readonly string[];
 
 export type UnaryOperator = "-" | "!";
@@ -21,7 +21,7 @@ export type BinaryOperator = MathOperator | ComparisonOperator | LogicalOperator
 
 interface Base {
   readonly position: Position;
-  /** Blocks before the node, in order. Absent when there are none. */
+  /** The comment blocks before the node, if any. */
   readonly comments?: readonly CommentBlock[];
 }
 
@@ -33,7 +33,7 @@ export interface BoolLiteral extends Base {
 export interface IntLiteral extends Base {
   readonly kind: "int";
   readonly value: Int64;
-  /** Written in octal; the formatter keeps it so. */
+  /** True if written in octal, which the formatter preserves. */
   readonly octal: boolean;
 }
 
@@ -53,13 +53,13 @@ export interface DurationLiteral extends Base {
 export interface StringLiteral extends Base {
   readonly kind: "string";
   readonly value: string;
-  /** Written between triple quotes. */
+  /** True if written in triple quotes. */
   readonly triple: boolean;
 }
 
 export interface RegexLiteral extends Base {
   readonly kind: "regex";
-  /** RE2 pattern; `\/` of the source is a plain `/` here. */
+  /** The RE2 pattern, with `\/` unescaped. */
   readonly value: string;
 }
 
@@ -89,9 +89,9 @@ export interface Binary extends Base {
   readonly operator: BinaryOperator;
   readonly left: Expression;
   readonly right: Expression;
-  /** Written between parentheses. */
+  /** True if written in parentheses. */
   readonly parens: boolean;
-  /** The source breaks the line between the operands. */
+  /** True if the source has a line break between the operands. */
   readonly multiLine: boolean;
 }
 
@@ -100,7 +100,7 @@ export interface Call extends Base {
   readonly kind: "call";
   readonly name: string;
   readonly args: readonly Expression[];
-  /** The source breaks the line between the name and the last argument. */
+  /** True if the source has a line break between the name and the last argument. */
   readonly multiLine: boolean;
 }
 
@@ -116,7 +116,10 @@ export interface List extends Base {
 
 export type ChainOperator = "|" | "." | "@";
 
-/** One link: `left |call(…)`, `left .call(…)`, `left .name`, `left @call(…)`. Long chains nest to the left. */
+/**
+ * One link: `left |call(…)`, `left .call(…)`, `left .name`, `left @call(…)`. Long chains nest to
+ * the left.
+ */
 export interface Chain extends Base {
   readonly kind: "chain";
   readonly operator: ChainOperator;
@@ -124,7 +127,10 @@ export interface Chain extends Base {
   readonly right: Identifier | Call;
 }
 
-/** Anything with a value. Inside a lambda there are no chains, lists or (once created) identifiers. */
+/**
+ * Any expression. Lambdas cannot contain chains or lists, and their identifiers are resolved when
+ * they are created.
+ */
 export type Expression =
   | BoolLiteral
   | IntLiteral
@@ -172,6 +178,9 @@ export interface Program {
   readonly statements: readonly Statement[];
   /** Comments after the last statement. */
   readonly trailing: readonly CommentBlock[];
-  /** The same object in all trees that differ in constants alone. Absent: there is no other such tree. */
+  /**
+   * Identity token shared by all trees that differ only in literals. Absent if the tree is not
+   * cached by form.
+   */
   readonly form?: object;
 }

@@ -1,9 +1,9 @@
 /**
- * Prints syntax trees in the one standard layout (`kapacitor fmt`, scripts shown by the API, error texts).
+ * Formats syntax trees in the standard layout, for `kapacitor fmt`, the API and error messages.
  *
- * No comment is lost: comments of a node are printed on lines of their own before the line on which the node begins.
- * Lines break inside calls and between operands where the original breaks them, which goes by what the author did; so
- * formatting an output again may break a long condition once more.
+ * All comments are preserved, on their own lines before their node. As in upstream, line breaks in
+ * calls and between operands follow the source, so formatting is not always idempotent for long
+ * conditions.
  */
 
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
@@ -23,10 +23,13 @@ import { lastTree, withLiterals } from "./script-trees.ts";
 
 const STEP = 4;
 
-/** By form: the layout between the constants. It is used only if it has a place for each constant. */
+/**
+ * Caches the formatted text between the literals, per form. It is used only if the number of
+ * literals matches.
+ */
 const layouts = new WeakMap<object, readonly string[]>();
 
-/** The script in its standard layout. Throws `TickError` when it does not parse. */
+/** Formats a script. Throws `TickError` if it does not parse. */
 export function formatScript(script: string): string {
   const { program, literals } = lastTree(script);
   if (program.form === undefined) return formatProgram(program);
@@ -41,7 +44,7 @@ export function formatScript(script: string): string {
   );
 }
 
-/** The text around the constants, which stays the same however they are written. */
+/** Formats the program and splits the text at its literals. */
 function layoutOf(program: Program, literals: readonly Expression[]): readonly string[] {
   const mark = "\u0001";
   const marks = literals.map((literal) => {
@@ -54,12 +57,12 @@ function layoutOf(program: Program, literals: readonly Expression[]): readonly s
   return formatProgram(withLiterals(program, new Map(marks))).split(tickReference(mark));
 }
 
-/** Statements with one blank line between them, each ending in a newline. */
+/** Formats statements separated by blank lines, with a final newline. */
 export function formatProgram(program: Program): string {
   const { statements, trailing } = program;
   const parts: string[] = [];
   let next = "";
-  // From the last to the first: how a statement must end hangs on how the next one begins.
+  // Iterate backwards, because how a statement must end depends on how the next one starts.
   for (let i = statements.length - 1; i >= 0; i--) {
     const statement = statements[i] as Statement;
     next = withGuardedEnd(statement, bodyText(statement, statements[i - 1]), next);
@@ -69,7 +72,10 @@ export function formatProgram(program: Program): string {
   return parts.join("\n");
 }
 
-/** An expression as it stands in a script; `indent` is that of its first line, which is not indented here. */
+/**
+ * Formats an expression. `indent` is the indentation of its first line, which the caller has
+ * already written.
+ */
 export function formatExpression(node: Expression, indent = 0): string {
   return node.kind === "binary" ? binaryText(node, indent) : otherText(node, indent);
 }
@@ -119,7 +125,7 @@ function statementComments(node: Statement): readonly CommentBlock[] {
   }
 }
 
-/** A statement without its comments. */
+/** Formats a statement without its comments. */
 function bodyText(node: Statement, before: Statement | undefined): string {
   switch (node.kind) {
     case "var":
@@ -134,8 +140,8 @@ function bodyText(node: Statement, before: Statement | undefined): string {
 }
 
 /**
- * A statement that is only a value keeps parentheses that it needs: without a terminator, `-x` or `*` after a
- * value would be read as an operator, and a slash as a division or comment.
+ * Formats an expression statement, adding parentheses where needed. Statements have no terminator,
+ * so a leading `-` or `*` could parse as an operator, and a leading slash as a division or comment.
  */
 function expressionStatement(node: Expression, before: Statement | undefined): string {
   let first = node;
@@ -148,7 +154,7 @@ function expressionStatement(node: Expression, before: Statement | undefined): s
     : `(${formatExpression(node)})`;
 }
 
-/** True when an operator after the statement would belong to it. */
+/** True if an operator after this statement would be parsed as part of it. */
 function takesOperators(before: Statement | undefined): boolean {
   const value = before?.kind === "var" ? before.value : before;
   switch (value?.kind) {
@@ -163,7 +169,10 @@ function takesOperators(before: Statement | undefined): boolean {
   }
 }
 
-/** Puts a last identifier into parentheses when the next statement's would make it a call. */
+/**
+ * Parenthesizes a trailing identifier if the next statement starts with `(`, which would parse as a
+ * call.
+ */
 function withGuardedEnd(node: Statement, text: string, next: string): string {
   if (!next.startsWith("(") || node.kind === "typedVar" || node.kind === "dbrp") return text;
   let last: Expression = node.kind === "var" ? node.value : node;
@@ -183,7 +192,7 @@ function textBeforeOperator(node: Expression, indent: number): string {
   return `(${formatExpression(node, indent)})`;
 }
 
-/** Behind `*` and a pattern only AND and OR are read as operators. */
+/** After `*` or a regex, the lexer recognizes only AND and OR as operators. */
 function operatorCanFollow(node: Expression): boolean {
   switch (node.kind) {
     case "star":
@@ -198,7 +207,7 @@ function operatorCanFollow(node: Expression): boolean {
   }
 }
 
-/** Comments that stand before the first token of an expression. */
+/** Returns the comments before an expression's first token. */
 function leadingComments(root: Expression): readonly CommentBlock[] {
   const found: CommentBlock[] = [];
   let node: Expression | undefined = root;
@@ -221,7 +230,7 @@ function firstChild(node: Expression): Expression | undefined {
   }
 }
 
-/** Comment blocks with a blank line between them; then the indent of the line that follows. */
+/** Formats comment blocks separated by blank lines, followed by the next line's indentation. */
 function blocks(comments: readonly CommentBlock[] | undefined, indent: number): string {
   if (comments === undefined || comments.length === 0) return "";
   const pad = " ".repeat(indent);
@@ -231,7 +240,7 @@ function blocks(comments: readonly CommentBlock[] | undefined, indent: number): 
 
 const blank = (line: string): string => (line === "" ? "" : ` ${line}`);
 
-/** Breaks after the operator where the author broke the line between the sides; where exactly is the parser's to say. */
+/** Breaks the line after the operator if the source had a break between the operands. */
 function binaryText(node: Binary, indent: number): string {
   const inner = node.parens ? indent + STEP : indent;
   const isWord = node.operator === "AND" || node.operator === "OR";
@@ -243,7 +252,7 @@ function binaryText(node: Binary, indent: number): string {
   return node.parens ? `(${text})` : text;
 }
 
-/** Comments behind `lambda:` say why the condition is what it is, and stay with it. */
+/** Keeps comments after `lambda:` next to the condition that they describe. */
 function lambdaText({ body }: LambdaExpression, indent: number): string {
   const comments = leadingComments(body);
   if (comments.length === 0) return `lambda: ${formatExpression(body, indent)}`;
@@ -283,7 +292,7 @@ function chainText(node: Chain, indent: number): string {
   return text;
 }
 
-/** Shortest digits, with `.0` when integral. */
+/** Formats the shortest digits, with `.0` for an integral value. */
 function floatText(value: number): string {
   const text = plainFloat(value);
   return /^-?\d+$/.test(text) ? `${text}.0` : text;

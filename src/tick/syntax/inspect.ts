@@ -1,12 +1,12 @@
 /**
- * Questions about syntax trees: how big, which references, the same as another?
+ * Helpers for inspecting and transforming syntax trees.
  *
- * `measure` uses no recursion, so it may be asked about trees that nothing else may walk.
+ * `measure` is iterative, so it is safe on trees that are too deep for the other functions.
  */
 
 import type { Call, Chain, Expression, List } from "./ast.ts";
 
-/** The expressions directly below one, in source order. */
+/** Returns the direct children in source order. */
 export function children(node: Expression): readonly Expression[] {
   switch (node.kind) {
     case "unary":
@@ -26,7 +26,7 @@ export function children(node: Expression): readonly Expression[] {
   }
 }
 
-/** The node with something else in place of what is directly below it; itself when all of that stays. */
+/** Maps the direct children. Returns the same node if none of them changes. */
 export function withChildren(
   node: Expression,
   change: (child: Expression) => Expression,
@@ -64,8 +64,9 @@ export function withChildren(
 }
 
 /**
- * Size and depth of a tree. Long chains of methods do not count as deep: they are walked in a loop.
- * Counting stops when `nodesMax` is passed (inlined lambdas can repeat each other exponentially).
+ * Returns the node count and depth of a tree. Method chains do not add depth, because they are
+ * evaluated iteratively. Counting stops after `nodesMax`, because inlined lambdas can grow
+ * exponentially.
  */
 export function measure(
   root: Expression,
@@ -87,7 +88,7 @@ export function measure(
   return { nodes, depth: deepest };
 }
 
-/** Names of fields and tags that an expression mentions, each once, in source order. */
+/** Returns the distinct fields and tags that an expression references, in source order. */
 export function referencesOf(root: Expression): readonly string[] {
   const names = new Set<string>();
   const visit = (node: Expression): void => {
@@ -98,7 +99,7 @@ export function referencesOf(root: Expression): readonly string[] {
   return [...names];
 }
 
-/** Functions that an expression calls, in source order. */
+/** Returns the function calls in an expression, in source order. */
 export function callsOf(root: Expression): readonly Call[] {
   const calls: Call[] = [];
   const visit = (node: Expression): void => {
@@ -110,8 +111,8 @@ export function callsOf(root: Expression): readonly Call[] {
 }
 
 /**
- * A text that two expressions share exactly when they mean the same and print the same in error texts.
- * Layout and positions do not matter.
+ * Returns a cache key that is equal for expressions with the same meaning and the same text in
+ * error messages. Layout and positions are ignored.
  */
 export function expressionKey(node: Expression): string {
   switch (node.kind) {

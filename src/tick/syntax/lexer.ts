@@ -1,11 +1,10 @@
 /**
- * Splits a script into tokens.
+ * The TICKscript lexer.
  *
- * One bit of context decides the ambiguous characters: right after an operand `-`, `*`, `/` and the like are
- * binary operators, elsewhere they start an operand (`-5`, `*`, `/regex/`). Newlines are only white space.
- * Comments never become tokens: blocks of them hang on the token that follows. Positions count bytes, and are
- * kept up incrementally so that a very long line costs no more than a short one.
- * A character that fits nowhere gives an `error` token; the lexer can go on after it.
+ * The previous token resolves ambiguous characters: after an operand, `-`, `*` and `/` are binary
+ * operators, and otherwise they start an operand. Newlines are whitespace. Comments are attached to
+ * the next token. Byte columns are computed incrementally, so long lines take linear time. An
+ * invalid character produces an `error` token, and lexing can continue after it.
  */
 
 import { quoteGo, quoteRune } from "#lib/formats/go-quote.ts";
@@ -16,12 +15,12 @@ import type { Token, TokenKind } from "./token.ts";
 const LETTER = /\p{L}/u;
 const WORD = /[\p{L}\p{Nd}_]*/uy;
 const KEYWORDS: ReadonlySet<string> = new Set(["AND", "OR", "TRUE", "FALSE", "var", "dbrp"]);
-/** After these a binary operator may follow. */
+/** Tokens that a binary operator may follow. */
 const OPERANDS: ReadonlySet<TokenKind> = new Set<TokenKind>([
   ...(["identifier", "number", "duration", "string", "reference", ")"] as const),
   ...(["AND", "OR", "TRUE", "FALSE", "var", "dbrp"] as const),
 ]);
-/** After these, and at the start, a `/` can only begin a comment. */
+/** After these tokens, and at the start of the script, `/` cannot start a regex. */
 const NO_REGEX: ReadonlySet<TokenKind> = new Set<TokenKind>(["]", "regex", "*", ".", "@", "error"]);
 const PUNCTUATION: ReadonlySet<string> = new Set(["(", ")", "[", "]", ",", "|", "@"]);
 /** Longest first. */
@@ -29,29 +28,29 @@ const OPERATORS: readonly TokenKind[] = [
   ...(["==", "!=", "<=", ">=", "=~", "!~"] as const),
   ...(["+", "-", "*", "/", "%", "<", ">", "=", "!"] as const),
 ];
-/** Operators that are read where an operand may start. */
+/** Operators that are recognized where an operand may start. */
 const PREFIXES: readonly TokenKind[] = ["==", "=~", "=", "-", "!", "*"];
 
 export class Lexer {
   readonly #text: string;
   #at = 0;
   #start = 0;
-  /** Kind of the token before; `undefined` at the start of the script. */
+  /** Kind of the previous token, or `undefined` at the start of the script. */
   #before: TokenKind | undefined;
   #comments: CommentBlock[] = [];
-  /** Where positions have been counted up to. */
+  /** The offset up to which lines and columns have been counted. */
   #markOffset = 0;
   #markLine = 1;
   #markChar = 1;
   #triple = false;
 
-  /** `before` says what to pretend the text follows: a lone lambda body may begin with a regex. */
+  /** `before` sets the initial context, so that a standalone lambda body can start with a regex. */
   constructor(text: string, before?: TokenKind) {
     this.#text = text;
     this.#before = before;
   }
 
-  /** The next token; `EOF` again and again at the end. */
+  /** Returns the next token, or `EOF` repeatedly at the end. */
   next(): Token {
     this.#skipBlank();
     this.#start = this.#at;
@@ -152,7 +151,7 @@ export class Lexer {
     return this.#token(KEYWORDS.has(word) ? (word as TokenKind) : "identifier", word);
   }
 
-  /** A number, or a duration when a unit follows whole digits. */
+  /** Lexes a number, or a duration if an integer is followed by a unit. */
   #number(): Token {
     const text = this.#text;
     let dots = 0;
@@ -177,7 +176,7 @@ export class Lexer {
     return this.#token("string", this.#text.slice(this.#start + 3, end));
   }
 
-  /** Text up to the closing character, which a backslash escapes. No other escape exists. */
+  /** Lexes up to the closing delimiter. The only escape is a backslash before that delimiter. */
   #quotedTo(close: string, kind: TokenKind, unterminated: string): Token {
     const text = this.#text;
     let escaped = false;
@@ -215,7 +214,7 @@ function isDigit(char: string): boolean {
   return char >= "0" && char <= "9" && char.length === 1;
 }
 
-/** Unicode white space; JavaScript's `\s` has U+FEFF too many and U+0085 too few. */
+/** Tests for Unicode whitespace. JavaScript's `\s` wrongly includes U+FEFF and omits U+0085. */
 function isSpace(char: string): boolean {
   if (char <= " ") return char === " " || (char >= "\t" && char <= "\r");
   return char >= "\u0085" && (char === "\u0085" || (char !== "\uFEFF" && /\s/.test(char)));

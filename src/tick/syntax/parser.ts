@@ -1,10 +1,9 @@
 /**
- * Builds the syntax tree of a script by recursive descent with one token of look-ahead.
+ * A recursive descent parser for TICKscript, with one token of lookahead.
  *
- * Statements simply follow one another; newlines and terminators mean nothing. Comments before tokens that
- * start no node of their own (`)`, operators, `=`) move on to the next node, so none is lost.
- * Errors have the exact texts that clients know. `parseAll` goes on after an error at the next line that
- * looks like a new statement, so that one run shows more than the first mistake.
+ * Statements have no terminator, and newlines are not significant. Comments before tokens that
+ * start no node, such as `)` or `=`, move to the next node. Error messages match upstream's. After
+ * an error, `parseAll` resumes at the next line that looks like a statement.
  */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
@@ -40,15 +39,20 @@ import { syntaxAdvice } from "./syntax-hints.ts";
 import type { Token, TokenKind } from "./token.ts";
 
 export interface ParseAll {
-  /** The tree, when there was no error at all. */
+  /** Set only if there are no errors. */
   readonly ast?: Program;
   readonly errors: readonly TickError[];
 }
 
-/** Trees of the last scripts: a definition is judged, evaluated, started and shown in its standard layout. */
+/**
+ * Caches recent trees, because defining a task validates, evaluates and formats the same script.
+ */
 const recent = new Map<string, Program>();
 
-/** Parses a script; throws `TickError` at the first mistake. The tree is shared: nobody may change it. */
+/**
+ * Parses a script. Throws `TickError` for the first error. The tree is shared and must not be
+ * modified.
+ */
 export function parseScript(script: string): Program {
   let program = recent.get(script);
   if (program !== undefined) return program;
@@ -59,12 +63,15 @@ export function parseScript(script: string): Program {
   return program;
 }
 
-/** Parses a lone expression, as lambda vars and match conditions are given: no `lambda:` before it. */
+/**
+ * Parses a standalone expression without the `lambda:` prefix, as used in lambda vars and match
+ * conditions.
+ */
 export function parseExpression(text: string): Expression {
   return new Parser(text, "lambda").lone();
 }
 
-/** Parses a script and goes on after mistakes, up to `ERRORS_MAX` of them. */
+/** Parses a script with error recovery, collecting up to `ERRORS_MAX` errors. */
 export function parseAll(script: string): ParseAll {
   return new Parser(script).all();
 }
@@ -99,7 +106,7 @@ class Parser {
   readonly #script: string;
   readonly #lexer: Lexer;
   #token: Token;
-  /** Comments read and not yet given to a node. */
+  /** Comments that are not yet attached to a node. */
   #pending: CommentBlock[] = [];
   #nesting = 0;
 
@@ -162,7 +169,7 @@ class Parser {
     return this.#advance();
   }
 
-  /** The comments seen since the last node, for the node that starts here. */
+  /** Takes the pending comments for the node that starts here. */
   #comments(): Comments {
     if (this.#pending.length === 0) return {};
     const comments = this.#pending;
@@ -198,7 +205,7 @@ class Parser {
     }
   }
 
-  /** Refuses trees that are too deep to be walked recursively. */
+  /** Rejects trees that are too deep to walk recursively. */
   #shallow(expression: Expression): Expression {
     const deep = measure(expression).depth > EXPRESSION_DEPTH_MAX;
     if (deep) throw this.#tooDeep(EXPRESSION_DEPTH_MAX, expression.position);
@@ -318,7 +325,7 @@ class Parser {
     return { kind: "chain", operator, left, right, position, ...comments };
   }
 
-  /** Arguments after a name, which has been read. */
+  /** Parses the argument list after a function name. */
   #call(name: Token, comments: Comments, argument: () => Expression): Call {
     return this.#nested(() => {
       this.#expect("(");
@@ -458,7 +465,7 @@ class Parser {
   }
 }
 
-/** The script itself, when a parser may read it. */
+/** Returns the script after checking its length and encoding. */
 function checkedText(script: string): string {
   if (script.length > SCRIPT_LENGTH_MAX) {
     throw new TickError(`parser: script is longer than ${SCRIPT_LENGTH_MAX} characters`, {
@@ -491,8 +498,8 @@ function binary(
 }
 
 /**
- * A long list of conditions as a tree that is as deep as need be. `a OR b OR c` means the same however it is grouped, and is
- * printed the same; a thousand hosts in a row are a list, not a thousand levels.
+ * Rebalances a long AND or OR chain to logarithmic depth, so that a list of a thousand hosts stays
+ * within the depth limit. Grouping affects neither the meaning nor the formatting.
  */
 function balanced(root: Expression): Expression {
   if (root.kind !== "binary" || (root.operator !== "AND" && root.operator !== "OR")) return root;
@@ -516,7 +523,10 @@ function balanced(root: Expression): Expression {
   return grouped(0, operands.length);
 }
 
-/** The line by which line breaks around a node are judged: an operator's, or where a chain begins. */
+/**
+ * Returns the line used to detect line breaks around a node: its own position, or the start of a
+ * chain.
+ */
 function breakLine(node: Expression): number {
   let start = node;
   while (start.kind === "chain") start = start.left;
@@ -529,7 +539,7 @@ function merged(outer: Comments, inner: Comments): Comments {
   return second === undefined ? outer : { comments: [...first, ...second] };
 }
 
-/** Up to ten bytes before and after a place, within its line. */
+/** Returns up to ten bytes on each side of an offset, within the same line. */
 function snippetAt(script: string, offset: number): string {
   const before = script.slice(Math.max(0, offset - 10), offset);
   const after = script.slice(offset, offset + 10);

@@ -1,25 +1,27 @@
 /**
- * Splits a script into its form and its constants, in one pass without a tree.
+ * Splits a script into its form and its literals in one pass, without parsing it.
  *
- * Scripts that tools write by the thousand differ in nothing but numbers, texts and names of fields. Scripts of the same form
- * have the same tokens on the same lines, so the tree of one shows how to read the others (script-trees.ts). Where single
- * characters do not settle that, there is no form, and the parser reads the script as any other.
+ * Generated scripts often differ only in numbers, strings and field names. Scripts with the same
+ * form have the same tokens on the same lines, so they can share most of one syntax tree
+ * (`script-trees.ts`). If the scan is ambiguous, the script has no form and is parsed normally.
  */
 
 export interface SplitScript {
-  /** The script with a mark in place of each constant; line feeds inside of constants stay. */
+  /**
+   * The script with each literal replaced by a placeholder. Newlines inside literals are preserved.
+   */
   readonly form: string;
-  /** As written, quotes included. */
+  /** The source text of each literal, including quotes. */
   readonly constants: readonly string[];
 }
 
-/** No token begins with it, so it is no part of a script that has a tree, unless inside of what is kept as it is. */
+/** The placeholder. No valid token starts with it, so it cannot be confused with script text. */
 const MARK = "\u0001";
 
-/** Kinds of the last token, as far as they decide the meaning of a slash behind it. */
+/** Classes of the previous token, which determine the meaning of a following slash. */
 const [OTHER, OPERAND, MATCH] = [0, 1, 2];
 
-/** After these a slash begins a pattern. */
+/** Keywords that do not count as operands. */
 const LOGICAL = /^(?:AND|OR)$/;
 
 export function splitScript(script: string): SplitScript | undefined {
@@ -27,7 +29,7 @@ export function splitScript(script: string): SplitScript | undefined {
   let form = "";
   let kept = 0;
   let before = OTHER;
-  /** Names of a `dbrp` statement that are to come: they stand in no expression. */
+  /** Remaining names of a `dbrp` statement, which are not literals. */
   let names = 0;
   for (let at = 0; at < script.length; ) {
     const code = script.charCodeAt(at);
@@ -84,7 +86,7 @@ function wordEnd(script: string, from: number): number {
   }
 }
 
-/** Where the lexer ends the same constant; −1 where it finds a mistake. */
+/** Returns the end offset of a literal as the lexer would find it, or −1 if it is invalid. */
 function constantEnd(script: string, at: number, code: number): number {
   if (code !== QUOTE && code !== DOUBLE_QUOTE) return numberEnd(script, at);
   if (code === QUOTE && script.startsWith("'''", at)) {
@@ -113,7 +115,9 @@ function numberEnd(script: string, from: number): number {
   return at < script.length && "umshdw".includes(script.charAt(at)) ? at + 1 : at;
 }
 
-/** Behind a comment, a pattern or an operator; −1 where only the parser knows which. */
+/**
+ * Returns the end offset of the comment, regex or operator at a slash, or −1 if it is ambiguous.
+ */
 function slashEnd(script: string, at: number, before: number): number {
   if (script.charCodeAt(at + 1) === SLASH) {
     const end = script.indexOf("\n", at);

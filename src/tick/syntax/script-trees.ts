@@ -1,9 +1,9 @@
 /**
- * Keeps trees of scripts by their form: when a script differs from an earlier one in constants alone, only these are read.
+ * Caches syntax trees by form. If a script differs from an earlier one only in its literals, only
+ * those are parsed, and all other nodes are shared.
  *
- * The trees share all other objects. So a hundred thousand tasks that a tool has written, each with a text of its own, take
- * hardly more time and memory than those of one template. Positions have the right lines, but perhaps the columns of another
- * script: code that shows columns takes the tree of `parseScript`.
+ * Thousands of generated scripts then cost about as much as tasks from one template. Line numbers
+ * are exact, but columns may be those of another script, so use `parseScript` where columns matter.
  */
 
 import { TickError } from "../diagnostic.ts";
@@ -15,28 +15,31 @@ import { splitScript } from "./script-constants.ts";
 
 export interface ScriptTree {
   readonly program: Program;
-  /** Where the script stands for others: all constants in their order. */
+  /** All literals in source order. Empty if the script has no form. */
   readonly literals: readonly Expression[];
-  /** Columns are those of this script. */
+  /** True if the columns are exact for this script. */
   readonly isExact: boolean;
 }
 
-/** The last script of a form. */
+/** The most recent script with a given form. */
 interface Known extends ScriptTree {
   readonly constants: readonly string[];
 }
 
 const forms = new Map<string, Known>();
 let formsLength = 0;
-/** By text, only while a task is being defined: trees that live longer would fragment the memory. */
+/**
+ * Trees by script text, held only while a task is being defined. Keeping them longer would fragment
+ * the heap.
+ */
 const kept = new Map<string, ScriptTree>();
 
-/** Throws `TickError` when the script does not parse. Nobody may change the tree. */
+/** Throws `TickError` if the script does not parse. The tree must not be modified. */
 export function scriptTree(script: string): ScriptTree {
   return kept.get(script) ?? readTree(script);
 }
 
-/** The same for a script that is going to be asked for again, at last by `lastTree`. */
+/** Like `scriptTree`, but holds the tree in a cache until `lastTree` is called. */
 export function firstTree(script: string): ScriptTree {
   const tree = scriptTree(script);
   if (kept.size >= TREES_KEPT_MAX) kept.clear();
@@ -69,7 +72,10 @@ function makeRoom(length: number): void {
   formsLength = length;
 }
 
-/** `undefined` when the tree does not say the same of the script's constants. */
+/**
+ * Parses the first script of a form. Returns `undefined` if the parser's literals differ from the
+ * scanned ones.
+ */
 function firstOf(script: string, constants: readonly string[]): Known | undefined {
   const program = parseScript(script);
   const literals = program.statements.flatMap(literalsOf);
@@ -80,7 +86,10 @@ function firstOf(script: string, constants: readonly string[]): Known | undefine
   return { program: { ...program, form: {} }, literals, constants, isExact: true };
 }
 
-/** `undefined` when a constant is none: the parser says why. */
+/**
+ * Derives a tree by replacing literals. Returns `undefined` if one is invalid, so that the parser
+ * reports the error.
+ */
 function likeKnown(known: Known, constants: readonly string[]): Known | undefined {
   const changed = new Map<Expression, Expression>();
   const literals = known.literals.slice();
@@ -139,7 +148,7 @@ function read(constant: string): Expression | undefined {
   }
 }
 
-/** A part of a text keeps all of that in memory. */
+/** Copies a substring, which would otherwise keep the whole script in memory. */
 function copyOf(text: string): string {
   return String(JSON.parse(JSON.stringify(text)));
 }

@@ -1,7 +1,8 @@
 /**
- * Guesses the meaning of text that the parser refuses: habits from other languages, and units as people say them.
+ * Hints for syntax errors, such as habits from other languages and misspelled duration units.
  *
- * The first rule that fits gives the error its hint. Rules look at the text around the place, for there is no tree.
+ * The first matching rule supplies the hint. Rules inspect the text around the error, because there
+ * is no syntax tree.
  */
 
 import { formatTickDuration } from "#lib/duration.ts";
@@ -17,7 +18,7 @@ interface Place {
   readonly after: string;
 }
 
-/** So many characters are looked at. */
+/** Number of characters inspected on each side of the error. */
 const AROUND = 200;
 
 type Rule = (place: Place) => string | undefined;
@@ -65,7 +66,7 @@ function dbrpAdvice({ before, after }: Place): string | undefined {
 }
 
 function quotesAdvice({ token, expected, before, after }: Place): string | undefined {
-  // The string goes on to the next quote, lines below, or to the end.
+  // An unclosed string runs to a quote on a later line, or to the end of the script.
   const open =
     token.text === "unterminated string"
       ? /^'([^\s'),]*)/.exec(after)
@@ -97,7 +98,7 @@ function characterAdvice({ token, expected, before, after }: Place): string | un
   return undefined;
 }
 
-/** In nanoseconds, by the first letters of what people write. */
+/** Nanoseconds per unit, matched by prefix. */
 const UNITS: readonly (readonly [RegExp, number])[] = [
   [/^(ms|milli)/, 1e6],
   [/^(us|µs?|micro)/, 1e3],
@@ -113,7 +114,7 @@ const UNIT =
 const DURATION = new RegExp(`^(?:\\d+(?:\\.\\d+)?\\s*(?:${UNIT}))+$`, "i");
 const PART = new RegExp(`(\\d+(?:\\.\\d+)?)\\s*(${UNIT})`, "gi");
 
-/** `5min`, `1h30m`, `0.5h`, `1e3`, `90%`. */
+/** Hints for numbers such as `5min`, `1h30m`, `0.5h`, `1e3` and `90%`. */
 function numberAdvice({ token, before, after }: Place): string | undefined {
   const percent = /([\d.]+)\s*%\s*$/.exec(before);
   if (percent !== null) return `write ${percent[1]}: % is the rest of a division`;

@@ -1,11 +1,9 @@
-/**
- * The tokens that the lexer makes of a script's text, named as error messages name them.
- */
+/** The token types of the TICKscript lexer. */
 
 import type { Position } from "../environment.ts";
 import type { CommentBlock } from "./ast.ts";
 
-/** Kinds are spelled as in `unexpected <kind>` and in lists of expected tokens. */
+/** These strings appear verbatim in syntax error messages. */
 export type TokenKind =
   | "EOF"
   | "error"
@@ -48,13 +46,15 @@ export type TokenKind =
 
 export interface Token {
   readonly kind: TokenKind;
-  /** Source text of the token; the message of an `error` token; the content of strings without quotes. */
+  /**
+   * The source text. For a string it is the unquoted content, and for an `error` token the message.
+   */
   readonly text: string;
-  /** UTF-16 index of its first character. */
+  /** UTF-16 offset of the first character. */
   readonly offset: number;
   readonly position: Position;
-  /** Comment blocks between the token before and this one. */
+  /** Comment blocks between the previous token and this one. */
   readonly comments: readonly CommentBlock[];
-  /** A string written between triple quotes. */
+  /** True for a string in triple quotes. */
   readonly triple: boolean;
 }
