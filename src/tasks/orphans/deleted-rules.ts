@@ -46,7 +46,8 @@ export interface GoneRulesParts extends RuleReportsParts {
 
 export class GoneRules {
   readonly #parts: GoneRulesParts;
-  #cancel: Cancel = () => {};
+  /** Set while a check is scheduled. */
+  #cancel: Cancel | undefined;
   #looking: Promise<void> = Promise.resolve();
   /** Has not begun yet. */
   #next: Promise<void> | undefined;
@@ -63,7 +64,7 @@ export class GoneRules {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#cancel();
+    this.#cancel?.();
     await this.#looking;
   }
 
@@ -72,9 +73,8 @@ export class GoneRules {
     if (!asksPrometheus(task)) return;
     const { clock, store } = this.#parts;
     const gone = { at: clock.now().ms, isShared: task.cluster !== undefined };
-    const isFirst = store.table(goneRuleKind).count() === 0;
     await store.commit([put(goneRuleKind, task.id, gone)]);
-    if (isFirst) this.#plan(GONE_LOOK_MS);
+    if (this.#cancel === undefined) this.#plan(GONE_LOOK_MS);
   }
 
   /** Will the alerts of this task end by themselves? */
@@ -84,8 +84,11 @@ export class GoneRules {
 
   #plan(afterMs: number): void {
     if (this.#isClosed) return;
-    this.#cancel();
-    this.#cancel = this.#parts.clock.after(afterMs, () => void this.#lookSoon());
+    this.#cancel?.();
+    this.#cancel = this.#parts.clock.after(afterMs, () => {
+      this.#cancel = undefined;
+      void this.#lookSoon();
+    });
   }
 
   /** Looks when the look that is under way is over; one for all who ask meanwhile. Never rejects. */
