@@ -46,7 +46,7 @@ interface Inside {
 }
 type Lookup = (api: number, definition: unknown) => (request: RequestOptions) => Exchange;
 interface Exchange {
-  readonly codec: ResponseCodec;
+  readonly response: ResponseCodec;
 }
 interface ResponseCodec {
   decode(body: Buffer): Promise<Decoded>;
@@ -121,9 +121,9 @@ export class PartialResponses {
   ): (request: RequestOptions) => Exchange {
     const parsing = (parse: (codec: ResponseCodec, body: Decoded) => Promise<Decoded>) => {
       return (request: RequestOptions): Exchange => {
-        const { codec, ...others } = make(request);
+        const { response: codec, ...others } = make(request);
         const { decode } = codec;
-        return { ...others, codec: { decode, parse: (body) => parse(codec, body) } };
+        return { ...others, response: { decode, parse: (body) => parse(codec, body) } };
       };
     };
     switch (api) {
@@ -195,7 +195,7 @@ export class PartialResponses {
 
   #fetch(make: (request: RequestOptions) => Exchange, request: RequestOptions): Exchange {
     const topics = this.#isolateSuspect(request.topics);
-    const { codec, ...others } = make({ ...request, topics });
+    const { response: codec, ...others } = make({ ...request, topics });
     const partitions = topics.flatMap(({ topic, partitions }) =>
       partitions.map(({ partition }) => ({ topic, partition })),
     );
@@ -210,7 +210,7 @@ export class PartialResponses {
         return { responses: [] };
       }
     };
-    return { ...others, codec: { decode, parse: (body) => this.#fetched(codec, body) } };
+    return { ...others, response: { decode, parse: (body) => this.#fetched(codec, body) } };
   }
 
   /** Narrows a fetch to the first suspect partition, if it includes any. */
