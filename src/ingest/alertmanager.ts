@@ -1,8 +1,9 @@
 /**
- * Alerts that other programs judge and send as they do to Alertmanager: Prometheus, vmalert, Loki, Grafana.
+ * Receives alerts in the Alertmanager API format from Prometheus, vmalert, Loki and Grafana.
  *
- * A sender repeats an alert while it lasts, at every member. The alert is over when the sender says so, or when it leaves the
- * alert out while it sends others. A sender that is silent may be down, so its alerts stay open.
+ * A sender resends each firing alert to every member. An alert is resolved when its sender says so,
+ * or when it expires while the sender keeps sending other alerts. A completely silent sender may be
+ * down, so its alerts stay firing.
  */
 
 import { type AlertEvent, type EventState, toldTimeOf } from "#alert/event.ts";
@@ -24,39 +25,47 @@ import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import { RULES_TOPIC } from "#tasks/prometheus-rules/rule-script.ts";
 import { levelOfSeverity, TELLING_ANNOTATIONS } from "#tasks/prometheus-rules/severity.ts";
 
-/** An alert as its sender describes it. */
+/** An alert as posted by its sender. */
 export interface SentAlert {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly starts?: Time | undefined;
-  /** Later than now: the alert lasts at least so long. */
+  /** A time in the future means that the alert is firing at least until then. */
   readonly ends?: Time | undefined;
-  /** Where the sender shows the alert; its host says who the sender is. */
+  /** The alert's URL at the sender. Its origin identifies the sender. */
   readonly generatorUrl: string;
 }
 
 export interface ReceivedAlertsParts {
   readonly clock: Clock;
-  /** Of the whole cluster. */
+  /** Cluster-wide topic reads. */
   readonly reads: Pick<TopicReads, "event" | "events">;
   readonly publish: (event: AlertEvent, scope: "cluster") => void;
   /** See `AlertService`. */
   readonly settled: () => Promise<void>;
 }
 
-/** Until when each sender vouches for an alert, ms. Several Prometheus servers can judge the same rules. */
+/**
+ * An alert's expiry time in Unix ms, by sender. Several Prometheus servers may evaluate the same
+ * rules.
+ */
 type Vouched = Map<string, number>;
 
 export class ReceivedAlerts {
   readonly #parts: ReceivedAlertsParts;
   readonly #startMs: number;
-  /** Alerts that lasted at the start: another server may see them, too, and has not repeated them since. */
+  /**
+   * Alerts that were firing at startup. Other senders of the same alert may not have resent it yet.
+   */
   readonly #unrepeated = new Set<string>();
-  /** Those of them that one server has ended. */
+  /**
+   * The subset that one sender has resolved. Their recovery waits until all senders have had time
+   * to resend.
+   */
   readonly #doubted = new Set<string>();
-  /** When senders first sent an alert again that had ended; monotonic, ms. */
+  /** When each resolved alert was first received again, in monotonic ms. */
   readonly #ended = new Map<string, number>();
-  /** By event ID. */
+  /** The firing alerts, by event ID. */
   #lasting: Map<string, Vouched> | undefined;
   #turn: Promise<void> = Promise.resolve();
   #waiting = 0;
@@ -66,19 +75,25 @@ export class ReceivedAlerts {
     this.#startMs = parts.clock.now().ms;
   }
 
-  /** The sender of an open alert, where it has not repeated the alert in time and sends no others either. */
+  /**
+   * Returns the sender of a firing alert if the alert has expired without that sender posting
+   * anything.
+   */
   silentSender({ topic, state }: OpenAlert): string | undefined {
     if (topic !== RULES_TOPIC || !isReceived(state)) return undefined;
     const vouched = this.#lasting?.get(state.id)?.values() ?? [this.#startMs + RECEIVED_LAST_MS];
     return Math.max(...vouched) > this.#parts.clock.now().ms ? undefined : state.name;
   }
 
-  /** False while so many calls wait that more of them would only fill the memory. */
+  /** False if too many requests are queued. */
   hasRoom(): boolean {
     return this.#waiting < RECEIVED_WAITING_MAX;
   }
 
-  /** Resolves when the events are safe. One call after the other, because each must see what the one before it has raised. */
+  /**
+   * Resolves when the resulting events are durable. Requests run sequentially, because each depends
+   * on the previous one's events.
+   */
   take(alerts: readonly SentAlert[]): Promise<void> {
     this.#waiting++;
     const taken = this.#turn.then(() => this.#take(alerts)).finally(() => this.#waiting--);
@@ -108,7 +123,7 @@ export class ReceivedAlerts {
     await settled();
   }
 
-  /** Ends those of the alerts that no sender vouches for any more. */
+  /** Resolves those of the given alerts that have expired for all senders. */
   async #endOver(told: Iterable<readonly [id: string, Vouched]>): Promise<void> {
     const nowMs = this.#parts.clock.now().ms;
     const over: { readonly id: string; readonly endMs: number }[] = [];
@@ -126,7 +141,7 @@ export class ReceivedAlerts {
     }
   }
 
-  /** All servers have repeated what lasts, so the word of one is enough. */
+  /** Resolves the postponed alerts, once all senders have had time to resend after startup. */
   #endDoubted(): void {
     const ended = this.#turn.then(() => {
       const doubted = [...(this.#lasting ?? [])].filter(([id]) => this.#doubted.has(id));
@@ -137,7 +152,7 @@ export class ReceivedAlerts {
     this.#turn = ended.catch(() => {});
   }
 
-  /** The alerts that lasted at the last stop: their senders may have left them out since. */
+  /** Loads the alerts that were firing before the restart, so that they can expire. */
   async #earlier(untilMs: number): Promise<Map<string, Vouched>> {
     const { clock, reads } = this.#parts;
     const open = (await reads.events(RULES_TOPIC, INFO)) ?? [];
@@ -151,7 +166,7 @@ export class ReceivedAlerts {
     const { reads, publish } = this.#parts;
     const last = await reads.event(RULES_TOPIC, alert.id);
     if (last === undefined) return publish(eventOf(alert, alert.starts), "cluster");
-    // A member whose clock is behind takes an ended alert for one that lasts.
+    // Ignore a resend of a resolved alert. It can look active if this member's clock is behind.
     const endedMs = toldTimeOf(last).ms;
     if (last.level !== OK || alert.ends.ms <= endedMs) return;
     const { starts } = alert;
@@ -162,8 +177,8 @@ export class ReceivedAlerts {
   }
 
   /**
-   * An alert that has ended counts as open again when its sender repeats it: one message alone can have waited while this process
-   * was paused.
+   * True if a resolved alert has been resent repeatedly and should fire again. A single message may
+   * have been delayed by a process pause.
    */
   #isRepeated(id: string): boolean {
     const now = this.#parts.clock.monoMs();
@@ -181,7 +196,7 @@ export class ReceivedAlerts {
   }
 }
 
-/** Events of `aggregate` handlers have no task either, and no name. */
+/** Events from `aggregate` handlers also have no task, but they have no name either. */
 function isReceived({ task, name = "" }: EventState): boolean {
   return task === "" && name !== "";
 }
@@ -199,7 +214,10 @@ async function inTurns<T>(all: readonly T[], act: (one: T) => Promise<void>): Pr
   }
 }
 
-/** The same as in the alerts of rule files, so that it stays when a rule moves from Prometheus to a task. */
+/**
+ * Builds the same ID as imported rule files do, so that it is stable when a rule moves from
+ * Prometheus to a task.
+ */
 function idOf({ labels }: SentAlert): string {
   const tagNames = Object.keys(labels).sort(compareBytes);
   const values = tagNames.map((name) => labels[name] ?? "");
@@ -242,7 +260,7 @@ function eventOf(alert: Begun, time: Time): AlertEvent {
   };
 }
 
-/** The body of a mail. */
+/** Builds the HTML details, which are used as the email body. */
 function detailsOf(fields: Readonly<Record<string, string>>): string {
   const lines = Object.values(fields).map((text) => {
     const shown = Bun.escapeHTML(text);
@@ -251,7 +269,10 @@ function detailsOf(fields: Readonly<Record<string, string>>): string {
   return lines.map((line) => `<p>${line}</p>`).join("\n");
 }
 
-/** The summary, and the description where the summary does not say which of several hosts or services it is about. */
+/**
+ * Returns the summary, plus the description if the summary mentions no label value such as the
+ * host.
+ */
 function textOf(labels: SentAlert["labels"], annotations: SentAlert["annotations"]): string {
   const texts = TELLING_ANNOTATIONS.flatMap((name) => annotations[name] || []);
   const [first = ""] = texts;

@@ -1,9 +1,9 @@
 /**
- * Collects points or messages of foreign protocols, and hands many of them to the engine in one write.
+ * Batches points or messages from ingest protocols into engine writes.
  *
- * A batch is written when it is full or has waited long enough. While the engine's backlog is full, batches wait up to a
- * bound; then `isFull` is true: inputs that can slow their senders down wait for `room`, others lose points, which are
- * counted.
+ * A batch is written when it is full or its timeout expires. While the engine is overloaded, a
+ * limited number of batches are queued, and then `isFull` is true. Inputs with backpressure wait
+ * for `capacity`, and the others drop and count points.
  */
 
 import type { WriteOutcome } from "#engine/ports.ts";
@@ -13,12 +13,12 @@ import type { Log } from "#lib/log.ts";
 import { OVERLOAD_PAUSE_MS } from "./limits.ts";
 
 export interface BatchesOptions<T> {
-  /** Items of one write. */
+  /** Maximum items per batch. */
   readonly size: number;
-  /** Bytes of one, where items differ in size. */
+  /** Maximum bytes per batch, measured with `bytesOf`. */
   readonly bytes?: number;
   readonly bytesOf?: (item: T) => number;
-  /** Full batches that may wait. */
+  /** Maximum number of queued batches. */
   readonly pending: number;
   readonly timeoutMs: number;
   readonly clock: Clock;
@@ -27,13 +27,13 @@ export interface BatchesOptions<T> {
 }
 
 export interface PointCounters {
-  /** Points that came in. */
+  /** Points received. */
   points_rx: number;
-  /** Points that the engine has taken. */
+  /** Points accepted by the engine. */
   points_tx: number;
-  /** Lines, parts or points that could not be read. */
+  /** Lines or points that could not be parsed. */
   points_parse_fail: number;
-  /** Points that were lost because too many waited. */
+  /** Points dropped because the queue was full. */
   dropped: number;
 }
 
@@ -60,14 +60,14 @@ export class Batches<T> {
     return this.#waiting.length >= Math.max(1, this.#options.pending);
   }
 
-  /** Resolves when points are taken again. */
+  /** Resolves when the queue has capacity again. */
   room(): Promise<void> {
     if (!this.isFull) return Promise.resolve();
     this.#room ??= Promise.withResolvers();
     return this.#room.promise;
   }
 
-  /** Of senders that cannot wait: while there is no room, it is lost. */
+  /** Adds an item, or drops it if the queue is full. For senders without backpressure. */
   add(item: T): void {
     if (!this.isFull) {
       this.keep(item);
@@ -77,7 +77,10 @@ export class Batches<T> {
     this.counters.dropped++;
   }
 
-  /** Of senders that are stopped until there is `room` again: what they have sent until then is bounded, and taken. */
+  /**
+   * Adds an item even if the queue is full. The caller must pause its sender until there is
+   * capacity.
+   */
   keep(item: T): void {
     this.counters.points_rx++;
     this.#push(item);
@@ -91,14 +94,14 @@ export class Batches<T> {
     else this.#cancelFlush ??= clock.after(timeoutMs, () => this.#flush());
   }
 
-  /** Waits until points are taken, then takes all of these, however many: none of them is lost. */
+  /** Waits for capacity, then adds all items without dropping any. */
   async addAll(items: readonly T[]): Promise<void> {
     while (this.isFull) await this.room();
     this.counters.points_rx += items.length;
     for (const item of items) this.#push(item);
   }
 
-  /** Resolves when the engine has everything. */
+  /** Flushes and resolves when the engine has accepted everything. */
   async close(): Promise<void> {
     this.#flush();
     await this.#sending;
@@ -124,7 +127,7 @@ export class Batches<T> {
     this.#sending = undefined;
   }
 
-  /** False when it has to be tried again. */
+  /** Returns false if the write must be retried. */
   async #write(items: readonly T[]): Promise<boolean> {
     const { write, log, clock } = this.#options;
     const outcome = await write(items).catch((error: unknown) => {
@@ -152,7 +155,7 @@ export class Batches<T> {
     }
   }
 
-  /** Senders repeat their mistakes: only the first one is logged, all are counted. */
+  /** Counts all rejected points but logs only the first, because senders repeat their errors. */
   #refused(count: number, err = ""): void {
     if (this.counters.points_parse_fail === 0) {
       this.#options.log.warn("a point is refused, further ones are counted", { err });

@@ -1,11 +1,11 @@
-/** Series by the names that a foreign protocol gives them: what a name means is worked out once, not with each point. */
+/** Caches series by their protocol-specific name, so that each name is parsed only once. */
 
 import type { Time } from "#lib/time.ts";
 import { keyOfTags, type SentPoint, SentSeries } from "#model/line-protocol/structured-points.ts";
 import { internShape, type Shape } from "#model/shape.ts";
 import { SERIES_NAMES_MAX } from "./limits.ts";
 
-/** A series and one field of it, which holds numbers. */
+/** A series with one numeric field. */
 export interface NamedSeries {
   readonly measurement: string;
   readonly tags: ReadonlyMap<string, string>;
@@ -31,7 +31,7 @@ export class KnownSeries<T> {
   readonly #read: (name: string) => T | undefined;
   readonly #known = new Map<string, T | undefined>();
 
-  /** `read` gives `undefined` for a name that means nothing. */
+  /** `read` parses a name, and returns `undefined` if it is invalid. */
   constructor(read: (name: string) => T | undefined) {
     this.#read = read;
   }

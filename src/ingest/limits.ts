@@ -1,85 +1,94 @@
-/** Bounds of what comes in besides HTTP, with unit and reason. */
+/** Limits and timings of the listeners, scrapers and subscriptions. */
 
-/** Bytes of one datagram of line protocol; UDP itself carries no more. */
+/** Maximum size of a line protocol datagram, which is the limit of UDP. */
 export const DATAGRAM_BYTES_MAX = 65_536;
 
-/** Datagrams that may wait for the engine when the configuration names no number. */
+/** Default length of the UDP datagram queue. */
 export const DATAGRAMS_WAITING = 1_000;
 
-/** Databases × retention policies handled per InfluxDB; more fail the pass (each would cost a subscription). */
+/** Maximum retention policies per InfluxDB. Each needs a subscription, so more fail the sync. */
 export const SUBSCRIPTIONS_MAX = 10_000;
 
-/** First wait before an unreachable InfluxDB is tried again, its growth, its spread and its cap. */
+/** Backoff for an unreachable InfluxDB: the first delay, growth factor, jitter and maximum. */
 export const RETRY_FIRST_MS = 500;
 export const RETRY_FACTOR = 1.5;
 export const RETRY_SPREAD = 0.5;
 export const RETRY_MAX_MS = 60_000;
 
-/** Random bytes in a subscription token, behind the name of its owner. */
+/** Random bytes in a subscription token, after the owner's name. */
 export const TOKEN_RANDOM_BYTES = 64;
 
-/** Cluster IDs remembered as given up, to drop what is left under their names. */
+/** Maximum former cluster IDs remembered, so that their subscriptions can be dropped. */
 export const ABANDONED_MAX = 8;
 
-/** Removed members whose subscriptions wait to be dropped at one InfluxDB; the oldest is forgotten. */
+/**
+ * Maximum removed members per InfluxDB whose subscriptions still have to be dropped. The oldest is
+ * forgotten.
+ */
 export const DEPARTED_MAX = 1_000;
 
-/** The longest time for one pass over an InfluxDB, ms; a silent server must not stop the passes that follow. */
+/** Timeout for one subscription sync, so that an unresponsive server cannot block later ones. */
 export const PASS_MS_MAX = 60_000;
 
-/** Connections of one listener for lines of text; the next one is closed. Each may hold a line and a buffer. */
+/** Maximum TCP connections per line listener. Further connections are closed. */
 export const CONNECTIONS_MAX = 10_000;
 
-/** Bytes of one line of Graphite or OpenTSDB; beyond, the connection is closed: its sender does not speak the protocol. */
+/** Maximum length of a Graphite or OpenTSDB line. A longer line closes the connection. */
 export const TEXT_LINE_BYTES_MAX = 64 * 1024;
 
-/** Names of series whose meaning is remembered by one listener; beyond, it is worked out anew. */
+/** Maximum cached series names per listener. The cache is cleared when it is full. */
 export const SERIES_NAMES_MAX = 100_000;
 
-/** Between attempts to hand points to an engine whose backlog is full, ms. */
+/** Retry interval while the engine is overloaded. */
 export const OVERLOAD_PAUSE_MS = 100;
 
 /**
- * Bytes of one JSON body of OpenTSDB, unpacked; beyond, it is refused. It is parsed at once; OpenTSDB itself takes 4 KiB by
- * default.
+ * Maximum decompressed size of an OpenTSDB JSON body, which is parsed synchronously. OpenTSDB's own
+ * default is 4 KiB.
  */
 export const OPENTSDB_BODY_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Targets of one scraper; more are left out, and the log says so. */
+/** Maximum targets per scraper. Further targets are ignored and an error is logged. */
 export const SCRAPE_TARGETS_MAX = 10_000;
 
-/** Targets that are asked at the same time, of all scrapers; the others wait for their turn. */
+/** Maximum concurrent scrapes across all scrapers. */
 export const SCRAPES_IN_FLIGHT_MAX = 100;
 
-/** Bytes of one target's answer; beyond, the scrape has failed. */
+/** Maximum size of a scrape response. A larger one fails the scrape. */
 export const SCRAPE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Bytes of one MQTT message; a larger one is dropped as it comes, with a warning. Devices send some hundred. */
+/** Maximum size of an MQTT message. A larger one is dropped with a warning. */
 export const MQTT_MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Bytes of MQTT messages in one write. */
+/** Maximum bytes of MQTT messages per engine write. */
 export const MQTT_WRITE_BYTES = 1024 * 1024;
 
-/** Bytes of a JSON message, which is read at once; beyond, it is refused. */
+/** Maximum size of a JSON message, which is parsed synchronously. */
 export const JSON_MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Bytes of a message of Prometheus in one Kafka record, unpacked; beyond, it is refused. Brokers take 1 MB by default. */
+/**
+ * Maximum decompressed size of a Prometheus message in a Kafka record. Brokers limit records to 1
+ * MB by default.
+ */
 export const KAFKA_MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Bytes of Kafka records in one write: large enough to cost little each, small enough that others have their turn. */
+/**
+ * Bytes of Kafka records per engine write: enough to amortize the overhead without blocking other
+ * work.
+ */
 export const KAFKA_WRITE_BYTES = 256 * 1024;
 
-/** The time after which processed records of Kafka are committed, ms; after a crash, records of this time are read again. */
+/** Interval for committing Kafka offsets. After a crash, this much is read again. */
 export const KAFKA_COMMIT_MS = 250;
 
-/** Places remembered of a Kafka partition, one a second, to say where the points of some time ago are; of more, every other one. */
+/** Maximum rewind marks per Kafka partition. Beyond it, every other mark is dropped. */
 export const KAFKA_MARKS_MAX = 10_000;
 
 /**
- * The time for which the same write may come by two subscriptions after one has replaced the other, ms: writes may wait
- * at InfluxDB for so long.
+ * How long writes are deduplicated after a subscription is replaced. InfluxDB may buffer writes for
+ * this long.
  */
 export const DOUBLED_MS = 60_000;
 
-/** Writes remembered meanwhile; of more, the oldest may count twice. */
+/** Maximum writes tracked for deduplication. Older ones may be processed twice. */
 export const DOUBLED_WRITES_MAX = 100_000;

@@ -1,7 +1,8 @@
 /**
- * Lines of text over TCP: connections, lines and what waits are bounded, and senders are slowed down while there is no room.
+ * A TCP server for line-based protocols, with limits on connections and line length, and with
+ * backpressure.
  *
- * A connection whose line has no end is closed. Text is UTF-8; a line that is none is read as Windows-1252, as in `/write`.
+ * As in `/write`, a line that is not valid UTF-8 is decoded as Windows-1252.
  */
 
 import { createServer, type Server, type Socket } from "node:net";
@@ -14,22 +15,22 @@ export interface LineCounters {
   bytes_rx: number;
   connections_active: number;
   connections_handled: number;
-  /** Connections that were closed at once, because there were too many. */
+  /** Connections rejected because of the connection limit. */
   connections_refused: number;
-  /** Connections that were closed because of a line without end. */
+  /** Connections closed because a line was too long. */
   lines_too_long: number;
 }
 
 export interface LineServerOptions {
-  /** `host:port`, `:port` or `host`; port 0 or none: any free one. */
+  /** `host:port`, `:port` or `host`. Without a port, or with port 0, a free one is picked. */
   readonly bind: string;
-  /** Takes a line without its end; what it returns is the answer. */
+  /** Handles a line without its newline, and returns an optional reply. */
   readonly line: (text: string) => string | undefined;
-  /** A promise while nothing more can be taken. */
+  /** Returns a promise while reading should be paused. */
   readonly wait: () => Promise<void> | undefined;
-  /** Is asked with the first bytes: true when it takes the connection over. */
+  /** Called with a connection's first bytes. Returns true to take the connection over. */
   readonly takesOver?: (socket: Socket, first: Buffer) => boolean;
-  /** PEM texts; absent: connections are not encrypted. */
+  /** PEM-encoded certificate and key. If absent, TLS is disabled. */
   readonly tls?: { readonly cert: string; readonly key: string } | undefined;
 }
 
@@ -74,7 +75,7 @@ export class LineServer {
   }
 
   #accept(socket: Socket): void {
-    // A sender that is gone says so by closing, too.
+    // Ignore socket errors, which are always followed by `close`.
     socket.on("error", () => {});
     if (this.#sockets.size >= CONNECTIONS_MAX) {
       this.counters.connections_refused++;
@@ -94,7 +95,7 @@ export class LineServer {
       const take = (chunk: Buffer): void => this.#read(socket, lines, chunk);
       take(first);
       socket.on("data", take);
-      // The last line may have no end.
+      // The last line may lack a newline.
       socket.on("end", () => lines.end());
     });
   }
@@ -126,7 +127,7 @@ function hostOf(host: string): { readonly host?: string } {
 class Lines {
   readonly #take: (line: Uint8Array) => void;
   #rest: Buffer[] = [];
-  /** Bytes of a line that has no end yet. */
+  /** Number of buffered bytes of an incomplete line. */
   begun = 0;
 
   constructor(take: (line: Uint8Array) => void) {
@@ -159,7 +160,7 @@ class Lines {
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 const windows = new TextDecoder("windows-1252");
 
-/** Text of a sender that may not know of UTF-8. */
+/** Decodes UTF-8, falling back to Windows-1252. */
 export function textOfBytes(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);

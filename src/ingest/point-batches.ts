@@ -1,4 +1,4 @@
-/** Points of foreign protocols, many in one write. */
+/** Batches structured points into engine writes. */
 
 import type { SentChunk, WriteOutcome } from "#engine/ports.ts";
 import { type SentPoint, SentPointsCursor } from "#model/line-protocol/structured-points.ts";

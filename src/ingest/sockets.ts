@@ -1,4 +1,4 @@
-/** Addresses that listeners are given, and sockets for datagrams on them. */
+/** Parses bind addresses and opens UDP sockets. */
 
 import type { Socket } from "node:dgram";
 import { isIP } from "node:net";
@@ -7,12 +7,12 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
 export interface BindAddress {
-  /** Empty: every address of this machine. */
+  /** Empty means all interfaces. */
   readonly host: string;
   readonly port: number;
 }
 
-/** `host:port` in its parts, an empty port is 0; brackets around IPv6 hosts are taken off. */
+/** Splits a bind address. A missing port is 0, and brackets around an IPv6 host are removed. */
 export function splitBind(bind: string): BindAddress {
   const match = /^(.*?)(?::(\d*))?$/.exec(bind);
   const host = match?.[1] ?? "";
@@ -20,9 +20,9 @@ export function splitBind(bind: string): BindAddress {
 }
 
 export interface DatagramOptions {
-  /** `host:port`, `:port` or `host`; port 0 or none: any free one. */
+  /** `host:port`, `:port` or `host`. Without a port, or with port 0, a free one is picked. */
   readonly bind: string;
-  /** SO_RCVBUF in bytes; 0 = the system's. */
+  /** SO_RCVBUF in bytes, or 0 for the system default. */
   readonly readBuffer: number;
   readonly log: Log;
 }
@@ -46,7 +46,7 @@ async function bindSocket({ host, port }: BindAddress): Promise<Socket> {
     return await bound(createSocket(type), { host, port });
   } catch (error) {
     const code = error instanceof Error && "code" in error ? error.code : undefined;
-    // A machine without IPv6: all its addresses are IPv4 ones.
+    // Fall back to IPv4 on a host without IPv6.
     if (host !== "" || code !== "EAFNOSUPPORT") throw error;
     return await bound(createSocket("udp4"), { host, port });
   }

@@ -1,9 +1,10 @@
 /**
- * Line protocol in datagrams: one listener hands each datagram on as a body of its own.
+ * Listens for line protocol over UDP, with nanosecond timestamps. Each datagram is written as its
+ * own body.
  *
- * Datagrams wait in a bounded queue while one is with the engine. When the queue is full the newest is
- * dropped and counted (`dropped`), since UDP has no way to slow its sender down. Nor has it one to send a datagram again: of one
- * with a bad line the others are taken. Times are in nanoseconds.
+ * UDP has no backpressure, so datagrams wait in a bounded queue and the newest is dropped when it
+ * is full. UDP has no retries either, so the valid lines of a datagram are accepted even if others
+ * are invalid.
  */
 
 import type { Socket } from "node:dgram";
@@ -15,12 +16,14 @@ import { bindDatagrams, type DatagramOptions } from "./sockets.ts";
 export interface UdpListenerOptions extends DatagramOptions {
   readonly db: string;
   readonly rp: string;
-  /** Datagrams that may wait; 0 = `DATAGRAMS_WAITING`. */
+  /** Queue length in datagrams, or 0 for `DATAGRAMS_WAITING`. */
   readonly buffer: number;
   readonly write: (chunk: WriteChunk) => Promise<WriteOutcome>;
 }
 
-/** With the original's names; `dropped` (queue full) and `lines_recoded` (no UTF-8, read as Windows-1252) are ours. */
+/**
+ * The names match upstream. `dropped` (queue full) and `lines_recoded` (not UTF-8) are extensions.
+ */
 export interface UdpCounters {
   points_rx: number;
   bytes_rx: number;
@@ -66,7 +69,7 @@ export class UdpListener {
     return socket.address().port;
   }
 
-  /** Stops listening; resolves when the datagrams that waited are with the engine. */
+  /** Stops listening, and resolves when the queued datagrams have been written. */
   async close(): Promise<void> {
     const socket = this.#socket;
     this.#socket = undefined;
@@ -112,7 +115,7 @@ export class UdpListener {
     this.counters.lines_recoded += lines;
   }
 
-  /** Senders repeat their mistakes: only the first one is logged, all are counted. */
+  /** Counts all rejected lines but logs only the first, because senders repeat their errors. */
   #countRefused(lines: number, err = ""): void {
     const { log, bind } = this.#options;
     if (lines > 0 && this.counters.points_parse_fail === 0) {

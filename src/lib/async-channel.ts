@@ -1,8 +1,8 @@
 /**
- * Turns a producer that calls back into items that are pulled; the producer waits until each was taken.
+ * An unbuffered channel that turns a callback-based producer into an async iterator.
  *
- * So a query's answer and the disk go at the pace of the slower one, with one item between them. A reader that
- * stops early makes the producer's next call fail, so it never waits for ever.
+ * The producer waits until each item is consumed, which provides backpressure. If the consumer
+ * stops early, the producer's next call rejects, so it never hangs.
  */
 
 export class Handover<T> {
@@ -12,7 +12,9 @@ export class Handover<T> {
     this.#produce = produce;
   }
 
-  /** Starts the producer; rejects where it does. To be called once. */
+  /**
+   * Starts the producer and yields its items. Throws if the producer rejects. Call it only once.
+   */
   async *items(): AsyncGenerator<T> {
     let offered = Promise.withResolvers<Offer<T> | undefined>();
     let isOver = false;
@@ -31,7 +33,7 @@ export class Handover<T> {
         const next = await offered.promise;
         if (next === undefined) return;
         offered = Promise.withResolvers();
-        // A failure may come before the next item is asked for.
+        // Prevent an unhandled rejection if the producer fails before the next item is requested.
         offered.promise.catch(() => {});
         release = next.taken;
         yield next.item;

@@ -1,4 +1,4 @@
-/** Errors for addresses on which nothing can listen, the same for all sockets: the runtime often leaves out the port. */
+/** Uniform error messages for failed binds, because Bun's own often omit the port. */
 
 import { errorMessage } from "./errors.ts";
 
@@ -13,7 +13,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
 };
 
-/** Runs what binds an address; what it throws names the address. */
+/** Runs `bind`, and rethrows its error with the address included. */
 export async function binding<T>(
   protocol: "tcp" | "udp",
   address: Address,

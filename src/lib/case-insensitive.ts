@@ -1,20 +1,20 @@
 /**
- * Names in any case: keys of the configuration, of definition files and of JSON bodies.
+ * Case-insensitive matching of keys in the configuration, definition files and JSON bodies.
  *
- * The original finds them by their letters, whatever their case, so `"ID"` from a PowerShell script and `Enabled =` in
- * an old configuration have always worked. Tried on the original.
+ * Upstream ignores the case of keys, so existing scripts and configurations rely on spellings such
+ * as `"ID"` and `Enabled =`.
  */
 
 import type { TSchema } from "@sinclair/typebox";
 
-/** The known name that is meant, or undefined; an exact one wins. */
+/** Returns the known name that matches, preferring an exact match. */
 export function knownName(name: string, known: readonly string[]): string | undefined {
   if (known.includes(name)) return name;
   const plain = name.toLowerCase();
   return known.find((each) => each.toLowerCase() === plain);
 }
 
-/** The record with known names in their own spelling and strange ones as they are. */
+/** Returns a copy with known keys in their canonical case. Unknown keys are unchanged. */
 export function withKnownNames(
   record: Readonly<Record<string, unknown>>,
   known: readonly string[],
@@ -25,7 +25,7 @@ export function withKnownNames(
   );
 }
 
-/** A JSON value with the names of a schema in the schema's spelling, at every depth. */
+/** Recursively converts the keys of a JSON value to the case used in the schema. */
 export function withSchemaNames(schema: TSchema, value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   const choices: readonly TSchema[] = schema["anyOf"] ?? [];

@@ -1,8 +1,9 @@
 /**
- * Time as a thing that is given, never taken.
+ * The injectable clock.
  *
- * The core and everything with a timer get a `Clock`. `daemon/process/system.ts` builds the real one; the
- * virtual one below drives `kapacitor test`, the simulator and unit tests, so no test sleeps.
+ * All code with timers receives a `Clock`. `daemon/process/system.ts` provides the real one.
+ * `VirtualClock` drives `kapacitor test`, the simulator and unit tests, so that no test has to
+ * sleep.
  */
 
 import { Heap } from "./heap.ts";
@@ -12,28 +13,37 @@ import type { Time } from "./time.ts";
 export type Cancel = () => void;
 
 export interface Clock {
-  /** Monotonic milliseconds with fractions, arbitrary zero. For every wait, timeout and interval. */
+  /**
+   * Monotonic time in fractional milliseconds, from an arbitrary origin. Use it for all timeouts
+   * and intervals.
+   */
   monoMs(): number;
-  /** Wall-clock time. For stamps, records and data that asks for it; never for waits. */
+  /** Wall-clock time. Use it for timestamps, never for measuring durations. */
   now(): Time;
-  /** Runs once after at least `delayMs` (any size, ≥ 0). Errors thrown by `run` are the caller's bug. */
+  /**
+   * Runs a callback once after at least `delayMs`, which may be arbitrarily large. The callback
+   * must not throw.
+   */
   after(delayMs: number, run: () => void): Cancel;
 }
 
-/** Runs `run` every `intervalMs` without drift until cancelled; a late tick does not cause catch-up ticks. */
+/**
+ * Runs `run` every `intervalMs` without drift until cancelled; a late tick does not cause catch-up
+ * ticks.
+ */
 export function every(clock: Clock, intervalMs: number, run: () => void): Cancel {
   return everyFrom(clock, clock.monoMs() + intervalMs, intervalMs, run);
 }
 
 /**
- * The same at multiples of the interval, the first time sooner: what beats equally fast wakes the process up once. That
- * is most of what a process costs that has nothing to do.
+ * Like `every`, but aligned to multiples of the interval. Timers with the same interval then share
+ * a wake-up, which is the main cost of an idle process.
  */
 export function everyInStep(clock: Clock, intervalMs: number, run: () => void): Cancel {
   return everyFrom(clock, clock.monoMs() + untilStep(clock, intervalMs), intervalMs, run);
 }
 
-/** The time until the next run of `everyInStep`, ms. Work that can wait until then costs no wake-up of its own. */
+/** Returns the milliseconds until the next aligned tick of `everyInStep`. */
 export function untilStep(clock: Clock, intervalMs: number): number {
   return intervalMs - (clock.monoMs() % intervalMs);
 }
@@ -62,9 +72,8 @@ interface Entry {
 }
 
 /**
- * A clock that stands still until `advance` is called. Timers fire in order of time, then of creation.
- *
- * A cancelled timer stays in the heap until it is due, or until half of the heap is cancelled ones.
+ * A clock that moves only when `advance` is called. Timers fire in order of due time, then of
+ * creation.
  */
 export class VirtualClock implements Clock {
   #mono = 0;
@@ -95,7 +104,9 @@ export class VirtualClock implements Clock {
     return () => this.#cancel(entry);
   }
 
-  /** Moves time forward, firing every timer that comes due, also those set by fired timers. */
+  /**
+   * Moves time forward and fires all timers that become due, including ones that those timers set.
+   */
   advance(ms: number): void {
     const end = this.#mono + ms;
     for (;;) {

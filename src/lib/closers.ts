@@ -1,6 +1,6 @@
 /**
- * A stack of undo steps. Code that opens something adds its undo step before the next step can fail, so a start that fails
- * halfway is undone in reverse order.
+ * A stack of cleanup functions. Push one right after acquiring each resource, so that a failed
+ * startup is undone in reverse order.
  */
 
 export class Closers {
@@ -10,7 +10,10 @@ export class Closers {
     this.#steps.push(close);
   }
 
-  /** Runs all steps, last first, also when one throws; then throws the first error. Empties the stack. */
+  /**
+   * Runs and removes all functions in reverse order. If any throws, the rest still run and the
+   * first error is rethrown.
+   */
   async close(): Promise<void> {
     let failed = false;
     let first: unknown;

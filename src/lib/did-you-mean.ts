@@ -1,6 +1,6 @@
-/** The word that somebody probably meant. */
+/** Suggests corrections for misspelled names. */
 
-/** The known name nearest to a wrong one: at most two edits (one for short names) away, else `undefined`. */
+/** Returns the closest known name within two edits, or one edit for short names. */
 export function nearestName(wrong: string, known: Iterable<string>): string | undefined {
   const folded = wrong.toLowerCase();
   let best: string | undefined;
@@ -16,7 +16,7 @@ export function nearestName(wrong: string, known: Iterable<string>): string | un
   return best;
 }
 
-/** Names what was probably meant by wrong names, or all there are when one of them is like none. */
+/** Formats a "did you mean" hint, or lists all known names if any name has no close match. */
 export function suggest(wrong: string | readonly string[], known: readonly string[]): string {
   const words = typeof wrong === "string" ? [wrong] : wrong;
   const near = words.map((word) => {
@@ -32,7 +32,7 @@ export function suggest(wrong: string | readonly string[], known: readonly strin
 
 const plain = (word: string): string => word.toLowerCase().replaceAll(/[-_]/g, "");
 
-/** Edits (insert, delete, replace, swap of neighbours) that turn one word into the other. */
+/** The edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
 function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, j) => j);

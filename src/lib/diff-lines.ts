@@ -1,12 +1,11 @@
 /**
- * The difference between two texts, line by line, for people: what is missing (−), what is too much (+), and a few
- * lines around it.
+ * A human-readable line diff with a few lines of context.
  *
- * The longest common subsequence of lines by dynamic programming, on what is left after equal ends are cut
- * off; beyond `TABLE_MAX` cells both texts are shown whole.
+ * It trims the common prefix and suffix, then finds the longest common subsequence by dynamic
+ * programming. If the table would exceed `TABLE_MAX` cells, both remainders are shown in full.
  */
 
-/** Cells of the table, about 16 MB. */
+/** Maximum cells of the table, which then takes 16 MB. */
 const TABLE_MAX = 4_000_000;
 /** Equal lines shown before and after a difference. */
 const CONTEXT = 2;
@@ -16,7 +15,7 @@ interface DiffLine {
   readonly text: string;
 }
 
-/** Lines with a sign in front; empty when the texts are equal. */
+/** Returns the diff lines, prefixed with `-`, `+` or a space. Empty if the texts are equal. */
 export function diffLines(expected: string, actual: string): readonly string[] {
   if (expected === actual) return [];
   const all = compare(linesOf(expected), linesOf(actual));

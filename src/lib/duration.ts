@@ -1,8 +1,6 @@
 /**
- * Durations as text, in the three spellings the product meets.
- *
- * Go form (`1m30s`, configuration and messages), TICKscript form (one number, one unit) and the
- * InfluxQL form of the command line and of vars (`1h30m`, units down to `ns`, plus `d` and `w`).
+ * Parses and formats durations in the syntaxes of Go (`1m30s`), TICKscript (one number and unit),
+ * InfluxQL (`1h30m`, with `d` and `w`) and Prometheus.
  */
 
 import { type DurationNs, fromBigInt, INT64_MAX } from "./int64.ts";
@@ -29,17 +27,23 @@ export const MINUTE = 60 * SECOND;
 export const HOUR = 60 * MINUTE;
 export const DAY = 24 * HOUR;
 
-/** A number of nanoseconds that is none: less than a microsecond, and not 0. */
+/**
+ * True for a nonzero number of nanoseconds below a microsecond, which usually means that the unit
+ * was forgotten.
+ */
 export function isTinyDuration(value: unknown): boolean {
   return typeof value === "number" && value !== 0 && Math.abs(value) < MICROSECOND;
 }
 
-/** Parses Go's form (`1h2m3.5s`, `-1ms`, `0`); `undefined` when it is not one or overflows int64. */
+/**
+ * Parses a Go duration such as `1h2m3.5s`, `-1ms` or `0`. Returns `undefined` if it is invalid or
+ * overflows int64.
+ */
 export function parseGoDuration(text: string): DurationNs | undefined {
   return parse(text, ["ns", "us", "µs", "μs", "ms", "s", "m", "h"], true);
 }
 
-/** Parses InfluxQL's form (`1h30m`, `10s`, `5u`, `2w`); no fractions. */
+/** Parses an InfluxQL duration such as `1h30m`, `5u` or `2w`. Fractions are not allowed. */
 export function parseInfluxDuration(text: string): DurationNs | undefined {
   return parse(text, ["ns", "u", "µ", "ms", "s", "m", "h", "d", "w"], false);
 }
@@ -67,7 +71,7 @@ function parse(text: string, units: readonly string[], go: boolean): DurationNs 
   return fromBigInt(sign * total);
 }
 
-/** Go's form: `1h0m0s`, `1m30s`, `1.5s`, `500ms`, `1.733µs`, `0s`. */
+/** Formats like Go: `1h0m0s`, `1m30s`, `1.5s`, `500ms`, `1.733µs`, `0s`. */
 export function formatGoDuration(duration: DurationNs): string {
   let ns = BigInt(duration);
   if (ns === 0n) return "0s";
@@ -91,7 +95,7 @@ function decimal(value: bigint, unit: bigint, digits: number): string {
   return `${value / unit}.${String(fraction).padStart(digits, "0").replace(/0+$/, "")}`;
 }
 
-/** TICKscript's form: the largest single unit that is exact (`90s`, `1h`, `1500u`, `0s`). */
+/** Formats for TICKscript, in the largest unit that is exact: `90s`, `1h`, `1500u`, `0s`. */
 export function formatTickDuration(duration: DurationNs): string {
   const ns = BigInt(duration);
   if (ns === 0n) return "0s";
@@ -115,7 +119,7 @@ const PROMETHEUS_FORM = new RegExp(
   `^${PROMETHEUS_UNITS.map(([unit]) => `(?:(\\d+)${unit})?`).join("")}$`,
 );
 
-/** Parses Prometheus' form (`1h30m`, `5m`, `1d`, `0`): whole numbers, the largest unit first. */
+/** Parses a Prometheus duration such as `1h30m`, `1d` or `0`. Units must be in descending order. */
 export function parsePrometheusDuration(text: string): DurationNs | undefined {
   if (text === "0") return 0;
   const counts = text === "" ? null : PROMETHEUS_FORM.exec(text)?.slice(1);

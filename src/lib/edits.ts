@@ -1,4 +1,7 @@
-/** Serializes edits of shared records (people, rotas, swaps, recurring silences), and their results. */
+/**
+ * Runs edits of shared records (people, rotas, swaps, recurring silences) sequentially, and defines
+ * their results.
+ */
 
 import type { Read } from "./input/validation.ts";
 import { type Saved, SharedRecordError } from "./shared-records.ts";
@@ -7,26 +10,26 @@ export type EditResult<T> =
   | {
       readonly kind: "done";
       readonly value: T;
-      /** API addresses of members that do not know it yet. */
+      /** API addresses of the members that have not confirmed the edit. */
       readonly unreached: readonly string[];
     }
   | Refused;
 
-/** An edit that is refused before anything is saved. */
+/** An edit that was rejected without saving anything. */
 export interface Refused {
   readonly kind: "refused";
   readonly reason: "invalid" | "unknown" | "in use" | "full";
   readonly error: string;
 }
 
-/** The record that an edit saves; none when all is as it is to be. */
+/** The record that an edit saves. `saved` is `undefined` if nothing had to change. */
 export interface Saving<T> {
   readonly kind: "saving";
   readonly value: T;
   readonly saved: Promise<Saved> | undefined;
 }
 
-/** Edits come one after the other, as each keeps what the one before has made. */
+/** Runs edits sequentially, because each builds on the result of the previous one. */
 export class Edits {
   readonly #nowMs: () => number;
   #last: Promise<unknown> = Promise.resolve();

@@ -1,22 +1,25 @@
-/** Errors that are bugs of ours, and how errors become text: one place, so that causes are shown once and secrets have one gate. */
+/** Assertions, and helpers for reading thrown values. */
 
 /** The message of anything thrown. */
 export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** The code of an error of the system, of SQLite or of the runtime, such as `ENOSPC`; "" where there is none. */
+/** Returns the code of a system, SQLite or Bun error, such as `ENOSPC`, or an empty string. */
 export function errorCode(error: unknown): string {
   if (typeof error !== "object" || error === null || !("code" in error)) return "";
   return String(error.code);
 }
 
-/** A failed assertion is never bad input. It stops the task, connection or request that hit it; the daemon goes on. */
+/**
+ * A failed assertion is a bug, never bad input. It fails the affected task, connection or request,
+ * but not the daemon.
+ */
 export class AssertionError extends Error {
   override name = "AssertionError";
 }
 
-/** Throws `AssertionError` unless the condition holds. The text says what must hold. */
+/** Throws `AssertionError` unless the condition holds. `mustHold` describes the invariant. */
 export function assert(condition: unknown, mustHold: string): asserts condition {
   if (!condition) throw new AssertionError(`bug: must hold: ${mustHold}`);
 }

@@ -1,17 +1,17 @@
 /**
  * Glob patterns for IDs, as list requests and commands use them.
  *
- * `*` matches any run of characters, `?` any one character, `[a-z]` and `[^a-z]` a set, and `\` takes
- * the next character literally. The whole text must match. This is the syntax of Go's path.Match,
- * except that `/` is an ordinary character, because alert IDs contain paths and URLs.
+ * `*` matches any run of characters, `?` any one character, `[a-z]` and `[^a-z]` a set, and `\`
+ * takes the next character literally. The whole text must match. This is the syntax of Go's
+ * path.Match, except that `/` is an ordinary character, because alert IDs contain paths and URLs.
  *
- * Matching tracks a set of reachable positions and never backtracks, so it takes at most
- * tokens × text length steps.
+ * Matching tracks a set of reachable positions and never backtracks, so it takes at most tokens ×
+ * text length steps.
  */
 
 import { GLOB_LENGTH_MAX } from "./limits.ts";
 
-/** The pattern is malformed: the caller's fault, retrying is useless. */
+/** The glob pattern is malformed. */
 export class GlobError extends Error {
   override name = "GlobError";
 
@@ -33,7 +33,9 @@ interface Range {
   readonly to: string;
 }
 
-/** Reads a pattern; throws `GlobError` when it is malformed. The empty pattern matches everything. */
+/**
+ * Compiles a pattern. The empty pattern matches everything. Throws `GlobError` if it is malformed.
+ */
 export function compileGlob(pattern: string): Glob {
   if (pattern === "" || pattern === "*") return () => true;
   const chars = [...pattern];
@@ -43,7 +45,7 @@ export function compileGlob(pattern: string): Glob {
     const wanted = tokens.map((token) => token.char).join("");
     return (text) => text === wanted;
   }
-  // Most patterns begin with what they look for, and most texts do not.
+  // Check the literal prefix first, which rejects most texts quickly.
   const literals = tokens.slice(
     0,
     tokens.findIndex(({ kind }) => kind !== "literal"),
@@ -72,7 +74,10 @@ function readTokens(chars: readonly string[]): Token[] {
   return tokens;
 }
 
-/** Reads `^a-z…]` from `at`, appends the set and returns the position behind it. */
+/**
+ * Parses a character set starting after its `[`, appends it, and returns the position after its
+ * `]`.
+ */
 function readSet(chars: readonly string[], at: number, tokens: Token[]): number {
   const negated = chars[at] === "^";
   const ranges: Range[] = [];

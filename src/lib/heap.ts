@@ -1,4 +1,4 @@
-/** A binary heap: of all items it gives the first one by `compare`, and takes and gives each in logarithmic time. */
+/** A binary min-heap, ordered by `compare`. */
 export class Heap<T> {
   readonly #compare: (a: T, b: T) => number;
   #items: T[] = [];
@@ -28,7 +28,7 @@ export class Heap<T> {
     items[at] = item;
   }
 
-  /** Takes the first one out. */
+  /** Removes and returns the first item. */
   take(): T | undefined {
     const items = this.#items;
     const [first] = items;
@@ -37,13 +37,13 @@ export class Heap<T> {
     return first;
   }
 
-  /** Forgets all others. */
+  /** Removes all items that do not satisfy the predicate. */
   keep(isKept: (item: T) => boolean): void {
-    // A sorted list is a heap.
+    // A sorted array is a valid heap.
     this.#items = this.#items.filter(isKept).sort(this.#compare);
   }
 
-  /** Puts an item in place of the first one. */
+  /** Replaces the root with an item and sifts it down. */
   #sink(item: T): void {
     const items = this.#items;
     let at = 0;

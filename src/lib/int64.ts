@@ -1,10 +1,10 @@
 /**
- * Exact 64-bit signed integers without a bigint for every value.
+ * Exact 64-bit signed integers that avoid bigints where possible.
  *
- * A value is a `number` while it is a safe integer and a `bigint` beyond; that form is canonical, so
- * `===` compares two canonical values. Every operation wraps around like Go's int64. The cheap path is
- * plain number arithmetic with a range check; only results outside ±(2^53−1) take the bigint path
- * (measured 3–5 times slower, and rare). Durations in nanoseconds use the same form.
+ * A value is a `number` if it is a safe integer and a `bigint` otherwise. That form is canonical,
+ * so `===` works. Operations wrap around like Go's int64. Only results outside ±(2^53−1) take the
+ * bigint path, which is three to five times slower. Durations in nanoseconds use the same
+ * representation.
  */
 
 /** Canonical int64: a number when |x| ≤ 2^53−1, else a bigint within −2^63 … 2^63−1. */
@@ -65,13 +65,13 @@ export function mul(a: Int64, b: Int64): Int64 {
   return fromBigInt(BigInt(a) * BigInt(b));
 }
 
-/** Truncating division. The caller has refused b = 0. */
+/** Truncating division. `b` must not be 0. */
 export function div(a: Int64, b: Int64): Int64 {
   if (typeof a === "number" && typeof b === "number") return Math.trunc(a / b) + 0;
   return fromBigInt(BigInt(a) / BigInt(b));
 }
 
-/** Remainder with the sign of the dividend. The caller has refused b = 0. */
+/** Remainder with the sign of the dividend. `b` must not be 0. */
 export function rem(a: Int64, b: Int64): Int64 {
   if (typeof a === "number" && typeof b === "number") return (a % b) + 0;
   return fromBigInt(BigInt(a) % BigInt(b));
@@ -81,12 +81,12 @@ export function neg(a: Int64): Int64 {
   return typeof a === "number" ? 0 - a : fromBigInt(-a);
 }
 
-/** Negative, zero or positive, as a is less than, equal to or greater than b. */
+/** Three-way comparison. */
 export function compare(a: Int64, b: Int64): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Parses a decimal int64; `undefined` when it is not one or out of range. */
+/** Parses a decimal int64. Returns `undefined` if it is invalid or out of range. */
 export function parseInt64(text: string): Int64 | undefined {
   if (!/^[+-]?\d+$/.test(text)) return undefined;
   const big = BigInt(text.startsWith("+") ? text.slice(1) : text);

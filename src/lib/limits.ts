@@ -1,23 +1,23 @@
-/** Bounds of what the product reads and keeps, each with its reason. */
+/** Limits of globs, YAML files and shared records. */
 
-/** Longest pattern in characters; a longer one counts as malformed. IDs are far shorter. */
+/** Maximum length of a glob pattern. A longer one is malformed. */
 export const GLOB_LENGTH_MAX = 1024;
 
-/** Uses of YAML aliases in one file; more could blow a small file up without end. */
+/** Maximum alias expansions in a YAML file, to prevent exponential growth. */
 export const YAML_ALIASES_MAX = 100;
 
-/** Lists and maps inside one another: an alias that stands for itself has no end. */
+/** Maximum YAML nesting depth, which also stops recursive aliases. */
 export const YAML_DEPTH_MAX = 200;
 
-/** Characters of a file that are parsed at once, where it can be divided: a few milliseconds, and a syntax tree of as much. */
+/** Characters of a large YAML file parsed per step, which takes a few milliseconds. */
 export const YAML_PIECE_LENGTH = 8 * 1024;
 
 /**
- * Records of one kind that all members share, unless the kind says otherwise, and characters of one: a member that was away
- * takes them over within some seconds.
+ * Default limits for the number of shared records of one kind, and for the length of each. At these
+ * limits, a returning member syncs within seconds.
  */
 export const SHARED_RECORDS_MAX = 10_000;
 export const SHARED_RECORD_LENGTH_MAX = 16 * 1024;
 
-/** Values of a file that says where each stands, with those that aliases repeat: far more than a megabyte of rules has. */
+/** Maximum nodes of a YAML tree after alias expansion, far more than a megabyte of rules has. */
 export const YAML_NODES_MAX = 200_000;

@@ -1,9 +1,9 @@
 /**
- * Structured logging: a constant lower-case message and data in fields.
+ * Structured logging: a constant lowercase message, with variable data in fields.
  *
- * The core receives a `Log`; `daemon/log/log-writer.ts` prints entries as key=value lines and serves log
- * sessions. Hot paths count, they do not log. Levels: error = someone must act, warn = degraded but
- * handled, info = life-cycle, debug = per message.
+ * `daemon/log/log-writer.ts` formats the entries. Hot paths should increment counters instead of
+ * logging. Use `error` when someone must act, `warn` for handled degradation, `info` for lifecycle
+ * events, and `debug` for per-message detail.
  */
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
@@ -11,7 +11,10 @@ export type LogLevel = "debug" | "info" | "warn" | "error";
 /** Field values are printed with String(); `undefined` fields are left out. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** Members of one field: `tag_host=a tag_dc=x` in lines of text, `"tag": {"host": "a", "dc": "x"}` in JSON. */
+/**
+ * A group of fields, printed as `tag_host=a tag_dc=x` in text and as `"tag": {"host": "a", "dc":
+ * "x"}` in JSON.
+ */
 export class LogGroup {
   readonly members: LogFields;
 
@@ -25,11 +28,11 @@ export interface Log {
   info(message: string, fields?: LogFields): void;
   warn(message: string, fields?: LogFields): void;
   error(message: string, fields?: LogFields): void;
-  /** A log whose entries all carry these fields first (`service`, `task`, `node`, …). */
+  /** Returns a child log that adds these fields to every entry. */
   with(fields: LogFields): Log;
 }
 
-/** One entry as sinks see it; `context` fields come before `fields`. */
+/** A log entry. `context` is printed before `fields`. */
 export interface LogEntry {
   readonly level: LogLevel;
   readonly message: string;
@@ -37,12 +40,14 @@ export interface LogEntry {
   readonly fields: LogFields;
 }
 
-/** Builds a `Log` over one function. */
+/** Creates a `Log` that passes its entries to `write`. */
 export function logTo(write: (entry: LogEntry) => void, context: LogFields = {}): Log {
   return new ContextLog(write, context);
 }
 
-/** Shared methods: every node of every task has a log of its own. */
+/**
+ * A class rather than closures to save memory, because every node of every task has its own log.
+ */
 class ContextLog implements Log {
   readonly #write: (entry: LogEntry) => void;
   readonly #context: LogFields;

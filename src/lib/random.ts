@@ -1,6 +1,6 @@
 /**
- * Randomness as a thing that is given. `daemon/process/system.ts` builds the real one; `SeededRandom` makes
- * simulations and property tests repeatable.
+ * The injectable source of randomness. `daemon/process/system.ts` provides the real one, and
+ * `SeededRandom` makes simulations and property tests reproducible.
  */
 
 export interface Random {

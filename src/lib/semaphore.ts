@@ -1,17 +1,18 @@
-/**
- * A number of places for things that go on at once; whoever finds none waits, first come first served.
- */
+/** A counting semaphore with first-come, first-served waiting. */
 
 export class Slots {
   readonly #waiting: (() => void)[] = [];
   #free: number;
 
-  /** `max` places, at least 1. */
+  /** `max` is the number of permits, at least 1. */
   constructor(max: number) {
     this.#free = Math.max(1, max);
   }
 
-  /** Runs with a place. Rejects with the signal's reason when it is aborted while waiting. */
+  /**
+   * Runs `work` while holding a permit. Rejects with the signal's reason if it aborts while
+   * waiting.
+   */
   async run<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
     if (this.#free > 0) this.#free--;
     else await this.#turn(signal);

@@ -1,4 +1,4 @@
-/** Names that people use for services and kinds of handlers that have another one. */
+/** Maps common alternative names to the actual names of services and handler kinds. */
 
 const MEANT: Readonly<Record<string, string>> = {
   email: "smtp",

@@ -1,46 +1,32 @@
 /**
- * Records that all members share: what one member writes, every member has.
+ * Shared records: typed tables that are replicated to every member.
  *
- * A kind of them is one declaration beside its owner:
+ * Declare a kind next to the code that owns it, with `sharedRecord({ name, idOf, decode })`. The
+ * daemon then opens its `SharedTable` once, with `cluster.shared.of(kind)`. Kinds that alerts
+ * depend on must be opened in `daemon/cluster/cluster-parts.ts`, before messages from other members
+ * are processed.
  *
- *     export const people = sharedRecord<Person>({
- *       name: "person",
- *       idOf: ({ id }) => id,
- *       decode: ({ id, mail }) => ({ id: textOf(id), mail: textOf(mail) }), // throws on what is none
- *       countMax: 5_000,
- *     });
- *
- * Where the daemon makes its owner, `cluster.shared.of(people)` opens the table of the kind, once:
- *
- *     table.get("ann");                          // from memory, as are table.list() and table.size
- *     const saved = await table.put(ann);        // on this member's disk, and on its way to the others
- *     await saved.everywhere();                  // names members that are there and have not got it
- *     await table.delete("ann");                 // stays deleted, also for members that are away
- *     table.onChange((changes) => …);            // edits of this member and of all others
- *
- * Kinds on which alerts depend are opened in `daemon/cluster/cluster-parts.ts`, before messages of other members are read.
- *
- * Nothing else is needed: disk, backup, calls between members, those that were away, `member add` and `member remove` are the
- * same for all kinds (`cluster/replication/shared/`). Of two edits the later one wins on all members. A member that does not
- * know a kind, as its release is older, keeps its records for the others. To add a field later, let `decode` do without it:
- * members of earlier releases keep what they do not know when they change a record.
+ * Storage, backup, replication and membership changes are handled for all kinds by
+ * `cluster/replication/shared/`. Reads come from memory. Of two concurrent edits, the later one
+ * wins. Older releases store and forward kinds that they do not know, and preserve unknown fields
+ * when they edit a record. To add a field, make it optional in `decode`.
  */
 
 import { SHARED_RECORD_LENGTH_MAX, SHARED_RECORDS_MAX } from "./limits.ts";
 
 /** The declaration of a kind of shared records. */
 export interface SharedRecord<T extends object> {
-  /** Singular, lower case, with dashes; in keys on disk and between members, so it never changes. */
+  /** Singular, in lower case with dashes. It is part of stored keys, so it must never change. */
   readonly name: string;
-  /** At most 1,000 characters. */
+  /** An ID has at most 1,000 characters. */
   idOf(value: T): string;
-  /** The record as an object that JSON can hold. */
+  /** Converts the record to a JSON-compatible object. */
   encode(value: T): object;
-  /** Throws on fields that are no such record. Whole numbers from 2^53 on come as `bigint`. */
+  /** Throws if the fields are invalid. Integers beyond 2^53 arrive as `bigint`. */
   decode(fields: Fields): T;
-  /** Records that there may be; further ones are refused. */
+  /** Maximum number of records. */
   readonly countMax: number;
-  /** Characters of one record as JSON; a longer one is refused. */
+  /** Maximum length of one record as JSON. */
   readonly lengthMax: number;
 }
 
@@ -49,7 +35,7 @@ export type Fields = Readonly<Record<string, unknown>>;
 type Spec<T extends object> = Pick<SharedRecord<T>, "name" | "idOf" | "decode"> &
   Partial<SharedRecord<T>>;
 
-/** `encode`: only for values that JSON does not say as they are. */
+/** Declares a kind. `encode` is needed only for values that are not plain JSON. */
 export function sharedRecord<T extends object>(spec: Spec<T>): SharedRecord<T> {
   if (!/^[a-z][a-z-]{0,50}$/.test(spec.name)) throw new Error(`no name of a kind: ${spec.name}`);
   return {
@@ -60,37 +46,40 @@ export function sharedRecord<T extends object>(spec: Spec<T>): SharedRecord<T> {
   };
 }
 
-/** All records of a kind, the same on every member that can be reached. */
+/** The replicated records of one kind. */
 export interface SharedTable<T extends object> {
   readonly size: number;
   get(id: string): T | undefined;
-  /** In order of their IDs. */
+  /** Returns all records sorted by ID. */
   list(): readonly T[];
-  /** Makes or replaces one. Rejects with `SharedRecordError`, or with `StorageError`; nothing has changed then. */
+  /**
+   * Creates or replaces a record. Rejects with `SharedRecordError` or `StorageError`, in which case
+   * nothing has changed.
+   */
   put(value: T): Promise<Saved>;
   /** Rejects with `StorageError`. */
   delete(id: string): Promise<Saved>;
-  /** Called after changes by any member. The caller of an edit waits until the returned promise resolves. */
+  /** Registers a listener for changes by any member. The edit waits for the returned promise. */
   onChange(listener: (changes: readonly SharedChange<T>[]) => Promise<void> | void): void;
 }
 
 /** An edit that is on this member's disk. */
 export interface Saved {
   /**
-   * Resolves when all members that are there have it on disk, or after two seconds: with the addresses of those that have
-   * not. They get it when they are back.
+   * Waits up to two seconds for all live members to store the edit. Resolves to the addresses of
+   * those that have not, which receive it later by sync.
    */
   everywhere(): Promise<readonly string[]>;
 }
 
 export interface SharedChange<T> {
   readonly id: string;
-  /** Absent: it was deleted. */
+  /** `undefined` if the record was deleted. */
   readonly now: T | undefined;
   readonly before: T | undefined;
 }
 
-/** The record cannot be taken, as the text says in one line. */
+/** The record exceeds a limit or has an invalid ID. */
 export class SharedRecordError extends Error {
   override name = "SharedRecordError";
 }

@@ -1,10 +1,10 @@
 /**
- * Exact nanosecond time without an allocation per value.
+ * Exact nanosecond timestamps without an allocation per value.
  *
- * A time is two numbers: whole milliseconds since the Unix epoch (any integer, also negative) and
- * 0 … 999,999 nanoseconds. Hot paths pass the pair as two arguments and store it as two fields; `Time`
- * is the boxed form for everything else. A float64 of nanoseconds would lose up to 256 ns, a bigint
- * per point costs 32–56 bytes and 30–90 ns.
+ * A time is a pair of numbers: whole Unix milliseconds, which may be negative, and 0 to 999,999
+ * nanoseconds. Hot paths pass and store the two separately, and other code uses the boxed `Time`. A
+ * float64 of nanoseconds would lose up to 256 ns, and a bigint per point would cost 32–56 bytes and
+ * 30–90 ns.
  */
 
 import { type DurationNs, INT64_MAX, INT64_MIN } from "./int64.ts";
@@ -17,7 +17,10 @@ export interface Time {
 
 export const NS_PER_MS = 1_000_000;
 
-/** The unset time of the API, 0001-01-01T00:00:00Z. Also the origin of truncation and rounding. */
+/**
+ * Go's zero time, 0001-01-01T00:00:00Z. The API uses it for unset times, and it is the origin for
+ * truncation and rounding.
+ */
 export const ZERO_TIME: Time = { ms: -62135596800000, ns: 0 };
 
 const ZERO_NS = BigInt(ZERO_TIME.ms) * 1_000_000n;
@@ -36,17 +39,17 @@ export function timeToNanos(ms: number, ns: number): bigint {
 
 /** `timeToNanos` as text. */
 export function nanosText(ms: number, ns: number): string {
-  // Digits stand side by side when both parts count upwards: no bigint is needed then.
+  // For positive times, the digits can be concatenated without a bigint.
   if (ms <= 0) return String(timeToNanos(ms, ns));
   return `${ms}${ns === 0 ? "000000" : String(ns).padStart(6, "0")}`;
 }
 
-/** Negative, zero or positive, as the first time is before, at or after the second. */
+/** Three-way comparison of two times. */
 export function compareTime(aMs: number, aNs: number, bMs: number, bNs: number): number {
   return aMs !== bMs ? aMs - bMs : aNs - bNs;
 }
 
-/** a − b in nanoseconds, in canonical int64 form; what does not fit is the largest or smallest that does. */
+/** Returns a − b in nanoseconds, saturating at the int64 limits. */
 export function timeDifference(aMs: number, aNs: number, bMs: number, bNs: number): DurationNs {
   const ms = aMs - bMs;
   const difference = ms * NS_PER_MS + (aNs - bNs);
@@ -72,7 +75,10 @@ export function addDuration(ms: number, ns: number, duration: DurationNs): Time 
     : { ms: ms + d.ms, ns: sumNs };
 }
 
-/** Largest multiple of `duration` since year 1 that is not after the time; `duration` ≤ 0 changes nothing. */
+/**
+ * Largest multiple of `duration` since year 1 that is not after the time; `duration` ≤ 0 changes
+ * nothing.
+ */
 export function truncateTime(ms: number, ns: number, duration: DurationNs): Time {
   if (duration <= 0) return { ms, ns };
   if (typeof duration === "number" && duration % NS_PER_MS === 0) {
@@ -111,7 +117,7 @@ export function formatTimeGo(ms: number, ns: number): string {
   return `${formatTime(ms, ns).replace("T", " ").slice(0, -1)} +0000 UTC`;
 }
 
-/** The second last written: events and rows of one moment come together. */
+/** Caches the last formatted second, because consecutive calls usually share it. */
 let written = { second: Number.NaN, head: "" };
 
 function dateHead(second: number): string {
@@ -122,13 +128,16 @@ function dateHead(second: number): string {
   return head;
 }
 
-/** The runtime takes February 30 for March 2. */
+/** Rejects dates such as February 30, which `Date.parse` rolls over into March. */
 function isDay(date: string): boolean {
   const day = Number(date.slice(8));
   return day <= 28 || new Date(Date.parse(`${date}T00:00:00Z`)).getUTCDate() === day;
 }
 
-/** Parses RFC 3339 with any offset and up to nine fractional digits; `undefined` when it is not one. */
+/**
+ * Parses RFC 3339 with any offset and nanosecond precision. Returns `undefined` if the text is
+ * invalid.
+ */
 export function parseTime(text: string): Time | undefined {
   const match =
     /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d{1,9})\d*)?([Zz]|[+-]\d\d:\d\d)$/.exec(text);

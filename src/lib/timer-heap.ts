@@ -1,7 +1,8 @@
 /**
  * Many timers behind one: a heap ordered by time, then by creation, so that runs repeat exactly.
  *
- * Cancelled entries stay until their time; waits are seconds, so they are few compared to the events.
+ * Cancelled entries stay until their time; waits are seconds, so they are few compared to the
+ * events.
  */
 
 import { Heap } from "./heap.ts";
@@ -44,7 +45,9 @@ export class TimerHeap {
     return this.setFor(undefined, at, run);
   }
 
-  /** The same with what `run` is given: where there are many timers, one function serves them all. */
+  /**
+   * The same with what `run` is given: where there are many timers, one function serves them all.
+   */
   setFor<T>(subject: T, at: number, run: (subject: T) => void): HeapTimer {
     const timer = new Timer(at, this.#order++, run, subject);
     this.#heap.add(timer);

@@ -1,9 +1,8 @@
 /**
- * UUIDs in the lower-case text form, from given randomness and time.
+ * Generates lowercase UUIDs from injected randomness and time.
  *
- * Version 4 names things that must not collide. Version 1 marks requests: it holds the time at which it
- * was made, so two of them sort out which request came first.
- * Source: RFC 9562 §5.1 and §5.4.
+ * Version 4 is used for identifiers. Version 1 is used for request IDs, because it includes the
+ * time. See RFC 9562 §5.1 and §5.4.
  */
 
 import type { Random } from "./random.ts";
@@ -26,10 +25,11 @@ const TICKS_PER_MS = 10_000;
 const LOW_MAX = 0xffff_ffff;
 
 /**
- * Makes time-based (version 1) UUIDs that strictly increase for one maker.
+ * Generates strictly increasing time-based (version 1) UUIDs.
  *
- * The upper parts are computed once per millisecond; within one, the low 100 ns count goes up by at
- * least one per UUID. More than 10,000 in a millisecond borrow from the next one.
+ * The upper parts are computed once per millisecond. Within a millisecond, the count of 100 ns
+ * ticks increases by at least one per UUID. After 10,000 UUIDs, it borrows from the next
+ * millisecond.
  */
 export class TimeUuids {
   readonly #tail: string;
@@ -44,7 +44,8 @@ export class TimeUuids {
   constructor(random: Random) {
     const bytes = random.bytes(8);
     bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x80;
-    // A random node number must carry the multicast bit, so that it is nobody's network address.
+    // A random node ID must have the multicast bit set, so that it cannot collide with a MAC
+    // address.
     bytes[2] = (bytes[2] ?? 0) | 0x01;
     const hex = [...bytes].map((byte) => HEX[byte] ?? "").join("");
     this.#tail = `${hex.slice(0, 4)}-${hex.slice(4)}`;
@@ -74,7 +75,7 @@ export class TimeUuids {
   }
 }
 
-/** Middle and high part of the time with the version between them, and the dashes around. */
+/** Formats the `time_mid` and `time_hi_and_version` fields with their surrounding dashes. */
 function upperParts(high: number): string {
   const hex = high.toString(16).padStart(7, "0");
   return `-${hex.slice(3)}-1${hex.slice(0, 3)}-`;

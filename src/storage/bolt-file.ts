@@ -1,25 +1,26 @@
 /**
- * Reads a Bolt database, in which the original keeps what users defined. Nothing is written to it.
+ * A read-only parser for Bolt databases (file format version 2), in which upstream stores its
+ * definitions.
  *
- * The file is pages of one size. Pages 0 and 1 say where the tree of buckets begins; the one that was written last and is
- * whole counts. A leaf holds pairs, and buckets in place of values; small buckets lie in the leaf itself. Keys are texts
- * here. Format: the documentation of Bolt (version 2 of its file).
+ * The file consists of fixed-size pages. Pages 0 and 1 are meta pages that point to the root
+ * bucket, and the newest valid one is used. Leaf pages hold key-value pairs and nested buckets,
+ * with small buckets stored inline. Keys are decoded as strings.
  */
 
-/** Damaged, cut short, or no Bolt database. */
+/** The file is corrupt, truncated or not a Bolt database. */
 export class BoltError extends Error {
   override name = "BoltError";
 }
 
 export const BOLT_MAGIC = 0xed0cdaed;
 const VERSION = 2;
-/** `magic` stands at this place of the first page. */
+/** Offset of the magic number in the first page. */
 export const BOLT_MAGIC_AT = 16;
 
 const PAGE_SIZES = [4096, 8192, 16_384, 65_536];
 const HEADER_BYTES = 16;
 const ELEMENT_BYTES = 16;
-/** Of the description of the tree: what its checksum covers. */
+/** Number of bytes of a meta page that its checksum covers. */
 const META_BYTES = 56;
 const BRANCH = 1;
 const LEAF = 2;
@@ -31,7 +32,7 @@ interface File {
   readonly pageSize: number;
 }
 
-/** Opens the bytes of a file; only what is asked for is read. Throws `BoltError`. */
+/** Returns the root bucket. Pages are parsed lazily. Throws `BoltError`. */
 export function openBolt(bytes: Uint8Array): BoltBucket {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const metas = [0, ...PAGE_SIZES].flatMap((at) => readMeta(view, at + HEADER_BYTES) ?? []);
@@ -42,7 +43,7 @@ export function openBolt(bytes: Uint8Array): BoltBucket {
 
 interface Meta {
   readonly pageSize: number;
-  /** Page of the topmost bucket. */
+  /** Page number of the root bucket. */
   readonly root: number;
   readonly transaction: bigint;
 }
@@ -68,18 +69,18 @@ function fnv1a(view: DataView, at: number, length: number): bigint {
   return hash;
 }
 
-/** A leaf's pair, its value not looked into. */
+/** A leaf element whose value has not been read. */
 interface Entry {
   readonly key: string;
   readonly isBucket: boolean;
-  /** Place of the value in the file. */
+  /** File offset of the value. */
   readonly at: number;
   readonly length: number;
 }
 
 export class BoltBucket {
   readonly #file: File;
-  /** Where its topmost page begins. */
+  /** File offset of the bucket's root page. */
   readonly #at: number;
 
   constructor(file: File, at: number) {
@@ -87,7 +88,7 @@ export class BoltBucket {
     this.#at = at;
   }
 
-  /** Pairs whose key begins with the prefix, by ascending key. Throws `BoltError`. */
+  /** Yields the pairs whose key has the prefix, sorted by key. Throws `BoltError`. */
   *entries(prefix = ""): IterableIterator<readonly [key: string, value: Uint8Array]> {
     const { bytes } = this.#file;
     for (const { key, isBucket, at, length } of this.#all()) {
@@ -95,13 +96,13 @@ export class BoltBucket {
     }
   }
 
-  /** The buckets in it, by ascending name. Throws `BoltError`. */
+  /** Yields the nested buckets, sorted by name. Throws `BoltError`. */
   *buckets(): IterableIterator<readonly [name: string, bucket: BoltBucket]> {
     const { view, pageSize } = this.#file;
     for (const { key, isBucket, at } of this.#all()) {
       if (!isBucket) continue;
       const root = Number(guarded(() => view.getBigUint64(at, true)));
-      // Page 0 means that the bucket's only page lies right here.
+      // Root page 0 means that the bucket is stored inline.
       yield [key, new BoltBucket(this.#file, root === 0 ? at + HEADER_BYTES : root * pageSize)];
     }
   }
@@ -114,7 +115,7 @@ export class BoltBucket {
   *#all(): IterableIterator<Entry> {
     const { bytes, pageSize } = this.#file;
     const pages = [this.#at];
-    // A whole tree has each page once; in a damaged one pages could follow each other for ever.
+    // A valid tree visits each page once. The limit stops cycles in a corrupt file.
     let left = Math.ceil(bytes.length / pageSize) + 1;
     for (let at = pages.pop(); at !== undefined; at = pages.pop()) {
       if (left-- === 0) throw new BoltError("pages of the database lead to each other");
@@ -148,7 +149,7 @@ export class BoltBucket {
   }
 }
 
-/** Reading beyond the end is the file's fault. */
+/** Converts an out-of-bounds read to a `BoltError`. */
 function guarded<T>(read: () => T): T {
   try {
     return read();

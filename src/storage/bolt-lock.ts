@@ -1,7 +1,9 @@
 /**
- * The original's database, before its place is taken: who has it open, and keeping it under another name.
+ * Helpers for importing upstream's Bolt database: checking that it is not in use, and preserving it
+ * under another name.
  *
- * The original holds a lock of the system on its file (`flock`), which this runtime cannot ask for; Linux lists all of them.
+ * Upstream locks its file with `flock`, which Bun does not expose, so the lock is looked up in
+ * `/proc/locks`.
  */
 
 import {
@@ -14,7 +16,10 @@ import {
   statSync,
 } from "node:fs";
 
-/** The process that has the file open and locked, or `undefined`: none, or this system does not say. */
+/**
+ * Returns the PID that holds the lock, or `undefined` if there is none or the system does not
+ * report locks.
+ */
 export function lockHolder(path: string): number | undefined {
   let locks: string;
   try {
@@ -27,7 +32,8 @@ export function lockHolder(path: string): number | undefined {
   // 1: FLOCK  ADVISORY  WRITE 4242 fd:01:131074 0 EOF
   const lines = locks.matchAll(/^\d+: FLOCK +\w+ +WRITE (\d+) \w+:\w+:(\d+) /gm);
   const pids = [...lines].filter(([, , inode]) => inode === String(ino)).map(([, pid]) => pid);
-  // Another file system may have a file of this number.
+  // Inode numbers are unique only within a file system, so check that the process has this file
+  // open.
   return pids.map(Number).find((pid) => hasOpen(pid, file));
 }
 
@@ -36,7 +42,7 @@ function hasOpen(pid: number, file: string): boolean {
   try {
     return readdirSync(directory).some((name) => target(`${directory}/${name}`) === file);
   } catch {
-    // Another user's process does not show its files; the lock alone then counts.
+    // The open files of another user's process are not visible, so trust the lock.
     return true;
   }
 }
@@ -49,12 +55,12 @@ function target(link: string): string {
   }
 }
 
-/** Gives the file a second name, so that it outlives its first. Throws when another file has that name. */
+/** Hard-links the file to a second name. Throws if a different file has that name. */
 export function keepUnder(path: string, kept: string): void {
   try {
     linkSync(path, kept);
   } catch (error) {
-    // A start that was cut short may have done this already.
+    // An interrupted earlier start may have created the link already.
     if (!isSameFile(statSync(path), statSync(kept, { throwIfNoEntry: false }))) throw error;
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Opening the one database file, or refusing it untouched.
+ * Opens the database file, or rejects it without modifying it.
  *
- * A file is recognised by its first hundred bytes before SQLite may touch it: our application number and a
- * schema number we know. So another program's file or a newer schema is refused with one clear line and stays
- * byte for byte what it was. A new file is built aside and renamed into place, so a crash at the first start never
- * leaves a half-made database. The original's Bolt database is taken over in the same way, and kept under another name.
+ * The application ID and schema version are read from the header before SQLite opens the file, so a
+ * foreign or newer database stays unchanged. A new database is built under a temporary name and
+ * renamed, so a crash never leaves a partial one. Upstream's Bolt database is imported in the same
+ * way and preserved under another name.
  */
 
 import { Database } from "bun:sqlite";
@@ -38,22 +38,22 @@ import {
 import { packTables } from "./packed-rows.ts";
 import { type AnyKind, StorageError, type Write } from "./store.ts";
 
-/** Marks a database as ours; the bytes "KAPA" at offset 68 of the file. */
+/** Identifies our databases: the bytes "KAPA" at offset 68. */
 export const APPLICATION_ID = 0x4b415041;
 
 const HEADER_BYTES = 100;
 const SQLITE_MAGIC = "SQLite format 3\0";
 const FILE_MODE = 0o600;
 
-/** The ending that the original's database file gets after it was taken over. */
+/** Suffix under which upstream's database is preserved after the import. */
 export const KEPT_SUFFIX = ".bolt";
 
-/** Makes our rows of the bytes of a Bolt database. Throws `Error` when it cannot. */
+/** Converts the contents of a Bolt database to our rows. Throws on failure. */
 export type TakeOver = (bolt: Uint8Array) => readonly Write[];
 
 /**
- * Opens the file for this process alone, creating or migrating it as needed. Throws `StorageError` with a
- * line for the operator when the file is foreign, newer, damaged, or in use.
+ * Opens the file exclusively, creating or migrating it as needed. Throws `StorageError` if the file
+ * is foreign, newer, corrupt or in use.
  */
 export function openDatabaseFile(
   path: string,
@@ -91,7 +91,10 @@ function explain(path: string, cause: unknown): string {
   return `cannot open database ${path}: ${errorMessage(cause)}${restoreHintFor(cause) || diskProblem(path)}`;
 }
 
-/** SQLite says "disk I/O error" for a full disk, a read-only one and others; the system says which it is. */
+/**
+ * Probes the disk to find the real cause, because SQLite reports only "disk I/O error" for a full
+ * or read-only disk.
+ */
 function diskProblem(path: string): string {
   const probe = `${path}.probe`;
   try {
@@ -110,7 +113,7 @@ function diskProblem(path: string): string {
   }
 }
 
-/** More than SQLite needs to begin. */
+/** More than SQLite needs to create a database. */
 const PROBE_BYTES = 64 * 1024;
 
 const DISK_PROBLEMS: Readonly<Record<string, string>> = {
@@ -131,7 +134,9 @@ function checkKindNames(kinds: readonly AnyKind[]): void {
   }
 }
 
-/** False when the file is missing or empty. Throws `StorageError` for one of another program or a newer one. */
+/**
+ * Returns false if the file is missing or empty. Throws `StorageError` for a foreign or newer file.
+ */
 export function isDatabaseOfOurs(path: string): boolean {
   const found = recognise(path);
   if (found === "bolt") throw refusal(path, "is a Bolt database of another Kapacitor");
@@ -203,7 +208,7 @@ function refusal(path: string, what: string): StorageError {
   );
 }
 
-/** The first bytes; `undefined` when there is no file. */
+/** Reads the file header, or returns `undefined` if the file does not exist. */
 function readHeader(path: string): Buffer | undefined {
   let file: number;
   try {
@@ -223,8 +228,8 @@ function readHeader(path: string): Buffer | undefined {
 }
 
 /**
- * After a crash the newest schema number may be only in the write-ahead log. A read-only look finds it without
- * folding the log into the file.
+ * After a crash, the latest schema version may be only in the WAL. Opening read-only finds it
+ * without a checkpoint.
  */
 function refuseNewerLog(path: string): void {
   if (!hasLog(path)) return;
@@ -251,7 +256,10 @@ function readVersion(database: Database): number {
   }
 }
 
-/** A log without its database holds everything that was stored last: a new database would throw it away. */
+/**
+ * Rejects a WAL without its database, because creating a new database would discard the most recent
+ * data.
+ */
 function refuseLogAlone(path: string): void {
   if (!hasLog(path)) return;
   throw new StorageError(
@@ -260,7 +268,10 @@ function refuseLogAlone(path: string): void {
   );
 }
 
-/** Puts a database with the same content in the place of the original's, which stays as it is under another name. */
+/**
+ * Replaces upstream's Bolt database with an equivalent SQLite one, and preserves the original under
+ * another name.
+ */
 function takeOverFile(
   path: string,
   kinds: readonly AnyKind[],
@@ -297,7 +308,7 @@ function createFile(
     const database = new Database(building, { readwrite: true, create: false });
     try {
       database.run(`PRAGMA synchronous = FULL`);
-      // The file gets its name only when it is complete, so a journal on disk would protect nothing.
+      // The file is renamed into place only when it is complete, so it needs no journal on disk.
       database.run("PRAGMA journal_mode = MEMORY");
       database.run("BEGIN IMMEDIATE");
       database.run(`PRAGMA application_id = ${APPLICATION_ID}`);
@@ -318,7 +329,7 @@ function createFile(
     const why = `${errorMessage(cause)}${diskProblem(path)}`;
     throw new StorageError(`cannot create database ${path}: ${why}`, { cause });
   }
-  // A log left behind by a database that was deleted must not be replayed into the new one.
+  // A WAL left over from a deleted database must not be replayed into the new one.
   for (const suffix of ["-wal", "-shm"])
     if (existsSync(path + suffix)) rmSync(path + suffix, { force: true });
 }
@@ -329,9 +340,9 @@ function openOwn(path: string, kinds: readonly AnyKind[], nowText: string): Data
     database.run(`PRAGMA busy_timeout = ${LOCK_WAIT_MS}`);
     database.run("PRAGMA locking_mode = EXCLUSIVE");
     database.run("PRAGMA journal_mode = WAL");
-    // Commits are in the log, and `LogFile` sees to it that they are on disk.
+    // `WalFile` syncs commits to disk, so SQLite does not have to.
     database.run("PRAGMA synchronous = NORMAL");
-    // A savepoint keeps the pages that its commit changes; by default they go to a file in /var/tmp from 64 KiB on.
+    // Keep savepoint journals in memory. By default, they spill to /var/tmp above 64 KiB.
     database.run("PRAGMA temp_store = MEMORY");
     database.run(`PRAGMA journal_size_limit = ${WAL_BYTES_KEPT}`);
     database.run(`PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
@@ -343,7 +354,7 @@ function openOwn(path: string, kinds: readonly AnyKind[], nowText: string): Data
     try {
       rewriteIndexTables(database);
     } catch {
-      // For want of room; the tables serve as they are, and the next start tries it again.
+      // The disk is probably full. The tables still work, and the next start retries.
     }
     return database;
   } catch (error) {

@@ -1,15 +1,14 @@
 /**
- * Small files that are either the old or the new version after a crash, never half of one.
+ * Replaces small files atomically, so that a crash leaves either the old or the new content.
  *
- * Written aside, flushed, renamed over the old name, and the directory flushed: the order that file systems
- * need to keep that promise.
+ * The steps are: write a temporary file, fsync it, rename it, and fsync the directory.
  */
 
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 
-/** Replaces the file's content durably. Throws the system's error; the old content then still stands. */
+/** Replaces a file atomically and durably. On error, the old content remains. */
 export function writeFileDurably(path: string, content: Uint8Array, mode: number): void {
   const aside = `${path}.new`;
   try {
@@ -29,8 +28,8 @@ export function writeFileDurably(path: string, content: Uint8Array, mode: number
 }
 
 /**
- * The same while the process goes on with other work: a flush can take long on a busy disk. The caller sees to it that
- * one file is replaced by one at a time.
+ * The asynchronous variant, because fsync can be slow on a busy disk. The caller must not replace
+ * the same file concurrently.
  */
 export async function replaceFileDurably(
   path: string,
@@ -59,7 +58,7 @@ export async function replaceFileDurably(
   }
 }
 
-/** Makes renames and new names in a directory durable. */
+/** Syncs a directory, which makes renames and new files in it durable. */
 export function syncDirectory(path: string): void {
   const directory = openSync(path, "r");
   try {

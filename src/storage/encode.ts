@@ -1,6 +1,6 @@
 /**
- * Writes made ready before anything is touched: encoded and checked against the limits, so that a value that
- * cannot be stored rejects its own commit and changes nothing.
+ * Encodes and validates writes before they are applied, so that an invalid value rejects only its
+ * own commit.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -8,17 +8,17 @@ import { HOW_TO_RESTORE } from "./damage.ts";
 import { KEY_BYTES_MAX, VALUE_LENGTH_MAX } from "./limits.ts";
 import { type AnyKind, StorageError, type Write } from "./store.ts";
 
-/** So many UTF-16 units never take more than `KEY_BYTES_MAX`. */
+/** A key of this many UTF-16 units cannot exceed `KEY_BYTES_MAX`. */
 const KEY_BYTES_SURE = KEY_BYTES_MAX / 3;
 
-/** A write whose value is text already; `text` undefined deletes. */
+/** A write with an encoded value. `text` is `undefined` for a deletion. */
 export interface EncodedWrite {
   readonly table: string;
   readonly key: string;
   readonly text: string | undefined;
 }
 
-/** Would a write under this key be taken? */
+/** True if the key is well-formed and within the length limit. */
 export function isStorableKey(key: string): boolean {
   return key.isWellFormed() && !isTooLong(key);
 }
@@ -26,7 +26,7 @@ export function isStorableKey(key: string): boolean {
 const isTooLong = (key: string): boolean =>
   key.length > KEY_BYTES_SURE && Buffer.byteLength(key) > KEY_BYTES_MAX;
 
-/** Encodes all writes of a commit or throws `StorageError` naming the kind and key at fault. */
+/** Encodes all writes of a commit. Throws `StorageError` if one is invalid. */
 export function encodeWrites(
   writes: readonly Write[],
   known: (table: string) => boolean,
@@ -58,7 +58,7 @@ function encodeValue(write: Write): string | undefined {
   return text;
 }
 
-/** Decodes stored text; a value that its kind does not understand is a `StorageError` naming it. */
+/** Decodes a stored value. Throws a `StorageError` that names the table and key. */
 export function decodeValue<T>(
   kind: { readonly name: string; decode(text: string): T },
   key: string,

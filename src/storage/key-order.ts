@@ -1,13 +1,13 @@
 /**
- * The order of keys: ascending bytes of their UTF-8 form, which is the order of code points.
+ * Orders keys by their UTF-8 bytes, like SQLite.
  *
- * JavaScript compares UTF-16 units, which puts characters beyond U+FFFF before U+E000…U+FFFF. Both stores use
- * these functions, so that a range means the same in memory and on disk.
+ * JavaScript compares UTF-16 units, which sorts characters above U+FFFF before U+E000…U+FFFF. Both
+ * stores use these functions so that ranges behave the same in memory and on disk.
  */
 
 import type { RangeOptions } from "./store.ts";
 
-/** Negative, zero or positive, by UTF-8 bytes. Both texts must be well-formed. */
+/** Compares two well-formed strings by their UTF-8 bytes. */
 export function compareKeys(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
@@ -23,7 +23,10 @@ function rank(unit: number): number {
   return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit;
 }
 
-/** The least key greater than every key with this prefix; `undefined` when there is none. */
+/**
+ * Returns the smallest key greater than every key with this prefix, or `undefined` if there is
+ * none.
+ */
 export function prefixEnd(prefix: string): string | undefined {
   const points = Array.from(prefix, (c) => c.codePointAt(0) ?? 0);
   for (let last = points.pop(); last !== undefined; last = points.pop()) {
@@ -34,14 +37,14 @@ export function prefixEnd(prefix: string): string | undefined {
   return undefined;
 }
 
-/** A range as bounds: `from` inclusive or exclusive, `to` exclusive; absent = unbounded. */
+/** The bounds of a key range. `to` is exclusive, and `undefined` means unbounded. */
 export interface Bounds {
   readonly from: string | undefined;
   readonly fromInclusive: boolean;
   readonly to: string | undefined;
 }
 
-/** Turns prefix, `after` and direction into the tightest bounds. */
+/** Combines the prefix, cursor and direction into bounds. */
 export function boundsOf(range: RangeOptions): Bounds {
   const prefix = range.prefix === "" ? undefined : range.prefix;
   const end = prefix === undefined ? undefined : prefixEnd(prefix);

@@ -1,75 +1,80 @@
 /**
- * Sizes and times of storage, each with its reason. Beyond a size a commit is refused with `StorageError`.
+ * Limits and timings of storage. A commit that exceeds a size limit is rejected with
+ * `StorageError`.
  */
 
-/** Longest key, in UTF-8 bytes. Keys join a few identifiers; anything longer is a mistake. */
+/** Maximum key size in UTF-8 bytes. Keys combine only a few identifiers. */
 export const KEY_BYTES_MAX = 16 * 1024;
 
-/** Longest encoded value, in UTF-16 units. A node snapshot of a very large task stays well below. */
+/**
+ * Maximum length of an encoded value in UTF-16 units, well above the snapshot of a very large task.
+ */
 export const VALUE_LENGTH_MAX = 256 * 1024 * 1024;
 
-/** Commits that wait for one flush. At this number the flush happens at once: callers never pile up further. */
+/**
+ * Maximum commits in a group. Reaching it forces a synchronous flush, which applies backpressure.
+ */
 export const GROUP_COMMITS_MAX = 1024;
 
-/** Encoded length that waits for one flush, in UTF-16 units; bounds the write-ahead log of one transaction. */
+/** Maximum encoded length of a group in UTF-16 units. It bounds the WAL size of one transaction. */
 export const GROUP_LENGTH_MAX = 16 * 1024 * 1024;
 
 /**
- * Longest pause between the first waiting commit and its flush, ms. An idle store flushes on the next turn
- * of the event loop; one that several wait for pauses as long as its last flush took, so that they share the next one.
+ * Maximum delay before a group is flushed. An idle store flushes immediately. A busy store waits as
+ * long as its last flush took, so that more commits share the next one.
  */
 export const FLUSH_PAUSE_MAX_MS = 5;
 
 /**
- * Commits that consist only of removals that may wait are handed to the system at once, so that a kill does not undo
- * them, and flushed to the disk after this at the latest, ms: only a power failure undoes so much.
+ * Maximum delay before lazy deletions (`removalsMayWait`) are synced. They are written immediately,
+ * so only a power failure can undo them.
  */
 export const LATE_FLUSH_MS = 250;
 
-/** A flush that took less than this is followed by no pause: a timer cannot wait shorter, ms. */
+/** No delay follows a flush that was faster than this, which is the resolution of timers. */
 export const FLUSH_PAUSE_MIN_MS = 1;
 
 /**
- * Pages in the write-ahead log after which a commit folds it into the database. A page that many commits changed is
- * folded in once, so more is cheaper; a start after a crash reads the log again, 16 MiB at most at this number.
+ * WAL size in pages that triggers a checkpoint. Larger values write hot pages less often, but crash
+ * recovery must read the WAL, which is 16 MiB at this size.
  */
 export const CHECKPOINT_PAGES = 4_096;
 
-/** The write-ahead log file is cut back to this size after a checkpoint, bytes. */
+/** The WAL is truncated to this size after a checkpoint. */
 export const WAL_BYTES_KEPT = 64 * 1024 * 1024;
 
 /**
- * Copies of databases up to this size are made in memory, all at once, bytes: that takes some milliseconds. A larger one is copied
- * beside the event loop, so many pages at a time.
+ * Databases up to this size are copied synchronously in memory, which takes a few milliseconds.
+ * Larger ones are copied asynchronously, `COPY_STEP_PAGES` at a time.
  */
 export const COPIED_AT_ONCE_BYTES = 8 * 1024 * 1024;
 export const COPY_STEP_PAGES = 256;
 
-/** The time within which a copy must be opened, ms; an opened copy stays until it is read. */
+/** A copy must be opened within this time. Once open, it remains readable. */
 export const COPY_OPENED_WITHIN_MS = 10_000;
 
-/** The longest time that opening waits for another process to release the file, ms. */
+/** How long opening waits for another process to release the database. */
 export const LOCK_WAIT_MS = 1000;
 
-/** Rows, and their length in UTF-16 units, that are stored as one (`Kind.packed`); more become several. */
+/** Maximum number and total length of the rows in one pack. See `packed-rows.ts`. */
 export const PACK_ROWS_MAX = 256;
 export const PACK_LENGTH_MAX = 1024 * 1024;
 
 /**
- * Length of removed rows that may lie in packs of a kind, in UTF-16 units, or as much as is not removed; beyond both, packs are
- * written anew without them, so much per flush.
+ * Packs are compacted when their deleted rows exceed both this length and that of the live rows.
+ * Each flush compacts about `REPACK_LENGTH_MAX`.
  */
 export const DEAD_LENGTH_MAX = 8 * 1024 * 1024;
 export const REPACK_LENGTH_MAX = 1024 * 1024;
 
-/** Topic states of one turn of the event loop that are written in one commit; more take several. */
+/** Maximum topic states per commit. */
 export const TOPIC_STATES_PER_COMMIT = 1_000;
 
 /**
- * Topic states that other members know, too, are written at multiples of this, ms: when a member wakes up anyway (`BEAT_MS`), and
- * many rows in one flush cost little more than one.
+ * Replicated topic states are written in batches at this interval, which matches the cluster's
+ * `SHARED_TICK_MS`.
  */
 export const SHARED_STATES_STEP_MS = 250;
 
-/** Topic states that could not be written are tried again after this, ms. */
+/** Delay before failed writes of topic states are retried. */
 export const OWED_STATES_PAUSE_MS = 1_000;

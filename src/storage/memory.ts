@@ -1,8 +1,8 @@
 /**
- * A store that forgets everything at exit: for tests, `kapacitor test` and the simulator.
+ * An in-memory store for tests, `kapacitor test` and the simulator.
  *
- * Values are kept encoded, as on disk, so nobody can change a stored value through a reference, and what does
- * not survive encoding does not survive here either. Commits are "on disk" at the next microtask.
+ * Values are stored encoded, as on disk, so they cannot be mutated by reference and lose whatever
+ * the encoding loses. Commits resolve on the next microtask.
  */
 
 import { decodeValue, encodeWrites } from "./encode.ts";
@@ -21,7 +21,7 @@ export class MemoryStore implements Store {
   readonly #tables = new Map<string, SortedText>();
   #closed = false;
 
-  /** `kinds` limits the tables; without it every kind is known. */
+  /** If `kinds` is given, other tables are rejected. */
   constructor(kinds?: readonly AnyKind[]) {
     this.#known = kinds === undefined ? undefined : new Set(kinds.map((kind) => kind.name));
   }
@@ -39,7 +39,7 @@ export class MemoryStore implements Store {
       this.#text(write.table).set(write.key, write.text);
   }
 
-  /** The content as JSON text: `{table: {key: encoded value}}`. `restore` reads it. */
+  /** Returns the content as JSON, `{table: {key: encoded value}}`, which `restore` reads. */
   async backup(): Promise<Blob> {
     const tables: Record<string, Record<string, string>> = {};
     for (const [name, text] of this.#tables) tables[name] = Object.fromEntries(text.all());
@@ -87,7 +87,7 @@ function tableOver<T>(kind: Kind<T>, text: SortedText): Table<T> {
   };
 }
 
-/** Text by key with the keys in byte order; insertion is a binary search and one move. */
+/** A string map that keeps its keys sorted in byte order. */
 class SortedText {
   readonly #values = new Map<string, string>();
   readonly #keys: string[] = [];

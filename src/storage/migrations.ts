@@ -1,22 +1,22 @@
 /**
- * The schema of the database file, as a list of numbered steps.
+ * Numbered schema migrations of the database.
  *
- * A kind's own table needs no step: it is created when missing. A step is for changes to what exists, such as a
- * renamed kind or values to be rewritten. Steps already released never change and numbers are never reused;
- * a file whose number is higher than ours comes from a newer program and is refused.
+ * A new table needs no migration, because missing tables are created. Migrations are for changes to
+ * existing tables or values. Released migrations must never change. A database with a higher
+ * version than ours is rejected.
  */
 
 import type { Database } from "bun:sqlite";
 
 export interface Migration {
-  /** 1, 2, 3 … without gaps. */
+  /** Consecutive, starting at 1. */
   readonly version: number;
   readonly name: string;
-  /** Runs inside the transaction that also records the step. */
+  /** Runs in the transaction that records the migration. */
   up(database: Database): void;
 }
 
-/** Where the steps already taken are listed. */
+/** The table that records applied migrations. */
 export const MIGRATIONS_TABLE = "schema_migrations";
 
 export const MIGRATIONS: readonly Migration[] = [
@@ -32,9 +32,10 @@ function orderByKey(database: Database): void {
 }
 
 /**
- * Tables that step 2 or a release with it made hold their rows in an index, where each above a kilobyte takes a page of its
- * own: one alert cost five times as much as in ordinary tables. Every release reads both, so this is no step that an older one
- * would refuse. Throws when the disk has no room; the tables are then as they were.
+ * Converts WITHOUT ROWID tables, which migration 2 and some releases created, back to ordinary
+ * tables. In them, each row above a kilobyte takes its own page, which made alerts five times as
+ * expensive. All releases read both layouts, so this is not a numbered migration. Throws and
+ * changes nothing if the disk is full.
  */
 export function rewriteIndexTables(database: Database): void {
   const find =
@@ -53,15 +54,15 @@ function rewrite(database: Database, table: string, layout: "" | " WITHOUT ROWID
   database.run(`DROP TABLE "${table}_old"`);
 }
 
-/** The statement that makes the table of a kind. */
+/** Returns the CREATE TABLE statement for a key-value table. */
 export function tableOf(name: string, layout = ""): string {
   return `CREATE TABLE IF NOT EXISTS "${name}" (key TEXT PRIMARY KEY NOT NULL, value TEXT NOT NULL)${layout}`;
 }
 
-/** The schema this program writes. */
+/** The schema version that this release writes. */
 export const SCHEMA_VERSION = MIGRATIONS.length;
 
-/** Takes the steps above `from` in order and records each; the caller holds the transaction. */
+/** Applies and records the migrations after version `from`. The caller must hold a transaction. */
 export function migrate(database: Database, from: number, nowText: string): void {
   database.run(
     `CREATE TABLE IF NOT EXISTS ${MIGRATIONS_TABLE}

@@ -1,10 +1,11 @@
 /**
- * Rows that come many at a time and go soon, as unsettled alerts do: what a commit puts is stored as one row, a *pack*, and
- * what is removed of it is noted beside it until nothing is left.
+ * Storage for short-lived rows that are written in bursts, such as pending alerts. The rows of one
+ * commit are stored together as one database row, called a pack. Deletions are recorded in a side
+ * table until the pack is empty.
  *
- * A row of its own would change a page of the file when it comes and others when it goes. Which key is in which pack is
- * known in memory; removals are written once per flush, those of a pack together. Packs of which little is left are packed
- * anew when they waste too much. Rows that an earlier release wrote one by one stay in the kind's table until they go.
+ * This touches far fewer pages than individual rows. An in-memory index maps keys to packs,
+ * deletions are written once per flush, and sparse packs are compacted. Individual rows from older
+ * releases stay in the main table until they are deleted.
  */
 
 import { boundsOf, compareKeys } from "./key-order.ts";
@@ -13,7 +14,7 @@ import type { RangeOptions } from "./store.ts";
 
 export type Row = { readonly key: string; readonly value: string };
 
-/** The open database; both throw what it throws. */
+/** Access to the open database. SQLite errors propagate. */
 export interface Sql {
   run(sql: string, parameters: string[]): void;
   read(sql: string, parameters: string[]): readonly Row[];
@@ -22,14 +23,14 @@ export interface Sql {
 interface Pack {
   readonly id: number;
   readonly keys: readonly string[];
-  /** Of the texts, in UTF-16 units. */
+  /** Length of each value, in UTF-16 units. */
   readonly lengths: readonly number[];
   readonly length: number;
-  /** Places of the rows that were removed. */
+  /** Indexes of the deleted rows. */
   readonly gone: Set<number>;
-  /** Length of the rows that were not. */
+  /** Total length of the remaining rows. */
   live: number;
-  /** Something is noted beside it. */
+  /** True if the pack has a row in the deletions table. */
   noted: boolean;
 }
 
@@ -38,13 +39,13 @@ interface Place {
   readonly at: number;
 }
 
-/** A change in memory by the commit under way, kept so that it can be undone. */
+/** An undo log entry for an in-memory change made by the current commit. */
 type Step =
   | { readonly kind: "packed"; readonly pack: Pack }
   | { readonly kind: "gone"; readonly key: string; readonly place: Place }
   | { readonly kind: "single"; readonly key: string };
 
-/** The tables beside that of the kind. */
+/** Returns the statements that create the pack and deletion tables. */
 export function packTables(kind: string): readonly string[] {
   return [
     `CREATE TABLE IF NOT EXISTS "${kind}_packs" (id INTEGER PRIMARY KEY, rows TEXT NOT NULL)`,
@@ -58,9 +59,9 @@ export class PackedRows {
   #loaded = false;
   readonly #packs = new Map<number, Pack>();
   readonly #places = new Map<string, Place>();
-  /** Keys of rows that an earlier release wrote. */
+  /** Keys of individual rows written by older releases. */
   readonly #singles = new Set<string>();
-  /** Packs whose removals are not written yet. */
+  /** Packs with deletions that are not written yet. */
   readonly #dirty = new Set<Pack>();
   #puts = new Map<string, string>();
   #steps: Step[] = [];
@@ -73,7 +74,7 @@ export class PackedRows {
     this.#sql = sql;
   }
 
-  /** Takes a change of the commit under way; `text` undefined removes. */
+  /** Stages a write of the current commit. `text` is `undefined` for a deletion. */
   write(key: string, text: string | undefined): void {
     this.#load();
     if (text !== undefined) {
@@ -84,25 +85,27 @@ export class PackedRows {
     this.#remove(key);
   }
 
-  /** The commit is complete: what it puts is packed. After a throw call `undo`. */
+  /** Packs the staged writes at the end of a commit. If it throws, call `undo`. */
   apply(): void {
     if (this.#puts.size > 0) this.#pack(this.#puts);
     this.#puts = new Map();
   }
 
-  /** The next commit begins: the one before is no longer taken back by itself. */
+  /** Starts a commit and clears the undo log. */
   begin(): void {
     this.#steps = [];
   }
 
-  /** Forgets what was taken since `begin`; the database has forgotten it already. */
+  /** Reverts the in-memory changes since `begin`. The caller rolls back the database. */
   undo(): void {
     this.#puts = new Map();
     for (const step of this.#steps.reverse()) this.#takeBack(step);
     this.#steps = [];
   }
 
-  /** The database went back to what it was before this transaction. */
+  /**
+   * Discards the in-memory state after the transaction was rolled back. It is reloaded on demand.
+   */
   reset(): void {
     this.#loaded = false;
     this.#dirty.clear();
@@ -110,7 +113,7 @@ export class PackedRows {
     this.#steps = [];
   }
 
-  /** Writes what was removed; to be called before the transaction ends. */
+  /** Writes the pending deletions. Call it before the transaction commits. */
   flush(): void {
     if (this.#dirty.size === 0) return;
     this.#repack();
@@ -143,7 +146,7 @@ export class PackedRows {
     return count;
   }
 
-  /** Every row is read, whatever the range. */
+  /** Reads all rows regardless of the range, and filters them in memory. */
   range(range: RangeOptions): readonly (readonly [key: string, text: string])[] {
     this.#load();
     const { from, fromInclusive, to } = boundsOf(range);
@@ -269,7 +272,7 @@ export class PackedRows {
     pack.noted = true;
   }
 
-  /** Where more is wasted than held, what is left of some packs moves together; a little per flush. */
+  /** Compacts a few packs per flush while deleted rows outweigh live ones. */
   #repack(): void {
     let moved = 0;
     for (const pack of this.#packs.values()) {
@@ -281,7 +284,7 @@ export class PackedRows {
     }
   }
 
-  /** The rows of a pack that were not removed. */
+  /** Reads the live rows of a pack. */
   #rowsOf(pack: Pack): ReadonlyMap<string, string> {
     const find = `SELECT '' AS key, rows AS value FROM "${this.#kind}_packs" WHERE id = ?`;
     const text = this.#sql.read(find, [String(pack.id)])[0]?.value ?? "";

@@ -1,11 +1,13 @@
 /**
- * The store on disk: one SQLite file, one table per kind, group commit.
+ * The disk store: one SQLite file with group commit.
  *
- * Writes are applied at once inside an open transaction, so reads see them; one COMMIT and one disk flush then serve
- * every commit that waited. The flush runs beside the event loop, and what comes meanwhile is the next group. An idle
- * store flushes on the next turn of the event loop. One that several wait for pauses as long as its last flush took (at most
- * `FLUSH_PAUSE_MAX_MS`), so the group grows with the load and the slowness of the disk. When a group is full, the caller
- * that fills it waits for the disk: nothing piles up.
+ * Writes are applied immediately in an open transaction, so reads see them. One COMMIT and one disk
+ * flush then complete all commits in the group. The flush runs off the event loop, and commits that
+ * arrive meanwhile form the next group.
+ *
+ * An idle store flushes immediately. A busy store first waits as long as its last flush took, up to
+ * `FLUSH_PAUSE_MAX_MS`, so groups grow with load and disk latency. A full group is flushed
+ * synchronously, which applies backpressure.
  */
 
 import type { Database, Statement } from "bun:sqlite";
@@ -40,11 +42,11 @@ import {
 
 /** Counters since open, for statistics. */
 export interface StorageCounters {
-  /** Commits that became durable, and the disk flushes they shared. */
+  /** Numbers of completed commits and of disk flushes. */
   readonly commits: number;
   readonly flushes: number;
   readonly writes: number;
-  /** Commits rejected, and flushes that failed. */
+  /** Numbers of rejected commits and of failed flushes. */
   readonly rejected: number;
   readonly flushFailures: number;
 }
@@ -54,7 +56,7 @@ interface Waiting {
   reject(error: StorageError): void;
 }
 
-/** A group whose transaction is committed, but perhaps not on disk yet. */
+/** A group that is committed and is being flushed to disk. */
 interface Flushing {
   readonly group: Waiting[];
   /** Never rejects. */
@@ -73,21 +75,24 @@ export class SqliteStore implements Store {
   readonly #statements = new Map<string, Statement<Row, string[]>>();
   readonly #counters = { commits: 0, flushes: 0, writes: 0, rejected: 0, flushFailures: 0 };
 
-  /** Commits applied in the open transaction, waiting for the flush. */
+  /** The commits in the open transaction. */
   #waiting: Waiting[] = [];
   #waitingLength = 0;
   #inTransaction = false;
   #cancelFlush: Cancel | undefined;
-  /** No flush before this time, in monotonic ms. */
+  /** The earliest time for the next flush, in monotonic ms. */
   #restUntil = 0;
   #flushing: Flushing | undefined;
-  /** The next group is to be flushed when that has ended. */
+  /** True if another group is waiting for the current flush to end. */
   #isOverdue = false;
-  /** Somebody waits until the open group is on disk. */
+  /** True if any commit in the open group needs a disk flush. */
   #isAwaited = false;
-  /** Flushes what only removals have left in the log. */
+  /** Cancels the delayed flush of lazy deletions. */
   #cancelLateFlush: Cancel | undefined;
-  /** A flush failed: the system may call the next one good although pages of the log before it are lost. */
+  /**
+   * Set after a failed flush. A later fsync may succeed even though earlier WAL pages were lost, so
+   * the next commit forces a checkpoint.
+   */
   #isLogInDoubt = false;
   #closed = false;
 
@@ -112,9 +117,9 @@ export class SqliteStore implements Store {
   }
 
   /**
-   * Opens or creates the file and its tables. Throws `StorageError` when the file is not ours, is newer, is
-   * damaged or is in use; in the first two cases the file is untouched. `takeOver`: what to make of a Bolt database
-   * found there; absent: it is not ours.
+   * Opens or creates the database and its tables. Throws `StorageError` if the file is foreign,
+   * newer, corrupt or in use. `importBolt` converts a Bolt database found at the path. Without it,
+   * such a file is rejected.
    */
   static open(
     path: string,
@@ -210,7 +215,7 @@ export class SqliteStore implements Store {
     return { ...this.#counters };
   }
 
-  /** Done when it returns, unless a flush is under way. */
+  /** Completes synchronously unless a flush or a copy is in progress. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#flushNow();
@@ -224,7 +229,7 @@ export class SqliteStore implements Store {
     try {
       this.#foldLog();
     } catch (error) {
-      // The log is durable, and the next start reads it.
+      // The WAL is durable, and the next start replays it.
       this.#log.warn("failed to fold the write-ahead log into the database", {
         path: this.#path,
         err: errorMessage(error),
@@ -237,7 +242,8 @@ export class SqliteStore implements Store {
 
   #apply(writes: readonly EncodedWrite[]): void {
     for (const packed of this.#packed.values()) packed.begin();
-    // One statement is atomic by itself, and the first commit of a group is undone with the transaction.
+    // No savepoint is needed for a single statement, which is atomic, or for the first commit,
+    // which can roll back the transaction.
     const needsSavepoint = writes.length > 1 && this.#waiting.length > 0;
     try {
       if (!this.#inTransaction) {
@@ -255,7 +261,10 @@ export class SqliteStore implements Store {
     }
   }
 
-  /** Takes one failed commit out of the group. SQLite may have given up the whole transaction (disk full). */
+  /**
+   * Rolls back one failed commit. If SQLite has aborted the whole transaction, as on a full disk,
+   * the entire group is rejected.
+   */
   #undo(savepoint: boolean, error: StorageError): void {
     for (const packed of this.#packed.values()) packed.undo();
     if (!this.#database.inTransaction) {
@@ -300,14 +309,17 @@ export class SqliteStore implements Store {
     else this.#flushSoon();
   }
 
-  /** On the next turn of the event loop, or when the disk has rested. */
+  /** Schedules a flush for the next event loop iteration, or after the current delay. */
   #flushSoon(): void {
     if (this.#cancelFlush !== undefined) return;
     const pauseMs = Math.max(0, this.#restUntil - this.#clock.monoMs());
     this.#cancelFlush = this.#clock.after(pauseMs, () => this.#flush());
   }
 
-  /** Commits the open transaction. Its callers go on when it is on disk, or at once when none of them waits for the disk. */
+  /**
+   * Commits the open transaction. Its callers resume when it is on disk, or immediately if none of
+   * them needs that.
+   */
   #flush(): void {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
@@ -320,7 +332,8 @@ export class SqliteStore implements Store {
     if (group === undefined) return;
     if (isAwaited) this.#flushLog(group);
     else {
-      // The process may be killed from now on, and nobody waits until the power may fail.
+      // These commits now survive a process crash, and none of them needs to survive a power
+      // failure.
       for (const waiting of group) waiting.resolve();
       this.#counters.commits += group.length;
       this.#cancelLateFlush ??= this.#clock.after(LATE_FLUSH_MS, () => this.#flushLog([]));
@@ -344,7 +357,7 @@ export class SqliteStore implements Store {
     this.#flushing = { group, ended };
   }
 
-  /** The same, waiting for the disk. */
+  /** Commits the open transaction and flushes it synchronously. */
   #flushNow(): void {
     const group = this.#commitGroup();
     if (group === undefined) return;
@@ -357,7 +370,10 @@ export class SqliteStore implements Store {
     this.#flushed(group);
   }
 
-  /** Commits the open transaction. Returns the callers that wait for it; `undefined` when there was nothing, or it failed. */
+  /**
+   * Commits the open transaction and returns its waiters. Returns `undefined` if there is no
+   * transaction or the commit fails.
+   */
   #commitGroup(): Waiting[] | undefined {
     if (!this.#inTransaction) return undefined;
     let isCommitted = false;
@@ -376,7 +392,7 @@ export class SqliteStore implements Store {
     return this.#takeGroup();
   }
 
-  /** Writes all that is in the log into the database, flushes that, and begins the log anew. */
+  /** Checkpoints the whole WAL into the database and truncates it. */
   #foldLog(): void {
     this.#copier.beforeFold();
     this.#database.run("PRAGMA wal_checkpoint(TRUNCATE)");
@@ -389,13 +405,19 @@ export class SqliteStore implements Store {
     for (const waiting of group) waiting.resolve();
   }
 
-  /** Readers see it, but a power failure may undo it. */
+  /**
+   * Rejects a group after a failed flush. Its writes are visible, but a power failure may undo
+   * them.
+   */
   #notFlushed(group: readonly Waiting[], cause: unknown): void {
     this.#isLogInDoubt = true;
     this.#reject(group, this.#failure("flush failed", cause, true));
   }
 
-  /** A flush that began at `start` has ended, in monotonic ms. Whoever commits one after the other gains nothing by a pause. */
+  /**
+   * Sets the delay after a flush that began at `start`. A single sequential writer gains nothing
+   * from a delay and gets none.
+   */
   #rest(start: number, group: readonly Waiting[]): void {
     this.#flushing = undefined;
     const end = this.#clock.monoMs();
@@ -414,7 +436,7 @@ export class SqliteStore implements Store {
     }
   }
 
-  /** Packed rows in memory must not keep changes of a transaction that has failed. */
+  /** Discards the in-memory state of packed tables after a failed transaction. */
   #forgetPacked(): void {
     for (const packed of this.#packed.values()) packed.reset();
   }
@@ -468,7 +490,7 @@ export class SqliteStore implements Store {
     }
   }
 
-  /** Statements are few (kinds × forms), so they are kept until the store closes. */
+  /** Caches prepared statements until the store closes. There are only a few per table. */
   #statement(sql: string): Statement<Row, string[]> {
     let statement = this.#statements.get(sql);
     if (statement === undefined) {
@@ -479,7 +501,10 @@ export class SqliteStore implements Store {
   }
 }
 
-/** The statements that change a table. Their texts are made once, because statements are looked up by them. */
+/**
+ * A table's write statements. They are built once, because their text is the key of the statement
+ * cache.
+ */
 interface WriteSql {
   readonly put: string;
   readonly remove: string;
@@ -493,7 +518,7 @@ function writeSql(table: string): WriteSql {
   };
 }
 
-/** Does the caller wait until the commit is on disk? An empty one waits for earlier commits. */
+/** True if the commit must wait for a disk flush. An empty commit waits for earlier commits. */
 function waitsForDisk(writes: readonly Write[]): boolean {
   const mayWait = ({ kind, value }: Write) => value === undefined && kind.removalsMayWait === true;
   return writes.length === 0 || !writes.every(mayWait);

@@ -1,27 +1,31 @@
 /**
- * Durable tables behind one interface.
+ * The interface to durable key-value tables.
  *
- * A *kind* is a table of values by key (`storage/kinds/<plural>.ts`). Writers pass lists of writes to `commit`;
- * many commits share one disk flush (group commit). Reads are immediate and see every write already passed to
- * `commit`, durable or not.
+ * Each table is described by a `Kind`, which holds its name and codec. Writers pass lists of writes
+ * to `commit`, and many commits share one disk flush (group commit). Reads are synchronous and see
+ * every write passed to `commit`, even before it is durable.
  */
 
-/** A stored kind: its name is the table's, its codec turns values into text and back. */
+/** Describes a table: its name on disk and the codec for its values. */
 export interface Kind<T> {
   readonly name: string;
   encode(value: T): string;
-  /** Throws on text it does not understand. */
+  /** Throws if the text is invalid. */
   decode(text: string): T;
   /**
-   * Nobody waits for removals to be on disk, and one that a crash undoes costs some work and nothing else: they join the
-   * flushes of others, or are committed at once and flushed later.
+   * Set if losing a deletion in a crash only repeats some work. Commits that contain only such
+   * deletions do not wait for a disk flush.
    */
   readonly removalsMayWait?: boolean;
-  /** Values come many at a time and go soon: those of a commit may be stored together. Few at a time are read. */
+  /**
+   * Set for short-lived values that are written in bursts and rarely read. See `packed-rows.ts`.
+   */
   readonly packed?: boolean;
 }
 
-/** One change; `value` undefined deletes. All writes of one commit are applied together or not at all. */
+/**
+ * A put, or a deletion if `value` is `undefined`. All writes of a commit are applied atomically.
+ */
 export interface Write {
   readonly kind: Kind<never> | Kind<unknown>;
   readonly key: string;
@@ -30,10 +34,10 @@ export interface Write {
 
 export interface RangeOptions {
   readonly prefix?: string;
-  /** Exclusive lower (or, reversed, upper) bound. */
+  /** Exclusive start key: the lower bound, or the upper bound if `reverse` is set. */
   readonly after?: string;
   readonly limit?: number;
-  /** The number of rows at the beginning that are left out. */
+  /** Number of rows to skip. */
   readonly offset?: number;
   readonly reverse?: boolean;
 }
@@ -41,34 +45,35 @@ export interface RangeOptions {
 export interface Table<T> {
   get(key: string): T | undefined;
   has(key: string): boolean;
-  /** In ascending byte order of keys. */
+  /** Returns the rows sorted by key in byte order. */
   entries(range?: RangeOptions): readonly (readonly [key: string, value: T])[];
-  /** The same without reading the values. */
+  /** Like `entries`, without reading the values. */
   keys(range?: RangeOptions): readonly string[];
   count(prefix?: string): number;
 }
 
 export interface Store {
   table<T>(kind: Kind<T>): Table<T>;
-  /** Applies the writes at once; resolves when they are on disk. Rejects with `StorageError`. */
+  /**
+   * Applies the writes immediately and resolves when they are on disk. Rejects with `StorageError`.
+   */
   commit(writes: readonly Write[]): Promise<void>;
   /**
-   * A consistent copy of the whole store as one file, with all that was passed to `commit` before. To be read at once.
-   * Rejects with `StorageError`.
+   * Returns a consistent copy of the store that includes all earlier commits. The Blob must be
+   * opened promptly. Rejects with `StorageError`.
    */
   backup(): Promise<Blob>;
   /** Waits for outstanding commits, then closes. */
   close(): Promise<void>;
 }
 
-/** The details of a failed storage operation, beside its text. */
 export interface StorageErrorOptions {
   readonly cause?: unknown;
-  /** True when the write may yet be found on disk: the disk failed while it was being made durable. */
+  /** True if the write may have reached the disk, because the failure occurred during the flush. */
   readonly mayHaveHappened?: boolean;
 }
 
-/** Disk trouble: whose write, and whether it may have happened. Retrying is useful when space or the disk returns. */
+/** A storage failure. A retry may succeed once the disk is available or has space again. */
 export class StorageError extends Error {
   override name = "StorageError";
   readonly mayHaveHappened: boolean;
@@ -87,10 +92,10 @@ export function remove<T>(kind: Kind<T>, key: string): Write {
   return { kind: kind as Kind<never>, key, value: undefined };
 }
 
-/** A kind of any value type, as lists of kinds hold it. */
+/** A table descriptor of any value type. */
 export type AnyKind = Kind<unknown>;
 
-/** A kind whose values are JSON. `parse` checks the shape. */
+/** Describes a table with JSON values. `parse` validates them. */
 export function jsonKind<T>(name: string, parse: (input: unknown) => T): Kind<T> {
   return {
     name,

@@ -1,4 +1,4 @@
-/** The history of alerts in the store, behind the alert core's port. */
+/** Implements the `HistoryStore` port on top of the store. */
 
 import type { HistoryHead, HistoryPart, HistoryStore } from "#alert/history/ports.ts";
 import { alertHistory, decodeHead, encodeHead, HEADS, historyKeys } from "./kinds/alert-history.ts";

@@ -1,5 +1,5 @@
 /**
- * States of tasks in the store, behind the engine's port: one row per task, replaced as a whole, and only when
+ * Implements the engine's `SnapshotStore` port. Each task has one row, which is rewritten only when
  * it has changed.
  */
 
@@ -11,9 +11,12 @@ type Snapshot = Parameters<SnapshotStore["save"]>[1];
 
 export class StoredSnapshots implements SnapshotStore {
   readonly #store: Store;
-  /** Hash of what is stored, by task. */
+  /** Hash of each task's stored snapshot. */
   readonly #stored = new Map<string, number | bigint>();
-  /** Tasks that have a row; read when the first one is asked for, since most of many that start have none. */
+  /**
+   * Tasks that have a snapshot, loaded on first use. This avoids a query for each of the many tasks
+   * that have none.
+   */
   #known: Set<string> | undefined;
 
   constructor(store: Store) {
@@ -40,7 +43,7 @@ export class StoredSnapshots implements SnapshotStore {
     }
   }
 
-  /** The task is gone; an unknown one is fine. */
+  /** Deletes a task's snapshot, if it has one. */
   async delete(task: string): Promise<void> {
     this.#stored.delete(task);
     if (!this.#store.table(nodeSnapshots).has(task)) return;

@@ -1,10 +1,10 @@
 /**
- * Topic states in the store, behind the alert core's port; and the form of it that forgets (`persist-topics`
- * off).
+ * Implements the `TopicStore` port, plus a no-op variant for when `persist-topics` is off.
  *
- * Of the states that an ID takes within one turn of the event loop only the last is written: a run of points may raise hundreds
- * of events. States that other members know as well are written some times a second. States for which the disk has no room are
- * kept and written when it has, because a recovery is recognized by the state before. Until then `settled` rejects.
+ * Writes are coalesced, because one run of points may raise hundreds of events for the same ID.
+ * Local states are written at the end of the current task, and replicated states a few times per
+ * second. Failed writes are kept and retried, because recognizing a recovery depends on the
+ * previous state. `settled` rejects until they succeed.
  */
 
 import type { EventState } from "#alert/event.ts";
@@ -32,17 +32,22 @@ interface Commit {
 export class StoredTopics implements TopicStore {
   readonly #store: Store;
   readonly #clock: Clock;
-  /** States that only this member knows go at the end of the turn, the others at the next step. */
+  /**
+   * The pending batches. `own` holds states that are not replicated, and `shared` those that are.
+   */
   readonly #groups: { own?: Group; shared?: Group } = {};
-  /** The last states that could not be written, by key, and those of them that only this member knows. */
+  /** States whose write failed, by key, and the subset that is not replicated. */
   readonly #owed = new Map<string, Write>();
   readonly #ownOwed = new Set<string>();
-  /** The commits that the store was given, in order. Finished ones stay behind one that is not, whose rows they replace. */
+  /**
+   * Commits in progress, in order. A finished commit stays while an earlier one is pending, because
+   * it may supersede that one's rows.
+   */
   readonly #commits: Commit[] = [];
-  /** The reason why the last attempt failed. */
+  /** The error of the last failed write. */
   #refusal: unknown;
   #repeat: Cancel | undefined;
-  /** The attempt under way to write the owed states. */
+  /** The retry in progress. */
   #paying: Promise<void> | undefined;
 
   constructor(store: Store, clock: Clock) {
@@ -57,11 +62,11 @@ export class StoredTopics implements TopicStore {
   put(topic: string, state: EventState, isShared = false): Promise<void> {
     const key = topicEventKey(topic, state.id);
     const write = put(topicEvents, key, { topic, state });
-    // A state that cannot be stored must not make the others of its commit fail.
+    // Commit an invalid key separately, so that it does not fail the whole batch.
     if (!isStorableKey(key)) return this.#store.commit([write]);
     const whose = isShared ? "shared" : "own";
     const group = this.#groups[whose] ?? this.#begin(whose);
-    // The last one counts, whoever knows it.
+    // The newest state wins, even if the older one is in the other batch.
     this.#groups[isShared ? "own" : "shared"]?.writes.delete(key);
     this.#forgetOwed(key);
     group.writes.set(key, write);
@@ -69,12 +74,12 @@ export class StoredTopics implements TopicStore {
     return group.stored.promise;
   }
 
-  /** Rejects when the disk refuses it; the rows go when it has room. */
+  /** Rejects if the write fails. The deletions are then retried in the background. */
   async deleteTopic(topic: string, isKept = (_state: EventState) => false): Promise<void> {
     const { own, shared } = this.#groups;
     this.#write("own");
     this.#write("shared");
-    // States that cannot be written become owed, and must not come back after the deletion.
+    // Wait for pending writes first, so that a failed one cannot be retried after the deletion.
     await Promise.allSettled([own?.stored.promise, shared?.stored.promise, this.#paying]);
     for (const key of this.#owed.keys())
       if (key.startsWith(topicPrefix(topic))) this.#forgetOwed(key);
@@ -91,7 +96,7 @@ export class StoredTopics implements TopicStore {
       } catch (why) {
         refusal ??= { why };
       }
-      // Rows that stay lie before the next page.
+      // Advance the cursor only if rows remain. Otherwise the next page starts at the beginning.
       if (refusal !== undefined || gone.length < rows.length) after = rows.at(-1)?.[0];
     }
     if (refusal !== undefined) throw refusal.why;
@@ -100,7 +105,7 @@ export class StoredTopics implements TopicStore {
   forget(topic: string, ids: readonly string[]): void {
     const removals = removalsOf(ids.map((id) => topicEventKey(topic, id)));
     for (const key of removals.keys()) this.#forgetOwed(key);
-    // Removals that the disk refuses are repeated when it has room.
+    // Failed deletions are retried in the background.
     this.#pass(removals).catch(() => {});
   }
 
@@ -109,7 +114,7 @@ export class StoredTopics implements TopicStore {
     return this.#ownOwed.size === 0 ? undefined : Promise.reject(this.#refusal);
   }
 
-  /** Passes everything to the store. */
+  /** Submits all pending writes to the store. */
   close(): void {
     this.#write("own");
     this.#write("shared");
@@ -125,7 +130,7 @@ export class StoredTopics implements TopicStore {
     if (whose === "shared") {
       this.#clock.after(untilStep(this.#clock, SHARED_STATES_STEP_MS), write);
     } else {
-      // After those who act at the end of this turn: a send is on its way while its state is being written.
+      // Defer by two microtasks, so that notifications are started before the state is written.
       queueMicrotask(() => queueMicrotask(write));
     }
     return group;
@@ -138,12 +143,15 @@ export class StoredTopics implements TopicStore {
     const { resolve, reject } = group.stored;
     this.#pass(group.writes, () => whose === "own").then(() => {
       resolve();
-      // There is room again.
+      // The disk works again, so retry the failed writes now.
       if (this.#owed.size > 0) this.#pay();
     }, reject);
   }
 
-  /** Gives the store writes and owes those that it refuses; `isOwn`: only this member knows what the row says. */
+  /**
+   * Commits writes, and queues them for a retry on failure. `isOwn` is true for states that are not
+   * replicated.
+   */
   async #pass(writes: ReadonlyMap<string, Write>, isOwn = (_key: string) => false): Promise<void> {
     const commit = { writes, isDone: false };
     this.#commits.push(commit);
@@ -163,7 +171,7 @@ export class StoredTopics implements TopicStore {
     const later = this.#commits.slice(this.#commits.indexOf(commit) + 1);
     this.#refusal = why;
     for (const [key, write] of commit.writes) {
-      // A newer state is on its way, or has been written.
+      // Skip keys for which a newer state is pending or already written.
       if (own?.writes.has(key) || shared?.writes.has(key)) continue;
       if (later.some(({ writes }) => writes.has(key))) continue;
       this.#owed.set(key, write);
@@ -185,7 +193,7 @@ export class StoredTopics implements TopicStore {
     const paying = this.#payOwed().finally(() => {
       this.#paying = undefined;
     });
-    // Callers of `settled` learn of a failure; the states are tried again in any case.
+    // `settled` reports a failure, and the retry timer is set in any case.
     paying.catch(() => {});
     this.#paying = paying;
   }
@@ -204,7 +212,7 @@ function removalsOf(keys: readonly string[]): ReadonlyMap<string, Write> {
   return new Map(keys.map((key) => [key, remove(topicEvents, key)]));
 }
 
-/** Keeps nothing across restarts. */
+/** A store that persists nothing. */
 export const FORGETTING_TOPICS: TopicStore = {
   load: () => [],
   put: () => Promise.resolve(),

@@ -1,6 +1,6 @@
 /**
- * The syntax tree of templates: plain data. Offsets are UTF-16 positions in the source; `describe` prints an
- * expression the way Go's error texts quote it.
+ * The syntax tree of templates, as plain data. Offsets are UTF-16 indexes into the source. The
+ * `describe…` functions format expressions as Go's error messages quote them.
  */
 
 import type { Int64 } from "#lib/int64.ts";
@@ -23,7 +23,7 @@ export interface ActionNode {
   readonly kind: "action";
   readonly pipe: Pipe;
   readonly at: number;
-  /** Escapers of the HTML context the action stands in; empty in text templates. */
+  /** The escapers for the action's HTML context. Empty in text templates. */
   readonly escapers: readonly Escaper[];
 }
 
@@ -36,16 +36,20 @@ export interface BranchNode {
 }
 
 export interface Pipe {
-  /** Slots of the variables this pipeline sets; for range they receive index and element. */
+  /**
+   * The variables that this pipeline sets. In a `range`, they receive the index and the element.
+   */
   readonly variables: readonly { readonly name: string; readonly slot: number }[];
-  /** `:=` makes new variables, `=` sets existing ones. */
+  /**
+   * True for `=`, which assigns existing variables, and false for `:=`, which declares new ones.
+   */
   readonly assigns: boolean;
   readonly commands: readonly Command[];
   readonly at: number;
 }
 
 export interface Command {
-  /** The first is what is evaluated or called, the rest are its arguments. Never empty. */
+  /** The function or value, followed by its arguments. Never empty. */
   readonly operands: readonly Operand[];
   readonly at: number;
 }

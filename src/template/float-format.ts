@@ -1,9 +1,8 @@
 /**
- * Floats as Go prints them: `%e`, `%f`, `%g` with and without precision, and the shortest form.
+ * Formats floats like Go's `%e`, `%f` and `%g`.
  *
- * Digits come from exact integer arithmetic (mantissa × 2^exponent as a bigint), rounded half to even,
- * because `toFixed` rounds ties up and gives up at 1e21. The shortest form starts from JavaScript's own
- * shortest digits, which are the same.
+ * Digits are computed exactly with bigints and rounded half to even, because `toFixed` rounds ties
+ * up and stops at 1e21. The shortest form uses JavaScript's digits, which match Go's.
  */
 
 /** A finite decimal ≥ 0 in scientific form: d.ddd × 10^exponent. Zero has the digits "0". */
@@ -12,7 +11,10 @@ interface Decimal {
   readonly exponent: number;
 }
 
-/** The absolute value in the given form; `value` is finite, the sign the caller's. `precision` undefined = shortest. */
+/**
+ * Formats the absolute value of a finite number. The caller adds the sign. Without `precision`, the
+ * shortest form is used.
+ */
 export function formatFloat(
   value: number,
   verb: "e" | "f" | "g",
@@ -37,7 +39,7 @@ export function displayFloat(value: number): string {
   return sign + formatFloat(value, "g", undefined);
 }
 
-/** An exponent below 1e-4 and from 10^precision up; in the shortest form from 1e+06. */
+/** Implements `%g`, which uses an exponent below 1e-4 and from 10^precision upwards. */
 function general(x: number, precision: number | undefined): string {
   const wanted = precision === undefined ? undefined : Math.max(precision, 1);
   const d = wanted === undefined ? shortest(x) : rounded(x, wanted);
@@ -46,7 +48,7 @@ function general(x: number, precision: number | undefined): string {
   return d.exponent < -4 || d.exponent >= limit ? scientific(trimmed) : plain(trimmed);
 }
 
-/** The shortest form of a float turns to an exponent from 1e+06 on. */
+/** Without a precision, an exponent is used from 1e+06 upwards. */
 const SHORTEST_EXPONENT = 6;
 
 function scientific(d: Decimal): string {

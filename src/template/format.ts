@@ -1,8 +1,9 @@
 /**
- * Go's `fmt`: printing values (`%v`), `printf` with all its verbs and flags, `print` and `println`.
+ * Implements Go's `fmt` package: `%v`, `printf` with all verbs and flags, `print` and `println`.
  *
- * A wrong verb never fails; it prints `%!d(string=hi)`, `%!d(MISSING)` or `%!(EXTRA …)`, as Go does. Lists and
- * maps apply the verb to their elements; times and durations are printed through their text for v, s, q, x.
+ * As in Go, an invalid verb does not throw but prints `%!d(string=hi)`, `%!d(MISSING)` or `%!(EXTRA
+ * …)`. Slices and maps apply the verb to their elements. Times and durations use their string form
+ * for the string verbs.
  */
 
 import { quoteGo, quoteRune } from "#lib/formats/go-quote.ts";
@@ -12,7 +13,7 @@ import { FORMAT_WIDTH_MAX, TEMPLATE_OUTPUT_MAX, VALUE_DEPTH_MAX } from "./limits
 import { ValueError } from "./template-error.ts";
 import { GoFloat, kindOf, mapKeys, typeName } from "./values.ts";
 
-/** `%v` of a value: the text that an action prints, except that a bare nil prints `<nil>` here. */
+/** Formats a value with `%v`. Unlike in a template action, nil prints as `<nil>`. */
 export function display(value: unknown): string {
   if (typeof value === "string") return value;
   return formatOperand(PLAIN, value, 0);
@@ -34,7 +35,7 @@ export function sprintln(args: readonly unknown[]): string {
   return `${args.map(display).join(" ")}\n`;
 }
 
-/** Go's `Sprintf`. Throws `ValueError` when the result passes the output bound. */
+/** Go's `Sprintf`. Throws `ValueError` if the result exceeds the output limit. */
 export function sprintf(format: string, args: readonly unknown[]): string {
   const cursor: Cursor = { format, at: 0, args, next: 0, reordered: false };
   let out = "";
@@ -58,7 +59,10 @@ interface Cursor {
   at: number;
   readonly args: readonly unknown[];
   next: number;
-  /** An explicit index (`%[1]d`) was used, so unused operands are no mistake. */
+  /**
+   * True if an explicit index such as `%[1]d` was used, which disables the check for unused
+   * operands.
+   */
   reordered: boolean;
 }
 
@@ -158,12 +162,12 @@ function digits(cursor: Cursor): number | undefined {
   const text = takeWhile(cursor, "0123456789");
   if (text === "" || Number(text) <= FORMAT_WIDTH_MAX)
     return text === "" ? undefined : Number(text);
-  // Too large: the rest of the format counts as unreadable.
+  // The number is too large, so skip the rest of the format string.
   cursor.at = cursor.format.length;
   return undefined;
 }
 
-/** An explicit argument index `[n]`; true when there is one and it is wrong. */
+/** Consumes an explicit argument index `[n]`. Returns true if it is invalid. */
 function takeIndex(cursor: Cursor): boolean {
   if (cursor.format[cursor.at] !== "[") return false;
   cursor.reordered = true;
@@ -182,7 +186,7 @@ function starOperand(cursor: Cursor): number | undefined {
     : undefined;
 }
 
-/** One operand under one verb. */
+/** Formats one operand with one verb. */
 function formatOperand(spec: Verb, value: unknown, depth: number): string {
   if (depth > VALUE_DEPTH_MAX) throw new ValueError("value is nested too deeply");
   if (spec.verb === "T") return pad(spec, typeName(value));
@@ -362,7 +366,7 @@ function padNumber(spec: Verb, sign: string, text: string): string {
   return pad({ ...spec, zero: false }, sign + text);
 }
 
-/** Pads to the width, counted in characters; zeros on the left only where the caller left `zero` on. */
+/** Pads to the width in characters, with leading zeros if `zero` is set. */
 function pad(spec: Verb, text: string): string {
   if (spec.width === undefined) return text;
   const missing = spec.width - [...text].length;

@@ -1,8 +1,9 @@
 /**
- * The functions every template may call, by name, and the `json` pair of alert details.
+ * The built-in template functions, and the JSON functions for alert details.
  *
- * A function gets evaluated arguments and throws `ValueError` with Go's text when they do not fit; the runner
- * adds `error calling name:` and the position. `and`, `or` are in the runner, because they stop early.
+ * A function receives evaluated arguments and throws `ValueError` with Go's message if they are
+ * invalid. `run.ts` adds the function name and position, and implements the short-circuiting of
+ * `and` and `or`.
  */
 
 import { compareBytes, encodeJson, encodeJsonString, encodeNumber } from "#lib/formats/json.ts";
@@ -23,7 +24,7 @@ import {
 } from "./values.ts";
 
 export interface TemplateFunction {
-  /** Smallest and largest number of arguments. */
+  /** Minimum and maximum number of arguments. */
   readonly min: number;
   readonly max: number;
   call(args: readonly unknown[]): unknown;
@@ -62,13 +63,16 @@ export const BUILTINS: TemplateFunctions = {
   urlquery: fn(0, MANY, (args) => escapeQuery(sprint(args))),
 };
 
-/** Additional functions for alert details and inline body templates: JSON of a value. `json` ends in a newline. */
+/** Additional functions for alert details and inline body templates. `json` appends a newline. */
 export const JSON_FUNCTIONS: TemplateFunctions = {
   json: fn(1, 1, ([value]) => new SafeJs(`${writeJson(value, 0)}\n`)),
   jsonCompact: fn(1, 1, ([value]) => new SafeJs(writeJson(value, 0))),
 };
 
-/** Straight to text: alert details are the JSON of all that is known of an event, written for every one. */
+/**
+ * Encodes JSON without building an intermediate value, because the default alert details do this
+ * for every event.
+ */
 function writeJson(value: unknown, depth: number): string {
   if (depth > VALUE_DEPTH_MAX) throw new ValueError("value is nested too deeply");
   if (typeof value === "string") return encodeJsonString(value);
@@ -99,12 +103,15 @@ function writeObject(
   return text === "" ? "{}" : `${text}}`;
 }
 
-/** A value as `encodeJson` takes it. Throws `ValueError` when it is nested too deeply. */
+/**
+ * Converts a template value to input for `encodeJson`. Throws `ValueError` if it is nested too
+ * deeply.
+ */
 export function plainJson(value: unknown): unknown {
   return jsonValue(value, 0);
 }
 
-/** The value in plain form: maps with sorted keys, structs in field order, wrappers resolved. */
+/** Unwraps a value to plain data, with map keys sorted and struct fields in order. */
 function jsonValue(value: unknown, depth: number): unknown {
   if (depth > VALUE_DEPTH_MAX) throw new ValueError("value is nested too deeply");
   const v = kindOf(value);
@@ -141,13 +148,13 @@ function textArgument(value: unknown): string {
   throw new ValueError(`wrong type for value; expected string; got ${typeName(value)}`);
 }
 
-/** Nothing in alert data is a function, so `call` only explains itself. */
+/** Template data never contains functions, so `call` always fails with Go's message. */
 function call([of]: readonly unknown[]): never {
   if (kindOf(of).kind === "nil") throw new ValueError("call of nil");
   throw new ValueError(`non-function of type ${typeName(of)}`);
 }
 
-/** One step of `index`: a map's key or a list's place. */
+/** Applies one key of `index` to a map, slice or string. */
 function index(of: unknown, key: unknown): unknown {
   const v = kindOf(of);
   switch (v.kind) {
@@ -216,7 +223,7 @@ function length(of: unknown): number {
   }
 }
 
-/** True when the first equals any of the others. */
+/** True if the first argument equals any of the others. */
 function equal([first, ...others]: readonly unknown[]): boolean {
   if (others.length === 0) throw new ValueError("missing argument for comparison");
   return others.some((other) => {
@@ -236,8 +243,8 @@ function sameBasic(a: Kinded, b: Kinded): boolean {
 }
 
 /**
- * A value that may be compared; durations and levels compare as the integers they are. Beside a text a level is its
- * name, which Go refuses: `eq .Level "OK"` is what everybody writes.
+ * Converts a value for comparison. Durations and levels compare as integers. Unlike in Go, a level
+ * compared with a string uses its name, so that the common `eq .Level "OK"` works.
  */
 function comparable(value: unknown, beside?: unknown): Kinded {
   const v = kindOf(value);
@@ -270,7 +277,7 @@ function less(x: unknown, y: unknown): boolean {
 const isInt = (value: unknown): value is Int64 =>
   typeof value === "number" || typeof value === "bigint";
 
-/** A value in the form that `<` compares: strings, integers, floats (boxed, because they do not mix with integers). */
+/** Converts a value for `<`. Floats are boxed so that they cannot be compared with integers. */
 function ordered(value: unknown): string | Int64 | { readonly float: number } {
   const v = comparable(value);
   switch (v.kind) {

@@ -1,9 +1,9 @@
 /**
- * Splits template source into tokens: text outside `{{ }}` and the words inside.
+ * The template lexer.
  *
- * Spaces inside actions are tokens, because `.A.B` and `.A .B` differ. Trim markers (`{{-`, `-}}`) and comments
- * are resolved here, so the parser never sees them. Errors are a last token of kind `error`: the parser
- * reports them when it gets there, so that an earlier mistake is named first.
+ * Spaces inside actions are tokens, because `.A.B` and `.A .B` differ. Trim markers (`{{-`, `-}}`)
+ * and comments are handled here. A lexer error becomes a final `error` token, so that the parser
+ * can report an earlier error first.
  */
 
 import { quoteGo } from "#lib/formats/go-quote.ts";
@@ -35,7 +35,7 @@ export type TokenKind =
 
 export interface Token {
   readonly kind: TokenKind;
-  /** Source text; the error text for `error`. */
+  /** The source text, or the message of an `error` token. */
   readonly text: string;
   readonly at: number;
 }
@@ -53,7 +53,7 @@ const KEYWORDS = new Set([
   "with",
 ]);
 
-/** The name of a token in error texts. */
+/** Formats a token for error messages. */
 export function tokenName(token: Token): string {
   if (token.kind === "end") return "EOF";
   if (token.kind === "error") return token.text;
@@ -62,7 +62,7 @@ export function tokenName(token: Token): string {
   return chars.length > 10 ? `${quoteGo(chars.slice(0, 10).join(""))}...` : quoteGo(token.text);
 }
 
-/** All tokens, ending in `end` or `error`. */
+/** Returns all tokens. The last one is `end` or `error`. */
 export function lex(source: string): Token[] {
   const tokens: Token[] = [];
   let at = 0;
@@ -101,7 +101,7 @@ function pushText(tokens: Token[], span: TextSpan): void {
 const isSpace = (char: string): boolean =>
   char === " " || char === "\t" || char === "\r" || char === "\n";
 
-/** Where an action ended, and whether it ended in a trim marker; `undefined` after an error token. */
+/** The end offset of an action, and whether it ended with a trim marker. */
 interface Ended {
   readonly at: number;
   readonly trims: boolean;
@@ -121,7 +121,7 @@ function skipComment(source: string, bodyAt: number, tokens: Token[]): Ended | u
   return ended ?? fail("comment ends before closing delimiter");
 }
 
-/** The right delimiter at an offset, with or without a trim marker. */
+/** Matches the closing delimiter at an offset, with or without a trim marker. */
 function closing(source: string, at: number): Ended | undefined {
   if (isSpace(source.charAt(at)) && source.startsWith("-}}", at + 1)) {
     return { at: at + 4, trims: true };
@@ -196,7 +196,9 @@ function pointAt(source: string, at: number): string {
   return String.fromCodePoint(source.codePointAt(at) ?? 0);
 }
 
-/** Go's `%#U`: `U+0040 '@'`; the character is left out when it cannot be printed. */
+/**
+ * Formats a character like Go's `%#U`, such as `U+0040 '@'`. An unprintable character is omitted.
+ */
 function codePoint(char: string): string {
   const hex = (char.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
   return /[\p{C}\p{Zl}\p{Zp}]/u.test(char) ? `U+${hex}` : `U+${hex} '${char}'`;
@@ -225,7 +227,7 @@ function lexWord(source: string, at: number, kind: "field" | "variable" | "ident
   const text = source.slice(at, at + skip) + sticky(/[\p{L}\p{Nd}_]*/uy, source, at + skip);
   const next = source.charAt(at + text.length);
   if (kind === "field" && text === ".") {
-    // A dot alone may be followed by anything that ends a word.
+    // A lone dot must be followed by a word terminator.
     return endsWord(source, at + 1)
       ? { kind: "dot", text, at }
       : failure(`bad character ${codePoint(pointAt(source, at + 1))}`, at);

@@ -1,27 +1,30 @@
 /**
- * Bounds of message templates.
+ * Limits of message templates.
  *
- * Templates are written by users and run for every event, so none may eat memory or time without end.
- * Passing a bound is a `TemplateError` at run time, never a truncated text.
+ * Templates are user input and run for every event, so their memory and time are bounded. Exceeding
+ * a limit throws `TemplateError` instead of truncating the output.
  */
 
-/** Characters of template source. */
+/** Maximum length of a template's source. */
 export const TEMPLATE_SOURCE_MAX = 1_048_576;
 
-/** Characters one execution may print, and the longest string a function may build. */
+/** Maximum output length of one execution, and of any string that a function builds. */
 export const TEMPLATE_OUTPUT_MAX = 4_194_304;
 
-/** Actions and loop turns one execution may run. */
+/** Maximum actions and loop iterations per execution. */
 export const TEMPLATE_STEPS_MAX = 1_000_000;
 
-/** `{{template}}` calls inside each other. */
+/** Maximum depth of nested `{{template}}` calls. */
 export const TEMPLATE_CALL_DEPTH_MAX = 200;
 
-/** Parentheses and control blocks inside each other in the source. */
+/** Maximum nesting of parentheses and control blocks. */
 export const TEMPLATE_NESTING_MAX = 200;
 
-/** Width or precision of a format verb; beyond it prints `%!(NOVERB)`, `%!(BADWIDTH)` or `%!(BADPREC)`. */
+/**
+ * Maximum width or precision of a format verb. Larger values print `%!(NOVERB)`, `%!(BADWIDTH)` or
+ * `%!(BADPREC)`.
+ */
 export const FORMAT_WIDTH_MAX = 10_000;
 
-/** Depth to which nested values are printed or encoded; beyond it is an error. */
+/** Maximum depth of a value that is printed or encoded. */
 export const VALUE_DEPTH_MAX = 100;

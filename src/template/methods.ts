@@ -1,7 +1,8 @@
 /**
- * Methods that templates may call on times and durations: `.Time.Format "15:04"`, `.Duration.Minutes`.
+ * The methods of Go's times and durations that templates can call, such as `.Time.Format "15:04"`
+ * and `.Duration.Minutes`.
  *
- * Only value methods make sense in a message. Times are in UTC until `Local` turns them into the machine's zone.
+ * Times are in UTC unless converted with `Local` or `In`.
  */
 
 import { compare, div, fromBigInt, type Int64, neg } from "#lib/int64.ts";
@@ -20,13 +21,13 @@ import { ValueError } from "./template-error.ts";
 import { formatLayout, MONTHS, WEEKDAYS } from "./time-layout.ts";
 import { GoDuration, GoFloat, GoNamedInt, GoTime, kindOf, typeName } from "./values.ts";
 
-/** A method by name with the number of its arguments. */
+/** A method bound to a value. `parameters` is its number of arguments. */
 export interface Method {
   readonly parameters: number;
   call(args: readonly unknown[]): unknown;
 }
 
-/** The method of a value, or `undefined` when the value has none of that name. */
+/** Looks up a method on a value. */
 export function methodOf(value: unknown, name: string): Method | undefined {
   if (value instanceof GoTime && Object.hasOwn(TIME, name)) {
     const entry = TIME[name];
@@ -45,7 +46,7 @@ export function methodOf(value: unknown, name: string): Method | undefined {
 type Entry<T> = readonly [parameters: number, call: (of: T, args: readonly unknown[]) => unknown];
 
 const nanos = (time: GoTime): bigint => timeToNanos(time.ms, time.ns);
-/** The time of its zone, to be read by the methods for UTC. */
+/** Returns a Date whose UTC fields show the time in its own zone. */
 const wall = (time: GoTime): Date => new Date(time.ms + time.zone.offsetMs(time.ms));
 
 function named(type: string, names: readonly string[], index: number, first: number): GoNamedInt {
@@ -100,12 +101,12 @@ function difference(a: GoTime, b: GoTime): Int64 {
   return timeDifference(a.ms, a.ns, b.ms, b.ns);
 }
 
-/** By years, months and days; a day beyond the end of its month runs over into the next. */
+/** Implements `AddDate`. A day beyond the end of a month overflows into the next month. */
 function movedDate(time: GoTime, [years = 0, months = 0, days = 0]: readonly number[]): GoTime {
   const { ms, ns, zone } = time;
   const to = wall(time);
   to.setUTCFullYear(to.getUTCFullYear() + years, to.getUTCMonth() + months, to.getUTCDate() + days);
-  // The same hour of the day, whatever the offset is then.
+  // Keep the wall-clock time, even if the UTC offset differs on the new date.
   const offsetMs = zone.offsetMs(to.getTime() - zone.offsetMs(ms));
   return new GoTime({ ms: to.getTime() - offsetMs, ns }, zone);
 }
@@ -120,7 +121,7 @@ function truncated(ns: Int64, step: Int64): Int64 {
   return fromBigInt(BigInt(ns) - (BigInt(ns) % BigInt(step)));
 }
 
-/** Nearest multiple, halves away from zero. */
+/** Rounds to the nearest multiple, with halves away from zero. */
 function roundedTo(ns: Int64, step: Int64): Int64 {
   if (step <= 0) return ns;
   const [n, s] = [BigInt(ns), BigInt(step)];
@@ -131,7 +132,7 @@ function roundedTo(ns: Int64, step: Int64): Int64 {
   return fromBigInt(n < 0n ? -nearest : nearest);
 }
 
-/** Go's `In` takes a location, which a template cannot make, so this one takes its name. */
+/** Go's `In` takes a `*Location`, which a template cannot create, so ours takes a zone name. */
 function zoneOf(name: string): TimeZone {
   const zone = name === "Local" ? localZone() : namedZone(name);
   if (zone !== undefined) return zone;

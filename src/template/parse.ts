@@ -1,8 +1,8 @@
 /**
- * Parses template source into syntax trees, one per `define`, and resolves variables to slots.
+ * Parses template source into one syntax tree per `define`, and resolves variables to slots.
  *
- * Errors have Go's wording, `template: name:line: …`, and stop at the first. The variables in scope form a
- * stack of names; a variable's slot is its place in that stack, so running needs no names.
+ * Parsing stops at the first error, which has Go's wording. The variables in scope form a stack,
+ * and a variable's slot is its index in that stack, so execution needs no name lookups.
  */
 
 import { quoteGo } from "#lib/formats/go-quote.ts";
@@ -14,10 +14,13 @@ import { positionOf, TemplateError } from "./template-error.ts";
 import { unquoteGo } from "./unquote.ts";
 import { GoFloat } from "./values.ts";
 
-/** Bodies by name; the main one under the template's own name. */
+/** Template bodies by name. The main body is stored under the template's own name. */
 export type Trees = ReadonlyMap<string, readonly TemplateNode[]>;
 
-/** Throws `TemplateError`. `functions` are the names that may be called, `variables` those that have a value from outside. */
+/**
+ * `functions` lists the callable names, and `variables` the predefined variables. Throws
+ * `TemplateError`.
+ */
 export function parseTrees(
   name: string,
   source: string,
@@ -71,7 +74,7 @@ class Parser {
     return this.#trees;
   }
 
-  /** The first non-empty definition of a name counts; a second one is an error. */
+  /** Registers a template. A second non-empty definition of the same name is an error. */
   #add(name: string, body: readonly TemplateNode[]): void {
     const known = this.#trees.get(name);
     const empty = (nodes: readonly TemplateNode[]): boolean =>
@@ -94,7 +97,7 @@ class Parser {
     });
   }
 
-  /** Templates see `$` only, never the variables around their definition. */
+  /** Parses a nested definition in a fresh scope that contains only `$`. */
   #ownScope(parse: () => void): void {
     const variables = this.#variables;
     const ranges = this.#ranges;
@@ -105,7 +108,7 @@ class Parser {
     this.#ranges = ranges;
   }
 
-  /** Nodes up to `{{end}}` or `{{else}}`, which is consumed up to and without its closing delimiter for else. */
+  /** Parses nodes up to and including `{{end}}` or `{{else}}`. */
   #list(): { nodes: TemplateNode[]; stop: "end" | "else" } {
     const nodes: TemplateNode[] = [];
     for (;;) {
@@ -161,7 +164,7 @@ class Parser {
   }
 
   #else(): "else" {
-    // `{{else if …}}` is read by the branch, which sees the keyword next.
+    // For `{{else if …}}`, leave the keyword for `#elseBody`.
     const token = this.#peekNonSpace();
     if (token.kind === "keyword" && (token.text === "if" || token.text === "with")) return "else";
     this.#expect("close", "else");

@@ -1,9 +1,9 @@
 /**
- * Runs syntax trees: each node is compiled once to a closure, executing is calling them.
+ * Executes templates by compiling each syntax node to a closure once.
  *
- * Go's rules: a missing map key and nil print `<no value>`, an unknown struct field is an error, a pipeline's
- * value becomes the last argument of the next command. Every error names the template, the place and the
- * expression. Output, steps and call depth are bounded.
+ * The semantics follow Go: nil and missing map keys print `<no value>`, an unknown struct field is
+ * an error, and a piped value becomes the last argument of the next command. Errors name the
+ * template, position and expression. Output size, steps and call depth are limited.
  */
 
 import { quoteGo } from "#lib/formats/go-quote.ts";
@@ -27,7 +27,9 @@ import { GoStringMap, GoStruct, isTrue, kindOf, mapKeys, member, typeName } from
 
 /** A compiled set of templates. */
 export interface Program {
-  /** Executes the main template; `variables`: values of those that it was parsed with. Throws `TemplateError`. */
+  /**
+   * Executes the main template with values for its predefined variables. Throws `TemplateError`.
+   */
   run(data: unknown, variables?: readonly unknown[]): string;
 }
 
@@ -37,8 +39,8 @@ export interface ProgramSource {
   readonly trees: ReadonlyMap<string, readonly TemplateNode[]>;
   readonly functions: TemplateFunctions;
   /**
-   * Goes every way that there is instead of the one that the data asks for, and goes on after an error. For data of which only
-   * the types are known.
+   * Enables lint mode for sample data: all branches are executed, and errors are reported here
+   * instead of thrown.
    */
   readonly onError?: (error: TemplateError) => void;
 }
@@ -47,12 +49,12 @@ export function compileProgram(input: ProgramSource): Program {
   return new Compiler(input).program();
 }
 
-/** One execution. */
+/** The state of one execution. */
 interface Frame {
   out: string;
   steps: number;
   depth: number;
-  /** Variables by slot; slot 0 is `$`. Replaced while another template is called. */
+  /** Variables by slot, where slot 0 is `$`. Swapped out during a `{{template}}` call. */
   variables: unknown[];
 }
 
@@ -162,7 +164,7 @@ class Compiler {
     };
   }
 
-  /** Counts one step against the bound. */
+  /** Counts one step and enforces the step and output limits. */
   #spend(frame: Frame, fail: Fail): void {
     if (++frame.steps > TEMPLATE_STEPS_MAX) throw fail("template runs too long");
     if (frame.out.length > TEMPLATE_OUTPUT_MAX) throw fail("output is too long");
@@ -176,7 +178,8 @@ class Compiler {
     if (this.#input.onError !== undefined) {
       return (frame, dot) => {
         const value = evaluate(frame, dot);
-        // Of what the data does not have, nothing is known.
+        // Skip the body of a `with` whose value is missing from the sample, because its type is
+        // unknown.
         if (!changesDot || isTrue(value)) body(frame, changesDot ? value : dot);
         return otherwise(frame, dot);
       };
@@ -290,7 +293,10 @@ class Compiler {
     }
   }
 
-  /** Field by field; arguments go to the last one, which must then be a method. */
+  /**
+   * Compiles a field chain such as `.A.B`. Arguments are passed to the last element, which must
+   * then be a method.
+   */
   #path(operand: Operand & { readonly names: readonly string[] }, args: readonly Evaluate[]) {
     const fail = this.#failure(operand.at, () => describeOperand(operand));
     const { names } = operand;
@@ -370,7 +376,7 @@ function asFailure(error: unknown, fail: Fail): unknown {
   return error instanceof ValueError ? fail(error.message) : error;
 }
 
-/** The text that an action prints: nil is `<no value>`. */
+/** Formats an action's value. Nil prints as `<no value>`. */
 function printed(value: unknown): string {
   return value === null || value === undefined ? "<no value>" : display(value);
 }
@@ -384,7 +390,7 @@ function wrongCount(
   return `wrong number of args for ${name}: want ${want} got ${count}`;
 }
 
-/** One `.name` on a value, with arguments when it is a method. */
+/** Evaluates `.name` on a value, as a field, map key or method call. */
 function field(of: unknown, name: string, args: readonly unknown[], fail: Fail): unknown {
   if (of instanceof GoStruct) {
     const known = Object.hasOwn(of.fields, name) ? of.fields : of.methods;
@@ -411,13 +417,16 @@ function field(of: unknown, name: string, args: readonly unknown[], fail: Fail):
     if (of instanceof GoStringMap && !Object.hasOwn(of.entries, name)) return of.missing;
     return member(v.value, name);
   }
-  // The value of a missing key has no fields either, and prints `<no value>`; a stored nil is a mistake.
+  // As in Go, a field of a missing key is `<no value>`, but a field of a stored nil is an error.
   if (of === undefined) return undefined;
   if (v.kind === "nil") throw fail(`nil pointer evaluating interface {}.${name}`);
   throw fail(`can't evaluate field ${name} in type ${typeName(of)}`);
 }
 
-/** Keys and values of what `range` goes over: maps in key order, lists, and integers up to n. */
+/**
+ * Yields the keys and values for `range`. Maps are sorted by key, and an integer n yields 0 to n −
+ * 1.
+ */
 function* elements(value: unknown, fail: Fail): Generator<readonly [unknown, unknown]> {
   const v = kindOf(value);
   switch (v.kind) {

@@ -1,13 +1,12 @@
 /**
- * The one error of templates, in Go's wording: `template: name:1: unexpected EOF` when parsing and
- * `template: name:1:3: executing "name" at <.Foo>: …` when running. It is the template author's fault;
- * nothing was changed and retrying is useless.
+ * Template errors, in Go's wording: `template: name:1: unexpected EOF` for parsing, and `template:
+ * name:1:3: executing "name" at <.Foo>: …` for execution.
  */
 export class TemplateError extends Error {
   override name = "TemplateError";
   /** 1-based line in the source. */
   readonly line: number;
-  /** 0-based byte column in the line, as Go counts; 0 when only the line is known. */
+  /** 0-based byte column, as in Go. It is 0 if only the line is known. */
   readonly column: number;
 
   constructor(message: string, line: number, column: number) {
@@ -17,7 +16,10 @@ export class TemplateError extends Error {
   }
 }
 
-/** The error of a function or a value operation; the runner adds the position and rethrows a `TemplateError`. */
+/**
+ * An error in a function or value operation. `run.ts` adds the position and rethrows it as a
+ * `TemplateError`.
+ */
 export class ValueError extends Error {
   override name = "ValueError";
 }

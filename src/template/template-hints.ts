@@ -1,11 +1,11 @@
-/** Adds advice to errors of templates where Go's words do not explain the mistake. */
+/** Adds hints to template errors whose Go wording does not explain the mistake. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
 
-/** The names that templates of alerts see. */
+/** The top-level fields available in alert templates. */
 const SEEN = ["ID", "Name", "Group", "Level", "Message", "Tags", "Fields", "Time", "Duration"];
 
-/** The message, with what to write behind it. */
+/** Returns the message with a hint appended, if one applies. */
 export function withTemplateAdvice(message: string, source: string): string {
   const advice = templateAdvice(message, source);
   return advice === undefined ? message : `${message}; ${advice}`;

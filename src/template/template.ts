@@ -1,8 +1,9 @@
 /**
- * Message templates: Go's `text/template` and `html/template` as users of alerts know them.
+ * Message templates, compatible with Go's `text/template` and `html/template`.
  *
- * Parse once when a task or handler starts, render per event. The HTML form escapes every printed value by
- * the context it stands in (text, attribute, URL, script, style); its mistakes show at parse time.
+ * A template is parsed once when its task or handler starts, and rendered for each event. HTML
+ * templates escape every value for its context (text, attribute, URL, script or style), and report
+ * ambiguous contexts at parse time.
  */
 
 import { BUILTINS, type TemplateFunctions } from "./functions.ts";
@@ -13,28 +14,28 @@ import { TemplateError } from "./template-error.ts";
 
 export interface Template {
   /**
-   * `variables`: values of those that it was parsed with. Throws `TemplateError` when the data does not fit the template or a
-   * bound is passed.
+   * `variables` holds the values of the predefined variables. Throws `TemplateError` if the data
+   * does not fit the template or a limit is exceeded.
    */
   render(data: unknown, variables?: readonly unknown[]): string;
 }
 
 export interface TemplateOptions {
-  /** Name in error texts; default `template`. */
+  /** The name used in error messages. Defaults to `template`. */
   readonly name?: string;
-  /** Functions besides the built-in ones, e.g. `JSON_FUNCTIONS`. */
+  /** Additional functions, such as `JSON_FUNCTIONS`. */
   readonly functions?: TemplateFunctions;
-  /** Names of variables that every execution is given, e.g. `$labels`. */
+  /** Names of predefined variables, such as `$labels`. */
   readonly variables?: readonly string[];
 }
 
-/** Errors while running that do not depend on the data, but on the names in the template and their use. */
+/** Execution errors that depend only on the template, not on the data. */
 const CERTAIN =
   /can't evaluate field|wrong number of args|incompatible types for comparison|has arguments but cannot|can't give argument|unknown time zone "[^"]/;
 
 /**
- * Mistakes that show whenever their place is reached, whatever the data; `sample` has all that is always there, and neither
- * tags nor fields. The first one alone where the template does not compile.
+ * Returns the errors that would occur for any data. `sample` must have all standard fields, but no
+ * tags or point fields. If the template does not parse, only the parse error is returned.
  */
 export function templateMistakes(
   source: string,
@@ -60,7 +61,7 @@ export function templateMistakes(
   return [...mistakes];
 }
 
-/** Throws `TemplateError` with Go's text. */
+/** Parses a text template. Throws `TemplateError` with Go's message. */
 export function parseTextTemplate(source: string, options: TemplateOptions = {}): Template {
   const { name = "template" } = options;
   const functions = { ...BUILTINS, ...options.functions };
@@ -69,7 +70,7 @@ export function parseTextTemplate(source: string, options: TemplateOptions = {})
   return { render: (data, variables) => program.run(data, variables) };
 }
 
-/** The same with contextual HTML escaping. */
+/** Parses a template with contextual HTML escaping. */
 export function parseHtmlTemplate(source: string, options: TemplateOptions = {}): Template {
   const { name = "template" } = options;
   const functions = { ...BUILTINS, ...options.functions };

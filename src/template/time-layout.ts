@@ -1,6 +1,4 @@
-/**
- * Formats a time by Go's example layout (`2006-01-02T15:04:05Z07:00`).
- */
+/** Formats a time with a Go reference layout such as `2006-01-02T15:04:05Z07:00`. */
 
 import type { GoTime } from "./values.ts";
 
@@ -29,13 +27,13 @@ export const WEEKDAYS = [
   "Saturday",
 ] as const;
 
-/** The words a layout may hold; everything else is copied. */
+/** The layout elements. All other text is copied verbatim. */
 const PIECES =
   /January|Jan|Monday|Mon(?![a-z])|MST|2006|-07:00:00|-07:00|-0700|-07|Z07:00:00|Z07:00|Z0700|Z070000|Z07|__2|002|_2006|_2|01|02|03|04|05|06|15|PM|pm|[.,]0+(?!\d)|[.,]9+(?!\d)|1|2|3|4|5/g;
 
 const two = (n: number): string => String(n).padStart(2, "0");
 
-/** Source: package time, "Layout" constants. */
+/** See the "Layout" constants of Go's time package. */
 export function formatLayout(time: GoTime, layout: string): string {
   const offsetMs = time.zone.offsetMs(time.ms);
   const wallMs = time.ms + offsetMs;

@@ -1,4 +1,4 @@
-/** Reads Go's string and character literals out of template source. */
+/** Decodes Go string and character literals. */
 
 const SIMPLE: Readonly<Record<string, number>> = {
   a: 7,
@@ -14,8 +14,8 @@ const SIMPLE: Readonly<Record<string, number>> = {
 };
 
 /**
- * The text of a Go string or character literal with its quotes; `undefined` when an escape is wrong. `\x` and octal
- * escapes are bytes; bytes that are not UTF-8 become U+FFFD.
+ * Decodes a quoted literal, or returns `undefined` for an invalid escape. Hex and octal escapes are
+ * bytes, and invalid UTF-8 becomes U+FFFD.
  */
 export function unquoteGo(literal: string): string | undefined {
   const quote = literal.charAt(0);

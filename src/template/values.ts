@@ -1,10 +1,13 @@
 /**
- * Values as templates see them: JavaScript values, plus wrappers where Go's type decides what is printed.
- *
- * string, boolean → themselves. number that is an integer, bigint → int64. Other numbers and `GoFloat` →
- * float64 (a float that happens to be whole must be wrapped: Go prints it as `1e+06`, an int as `1000000`).
- * null, undefined → nil. Arrays → slices. Plain objects → `map[string]interface {}`; `stringMap` gives the
- * tags' type, whose missing keys index to "". `GoStruct` is a struct: an unknown field is an error.
+ * Maps JavaScript values to the Go types that templates see. Wrappers are used where the Go type
+ * affects the output.
+ * - Integers and bigints are int64.
+ * - Other numbers and `GoFloat` are float64. An integral float must be wrapped, because Go prints
+ *   it as `1e+06` rather than `1000000`.
+ * - null and undefined are nil.
+ * - Arrays are slices, and plain objects are `map[string]interface {}`.
+ * - `GoStringMap` is the type of tags, where `index` returns "" for a missing key.
+ * - `GoStruct` is a struct, where an unknown field is an error.
  */
 
 import { formatGoDuration } from "#lib/duration.ts";
@@ -14,7 +17,7 @@ import { formatTime, formatTimeGo, type Time } from "#lib/time.ts";
 import { type TimeZone, UTC } from "#lib/zones/time-zone.ts";
 import { formatLayout } from "./time-layout.ts";
 
-/** A float64, needed where a whole number must still print and compare as a float. */
+/** Marks a number as float64, so that an integral value still prints and compares as a float. */
 export class GoFloat {
   readonly value: number;
   constructor(value: number) {
@@ -29,7 +32,7 @@ export class GoFloat {
 export class GoTime {
   readonly ms: number;
   readonly ns: number;
-  /** In which its parts are read; the instant is the same. */
+  /** The time zone used for formatting and calendar fields. */
   readonly zone: TimeZone;
   constructor(time: Time, zone = UTC) {
     this.ms = time.ms;
@@ -60,7 +63,7 @@ export class GoDuration {
   }
 }
 
-/** An integer whose type names its values (`alert.Level`): prints as the name, which is its JSON too; compares as the number. */
+/** An enum such as `alert.Level`. It prints and encodes as its name, and compares as its number. */
 export class GoNamedInt {
   readonly goType: string;
   readonly value: number;
@@ -80,13 +83,16 @@ export class GoNamedInt {
 
 const NO_METHODS: Readonly<Record<string, unknown>> = {};
 
-/** A struct with a Go type name (for error texts). Field order is JSON and print order. */
+/** A struct with a Go type name for error messages. Fields are printed and encoded in order. */
 export class GoStruct {
   readonly goType: string;
   readonly fields: Readonly<Record<string, unknown>>;
-  /** Gives the value for its JSON, where that does not have the fields' names. */
+  /** Overrides the JSON form, for structs whose JSON keys differ from their field names. */
   readonly json: (() => unknown) | undefined;
-  /** The results of its methods without parameters: found by name, and no part of its text and JSON. */
+  /**
+   * Precomputed results of methods without parameters. They are accessible by name but are not
+   * printed or encoded.
+   */
   readonly methods: Readonly<Record<string, unknown>>;
   constructor(
     goType: string,
@@ -101,10 +107,10 @@ export class GoStruct {
   }
 }
 
-/** A map of strings (`map[string]string`), as tags are. The record is borrowed, not copied. */
+/** A `map[string]string`, used for tags. The record is not copied. */
 export class GoStringMap {
   readonly entries: Readonly<Record<string, string>>;
-  /** The value of `.name` where there is none; `undefined` prints `<no value>`. */
+  /** The value of `.name` for a missing key. `undefined` prints `<no value>`. */
   readonly missing: string | undefined;
   constructor(entries: Readonly<Record<string, string>>, missing?: string) {
     this.entries = entries;
@@ -116,7 +122,10 @@ export function stringMap(entries: Readonly<Record<string, string>>): GoStringMa
   return new GoStringMap(entries);
 }
 
-/** Text that one HTML context takes as it is (Go's `template.JS`); everywhere else it is an ordinary string. */
+/**
+ * Go's `template.JS`: not escaped in a JavaScript expression, and an ordinary string everywhere
+ * else.
+ */
 export class SafeJs {
   readonly text: string;
   constructor(text: string) {
@@ -130,7 +139,7 @@ export class SafeJs {
   }
 }
 
-/** A value sorted by Go kind; the payload is what the kind's operations need. */
+/** A value tagged with its Go kind. */
 export type Kinded =
   | { readonly kind: "nil" }
   | { readonly kind: "bool"; readonly value: boolean }
@@ -211,7 +220,7 @@ export function typeName(value: unknown): string {
   }
 }
 
-/** Go's truth in `if`, `with`, `and`, `or`, `not`: false for nil, false, 0, "" and empty slices and maps. */
+/** Go's template truthiness: nil, false, 0, "" and empty slices and maps are false. */
 export function isTrue(value: unknown): boolean {
   const v = kindOf(value);
   switch (v.kind) {
@@ -239,15 +248,15 @@ export function isTrue(value: unknown): boolean {
   }
 }
 
-/** The keys of a map in ascending byte order, the order in which maps are printed and ranged over. */
+/** Returns a map's keys in byte order, which Go uses for printing and `range`. */
 export function mapKeys(map: Readonly<Record<string, unknown>>): string[] {
   const keys = Object.keys(map);
-  // Tags and fields usually come in order.
+  // Tags and fields are usually sorted already.
   const isOrdered = keys.every((key, i) => i === 0 || compareBytes(keys[i - 1] ?? "", key) < 0);
   return isOrdered ? keys : keys.sort(compareBytes);
 }
 
-/** An own member, or `undefined`; never one inherited from JavaScript. */
+/** Reads an own property, ignoring the JavaScript prototype chain. */
 export function member(map: Readonly<Record<string, unknown>>, key: string): unknown {
   return Object.hasOwn(map, key) ? map[key] : undefined;
 }

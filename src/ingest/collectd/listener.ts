@@ -1,8 +1,9 @@
 /**
- * collectd's binary protocol over UDP.
+ * Listens for collectd's binary protocol over UDP.
  *
- * A value becomes a point of the measurement `plugin_name` with the field `value`; with `join`, values that were measured
- * together are fields of one point of the measurement `plugin`. Its tags are `host`, `instance`, `type` and `type_instance`.
+ * Each value becomes a point of the measurement `plugin_name` with the field `value`. With `join`,
+ * the values of one list become fields of one point of the measurement `plugin`. The tags are
+ * `host`, `instance`, `type` and `type_instance`.
  */
 
 import type { Socket } from "node:dgram";
@@ -26,7 +27,7 @@ export interface CollectdOptions extends DatagramOptions {
   readonly clock: Clock;
 }
 
-/** No name holds it. */
+/** Separates the parts of a cache key. collectd names cannot contain NUL. */
 const SEPARATOR = "\0";
 
 export class CollectdListener {
@@ -65,7 +66,7 @@ export class CollectdListener {
       const { security } = this.#options;
       for (const list of readValueLists(security.open(packet))) this.#write(list);
     } catch (error) {
-      // The first warning shows what is wrong; a sender repeats it many times a second.
+      // Log only the first error, because a sender repeats it many times a second.
       if (this.#counters.packets_refused++ > 0) return;
       this.#options.log.warn("a packet is refused, further ones are counted", {
         err: errorMessage(error),
@@ -78,7 +79,7 @@ export class CollectdListener {
     const { host, plugin, pluginInstance, type, typeInstance } = names;
     const at = time === 0n ? clock.now() : timeOf(time);
     const key = [host, plugin, pluginInstance, type, typeInstance].join(SEPARATOR);
-    // A value that could not be measured is NaN.
+    // collectd sends NaN for unknown values.
     const measured = values.flatMap((value, i) =>
       Number.isFinite(value) ? [[nameOf(types, type, i, values.length), value] as const] : [],
     );
@@ -105,7 +106,7 @@ export class CollectdListener {
   }
 }
 
-/** Nanoseconds since 1970. */
+/** Converts Unix nanoseconds. */
 function timeOf(time: bigint): Time {
   return { ms: Number(time / 1_000_000n), ns: Number(time % 1_000_000n) };
 }

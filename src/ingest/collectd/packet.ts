@@ -1,6 +1,7 @@
 /**
- * Reads packets of collectd's binary protocol: parts of type, length and content, of which values belong to the names that
- * were said last. Unknown parts are skipped; a packet that is cut off gives what came before.
+ * Parses collectd's binary protocol. A packet is a sequence of type-length-value parts, and each
+ * value list uses the most recent name parts. Unknown parts are skipped. A truncated packet yields
+ * its valid prefix before throwing.
  */
 
 /** Values that were measured together. */
@@ -10,9 +11,9 @@ export interface ValueList {
   readonly pluginInstance: string;
   readonly type: string;
   readonly typeInstance: string;
-  /** Nanoseconds since 1970; 0 when the packet does not say. */
+  /** Unix time in nanoseconds, or 0 if the packet has none. */
   readonly time: bigint;
-  /** Counters are numbers, too: none of them needs more than a float holds. */
+  /** Gauges and counters, all converted to floats. */
   readonly values: readonly number[];
 }
 
@@ -41,11 +42,11 @@ const NAMES = new Map<number, "host" | "plugin" | "pluginInstance" | "type" | "t
 export interface Part {
   readonly type: number;
   readonly content: Buffer;
-  /** Where the next part begins. */
+  /** Offset of the next part. */
   readonly end: number;
 }
 
-/** The parts of a packet in order. Throws `Error` where one has a length that cannot be. */
+/** Yields the parts of a packet. Throws on an invalid length. */
 export function* partsOf(packet: Buffer): Generator<Part> {
   let at = 0;
   while (at < packet.length) {
@@ -59,7 +60,7 @@ export function* partsOf(packet: Buffer): Generator<Part> {
   }
 }
 
-/** Throws `Error` where the packet is no such packet. */
+/** Throws if the packet is malformed. */
 export function* readValueLists(packet: Buffer): Generator<ValueList> {
   const names = { host: "", plugin: "", pluginInstance: "", type: "", typeInstance: "" };
   let time = 0n;
@@ -72,7 +73,7 @@ export function* readValueLists(packet: Buffer): Generator<ValueList> {
   }
 }
 
-/** Texts end with a NUL. */
+/** Strings are NUL-terminated. */
 function textOf(content: Buffer): string {
   const end = content.indexOf(0);
   return content.toString("utf8", 0, end < 0 ? content.length : end);
@@ -94,7 +95,7 @@ function valuesOf(content: Buffer): readonly number[] {
 const GAUGE = 1;
 const DERIVE = 2;
 
-/** Gauges alone are written with the last byte first. */
+/** Gauges are little-endian, while all other types are big-endian. */
 function numberAt(content: Buffer, type: number | undefined, at: number): number {
   if (type === GAUGE) return content.readDoubleLE(at);
   return Number(type === DERIVE ? content.readBigInt64BE(at) : content.readBigUInt64BE(at));

@@ -1,12 +1,12 @@
 /**
- * Signed and encrypted packets of collectd: HMAC-SHA-256 over what follows, or AES-256 in output feedback mode with a SHA-1
- * sum inside. Names and passwords stand in a file, `name: password` on each line.
+ * Verifies signed collectd packets (HMAC-SHA-256) and decrypts encrypted ones (AES-256-OFB with a
+ * SHA-1 checksum). Credentials come from an auth file with one `name: password` per line.
  */
 
 import { createDecipheriv, createHash, createHmac, timingSafeEqual } from "node:crypto";
 import { PART, partsOf } from "./packet.ts";
 
-/** The least security that packets must have; each level also takes safer ones. */
+/** The minimum security level. Each level also accepts stronger ones. */
 export const SECURITY_LEVELS = ["none", "sign", "encrypt"] as const;
 export type SecurityLevel = (typeof SECURITY_LEVELS)[number];
 
@@ -14,7 +14,7 @@ const MAC_BYTES = 32;
 const IV_BYTES = 16;
 const SUM_BYTES = 20;
 
-/** Names and passwords. */
+/** Parses an auth file into passwords by user name. */
 export function readAuthFile(text: string): ReadonlyMap<string, string> {
   const users = new Map<string, string>();
   for (const line of text.split("\n")) {
@@ -35,7 +35,10 @@ export class PacketSecurity {
     this.#users = users;
   }
 
-  /** The packet in the clear. Throws `Error` when it is less safe than demanded, or not from whom it says. */
+  /**
+   * Returns the plaintext packet. Throws if it is below the required security level or fails
+   * authentication.
+   */
   open(packet: Buffer): Buffer {
     const [first] = partsOf(packet);
     if (first?.type === PART.encryption) return this.#decrypted(first.content);

@@ -1,8 +1,11 @@
-/** The names of a type's values, from lines of `types.db`: `load  shortterm:GAUGE:0:5000, midterm:GAUGE:0:5000`. */
+/**
+ * Parses the data source names from collectd's `types.db`, such as `load shortterm:GAUGE:0:5000,
+ * midterm:GAUGE:0:5000`.
+ */
 
 export type TypeNames = ReadonlyMap<string, readonly string[]>;
 
-/** The names of all texts; a later one replaces a type. */
+/** Parses several files. A later definition of a type replaces an earlier one. */
 export function readTypesDb(texts: readonly string[]): TypeNames {
   const types = new Map<string, readonly string[]>();
   for (const line of texts.flatMap((text) => text.split("\n"))) {
@@ -18,7 +21,10 @@ export function readTypesDb(texts: readonly string[]): TypeNames {
   return types;
 }
 
-/** One value of a type that nobody knows is its value, others are numbered. */
+/**
+ * Returns the name of a value. For an unknown type, a single value is called `value` and several
+ * are numbered.
+ */
 export function nameOf(types: TypeNames, type: string, place: number, count: number): string {
   return types.get(type)?.[place] ?? (count === 1 ? "value" : String(place));
 }

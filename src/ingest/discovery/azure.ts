@@ -1,7 +1,8 @@
 /**
- * Virtual machines of an Azure subscription, by the private addresses of their network interfaces.
+ * Discovers the virtual machines of an Azure subscription by the private addresses of their network
+ * interfaces.
  *
- * One list has those of all machines but the instances of uniform scale sets: each of these has a list of its own.
+ * One request lists all interfaces except those of uniform scale sets, which are listed per set.
  * Sources: https://learn.microsoft.com/rest/api/virtualnetwork/network-interfaces/list-all,
  * https://learn.microsoft.com/rest/api/compute/virtual-machine-scale-sets/list-all,
  * https://learn.microsoft.com/azure/virtual-machine-scale-sets/virtual-machine-scale-sets-instance-ids.
@@ -20,7 +21,7 @@ export interface AzureSource {
   readonly endpoint: string;
   readonly subscription: string;
   readonly port: number;
-  /** For `Authorization: Bearer`. */
+  /** Returns a bearer token. */
   token(): Promise<string>;
 }
 
@@ -34,7 +35,7 @@ export async function azureTargets(
       const from = next || `${path}?api-version=${version}`;
       const answer = await cloudRequestJson({ server: endpoint, path: from, headers }, asking);
       const link = URL.parse(textAt(answer, "nextLink"));
-      // Only the path: the token is for the endpoint alone.
+      // Use only the link's path, so that the token is never sent to another host.
       return {
         items: listAt(answer, "value"),
         next: link === null ? "" : link.pathname + link.search,
@@ -45,7 +46,7 @@ export async function azureTargets(
   const groups = cards.flatMap((card) => machineOf(card, port));
   const scaleSets = `${all}/Microsoft.Compute/virtualMachineScaleSets`;
   for (const scaleSet of await list(scaleSets, "2023-09-01")) {
-    // Machines of the flexible ones are in the first list.
+    // The machines of flexible scale sets are already in the first list.
     if (textAt(scaleSet, "properties", "orchestrationMode") === "Flexible") continue;
     const own = `${textAt(scaleSet, "id")}/networkInterfaces`;
     const instances = await list(own, "2018-10-01").catch(noneIfGone);
@@ -54,13 +55,13 @@ export async function azureTargets(
   return groups;
 }
 
-/** It was removed since the list was made. */
+/** Ignores a scale set that was deleted after it was listed. */
 function noneIfGone(error: unknown): readonly unknown[] {
   if (error instanceof CloudResponseError && error.status === 404) return [];
   throw error;
 }
 
-/** `scaleSet`: of a uniform one, whose instances are numbered. */
+/** `scaleSet` is set for instances of a uniform scale set, whose names are only numbers. */
 function machineOf(card: unknown, port: number, scaleSet?: unknown): readonly TargetGroup[] {
   const machine = textAt(card, "properties", "virtualMachine", "id");
   const addresses = listAt(card, "properties", "ipConfigurations");

@@ -1,5 +1,5 @@
 /**
- * Targets out of Consul's catalogue: every instance of every service, or of those that are named.
+ * Discovers service instances in the Consul catalog.
  *
  * Source: https://developer.hashicorp.com/consul/api-docs/catalog.
  */
@@ -13,15 +13,15 @@ import { memberAt, textAt, textsAt } from "#lib/formats/json-access.ts";
 import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
 export interface ConsulSource {
-  /** With scheme. */
+  /** Base URL, including the scheme. */
   readonly server: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly tls: NonNullable<CloudRequest["tls"]>;
-  /** "" = that of the agent. */
+  /** Empty means the agent's datacenter. */
   readonly datacenter: string;
-  /** Empty: all. */
+  /** Empty means all services. */
   readonly services: readonly string[];
-  /** Between the tags of a service, in the label `tags`. */
+  /** Joins a service's tags in the `tags` label. */
   readonly tagSeparator: string;
 }
 
@@ -35,7 +35,7 @@ export async function consulTargets(
   const known =
     services.length > 0 ? services : textsAt(await ask("services")).map(([name]) => name);
   const groups: TargetGroup[] = [];
-  // One after the other: a catalogue may have thousands.
+  // Fetch sequentially, because a catalog may have thousands of services.
   for (const service of known) {
     const instances = await ask(`service/${encodeURIComponent(service)}`);
     for (const instance of Array.isArray(instances) ? instances : []) {

@@ -1,5 +1,5 @@
 /**
- * Running instances of Amazon EC2, by their private addresses.
+ * Discovers running Amazon EC2 instances by their private addresses.
  *
  * Source: https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_DescribeInstances.html.
  */

@@ -1,5 +1,5 @@
 /**
- * Instances in a zone of Google Compute Engine, by their internal addresses.
+ * Discovers the Google Compute Engine instances of a zone by their internal addresses.
  *
  * Source: https://cloud.google.com/compute/docs/reference/rest/v1/instances/list.
  */
@@ -13,12 +13,12 @@ export interface GceSource {
   readonly endpoint: string;
   readonly project: string;
   readonly zone: string;
-  /** "" = none. */
+  /** Empty means no filter. */
   readonly filter: string;
   readonly port: number;
-  /** Between the tags of an instance, in the label `tags`. */
+  /** Joins an instance's tags in the `tags` label. */
   readonly tagSeparator: string;
-  /** For `Authorization: Bearer`. */
+  /** Returns a bearer token. */
   token(asking: RequestContext): Promise<string>;
 }
 

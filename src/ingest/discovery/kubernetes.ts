@@ -1,5 +1,5 @@
 /**
- * Targets in a Kubernetes cluster: its nodes, pods, services or what stands behind services.
+ * Discovers the nodes, pods, services or endpoints of a Kubernetes cluster.
  *
  * Source: https://kubernetes.io/docs/reference/kubernetes-api/.
  */
@@ -9,11 +9,11 @@ import { CloudResponseError, type RequestContext } from "#clients/cloud/request.
 import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
 import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
-/** Of a node the first of these is asked. */
+/** Node address types, in order of preference. */
 const NODE_ADDRESSES = ["InternalIP", "ExternalIP", "InternalDNS", "ExternalDNS", "Hostname"];
 const OVER: readonly string[] = ["Succeeded", "Failed"];
 
-/** `resource` is `node`, `pod`, `service` or `endpoint`; `namespace` "" = all. */
+/** `resource` is `node`, `pod`, `service` or `endpoint`. An empty `namespace` means all. */
 export async function kubernetesTargets(
   api: Pick<KubernetesApi, "list">,
   { resource, namespace }: { readonly resource: string; readonly namespace: string },
@@ -33,7 +33,8 @@ export async function kubernetesTargets(
         const slices = await list(`/apis/discovery.k8s.io/v1/${within}endpointslices`);
         return slices.flatMap(sliceTargets);
       } catch (error) {
-        // Old clusters have none, and accounts of old ones may not read them.
+        // Fall back to Endpoints, because old clusters lack EndpointSlices and old roles may not
+        // read them.
         if (!(error instanceof CloudResponseError && [403, 404].includes(error.status)))
           throw error;
         return (await list(`/api/v1/${within}endpoints`)).flatMap(endpointTargets);

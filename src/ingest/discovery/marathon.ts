@@ -1,5 +1,5 @@
 /**
- * Tasks that Marathon runs, with all their ports.
+ * Discovers Marathon tasks, with one target per port.
  *
  * Source: https://mesosphere.github.io/marathon/api-console/ (`GET /v2/apps`).
  */
@@ -35,7 +35,7 @@ export async function marathonTargets(
   );
 }
 
-/** Tasks with an address of their own listen on the ports of the container, others on those that the host lends. */
+/** Tasks on a container network use their container ports, and all others use their host ports. */
 function addressesOf(app: unknown, task: unknown): readonly string[] {
   const own = listAt(app, "networks").some((network) => textAt(network, "mode") === "container");
   const ip = textAt(listAt(task, "ipAddresses")[0], "ipAddress");

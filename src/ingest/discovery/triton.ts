@@ -1,5 +1,5 @@
 /**
- * Containers of a Triton account, found through its container monitor.
+ * Discovers the containers of a Triton account through its container monitor.
  *
  * Source: https://github.com/TritonDataCenter/rfd/blob/master/rfd/0027/README.md.
  */
@@ -13,7 +13,7 @@ import { listAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
 export interface TritonSource {
-  /** Of the monitor, with scheme and port. */
+  /** Base URL of the container monitor. */
   readonly server: string;
   readonly version: number;
   /** Containers are reached at `UUID.SUFFIX`. */

@@ -1,4 +1,6 @@
-/** Graphite's text protocol over TCP or UDP: `metric value [seconds]` on each line. */
+/**
+ * Listens for Graphite's plaintext protocol over TCP or UDP. Each line is `metric value [seconds]`.
+ */
 
 import type { Socket } from "node:dgram";
 import type { Clock } from "#lib/clock.ts";
@@ -86,12 +88,12 @@ function seriesOf(templates: GraphiteTemplates, name: string): NumberSeries | un
   try {
     return new NumberSeries(templates.series(name));
   } catch {
-    // Tags behind the name that are none.
+    // The metric has malformed tags.
     return undefined;
   }
 }
 
-/** Seconds since 1970, perhaps with a fraction. */
+/** Parses Unix seconds with an optional fraction. */
 export function timeOfSeconds(text: string): Time | undefined {
   const [, seconds, fraction = ""] = /^(\d{1,10})(?:\.(\d*))?$/.exec(text) ?? [];
   if (seconds === undefined) return undefined;

@@ -1,22 +1,23 @@
 /**
- * Maps the parts of a Graphite metric's name to measurement, field and tags: `[filter] template [tag=value,…]`, as in
- * InfluxDB 1.x.
+ * Maps the parts of a Graphite metric name to a measurement, field and tags, with InfluxDB 1.x
+ * templates of the form `[filter] template [tag=value,…]`.
  *
- * `servers.*.cpu .host.measurement*` takes the second part of such names as the tag `host` and joins the parts behind it
- * to the measurement. Of several filters that match, the most specific one decides, from left to right.
+ * For example, `servers.*.cpu .host.measurement*` uses the second part as the tag `host` and joins
+ * the remaining parts into the measurement. If several filters match, the most specific one wins,
+ * comparing from left to right.
  */
 
 import type { NamedSeries } from "../known-series.ts";
 
 export interface TemplateSettings {
   readonly templates: readonly string[];
-  /** `key=value`: of every point, unless its template or name says otherwise. */
+  /** Default tags as `key=value`. Tags from a template or metric name override them. */
   readonly tags: readonly string[];
   readonly separator: string;
 }
 
 interface Template {
-  /** Parts that a name must begin with; `*` is any. Empty: all names. */
+  /** The prefix that a name must match, where `*` matches any part. Empty matches all names. */
   readonly filter: readonly string[];
   readonly parts: readonly string[];
   readonly tags: ReadonlyMap<string, string>;
@@ -29,7 +30,7 @@ export class GraphiteTemplates {
   readonly #tags: ReadonlyMap<string, string>;
   readonly #separator: string;
 
-  /** Throws `Error` for a template that means nothing. */
+  /** Throws if a template is invalid. */
   constructor({ templates, tags, separator }: TemplateSettings) {
     this.#tags = tagsOf(tags);
     this.#separator = separator;
@@ -43,7 +44,7 @@ export class GraphiteTemplates {
     this.#templates = [...read, EVERYTHING].sort(comesFirst);
   }
 
-  /** The series of a metric; tags may stand behind the name, as Graphite writes them: `disk.used;host=a`. */
+  /** Maps a metric to a series. Graphite tags such as `disk.used;host=a` are supported. */
   series(metric: string): NamedSeries {
     const [name = "", ...own] = metric.split(";");
     const parts = name.split(".");
@@ -117,7 +118,7 @@ function matches(filter: readonly string[], parts: readonly string[]): boolean {
   );
 }
 
-/** A part that is written out says more than `*`, and that more than none. */
+/** Orders templates by specificity: a literal part beats `*`, which beats a missing part. */
 function comesFirst(a: Template, b: Template): number {
   const weight = (part: string | undefined): number =>
     part === undefined ? 0 : part === "*" ? 1 : 2;

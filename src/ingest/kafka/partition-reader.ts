@@ -1,12 +1,13 @@
 /**
- * Reads points from the partitions of Kafka that this member has in its group.
+ * Feeds points from this member's Kafka partitions into the engine.
  *
- * Records are committed when their points are processed and the alerts that they raised are safe, never before. While the
- * engine is behind, no more records are requested: Kafka keeps them.
+ * An offset is committed only after its points are processed and their alerts are durable. While
+ * the engine is overloaded, no more records are fetched.
  *
- * Each commit has a note with the place where the points begin that tasks remember. A member that takes over the
- * partition begins there. Points before the committed place have raised their alerts, and raise none again. Later points
- * may also have raised theirs: such alerts are recognized and not sent twice.
+ * Each commit's metadata holds a rewind offset: the start of the data that tasks still have in
+ * their windows. A member that takes over the partition replays from there. Points before the
+ * committed offset rebuild state without raising alerts. Alerts from later points may be
+ * duplicates, and are deduplicated.
  */
 
 import type { Commit } from "#clients/kafka/consumer.ts";
@@ -28,7 +29,7 @@ export interface PartitionReaderOptions {
   readonly db: string;
   readonly rp: string;
   readonly format: MessageFormat;
-  /** Where a group begins that has read nothing yet. */
+  /** Where to start if the group has no committed offset. */
   readonly begin: "oldest" | "newest";
   readonly clock: Clock;
   readonly log: Log;
@@ -38,29 +39,29 @@ export interface PartitionReaderOptions {
 
 /** The progress of reading a partition. */
 export interface PartitionProgress extends TopicPartition {
-  /** Records that wait. */
+  /** Number of unprocessed records. */
   readonly lag: number;
-  /** Since the last one that was processed was written, while others wait, ms. */
+  /** Age of the last processed record, or 0 if there is no lag. */
   readonly behindMs: number;
 }
 
 interface Partition extends TopicPartition {
-  /** Its number for the engine. */
+  /** The partition's ID in the engine. */
   readonly part: number;
   readonly marks: RewindMarks;
-  /** Records before this place were processed by the member that read them first. */
+  /** Records before this offset are replayed: they were already processed once. */
   readonly repeatedTo: number;
-  /** The first record that was not processed. */
+  /** Offset of the first unprocessed record. */
   next: number;
-  /** The place that the group knows: `next` at the last commit; -1 = none. */
+  /** The last committed offset, or −1. */
   committed: number;
-  /** Behind the last record that is there. */
+  /** The partition's end offset. */
   end: number;
-  /** When the last one that was processed was written, ms since 1970; before the first one, when reading began. */
+  /** Timestamp of the last processed record in Unix ms. Initially the time of assignment. */
   lastMs: number;
 }
 
-/** Where records in hand come from. */
+/** The origin of the records being written. */
 interface Origin {
   readonly batch: KafkaBatch;
   readonly part: number;
@@ -73,7 +74,7 @@ export class PartitionReader {
   readonly #writeMessages: MessageWriter;
   readonly #partitions = new Map<string, Partition>();
   #cancelCommit: Cancel | undefined;
-  /** Of all readers of this process. */
+  /** Allocates partition IDs that are unique within the process. */
   static #parts = 0;
 
   constructor(options: PartitionReaderOptions) {
@@ -81,10 +82,11 @@ export class PartitionReader {
     this.#writeMessages = messageWriter(options.engine, options.format);
   }
 
-  /** A partition comes here; returns where reading it begins. */
+  /** Registers a newly assigned partition and returns the offset to start from. */
   begin({ topic, partition, committed, note, start, end }: AssignedPartition): number {
     const first = this.#options.begin === "newest" ? end : start;
-    // A topic that was deleted and made again counts from 0, and all in it is new.
+    // A committed offset beyond the end means that the topic was recreated, so read it from the
+    // start.
     const goOn = committed !== undefined && committed > end ? start : committed;
     const repeatedTo = Math.max(start, goOn ?? first);
     const next = Math.min(repeatedTo, Math.max(start, readNote(note) ?? repeatedTo));
@@ -98,7 +100,8 @@ export class PartitionReader {
       next,
       end,
       lastMs: this.#options.clock.now().ms,
-      // Without a committed place, the first one is committed soon: a member that takes over must begin there, too.
+      // Without a committed offset, commit the start soon, so that a member that takes over starts
+      // there too.
       committed: committed ?? -1,
     });
     this.#commitSoon();
@@ -135,7 +138,7 @@ export class PartitionReader {
     });
   }
 
-  /** Rejects when the alerts of its points are not safe, or when the partition moves. */
+  /** Processes a batch. Rejects if its alerts cannot be persisted or the group rebalances. */
   async take(batch: KafkaBatch): Promise<void> {
     const held = this.#partitions.get(keyOf(batch));
     if (held === undefined) return;
@@ -149,7 +152,7 @@ export class PartitionReader {
       const last = run.at(-1);
       if (last === undefined) return;
       if (!isHeld()) {
-        // These points came after the rest of the partition was forgotten.
+        // The partition was revoked during the write, so drop the state that these points created.
         this.#options.engine.forget(held.part);
         return;
       }
@@ -163,7 +166,7 @@ export class PartitionReader {
     this.#commitSoon();
   }
 
-  /** Commits to the group how far everything was read. */
+  /** Commits the offsets of all partitions that have advanced. */
   async commit(): Promise<void> {
     this.#cancelCommit?.();
     this.#cancelCommit = undefined;
@@ -186,7 +189,7 @@ export class PartitionReader {
   #commitSoon(): void {
     this.#cancelCommit ??= this.#options.clock.after(KAFKA_COMMIT_MS, () => {
       this.#cancelCommit = undefined;
-      // While the group changes it takes nothing; the next one says the same and more.
+      // Commits fail during a rebalance. The next commit supersedes this one.
       this.commit().catch(() => this.#commitSoon());
     });
   }
@@ -213,7 +216,7 @@ export class PartitionReader {
     }
   }
 
-  /** Senders repeat their mistakes: only the first one is logged, all are counted. */
+  /** Counts all rejected messages but logs only the first, because senders repeat their errors. */
   #refuse({ topic, partition }: TopicPartition, count: number, offset = 0, err = ""): void {
     const isFirst = this.counters.messages_refused === 0;
     this.counters.messages_refused += count;
@@ -223,7 +226,7 @@ export class PartitionReader {
   }
 }
 
-/** Beside what is committed: where reading begins for who takes over. */
+/** Encodes the rewind offset as commit metadata. */
 const noteOf = (offset: number): string => JSON.stringify({ from: offset });
 
 function readNote(note: string): number | undefined {
@@ -231,7 +234,7 @@ function readNote(note: string): number | undefined {
   return from === undefined ? undefined : Number(from);
 }
 
-/** Records that go to the engine together; none before `border` with one behind it. */
+/** Splits records into runs of limited size. No run crosses the offset `border`. */
 function* runsOf(
   records: readonly KafkaRecord[],
   border: number,

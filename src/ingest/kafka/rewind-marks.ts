@@ -1,6 +1,6 @@
 /**
- * Where in a partition the points of some time ago are, as far as this member has read it: the offset that who takes over has
- * to begin at, if the tasks remember as much.
+ * A sparse index from time to offset for the records that this member has read from a partition. It
+ * finds the offset from which another member must replay to rebuild the tasks' state.
  */
 
 import { KAFKA_MARKS_MAX } from "../limits.ts";
@@ -10,14 +10,14 @@ interface Mark {
   readonly timeMs: number;
 }
 
-/** Between marks, ms; doubled when there are too many. */
+/** Initial interval between marks. It doubles when there are too many. */
 const STEP_MS = 1_000;
 
 export class RewindMarks {
   #marks: Mark[] = [];
   #stepMs = STEP_MS;
 
-  /** A record was read. */
+  /** Records the offset and timestamp of a record. */
   add(offset: number, timeMs: number): void {
     const last = this.#marks.at(-1);
     if (last !== undefined && timeMs - last.timeMs < this.#stepMs) return;
@@ -27,7 +27,7 @@ export class RewindMarks {
     this.#marks = this.#marks.filter((_, i) => i % 2 === 0);
   }
 
-  /** The last known offset all of whose records before it are older; those before are forgotten. */
+  /** Returns the offset of the last mark at or before the time, and discards earlier marks. */
   at(timeMs: number): number | undefined {
     const later = this.#marks.findIndex((mark) => mark.timeMs > timeMs);
     const place = later < 0 ? this.#marks.length - 1 : later - 1;

@@ -1,7 +1,7 @@
 /**
- * JSON objects of devices and programs as points: an object, a list of them, or a number alone.
+ * Converts JSON messages to points. A message is an object, an array of objects, or a bare number.
  *
- * Members inside of others are joined by `_`, elements of lists by their numbers: `power_0`. What is `null` is not there.
+ * Nested properties and array indexes are flattened with `_`, as in `power_0`. Nulls are omitted.
  */
 
 import { parseJson } from "#lib/formats/json.ts";
@@ -15,14 +15,14 @@ import { textOfBytes } from "../line-server.ts";
 import { readTimeOf, type TimeFormat } from "./written-times.ts";
 
 export interface JsonMapping {
-  /** Empty: the last part of the topic. */
+  /** If empty, the last segment of the topic is used. */
   readonly measurement: string;
-  /** Members that are tags; all others are fields. */
+  /** Properties that become tags. All others become fields. */
   readonly tags: ReadonlySet<string>;
-  /** Member that holds the time. Empty: none. */
+  /** The property that holds the timestamp, or empty for none. */
   readonly time: string;
   readonly timeFormat: TimeFormat;
-  /** Tag that holds the topic. Empty: none. */
+  /** The tag that receives the topic, or empty for none. */
   readonly topicTag: string;
 }
 
@@ -30,7 +30,7 @@ type Member = readonly [name: string, value: unknown];
 
 export class JsonPoints {
   readonly #mapping: JsonMapping;
-  /** By measurement, tags, and the fields that have names of tags, as JSON. */
+  /** Keyed by the JSON of the measurement, the tags, and the field names that collide with tags. */
   readonly #series = new KnownSeries((text) => {
     const [name, tags, fields] = JSON.parse(text) as [string, [string, string][], string[]];
     return new SentSeries(keyOfTags(name, tags, fields));
@@ -40,7 +40,7 @@ export class JsonPoints {
     this.#mapping = mapping;
   }
 
-  /** The objects of a message. Throws `Error`. */
+  /** Parses a message into its items. Throws if it is too large or invalid. */
   items(payload: Uint8Array): readonly unknown[] {
     if (payload.length > JSON_MESSAGE_BYTES_MAX) {
       throw new Error(
@@ -52,7 +52,10 @@ export class JsonPoints {
     return Array.isArray(parsed.value) ? parsed.value : [parsed.value];
   }
 
-  /** `now` is the time of points that name none; `undefined` for one without a field. Throws `Error`. */
+  /**
+   * Converts an item to a point, or returns `undefined` if it has no fields. `now` is the default
+   * timestamp. Throws if the item is invalid.
+   */
   point(topic: string, item: unknown, now: Time): SentPoint | undefined {
     const mapping = this.#mapping;
     const members = isObject(item) ? Object.entries(item) : [["value", item] as const];
@@ -85,7 +88,7 @@ export class JsonPoints {
 
 const isObject = (value: unknown): value is object => value !== null && typeof value === "object";
 
-/** All members, those inside of others by their paths. The time and the tags are taken whole. */
+/** Flattens nested properties. The time property and array-valued tags are not flattened. */
 function* flat(members: Iterable<Member>, mapping: JsonMapping, prefix = ""): Generator<Member> {
   for (const [own, value] of members) {
     const name = prefix + own;

@@ -1,4 +1,4 @@
-/** Messages of brokers as writes to the engine, many in one. */
+/** Combines messages from a broker into one engine write. */
 
 import type { ChunkPlace, EngineHost, WriteOutcome } from "#engine/ports.ts";
 import { ChainedCursor } from "#model/line-protocol/chained-cursor.ts";
@@ -9,7 +9,7 @@ import { type JsonMapping, JsonPoints } from "./json-points.ts";
 export interface Message {
   readonly topic: string;
   readonly value: Uint8Array;
-  /** When it was written, ms since 1970: the time of points that have none. */
+  /** The message's timestamp in Unix ms, used for points without their own. */
   readonly timeMs: number;
 }
 
@@ -18,7 +18,7 @@ export type MessageFormat =
   | { readonly kind: "json"; readonly mapping: JsonMapping }
   | { readonly kind: "prometheus" };
 
-/** Of a write whose good points were taken, `refused.first` is the number of a message. */
+/** After a partial write, `refused.first` is the index of the first invalid message. */
 export type MessageWriter = (
   messages: readonly Message[],
   place: ChunkPlace,
@@ -59,7 +59,10 @@ export function messageWriter(
 
 const NEWLINE = 10;
 
-/** The lines of several messages. Those without a time get that of their message, so that who reads it again makes the same points. */
+/**
+ * Concatenates line protocol messages. Lines without a timestamp get that of their message, so that
+ * a replay produces the same points.
+ */
 function joined(messages: readonly Message[]) {
   const length = messages.reduce((sum, { value }) => sum + value.length + 1, 0);
   const body = new Uint8Array(length);

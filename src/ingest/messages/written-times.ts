@@ -1,12 +1,12 @@
-/** Times as people and devices write them. */
+/** Parses the timestamp formats that devices commonly send. */
 
 import { parseTime, type Time } from "#lib/time.ts";
 
-/** The unit in which a number counts since 1970; `auto`: its size decides. */
+/** The unit of a numeric Unix timestamp. `auto` infers it from the number of digits. */
 export const TIME_FORMATS = ["auto", "unix", "unix_ms", "unix_us", "unix_ns"] as const;
 export type TimeFormat = (typeof TIME_FORMATS)[number];
 
-/** Decimal places of a millisecond in each. */
+/** For each unit, the power of ten that converts it to milliseconds. */
 const PLACES: Readonly<Record<Exclude<TimeFormat, "auto">, number>> = {
   unix: -3,
   unix_ms: 0,
@@ -14,15 +14,18 @@ const PLACES: Readonly<Record<Exclude<TimeFormat, "auto">, number>> = {
   unix_ns: 6,
 };
 
-/** Date and time, perhaps with a zone; without one it is UTC. Both `2023-11-14 22:13:20` and `…T22:13:20,5+0100` are. */
+/**
+ * A date and time with an optional zone, which defaults to UTC. Matches both `2023-11-14 22:13:20`
+ * and `2023-11-14T22:13:20,5+0100`.
+ */
 const WRITTEN =
   /^(\d{4})[-/.](\d\d)[-/.](\d\d)[Tt ]+(\d\d:\d\d)(:\d\d)?(?:[.,](\d+))?\s*(?:([Zz]|UTC|GMT)|([+-]\d\d)(?::?(\d\d))?)?$/;
 
-/** `Tue, 14 Nov 2023 22:13:20 +0000`, as in mails and answers of web servers. */
+/** The RFC 2822 format of email and HTTP: `Tue, 14 Nov 2023 22:13:20 +0000`. */
 const MAILED =
   /^[A-Z][a-z]{2}, \d{1,2} [A-Z][a-z]{2} \d{4} \d\d:\d\d(?::\d\d)? (?:GMT|UTC|[+-]\d{4})$/;
 
-/** `undefined` for an empty text, which is no time. Throws `Error` for what is none. */
+/** Returns `undefined` for an empty string. Throws if the value is not a valid time. */
 export function readTimeOf(value: unknown, format: TimeFormat): Time | undefined {
   const text = typeof value === "object" ? JSON.stringify(value) : String(value).trim();
   if (text === "") return undefined;
@@ -43,19 +46,19 @@ function ofText(text: string): Time | undefined {
   return Number.isNaN(ms) ? undefined : { ms, ns: 0 };
 }
 
-/** Exact, also for nanoseconds, which no float holds. */
+/** Parses a numeric timestamp as text, because a float cannot hold nanoseconds exactly. */
 function ofNumber(text: string, format: TimeFormat): Time | undefined {
   const [, whole = "", fraction = ""] = /^(\d{1,19})(?:\.(\d*))?$/.exec(text) ?? [];
   if (whole === "")
     return /^\d[\d.]*e\+?\d+$/i.test(text) ? ofNumber(plain(text), format) : undefined;
   const places = PLACES[format === "auto" ? unitOf(whole) : format];
-  // Nanoseconds, as digits.
+  // Scale the digits to nanoseconds.
   const digits = whole + fraction.slice(0, 6 - places).padEnd(6 - places, "0");
   const nanos = BigInt(digits);
   return { ms: Number(nanos / 1_000_000n), ns: Number(nanos % 1_000_000n) };
 }
 
-/** Numbers of today have 10, 13, 16 and 19 digits. */
+/** Current timestamps have 10, 13, 16 or 19 digits, depending on the unit. */
 function unitOf(whole: string): Exclude<TimeFormat, "auto"> {
   const size = whole.replace(/^0+/, "").length;
   if (size <= 11) return "unix";

@@ -1,4 +1,4 @@
-/** OpenTSDB's `/api/put` on the port of its telnet protocol. */
+/** Serves OpenTSDB's `/api/put` on the same port as its telnet protocol. */
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -15,7 +15,7 @@ import { readJsonPoint } from "./points.ts";
 
 const unpack = promisify(gunzip);
 
-/** Points that are read before others have their turn. */
+/** Number of points parsed between yields to the event loop. */
 const ITEMS_PER_STEP = 500;
 
 interface Refused {
@@ -41,7 +41,7 @@ export class OpentsdbHttp {
     this.#server = createServer((request, response) => void this.#answer(request, response));
   }
 
-  /** Does a connection begin like HTTP? Then it belongs here from now on. */
+  /** Takes the connection over and returns true if it starts with an HTTP method. */
   takesOver(socket: Socket, first: Buffer): boolean {
     if (!/^(GET|POST|PUT|HEAD|OPTIONS|DELETE) /.test(first.toString("latin1", 0, 8))) return false;
     socket.pause();
@@ -78,7 +78,7 @@ export class OpentsdbHttp {
     }
   }
 
-  /** Takes them as the engine has room, with turns for others between; returns what is refused. */
+  /** Adds the points with backpressure, yielding to the event loop. Returns the rejected ones. */
   async #take(items: readonly unknown[]): Promise<readonly Refused[]> {
     const points = this.#points;
     const pace = new Pace(this.#clock);
@@ -111,7 +111,7 @@ async function bodyOf(request: IncomingMessage): Promise<{ readonly text: string
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
-    // The rest is read and dropped, so that the sender can receive the answer.
+    // Read and discard an oversized body, so that the client can receive the error response.
     if (size <= OPENTSDB_BODY_BYTES_MAX) chunks.push(chunk);
   }
   if (size > OPENTSDB_BODY_BYTES_MAX) {

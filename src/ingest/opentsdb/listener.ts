@@ -1,4 +1,4 @@
-/** OpenTSDB's telnet and HTTP protocols on one port. */
+/** Listens for OpenTSDB's telnet and HTTP protocols on one port. */
 
 import type { Socket } from "node:net";
 import type { Clock } from "#lib/clock.ts";
@@ -12,7 +12,7 @@ export interface OpentsdbOptions {
   readonly points: PointBatches;
   readonly clock: Clock;
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
-  /** Called with the reason when points were refused. */
+  /** Called with the reason when a point is rejected. */
   readonly refused: (error: string) => void;
 }
 
@@ -48,7 +48,7 @@ export class OpentsdbListener {
     return { ...this.#points.counters, ...this.#server.counters };
   }
 
-  /** Only what went wrong is answered, as by OpenTSDB. */
+  /** Handles a telnet command. As in OpenTSDB, a successful `put` gets no reply. */
   #answer(text: string): string | undefined {
     const [command, ...words] = text.trim().split(/\s+/);
     if (command === undefined || command === "") return undefined;

@@ -1,18 +1,20 @@
-/** Data points of OpenTSDB: `put metric time value tag=value…`, and the JSON of `/api/put`. */
+/**
+ * Parses OpenTSDB data points, from `put metric time value tag=value…` and from the JSON of
+ * `/api/put`.
+ */
 
 import type { Time } from "#lib/time.ts";
 import type { SentPoint } from "#model/line-protocol/structured-points.ts";
 import { KnownSeries, NumberSeries } from "../known-series.ts";
 import { readTimeOf } from "../messages/written-times.ts";
 
-/** A point, or why it is none. */
 export type ReadPoint =
   | { readonly ok: true; readonly point: SentPoint }
   | { readonly ok: false; readonly error: string };
 
 const refused = (error: string): ReadPoint => ({ ok: false, error });
 
-/** Converts the words after `put` to a point. */
+/** Converts the arguments of `put` to a point. */
 export function readPut(words: readonly string[]): ReadPoint {
   const [metric, time, value, ...pairs] = words;
   if (metric === undefined || time === undefined || value === undefined || pairs.length === 0) {
@@ -30,7 +32,7 @@ export function readPut(words: readonly string[]): ReadPoint {
 
 const noTime = (time: string): ReadPoint => refused(`Invalid timestamp: ${time}`);
 
-/** One element of a body; `now` is the time of those that name none. */
+/** Converts one element of a JSON body. `now` is the default timestamp. */
 export function readJsonPoint(input: unknown, now: Time): ReadPoint {
   if (typeof input !== "object" || input === null) return refused("a data point must be an object");
   const { metric, timestamp, value, tags } = input as Readonly<Record<string, unknown>>;
@@ -56,7 +58,7 @@ interface Parts {
   readonly tags: ReadonlyMap<string, string>;
 }
 
-/** By metric and tags as JSON. */
+/** Keyed by the JSON of the metric and tags. */
 const known = new KnownSeries((name) => {
   const [measurement, tags] = JSON.parse(name) as [string, [string, string][]];
   return new NumberSeries({ measurement, tags: new Map(tags), field: "value" });
@@ -70,7 +72,10 @@ function pointOf({ metric, at, value, tags }: Parts): ReadPoint {
   return { ok: true, point: series.point(number, at) };
 }
 
-/** Seconds have up to ten digits, milliseconds more; both may have a fraction of milliseconds behind a dot. */
+/**
+ * Parses seconds (up to ten digits, with optional milliseconds after a dot) or milliseconds (more
+ * digits).
+ */
 function timeOf(text: string): Time | undefined {
   const [, whole = "", fraction = ""] = /^(\d{1,13})(?:\.(\d{1,3}))?$/.exec(text) ?? [];
   if (whole === "" || (fraction !== "" && whole.length > 10)) return undefined;

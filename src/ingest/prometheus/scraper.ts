@@ -1,11 +1,11 @@
 /**
- * Asks targets for their metrics at intervals: a measurement per metric with the field `value`; labels are tags, and so are
- * `job`, the scraper's name, and `instance`, the target, unless the target's own labels say otherwise.
+ * Scrapes Prometheus targets. Each metric becomes a measurement with the field `value`. Labels
+ * become tags, along with `job` (the scraper's name) and `instance` (the target). As in Prometheus,
+ * each scrape also emits `up`, `scrape_duration_seconds` and `scrape_samples_scraped`.
  *
- * Beside them stand, as Prometheus has them, `up` (1, or 0 when a target did not answer), `scrape_duration_seconds` and
- * `scrape_samples_scraped`. Targets are asked one after the other through the interval, so that they do not answer all at once.
- * The wall clock and the target's name decide when: members of a cluster ask at the same times, and give their points the same
- * ones, so that only one notification is sent for an alert.
+ * Scrapes are spread over the interval by a hash of the target's name and aligned to the wall
+ * clock. All members of a cluster therefore produce the same timestamps, which lets them
+ * deduplicate the resulting alerts.
  */
 
 import { Pace } from "#clients/pace.ts";
@@ -20,17 +20,16 @@ import { SharedTexts, TargetSeries } from "./target-series.ts";
 import { type Discoverer, type Labels, tagsOf } from "./targets.ts";
 import { readMetrics } from "./text-format.ts";
 
-/** The answer of a target. */
 export interface ScrapeAnswer {
   readonly text: string;
   readonly isOpenMetrics: boolean;
 }
 
-/** The limits that all scrapers of a process share, so that other work has its turn. */
+/** Concurrency limits shared by all scrapers of the process. */
 export interface ScrapePlaces {
-  /** Targets that are asked at a time. */
+  /** Limits concurrent scrapes. */
   readonly asking: Slots;
-  /** Answers that are read at a time. */
+  /** Limits concurrent parsing of responses. */
   readonly reading: Slots;
 }
 
@@ -38,7 +37,7 @@ export function scrapePlaces(): ScrapePlaces {
   return { asking: new Slots(SCRAPES_IN_FLIGHT_MAX), reading: new Slots(1) };
 }
 
-/** The number of samples that are read between two looks at the clock. */
+/** Number of samples parsed between checks whether to yield. */
 const SAMPLES_PER_LOOK = 128;
 const NEVER = new AbortController().signal;
 const NO_LABELS: ReadonlyMap<string, string> = new Map();
@@ -47,14 +46,14 @@ export interface ScraperOptions {
   readonly job: string;
   readonly intervalMs: number;
   readonly discoverer: Discoverer;
-  /** Targets that are left out. */
+  /** Targets to skip. */
   readonly excluded: ReadonlySet<string>;
-  /** Rejects with why the target gives nothing. Its labels may say how it is asked. */
+  /** Fetches a target's metrics. Its labels may override the scheme, path and parameters. */
   readonly ask: (target: string, labels: Labels) => Promise<ScrapeAnswer>;
   readonly points: PointBatches;
   readonly clock: Clock;
   readonly log: Log;
-  /** Its own when not given. */
+  /** Defaults to limits for this scraper alone. */
   readonly places?: ScrapePlaces;
 }
 
@@ -70,7 +69,7 @@ interface Target {
 
 export class Scraper {
   readonly #options: ScraperOptions;
-  /** By address and labels: one exporter may be asked about many things. */
+  /** Keyed by address and labels, because one exporter may be scraped with different parameters. */
   readonly #targets = new Map<string, Target>();
   #cancelRefresh: Cancel | undefined;
   #isClosed = false;
@@ -83,7 +82,7 @@ export class Scraper {
     this.#places = options.places ?? scrapePlaces();
   }
 
-  /** Resolves when the first targets are known, or cannot be found. */
+  /** Resolves when the first discovery has succeeded or failed. */
   async open(): Promise<void> {
     await this.#refresh();
     const { clock, discoverer } = this.#options;
@@ -157,7 +156,7 @@ export class Scraper {
       return;
     }
     target.isAsked = true;
-    // A scrape keeps its place until the engine has taken the points, so that few points wait in memory.
+    // Hold the semaphore until the engine has accepted the points, which bounds memory use.
     await this.#places.asking.run(() => this.#ask(target, atMs), NEVER);
     target.isAsked = false;
   }
@@ -197,7 +196,7 @@ export class Scraper {
     await points.addAll(read);
   }
 
-  /** The points of an answer, and its number of samples. Rejects when a part of it cannot be read. */
+  /** Parses a response into points and counts its samples. Rejects if any line is invalid. */
   async #read(
     { text, isOpenMetrics }: ScrapeAnswer,
     series: TargetSeries,
@@ -210,7 +209,7 @@ export class Scraper {
     for (const sample of readMetrics(text, isOpenMetrics, isKnown)) {
       if (++samples % SAMPLES_PER_LOOK === 0) await pace.step();
       const { series: name, metric, value, timeMs = atMs } = sample;
-      // With it exporters say that there is no value.
+      // Exporters use NaN for missing values.
       if (!Number.isNaN(value)) points.push(series.point(name, metric, value, timeMs));
     }
     series.forgetOld(samples);

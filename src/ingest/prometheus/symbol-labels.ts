@@ -1,17 +1,17 @@
 /**
- * Labels of messages 2.0, which name texts of a list by place, in the bytes that message 1.0 has for them: a series is the same,
- * whatever its sender speaks.
+ * Converts remote write 2.0 labels, which are references into a symbol table, to their 1.0
+ * encoding. A series then has the same key bytes in both versions.
  */
 
 import type { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 
 const LENGTH_DELIMITED: WireType = 2;
-/** Marks of members 1 and 2, texts or parts. */
+/** Protobuf tags of the length-delimited fields 1 and 2. */
 const [FIRST, SECOND] = [10, 18];
 
 export class SymbolLabels {
   readonly #message: Uint8Array;
-  /** Where each text begins and ends. */
+  /** Start and end offset of each symbol. */
   readonly #texts: number[] = [];
   #places: number[] = [];
   #bytes = new Uint8Array(1_024);
@@ -30,7 +30,7 @@ export class SymbolLabels {
     this.#places = [];
   }
 
-  /** Places are packed, or one by one. */
+  /** Reads label references, which may be packed or unpacked. */
   read(reader: BinaryReader, type: WireType, within: number): void {
     if (type !== LENGTH_DELIMITED) {
       this.#places.push(reader.uint32());
@@ -41,7 +41,10 @@ export class SymbolLabels {
     while (reader.pos < end) this.#places.push(reader.uint32());
   }
 
-  /** The labels that were read last; good until the next ones. Throws `Error` for places where there is no text. */
+  /**
+   * Encodes the current labels. The result is valid until the next call. Throws if a reference is
+   * out of range.
+   */
   labels(): readonly [view: DataView, at: number, length: number] {
     const places = this.#places;
     this.#length = 0;
@@ -84,7 +87,7 @@ export class SymbolLabels {
   }
 }
 
-/** Bytes of a number, seven bits each. */
+/** Returns the size of a varint. */
 function sizeOf(number: number): number {
   let size = 1;
   for (let left = number; left > 127; left >>>= 7) size++;

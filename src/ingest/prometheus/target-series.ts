@@ -1,7 +1,9 @@
 /**
- * The series of one target by the texts that it writes them as: what a text says is worked out once.
+ * Caches a target's series by their text in the exposition format, so that each is parsed only
+ * once.
  *
- * Exporters of one kind write the same texts, so that all targets share those.
+ * The key strings are interned across targets, because exporters of the same kind emit the same
+ * series.
  */
 
 import { keyOfTags, type SentPoint, SentSeries } from "#model/line-protocol/structured-points.ts";
@@ -9,14 +11,14 @@ import { internShape } from "#model/shape.ts";
 import { SERIES_NAMES_MAX } from "../limits.ts";
 import type { Metric } from "./text-format.ts";
 
-/** Metrics have one field. */
+/** The single field of every metric. */
 export const METRIC_FIELDS = ["value"] as const;
 const SHAPE = internShape(METRIC_FIELDS, ["float"]);
 
 export class SharedTexts {
   readonly #texts = new Map<string, string>();
 
-  /** One copy of a text, which holds nothing of the answer that it was cut from. */
+  /** Interns a string. It is copied so that it does not keep the whole response in memory. */
   of(text: string): string {
     const known = this.#texts.get(text);
     if (known !== undefined) return known;
@@ -32,7 +34,9 @@ export class TargetSeries {
   readonly #texts: SharedTexts;
   readonly #known = new Map<string, SentSeries>();
 
-  /** `tags` are what is known of the target: it may say otherwise of itself, under another name. */
+  /**
+   * `tags` are the target's labels. A scraped label with the same name gets the prefix `exported_`.
+   */
   constructor(tags: ReadonlyMap<string, string>, texts: SharedTexts) {
     this.#tags = tags;
     this.#texts = texts;
@@ -42,13 +46,13 @@ export class TargetSeries {
     return this.#known.has(text);
   }
 
-  /** `metric` is needed when the series is not known. */
+  /** `metric` is required if the series is not cached. */
   point(text: string, metric: Metric | undefined, value: number, timeMs: number): SentPoint {
     const series = this.#known.get(text) ?? this.#make(text, metric);
     return { series, shape: SHAPE, values: [value], timeMs: Math.round(timeMs), timeNs: 0 };
   }
 
-  /** After an answer with so many samples: series that are gone are not kept for ever. */
+  /** Clears the cache if it is much larger than the last scrape, to drop stale series. */
   forgetOld(samples: number): void {
     if (this.#known.size > 2 * samples + 100) this.#known.clear();
   }

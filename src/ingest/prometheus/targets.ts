@@ -1,31 +1,37 @@
-/** Where scrapers find their targets: named in the configuration, in files, or by DNS. */
+/** Target discovery for scrapers: static lists, files and DNS. */
 
 import { errorMessage } from "#lib/errors.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** Targets with the same labels. Those whose names begin with `__` say how they are asked, as for Prometheus. */
+/**
+ * Targets that share labels. As in Prometheus, labels that start with `__` control how they are
+ * scraped.
+ */
 export interface TargetGroup {
-  /** `host:port` each. */
+  /** Addresses as `host:port`. */
   readonly targets: readonly string[];
   readonly labels: Labels;
 }
 
-/** The labels that are tags. */
+/** Returns the labels that become tags. */
 export function tagsOf(labels: Labels): ReadonlyMap<string, string> {
   const tags = Object.entries(labels);
   return new Map(tags.filter(([name, value]) => value !== "" && !name.startsWith("__")));
 }
 
-/** IPv6 addresses stand in brackets before a port. */
+/** Puts an IPv6 address in brackets, so that a port can be appended. */
 export function hostIn(host: string): string {
   return host.includes(":") && !host.startsWith("[") ? `[${host}]` : host;
 }
 
 export interface Discoverer {
-  /** The time for which an answer is valid, ms; infinite when it never changes. */
+  /** The refresh interval. Infinite for static targets. */
   readonly refreshMs: number;
-  /** Rejects when the whole source fails; known targets stay. `told` is called for each file or name that fails. */
+  /**
+   * Rejects if the whole source fails, in which case the known targets are kept. `onError` is
+   * called for each file or name that fails.
+   */
   find(told: (problem: string) => void): Promise<readonly TargetGroup[]>;
 }
 
@@ -33,7 +39,10 @@ export function namedTargets(group: TargetGroup): Discoverer {
   return { refreshMs: Number.POSITIVE_INFINITY, find: () => Promise.resolve([group]) };
 }
 
-/** Targets out of several files, or names. What one of them said last stays while it cannot say. */
+/**
+ * Combines the targets of several files or DNS names. A source that fails keeps its previous
+ * targets.
+ */
 export class TargetPlaces {
   #known = new Map<string, readonly TargetGroup[]>();
 
@@ -57,7 +66,10 @@ export class TargetPlaces {
   }
 }
 
-/** Reads what a file of Prometheus' file discovery holds: `[{"targets": […], "labels": {…}}]`. Throws `Error`. */
+/**
+ * Validates the content of a Prometheus file discovery file: `[{"targets": […], "labels": {…}}]`.
+ * Throws if it is invalid.
+ */
 export function readTargetFile(value: unknown): readonly TargetGroup[] {
   if (!Array.isArray(value)) throw new Error("must hold a list of targets and labels");
   return value.map((group: unknown) => {
@@ -71,14 +83,17 @@ export function readTargetFile(value: unknown): readonly TargetGroup[] {
   });
 }
 
-/** The part of `node:dns/promises` that is asked. */
+/** The subset of `node:dns/promises` that discovery uses. */
 export interface Resolver {
   resolveSrv(name: string): Promise<readonly { readonly name: string; readonly port: number }[]>;
   resolve4(name: string): Promise<readonly string[]>;
   resolve6(name: string): Promise<readonly string[]>;
 }
 
-/** The targets of a name; `port` is that of addresses, SRV records name theirs. Rejects when it cannot be resolved. */
+/**
+ * Resolves a name to targets. `port` applies to A and AAAA records, while SRV records have their
+ * own. Rejects if the lookup fails.
+ */
 export async function targetsByDns(
   name: string,
   type: string,

@@ -1,6 +1,6 @@
 /**
- * Reads the answers of Prometheus' targets: `name{label="value"} number [milliseconds]` on each line. In the form of
- * OpenMetrics times are seconds, and exemplars are skipped.
+ * Parses the Prometheus text exposition format: `name{label="value"} number [milliseconds]` on each
+ * line. In OpenMetrics, timestamps are seconds. Exemplars are skipped.
  */
 
 export interface Metric {
@@ -9,12 +9,12 @@ export interface Metric {
 }
 
 export interface ScrapedSample {
-  /** Name and labels as the target writes them: the same text each time. */
+  /** The raw name and labels, which are the same in every scrape. */
   readonly series: string;
-  /** The name and labels that `series` contains; `undefined` for a known series. */
+  /** The parsed name and labels, or `undefined` for a cached series. */
   readonly metric: Metric | undefined;
   readonly value: number;
-  /** `undefined`: the time of the scrape. */
+  /** `undefined` means the time of the scrape. */
   readonly timeMs: number | undefined;
 }
 
@@ -26,8 +26,8 @@ const WORD = /[^ \t#]+/y;
 const EOF = "# EOF";
 
 /**
- * Throws `Error` with the line where it is not such a text, and for one of OpenMetrics that is cut off: without its end, what is
- * missing would count as gone. `isKnown`: a series that need not be read again.
+ * Yields the samples. Throws for an invalid line, or if an OpenMetrics response lacks `# EOF`,
+ * because truncated series would look absent. Series for which `isKnown` is true are not parsed.
  */
 export function* readMetrics(
   text: string,
@@ -53,7 +53,7 @@ export function* readMetrics(
   if (!hasEnd) throw new Error(`line ${number}: the text of OpenMetrics ends without ${EOF}`);
 }
 
-/** Nearly all lines are a series of the last scrape and a plain number behind it. */
+/** Fast path for a cached series followed by a plain number, which covers almost all lines. */
 function knownSample(
   line: string,
   isKnown: (series: string) => boolean,
@@ -78,7 +78,7 @@ class LineReader {
     const named = this.#take(NAME)?.[0];
     const labels = new Map<string, string>();
     if (this.#isNext("{") && !this.#readLabels(labels)) return undefined;
-    // Names beyond letters and digits stand among the labels.
+    // A metric name with special characters is quoted inside the braces.
     const name = named ?? labels.get("");
     labels.delete("");
     const series = this.#line.slice(0, this.#at).trimEnd();
@@ -90,7 +90,7 @@ class LineReader {
     return { series, metric: { name, labels }, value, timeMs };
   }
 
-  /** False when they are none. */
+  /** Returns false if the labels are malformed. */
   #readLabels(labels: Map<string, string>): boolean {
     this.#at++;
     while (!this.#isNext("}")) {

@@ -1,9 +1,10 @@
 /**
- * Prometheus' remote write, messages 1.0 and 2.0, as points: a measurement per metric with the field `value`, labels are tags.
+ * Converts Prometheus remote write 1.0 and 2.0 messages to points. Each metric becomes a
+ * measurement with the field `value`, and labels become tags.
  *
- * A series is found by the bytes of its labels, so that texts are made of new ones only. NaN is left out: with it Prometheus says
- * that a series has ended. Native histograms and exemplars are counted, there is no place for them. A series that cannot be taken
- * keeps no other from it.
+ * Series are looked up by their raw label bytes, so strings are allocated only for new ones. NaN
+ * samples, which are staleness markers, are skipped. Native histograms and exemplars are only
+ * counted. An invalid series does not affect the others.
  */
 
 import { BinaryReader, type WireType } from "@bufbuild/protobuf/wire";
@@ -24,18 +25,18 @@ const NAME = "__name__";
 const SHAPE = internShape(METRIC_FIELDS, ["float"]);
 const LENGTH_DELIMITED: WireType = 2;
 
-/** Members of a series in messages 1.0 and 2.0. */
+/** Protobuf field numbers within a series, by protocol version. */
 const HISTOGRAMS = { 1: 4, 2: 3 } as const;
 const EXEMPLARS = { 1: 3, 2: 4 } as const;
 
-/** The series that is being read. */
+/** The series being decoded. */
 interface Current {
   readonly end: number;
   readonly first: number;
   labelsEnd: number;
-  /** Known with its first sample. */
+  /** Looked up when the first sample is read. */
   entry: SeriesEntry | undefined;
-  /** The reason why there is no entry. */
+  /** The error if the labels are invalid. */
   problem: string | undefined;
 }
 
@@ -43,7 +44,7 @@ export class WriteRequestCursor implements PointCursor {
   readonly points: Point[] = [];
   readonly errors: string[] = [];
   readonly recoded = 0;
-  /** Samples that were taken, with those that mark an end. */
+  /** Number of accepted samples, including staleness markers. */
   lines = 0;
   bad = 0;
   firstBad = 0;
@@ -54,7 +55,7 @@ export class WriteRequestCursor implements PointCursor {
   readonly #version: 1 | 2;
   readonly #reading: PointReading;
   readonly #symbols: SymbolLabels | undefined;
-  /** Of messages 2.0: where series begin; texts may stand behind them. */
+  /** Remote write 2.0: series are decoded last, because the symbol table may follow them. */
   readonly #starts: number[] = [];
   #nextStart = 0;
   #current: Current | undefined;
@@ -67,7 +68,7 @@ export class WriteRequestCursor implements PointCursor {
     this.#symbols = version === 1 ? undefined : new SymbolLabels(message);
   }
 
-  /** A member of the message or of a series is a step. Throws `Error` when the bytes are no such message. */
+  /** Each protobuf field counts as one line. Throws if the message is malformed. */
   next(linesMax: number): boolean {
     const reader = this.#reader;
     for (let left = linesMax; left > 0; left--) {
@@ -81,7 +82,10 @@ export class WriteRequestCursor implements PointCursor {
     return false;
   }
 
-  /** Series are member 1 of `WriteRequest`; those of `io.prometheus.write.v2.Request` are member 5, and texts member 4. */
+  /**
+   * Reads one top-level field. Series are field 1 in version 1.0. In 2.0, they are field 5 and
+   * symbols are field 4.
+   */
   #top(): void {
     const reader = this.#reader;
     const [number, type] = reader.tag();
@@ -100,7 +104,7 @@ export class WriteRequestCursor implements PointCursor {
     reader.pos = end;
   }
 
-  /** False when there is no other series. */
+  /** Opens the next deferred series. Returns false if there is none. */
   #openNext(): boolean {
     const start = this.#version === 1 ? undefined : this.#starts[this.#nextStart++];
     if (start === undefined) return false;
@@ -120,7 +124,7 @@ export class WriteRequestCursor implements PointCursor {
     this.#current = undefined;
   }
 
-  /** Where the part ends whose length comes next. */
+  /** Reads a length prefix and returns the end offset of its content. */
   #end(within: number): number {
     const length = this.#reader.uint32();
     const end = this.#reader.pos + length;
@@ -141,7 +145,7 @@ export class WriteRequestCursor implements PointCursor {
   }
 
   #label(current: Current, type: WireType): void {
-    // All senders write them first, as they are numbered.
+    // Senders write fields in numeric order, so labels precede samples.
     if (current.entry !== undefined) throw new Error("labels stand behind the samples of a series");
     if (this.#symbols !== undefined) this.#symbols.read(this.#reader, type, current.end);
     else if (type === LENGTH_DELIMITED) this.#reader.pos = this.#end(current.end);
@@ -174,7 +178,7 @@ export class WriteRequestCursor implements PointCursor {
     else this.#take(entry, value, timeMs);
   }
 
-  /** Throws `Error` for labels that no series can have. */
+  /** Throws if the labels are invalid. */
   #entryOf({ first, labelsEnd }: Current): SeriesEntry {
     const { space } = this.#reading;
     const [view, at, length] = this.#symbols?.labels() ?? [this.#view, first, labelsEnd - first];
@@ -199,7 +203,7 @@ export class WriteRequestCursor implements PointCursor {
   }
 }
 
-/** Converts the labels of a series, as messages of version 1.0 write them, to its key. */
+/** Parses labels in the 1.0 encoding into a series key. */
 function keyIn(view: DataView, at: number, length: number): ParsedKey {
   const bytes = new Uint8Array(view.buffer, view.byteOffset + at, length);
   const reader = new BinaryReader(bytes);
@@ -224,7 +228,10 @@ function keyIn(view: DataView, at: number, length: number): ParsedKey {
   return key;
 }
 
-/** The library's way takes several times as long, and there may be a million new series. */
+/**
+ * Decodes a string several times faster than the protobuf library, which matters with a million new
+ * series.
+ */
 function textIn(bytes: Uint8Array, reader: BinaryReader): string {
   const end = reader.uint32() + reader.pos;
   const start = reader.pos;
@@ -232,7 +239,7 @@ function textIn(bytes: Uint8Array, reader: BinaryReader): string {
   return utf8(bytes, start, end) ?? shownText(bytes, start, end);
 }
 
-/** A message 1.0 as brokers pass it on: some senders pack it as Prometheus does, others leave that to the broker. */
+/** Opens a 1.0 message from a broker, which may or may not be Snappy-compressed. */
 export function openWriteRequest(value: Uint8Array, reading: PointReading): PointCursor {
   return new WriteRequestCursor(unpacked(value), 1, reading);
 }

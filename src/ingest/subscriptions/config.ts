@@ -1,4 +1,7 @@
-/** The settings of an `[[influxdb]]` section that subscriptions use; names as in the file, durations in nanoseconds. */
+/**
+ * The `[[influxdb]]` settings that subscriptions use. Keys match the configuration file, and
+ * durations are in nanoseconds.
+ */
 
 import { readFileSync } from "node:fs";
 import { InfluxClient, type InfluxClientOptions } from "#clients/influx/client.ts";
@@ -14,10 +17,10 @@ export interface InfluxdbSection {
   readonly username: string;
   readonly password: string;
   readonly token: string;
-  /** 1, 2 or 3; 0 = found out. */
+  /** 1, 2 or 3, or 0 to detect the version. */
   readonly version: number;
   readonly organization: string;
-  /** Signs tokens with the secret of `[http]` in place of a password. */
+  /** Authenticate with JWTs signed by the `[http]` shared secret instead of a password. */
   readonly "http-shared-secret": boolean;
   readonly "ssl-ca": string;
   readonly "ssl-cert": string;
@@ -27,7 +30,7 @@ export interface InfluxdbSection {
   readonly compression: string;
   readonly "disable-subscriptions": boolean;
   readonly "subscription-protocol": string;
-  /** Empty: as the members need it. */
+  /** Empty selects the mode automatically. */
   readonly "subscription-mode": string;
   readonly "subscription-path": string;
   readonly "subscriptions-sync-interval": DurationNs;
@@ -37,18 +40,18 @@ export interface InfluxdbSection {
   readonly "udp-buffer": number;
   readonly "udp-read-buffer": number;
   readonly "startup-timeout": DurationNs;
-  /** Empty: all databases. */
+  /** Empty means all databases. */
   readonly subscriptions: Readonly<Record<string, readonly string[]>>;
   readonly "excluded-subscriptions": Readonly<Record<string, readonly string[]>>;
 }
 
-/** Nanoseconds as whole milliseconds, at least 1 when positive. */
+/** Converts to whole milliseconds. A positive duration becomes at least 1. */
 export function toMs(duration: DurationNs): number {
   const ms = Number(duration) / 1e6;
   return ms > 0 ? Math.max(1, Math.round(ms)) : 0;
 }
 
-/** Client options of a section. Reads the TLS files; throws when one cannot be read. */
+/** Builds the client options for a section. Throws if a TLS file cannot be read. */
 export function influxClientOptions(section: InfluxdbSection): InfluxClientOptions {
   const file = (path: string): string | undefined =>
     path === "" ? undefined : readFileSync(path, "utf8");
@@ -73,7 +76,7 @@ export function influxClientOptions(section: InfluxdbSection): InfluxClientOptio
   };
 }
 
-/** `sharedSecret` is used where the section says so; empty = there is none. */
+/** `sharedSecret` is used if it is not empty and the section enables it. */
 export function influxClientOf(
   section: InfluxdbSection,
   clock: Clock,
@@ -84,7 +87,7 @@ export function influxClientOf(
   return new InfluxClient({ ...influxClientOptions(section), ...bearer }, clock);
 }
 
-/** Where an InfluxDB sends its points, as a rule to the API of the member itself. */
+/** Returns the address to which an InfluxDB sends points. Defaults to this member's API. */
 export function dataAddress(
   section: Pick<InfluxdbSection, "kapacitor-hostname" | "http-port">,
   own: { readonly hostname: string; readonly httpPort: number },
@@ -95,7 +98,7 @@ export function dataAddress(
   };
 }
 
-/** Where all of them send points, `host:port`, each once. */
+/** Returns the distinct data addresses of all subscribed InfluxDBs, as `host:port`. */
 export function dataAddresses(
   sections: readonly InfluxdbSection[],
   own: { readonly hostname: string; readonly httpPort: number },

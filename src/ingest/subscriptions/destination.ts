@@ -1,25 +1,26 @@
 /**
- * Where an InfluxDB subscription sends points: `<protocol>://[~subscriber:<token>@]<host>:<port><path>`.
+ * The destination URL of an InfluxDB subscription:
+ * `<protocol>://[~subscriber:<token>@]<host>:<port><path>`.
  *
- * Tokens name their owner, which distinguishes those of one InfluxDB from another's: unpadded base64url of
- * `<influxdb name>;` and random bytes.
+ * A token is the unpadded base64url of `<influxdb name>;` and random bytes, so it identifies the
+ * InfluxDB that it belongs to.
  */
 
 import type { Random } from "#lib/random.ts";
 import { TOKEN_RANDOM_BYTES } from "../limits.ts";
 
-/** The user name that goes with a subscription token. */
+/** The user name for subscription tokens. */
 export const SUBSCRIBER = "~subscriber";
 
 export interface Destination {
   readonly protocol: string;
   readonly host: string;
   readonly port: number;
-  /** `undefined`: no user part; "": a user part that is no token of ours. */
+  /** `undefined` if the URL has no credentials, and empty if they are not a subscription token. */
   readonly token: string | undefined;
 }
 
-/** Takes a destination apart; `undefined` when it cannot be one. */
+/** Parses a destination URL. Returns `undefined` if it is invalid. */
 export function parseDestination(text: string): Destination | undefined {
   const url = URL.parse(text);
   if (url === null || url.hostname === "") return undefined;
@@ -32,19 +33,19 @@ export function parseDestination(text: string): Destination | undefined {
   return { protocol, host: url.hostname.replace(/^\[(.*)\]$/, "$1"), port, token };
 }
 
-/** The text of a destination; `path` is appended as it is. */
+/** Formats a destination URL. `path` is appended verbatim. */
 export function formatDestination(to: Destination, path: string): string {
   const user = to.token === undefined ? "" : `${SUBSCRIBER}:${to.token}@`;
   const host = to.host.includes(":") ? `[${to.host}]` : to.host;
   return `${to.protocol}://${user}${host}:${to.port}${path}`;
 }
 
-/** `host:port`, as members compare where they get their points. */
+/** Formats a normalized `host:port`, for comparing data addresses between members. */
 export function addressOf({ host, port }: Pick<Destination, "host" | "port">): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`.toLowerCase();
 }
 
-/** True for two spellings of one host name or address. */
+/** Compares host names case-insensitively. */
 export function sameHost(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase();
 }

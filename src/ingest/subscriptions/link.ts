@@ -1,12 +1,13 @@
 /**
- * Keeps the subscriptions of one InfluxDB as they should be: one pass looks at everything and repairs.
+ * Reconciles the subscriptions of one InfluxDB.
  *
- * A pass reads databases, retention policies and subscriptions, drops those of our own that point elsewhere or are not wanted,
- * and creates what is missing. Rows with other names are never touched. One error ends the pass; the next one starts from
- * what it finds, so nothing is remembered that could be wrong, except the UDP listeners that are open.
+ * Each pass lists the databases, retention policies and subscriptions, drops our subscriptions that
+ * are wrong or unwanted, and creates missing ones. Subscriptions with other names are never
+ * touched. An error aborts the pass. The next pass starts afresh, because the only state kept is
+ * the open UDP listeners.
  *
- * Where a subscription that brings points has to give way to another one, a third one stands in, so that no point is missed. Its
- * URL marks the writes that come by it, and those that come twice count once (write-dedup.ts).
+ * While an active subscription is replaced, a temporary stand-in subscription prevents a gap. Its
+ * URL marks its writes, so that duplicates can be dropped (`write-dedup.ts`).
  */
 
 import type { InfluxClient } from "#clients/influx/client.ts";
@@ -36,21 +37,20 @@ import { keyOf, type Policy, type SubscriptionRow, subscriptionRows } from "./ro
 import { UdpListeners } from "./udp-listeners.ts";
 import { type DoubledWrites, STAND_IN } from "./write-dedup.ts";
 
-/** Subscription tokens that the HTTP API accepts. Durable. */
+/** The durable store of subscription tokens that the HTTP API accepts. */
 export interface SubscriptionTokens {
   list(): readonly string[];
-  /** Opens writes to this database. */
+  /** Allows the token to write to this database. */
   grant(token: string, database: string): Promise<void>;
   revoke(token: string): Promise<void>;
 }
 
-/** The parts that a link needs besides its section. */
 export interface LinkOptions {
   readonly client: InfluxClient;
   readonly hostname: string;
   /** Port of the HTTP API. */
   readonly httpPort: number;
-  /** Set when the HTTP API asks for credentials. */
+  /** Set if the HTTP API requires authentication. */
   readonly tokens: SubscriptionTokens | undefined;
   readonly doubled: DoubledWrites;
   readonly random: Random;
@@ -65,7 +65,7 @@ export interface LinkCounters {
   dropped: number;
 }
 
-/** The subscriptions of one retention policy that have names of ours. */
+/** A retention policy and our existing subscriptions on it. */
 interface Place extends Policy {
   readonly isWanted: boolean;
   readonly rows: SubscriptionRow[];
@@ -74,11 +74,11 @@ interface Place extends Policy {
 export class SubscriptionLink {
   readonly section: InfluxdbSection;
   readonly counters: LinkCounters = { passes: 0, failures: 0, created: 0, dropped: 0 };
-  /** Subscriptions that are as they should be, after the last pass. */
+  /** Number of active subscriptions after the last pass. */
   running = 0;
-  /** Set when this InfluxDB sends its writes to nobody. */
+  /** The server's major version, if it does not support subscriptions. */
   silent: 2 | 3 | undefined;
-  /** The ID in the names of the subscriptions, the cluster's or this member's, as the last pass found it. */
+  /** The naming mode that the last pass used. */
   mode: SubscriptionMode | undefined;
   readonly #options: LinkOptions;
   readonly #listeners: UdpListeners;
@@ -94,7 +94,7 @@ export class SubscriptionLink {
     this.#standIns = listeners("stand-in");
   }
 
-  /** One pass. Throws the first error; what was done until then stays done. */
+  /** Runs one pass. Throws the first error without undoing earlier changes. */
   async pass(names: SubscriptionNames, signal: AbortSignal): Promise<void> {
     this.counters.passes += 1;
     try {
@@ -126,13 +126,14 @@ export class SubscriptionLink {
     }
     await this.#listeners.close((key) => running.has(key));
     await this.#standIns.close();
-    // Writes of a subscription that is gone now may still be on their way, so its token stays valid until the next pass.
+    // Keep the tokens of dropped subscriptions valid until the next pass, because their writes may
+    // still be in flight.
     const before = found.flatMap(({ destinations: [to = ""] }) => parseDestination(to) ?? []);
     await this.#revokeTokens([...before, ...running.values()]);
     this.running = running.size;
   }
 
-  /** Said once: it will not change with the next pass. */
+  /** Warns once that this InfluxDB version has no subscriptions. */
   #cannot(generation: 2 | 3): void {
     if (this.silent === generation) return;
     this.silent = generation;
@@ -156,13 +157,13 @@ export class SubscriptionLink {
     await this.#revokeTokens([]);
   }
 
-  /** Drops some subscriptions. */
+  /** Drops the subscriptions that match a predicate. */
   async dropWhere(isMeant: (row: SubscriptionRow) => boolean, signal: AbortSignal): Promise<void> {
     if ((await this.#options.client.majorVersion(signal)) !== 1) return;
     for (const row of await this.#rows(signal)) if (isMeant(row)) await this.#drop(row, signal);
   }
 
-  /** Closes the listeners; subscriptions stay. */
+  /** Closes the listeners without dropping the subscriptions. */
   async close(): Promise<void> {
     this.running = 0;
     await this.#listeners.close();
@@ -197,8 +198,8 @@ export class SubscriptionLink {
   }
 
   /**
-   * Members of earlier releases do not say where they get their points. They share this member's address for as long as nobody
-   * points the common subscription elsewhere.
+   * Infers the mode when older members do not advertise their data address. They are assumed to
+   * share ours unless the cluster's subscription points elsewhere.
    */
   #modeAmong(rows: readonly SubscriptionRow[], { by }: SubscriptionNames): SubscriptionMode {
     const common = rows.filter(({ name }) => name === by.cluster);
@@ -208,7 +209,9 @@ export class SubscriptionLink {
     return common.every((row) => this.#pointsToUs(row)) ? "cluster" : "server";
   }
 
-  /** All rows, after those with a name of older versions were created anew under ours. */
+  /**
+   * Recreates subscriptions with legacy names under the current name, and returns the updated list.
+   */
   async #takeOver(
     { name, legacy }: SubscriptionNames & { readonly name: string },
     found: readonly SubscriptionRow[],
@@ -246,7 +249,9 @@ export class SubscriptionLink {
     return places.values();
   }
 
-  /** Makes what there is for a retention policy what it should be; resolves to where its points come in. */
+  /**
+   * Reconciles the subscriptions of one retention policy, and returns the resulting destination.
+   */
   async #settle(
     place: Place,
     names: SubscriptionNames & { readonly name: string },
@@ -260,7 +265,7 @@ export class SubscriptionLink {
       if (row !== own && (await this.#reachesUs(row, right))) others.push(row);
     }
     if (others.length > 0) this.#options.doubled.open();
-    // One that stands in is there when a member was stopped half-way.
+    // A stand-in may be left over from an interrupted pass.
     let standing = others.find((row) => row.name === standIn);
     const gone = right === undefined && own !== undefined ? [own, ...others] : others;
     const isMissing = right === undefined && place.isWanted;
@@ -270,14 +275,17 @@ export class SubscriptionLink {
     }
     for (const row of gone) if (row !== standing) await this.#drop(row, signal);
     const destination = isMissing ? await this.#create(name, place, signal) : right;
-    // Dropped without a log line: the subscription only stood in.
+    // Drop the stand-in without logging, because it was only temporary.
     if (standing !== undefined) {
       await this.#options.client.query(dropSubscription(standing), signal);
     }
     return destination;
   }
 
-  /** Datagrams have a port for each subscription: if it can be had, it was not another member's on this host. */
+  /**
+   * True if the subscription delivers to this member. For UDP, being able to bind its port shows
+   * that it is not another member's on this host.
+   */
   async #reachesUs(row: SubscriptionRow, right: Destination | undefined): Promise<boolean> {
     if (!this.#pointsToUs(row)) return false;
     const to = parseDestination(row.destinations[0] ?? "");
@@ -293,7 +301,7 @@ export class SubscriptionLink {
     return to.protocol === "udp" || to.port === port;
   }
 
-  /** Where a row sends points, when it is as we would write it; its path is not compared. */
+  /** Returns the subscription's destination if it is correct. The path is not compared. */
   async #right(row: SubscriptionRow): Promise<Destination | undefined> {
     const to = this.#ours(row);
     if (to?.protocol !== "udp") return to;
@@ -318,7 +326,7 @@ export class SubscriptionLink {
     return dataAddress(this.section, this.#options);
   }
 
-  /** Others may be doing the same. */
+  /** Drops a subscription, tolerating that another member has dropped it first. */
   async #drop(row: SubscriptionRow, signal: AbortSignal): Promise<void> {
     try {
       await this.#options.client.query(dropSubscription(row), signal);
@@ -362,7 +370,7 @@ export class SubscriptionLink {
     try {
       await client.query(createSubscription(row, row.mode, row.destinations), signal);
     } catch (error) {
-      // Another member behind the same address was faster.
+      // Another member behind the same address may have created it first.
       const made = await this.#find(row, signal);
       const theirs = made === undefined || isUdp ? undefined : this.#ours(made);
       if (made === undefined || theirs === undefined) throw error;
@@ -371,7 +379,7 @@ export class SubscriptionLink {
     return { destination, row };
   }
 
-  /** Takes back tokens of this InfluxDB that no subscription carries. */
+  /** Revokes this InfluxDB's tokens that no subscription uses. */
   async #revokeTokens(used: readonly Destination[]): Promise<void> {
     const { tokens } = this.#options;
     if (tokens === undefined) return;

@@ -1,42 +1,48 @@
 /**
- * Chooses the names of an InfluxDB's subscriptions: with the cluster's ID, or with this member's.
+ * Chooses whether subscriptions are named after the cluster ID or this member's ID.
  *
- * Under the cluster's name all members have one subscription, which each of them points to itself: then only one gets the
- * points. So a member of a cluster with others uses a name of its own, unless all of them are behind one address, or the
- * configuration says `cluster`.
+ * A subscription named after the cluster is shared, so only one address receives its points.
+ * Members of a multi-member cluster therefore use their own names, unless they share a data address
+ * or `subscription-mode` is `cluster`.
  */
 
 import type { InfluxdbSection } from "./config.ts";
 
-/** `cluster`: the members share a name. `server`: each has its own. */
+/** With `cluster`, all members share one subscription. With `server`, each has its own. */
 export type SubscriptionMode = "cluster" | "server";
 
-/** The facts about the cluster and its members on which names depend. */
+/** The cluster state that subscription names depend on. */
 export interface Company {
   readonly clusterId: string;
   readonly serverId: string;
-  /** Are there other members? */
+  /** True if the cluster has other members. */
   readonly hasOthers: boolean;
-  /** Do others get their points at the same address? `unknown`: one of them does not say. */
+  /**
+   * Whether another member has the same data address. `unknown` if one does not advertise its
+   * address.
+   */
   readonly isShared: "yes" | "no" | "unknown";
 }
 
 export interface SubscriptionNames {
-  /** Ours, by mode. */
+  /** Our subscription name in each mode. */
   readonly by: Readonly<Record<SubscriptionMode, string>>;
-  /** `undefined`: what is found at the InfluxDB decides. */
+  /** `undefined` if the mode must be inferred from the existing subscriptions. */
   readonly mode: SubscriptionMode | undefined;
-  /** Stands in while one of ours takes the place of another. */
+  /** Name of the temporary subscription used during a replacement. */
   readonly standIn: string;
-  /** Names of older versions, taken over under ours. */
+  /** Names used by older versions, which are migrated to the current name. */
   readonly legacy: readonly string[];
-  /** All that we may have had; what points to us under another one than ours goes. */
+  /**
+   * All names that this member may have used. Subscriptions with an outdated name that point to us
+   * are dropped.
+   */
   readonly former: readonly string[];
-  /** Nobody else has a subscription under the cluster's name. */
+  /** True if no other member uses the cluster's name. */
   readonly isAlone: boolean;
 }
 
-/** `abandoned`: IDs of clusters that this member was in. */
+/** `abandoned` lists the IDs of clusters that this member used to belong to. */
 export function subscriptionNames(
   section: Pick<InfluxdbSection, "name" | "subscription-mode">,
   { clusterId, serverId, hasOthers, isShared }: Company,
@@ -53,7 +59,7 @@ export function subscriptionNames(
   };
 }
 
-/** `configured`: empty when nobody set it. */
+/** `configured` is empty if `subscription-mode` is not set. */
 function modeOf(
   configured: string,
   hasOthers: boolean,
@@ -64,7 +70,7 @@ function modeOf(
   return isShared === "no" ? "server" : undefined;
 }
 
-/** Is it the name of a subscription of this member alone? */
+/** True if the subscription name belongs to the given member. */
 export function isNameOf(serverId: string, name: string): boolean {
   const own = nameOf(serverId);
   return name === own || name.startsWith(`${own}-`);

@@ -1,4 +1,4 @@
-/** Subscriptions as an InfluxDB shows them. */
+/** Parses the result of SHOW SUBSCRIPTIONS. */
 
 import type { InfluxResult } from "#clients/influx/result.ts";
 

@@ -1,11 +1,11 @@
 /**
- * Subscriptions at all configured InfluxDBs: when to look after them, and under which names.
+ * Schedules subscription reconciliation for all configured InfluxDBs.
  *
- * Passes (link.ts) run at the start, every sync interval, when the API asks, after a change of
- * configuration and when the cluster ID changed; for one InfluxDB one at a time. At the start an InfluxDB
- * that does not answer is tried again with growing waits until `startup-timeout`; the HTTP API meanwhile
- * listens (the original opens it last, so nothing answers while it waits). Later failures are logged and the
- * next pass tries again.
+ * A pass (`link.ts`) runs at startup, at every sync interval, on API request, and after
+ * configuration or cluster changes. Passes for one InfluxDB run sequentially. At startup, an
+ * unreachable InfluxDB is retried with backoff until `startup-timeout`. Unlike in upstream, the
+ * HTTP API is already available during that time. Later failures are logged and retried by the next
+ * pass.
  */
 
 import { InfluxError } from "#clients/influx/influx-http.ts";
@@ -35,7 +35,7 @@ import {
 } from "./names.ts";
 import { DoubledWrites } from "./write-dedup.ts";
 
-/** The IDs of this member and its cluster; `clusterId` may change while running. */
+/** The IDs of this member and its cluster. `clusterId` may change at run time. */
 export interface SubscriptionIdentity {
   readonly serverId: string;
   clusterId(): string;
@@ -43,31 +43,34 @@ export interface SubscriptionIdentity {
 
 export interface SubscriptionsOptions {
   readonly sections: readonly InfluxdbSection[];
-  /** Nobody has configured an InfluxDB, one is looked for where it usually is: that there is none is no failure. */
+  /**
+   * True if no InfluxDB is configured and the default address is only being tried. Its absence is
+   * then not an error.
+   */
   readonly isAssumed?: boolean;
   readonly identity: SubscriptionIdentity;
   /** The global `hostname`. */
   readonly hostname: string;
   /** Port of the HTTP API. */
   readonly httpPort: number;
-  /** Given when `[http] auth-enabled`: subscriptions then carry tokens. */
+  /** Set if `[http] auth-enabled` is on, in which case subscriptions carry tokens. */
   readonly tokens?: SubscriptionTokens;
-  /** `[http] shared-secret`, for InfluxDBs that know it; absent or empty = none. */
+  /** `[http] shared-secret`, if any. */
   readonly sharedSecret?: string;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** The other members of our cluster now; absent: there are none. */
+  /** Returns the other members of the cluster. Defaults to none. */
   others?(): readonly OtherMember[];
-  /** Is this member to get points? Absent: yes. */
+  /** Whether this member should receive points. Defaults to true. */
   takesPoints?(): boolean;
-  /** Where UDP subscriptions hand their datagrams. */
+  /** Receives the datagrams of UDP subscriptions. */
   readonly write: (chunk: WriteChunk) => Promise<WriteOutcome>;
 }
 
 export interface OtherMember {
   readonly id: string;
-  /** The addresses at which it gets its points, `host:port`; absent: it does not say. */
+  /** The member's data addresses as `host:port`. Absent for older releases. */
   readonly dataAddresses?: readonly string[];
 }
 
@@ -75,25 +78,28 @@ const CONTESTED =
   'subscription-mode = "cluster": the members have one subscription, so only one of them gets each point, and none when it is ' +
   "gone; take the key out, and each member has its own";
 
-/** A link and what belongs to its life. */
+/** A link and its scheduling state. */
 interface Managed {
   readonly link: SubscriptionLink;
   readonly stop: AbortController;
   cancelTick: Cancel;
-  /** The end of the pass before; passes of one link wait for each other. */
+  /** Settles when the last queued pass has ended. */
   turn: Promise<void>;
-  /** Passes under way or waiting; a sync pass is left out when there is one. */
+  /** Number of running or queued passes. A periodic pass is skipped unless this is 0. */
   pending: number;
-  /** Removed members whose subscriptions are still to be dropped here, by server ID, with where they got their points. */
+  /**
+   * The data addresses of removed members whose subscriptions still have to be dropped, by server
+   * ID.
+   */
   readonly departed: Map<string, readonly string[]>;
-  /** The name that its subscriptions were last to have. */
+  /** The subscription name that the last pass aimed for. */
   named: string;
-  /** Was it said that members take the points from each other? */
+  /** True if the warning about a contested subscription has been logged. */
   isWarned: boolean;
 }
 
 export class Subscriptions {
-  /** Writes that come twice while one subscription takes the place of another. */
+  /** Deduplicates writes while a subscription is being replaced. */
   readonly doubled: DoubledWrites;
   readonly #options: SubscriptionsOptions;
   #links: Managed[] = [];
@@ -112,9 +118,9 @@ export class Subscriptions {
   }
 
   /**
-   * Links everything once. Resolves when all are linked or subscriptions are off; rejects when an InfluxDB
-   * did not answer within its `startup-timeout` (`failed to connect to InfluxDB, retry limit reached`) or its
-   * first pass failed otherwise: the original's server exits then. Sync passes go on in either case.
+   * Runs the first pass for every InfluxDB. Rejects if one is unreachable for its
+   * `startup-timeout`, or if its first pass fails for another reason. Periodic passes continue in
+   * either case.
    */
   async start(): Promise<void> {
     const links = [...this.#links];
@@ -123,27 +129,32 @@ export class Subscriptions {
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
-  /** Passes over all now; throws the first error. `POST /subscriptions`. */
+  /**
+   * Runs a pass for every InfluxDB and throws the first error. Implements `POST /subscriptions`.
+   */
   async relink(): Promise<void> {
     const links = [...this.#links];
     const results = await Promise.allSettled(links.map((managed) => this.#pass(managed)));
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
-  /** Members came, went or get their points elsewhere: passes over InfluxDBs whose subscriptions have another name now. */
+  /**
+   * Called on membership changes. Runs a pass for each InfluxDB whose subscription name has
+   * changed.
+   */
   async membersChanged(): Promise<void> {
     const changed = this.#links.filter((managed) => managed.named !== this.#namedNow(managed.link));
     await Promise.all(changed.map((managed) => this.#tryPass(managed)));
   }
 
-  /** This member is to get points from now on, or no more. */
+  /** Called when this member starts or stops receiving points. */
   async followTaking(): Promise<void> {
     await Promise.all(this.#links.map((managed) => this.#tryPass(managed)));
   }
 
   /**
-   * Drops what a member left behind that was removed from the cluster: subscriptions of its own, and the common one if it led
-   * there. An InfluxDB that fails is tried again with each of its passes (until this process ends); failures are logged.
+   * Drops a removed member's own subscriptions, and the cluster's subscription if it pointed to
+   * that member. Failures are logged and retried with every pass until the process exits.
    */
   async dropMember(serverId: string, dataAddresses: readonly string[] = []): Promise<void> {
     for (const { departed } of this.#links) {
@@ -157,8 +168,8 @@ export class Subscriptions {
   }
 
   /**
-   * Takes over changed sections: what vanished, was disabled or no longer subscribes is unlinked (its
-   * subscriptions are dropped), the rest is linked anew. Errors are logged.
+   * Applies a new configuration. Subscriptions of removed or disabled InfluxDBs are dropped, and
+   * the rest are reconciled. Errors are logged.
    */
   async update(sections: readonly InfluxdbSection[]): Promise<void> {
     const old = this.#links;
@@ -182,7 +193,7 @@ export class Subscriptions {
     }
   }
 
-  /** Ends all passes and closes listeners. Subscriptions stay in InfluxDB. */
+  /** Stops all passes and closes the listeners. The subscriptions remain in InfluxDB. */
   async stop(): Promise<void> {
     this.#closed = true;
     this.doubled.close();
@@ -192,32 +203,35 @@ export class Subscriptions {
     }
   }
 
-  /** Subscriptions in place, over all InfluxDBs. */
+  /** Number of active subscriptions across all InfluxDBs. */
   get count(): number {
     return this.#links.reduce((sum, { link }) => sum + link.running, 0);
   }
 
-  /** InfluxDBs that were to send their writes here, and cannot. */
+  /** The InfluxDBs that are configured for subscriptions but do not support them. */
   get silent(): readonly string[] {
     return this.#links.flatMap(({ link: { section, silent } }) =>
       silent === undefined ? [] : `${section.name} (InfluxDB ${silent})`,
     );
   }
 
-  /** InfluxDBs whose one subscription several members point to themselves, as `subscription-mode` says: one of them gets each point. */
+  /**
+   * The InfluxDBs where `subscription-mode = "cluster"` makes members at different addresses
+   * compete for one subscription.
+   */
   get contested(): readonly string[] {
     return this.#links
       .filter(({ link: { section } }) => this.#isContested(section))
       .map(({ link }) => link.section.name);
   }
 
-  /** Says whether the subscriptions of an InfluxDB have the cluster's name or this member's. */
+  /** Returns the naming mode in effect for an InfluxDB. */
   modeOf(name: string): SubscriptionMode {
     const link = this.#links.find((managed) => managed.link.section.name === name)?.link;
     return (link === undefined ? undefined : (this.#namesOf(link).mode ?? link.mode)) ?? "cluster";
   }
 
-  /** Per InfluxDB: `num_subscriptions` and what passes did. */
+  /** Returns `num_subscriptions` and the pass counters for each InfluxDB. */
   counters(): Readonly<Record<string, Readonly<Record<string, number>>>> {
     const entries = this.#links.map(({ link }) => [
       link.section.name,
@@ -257,7 +271,7 @@ export class Subscriptions {
     return this.#pass(managed).catch((error) => this.#failed(managed.link, error));
   }
 
-  /** Runs a pass after those that were asked for before. */
+  /** Queues a pass behind earlier ones. */
   #pass(managed: Managed): Promise<void> {
     const { link, stop } = managed;
     const run = async (): Promise<void> => {
@@ -292,7 +306,7 @@ export class Subscriptions {
           if (name !== by.cluster) return isNameOf(id, name);
           const destination = parseDestination(to);
           const address = destination === undefined ? "" : addressOf(destination);
-          // Others may be behind the same one.
+          // Keep the cluster's subscription if another member has the same address.
           return addresses.includes(address) && !others.some((one) => this.#isAt(address, one));
         }, signal);
       }
@@ -300,7 +314,7 @@ export class Subscriptions {
     }
   }
 
-  /** Runs something that must end within `PASS_MS_MAX`, however long InfluxDB keeps silent. */
+  /** Runs a function with a timeout of `PASS_MS_MAX`. */
   async #bounded(
     parent: AbortSignal | undefined,
     run: (signal: AbortSignal) => Promise<void>,
@@ -374,7 +388,8 @@ export class Subscriptions {
 
   #namesOf({ section }: SubscriptionLink): SubscriptionNames {
     const names = subscriptionNames(section, this.#company(section), this.#abandoned);
-    // Two sections may lead to one InfluxDB.
+    // Two sections may refer to the same InfluxDB, so do not drop the other section's
+    // subscriptions.
     const others = this.#links.flatMap(({ link }) => {
       if (link.section.name === section.name) return [];
       const { by, mode } = subscriptionNames(link.section, this.#company(link.section), []);
@@ -395,10 +410,10 @@ export class Subscriptions {
     };
   }
 
-  /** Does another member get its points at this address of ours? `undefined`: it does not say. */
+  /** Whether another member receives points at this address, or `undefined` if that is unknown. */
   #isAt(address: string, { dataAddresses }: OtherMember): boolean | undefined {
     const { hostname: host, httpPort: port } = this.#options;
-    // Nobody else has the address of this member itself, unless it says so.
+    // A member that advertises no addresses is assumed not to share this member's own API address.
     return (
       dataAddresses?.includes(address) ??
       (address === addressOf({ host, port }) ? false : undefined)
@@ -410,7 +425,7 @@ export class Subscriptions {
     return mode === undefined ? "" : by[mode];
   }
 
-  /** Takes back the tokens of InfluxDBs that are no longer configured. */
+  /** Revokes the tokens of InfluxDBs that are no longer configured. */
   async #revokeForeign(sections: readonly InfluxdbSection[]): Promise<void> {
     const { tokens } = this.#options;
     const names = new Set(sections.map(({ name }) => name));
@@ -419,7 +434,9 @@ export class Subscriptions {
     }
   }
 
-  /** Is there no InfluxDB, and does the configuration name none? The log says so once. */
+  /**
+   * True if no InfluxDB is configured and none is running at the default address. Logs that once.
+   */
   #isAbsent({ section }: SubscriptionLink, error: unknown): boolean {
     if (!this.#isAssumed || !(error instanceof InfluxError) || error.status !== undefined)
       return false;

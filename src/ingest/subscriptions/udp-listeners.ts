@@ -1,4 +1,4 @@
-/** The listeners of one InfluxDB's subscriptions by UDP: one each, open for as long as the subscription is there. */
+/** Manages the UDP listeners of one InfluxDB, one per subscription. */
 
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -21,7 +21,10 @@ export class UdpListeners {
     this.#options = options;
   }
 
-  /** Sees that somebody listens on a subscription's port; false when the port cannot be had. */
+  /**
+   * Ensures that a listener is open on the subscription's port. Returns false if the port cannot be
+   * bound.
+   */
   async listen(policy: Policy, port: number): Promise<boolean> {
     if (this.#open.get(keyOf(policy))?.port === port) return true;
     try {
@@ -33,7 +36,10 @@ export class UdpListeners {
     }
   }
 
-  /** Opens one in place of the one that is there. Port 0 picks one; returns the bound one, throws when it cannot be had. */
+  /**
+   * Opens a listener, replacing any existing one, and returns its port. Port 0 picks a free one.
+   * Throws if binding fails.
+   */
   async open(policy: Policy, port: number): Promise<number> {
     const { section, write, log } = this.#options;
     const key = keyOf(policy);
@@ -54,7 +60,7 @@ export class UdpListeners {
     return bound;
   }
 
-  /** Closes all but those of the subscriptions that are kept. */
+  /** Closes all listeners except those that `keep` selects. */
   async close(keep: (key: string) => boolean = () => false): Promise<void> {
     for (const [key, { listener }] of this.#open) {
       if (keep(key)) continue;

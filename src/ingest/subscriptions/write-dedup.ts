@@ -1,21 +1,22 @@
 /**
- * Writes that InfluxDB sends by two subscriptions, while one takes the place of another: each counts once.
+ * Deduplicates writes that InfluxDB sends through two subscriptions during a replacement.
  *
- * A subscription cannot be renamed. So that no point is missed, another one stands in while the old one goes and the new one
- * comes (link.ts). Writes that both bring are recognized by their bytes. Of equal writes as many count as the busier way brought.
+ * Subscriptions cannot be renamed, so a stand-in covers the gap between dropping the old one and
+ * creating the new one (`link.ts`). Duplicates are recognized by a hash of their bytes. Identical
+ * writes are accepted as often as either route has delivered them.
  */
 
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { DOUBLED_MS, DOUBLED_WRITES_MAX } from "../limits.ts";
 
-/** `stand-in`: by the subscription that stands in for others. */
+/** The subscription that delivered a write. */
 export type Way = "usual" | "stand-in";
 
-/** In the URL of a subscription that stands in; who does not know it ignores it. */
+/** The query parameter that marks a stand-in subscription. Older releases ignore it. */
 export const STAND_IN = "via=stand-in";
 
-/** By which way a write came, as its URL says. */
+/** Returns the route of a write from its query string. */
 export function wayOf(query: URLSearchParams): Way {
   return query.get("via") === "stand-in" ? "stand-in" : "usual";
 }
@@ -37,12 +38,12 @@ export class DoubledWrites {
     this.#clock = clock;
   }
 
-  /** May writes come twice? */
+  /** True while deduplication is active. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
 
-  /** From now on they may, until what is on its way has surely come. */
+  /** Activates deduplication for long enough to cover writes in flight. */
   open(): void {
     this.#isOpen = true;
     this.#cancel();
@@ -55,7 +56,7 @@ export class DoubledWrites {
     this.#copies.clear();
   }
 
-  /** Writes what did not come by the other way. */
+  /** Performs the write unless it has already arrived by the other route. */
   async write(
     way: Way,
     chunk: WriteChunk,
@@ -70,7 +71,7 @@ export class DoubledWrites {
       outcome = await write(chunk);
       return outcome;
     } finally {
-      // The other one may have more luck.
+      // The write failed, so let its duplicate through.
       if (outcome?.kind !== "written") {
         copies.taken--;
         copies.by[way]--;

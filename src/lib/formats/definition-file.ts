@@ -1,8 +1,9 @@
 /**
- * YAML and JSON files that define tasks, handlers and vars, for the command line and the load directory.
+ * Reads the YAML and JSON files that define tasks, handlers and vars, for the CLI and the load
+ * directory.
  *
- * Content that is not understood would silently do nothing. So it is refused, with its place and the right form: unknown keys,
- * options beside `options`, quotes and spaces copied from a web page.
+ * Anything that would be silently ignored is rejected with a hint: unknown keys, options outside of
+ * `options`, and typographic quotes or spaces pasted from a web page.
  */
 
 import { knownName, withKnownNames } from "../case-insensitive.ts";
@@ -10,7 +11,7 @@ import { errorMessage } from "../errors.ts";
 import { parseJson } from "./json.ts";
 import { parseYaml } from "./yaml.ts";
 
-/** Members as written, names that mean something spelled as below; who uses them checks them. */
+/** The properties of a file, with known keys in their canonical case. Values are not validated. */
 export type DefinitionFile = Readonly<Record<string, unknown>>;
 
 const TASK_NAMES = ["id", "template-id", "dbrps", "vars"] as const;
@@ -27,9 +28,12 @@ const HANDLER_NAMES = [
 ] as const;
 const NAMES = [...new Set([...TASK_NAMES, ...HANDLER_NAMES])];
 const SILENCE_NAMES = ["matchers", "starts", "ends", "duration", "author", "comment"] as const;
-/** Those whose values are texts. */
+/** Keys whose values are always strings. */
 const TEXTS = ["id", "template-id", "topic", "kind", "match"];
-/** Further keys that files may have: those in answers of the API, which people save as definitions, and notes (also `x-…`). */
+/**
+ * Keys that are accepted and ignored: those in saved API responses, and annotations. Keys starting
+ * with `x-` are ignored too.
+ */
 const PASSED_OVER = [
   "link",
   "type",
@@ -47,13 +51,16 @@ const PASSED_OVER = [
   "comment",
 ];
 
-/** Reads by the file's extension. Throws `Error` for another extension or a file that is not an object. */
+/**
+ * Parses a file according to its extension. Throws for an unknown extension or if the content is
+ * not an object.
+ */
 export function readDefinition(path: string, content: string): DefinitionFile {
   const file = readNamed(path, content);
   return checked(path, file, "kind" in file || "topic" in file || "options" in file);
 }
 
-/** The same for a file that can only be a handler, whatever stands in it. */
+/** Like `readDefinition`, for a file that must be a handler. */
 export function readHandler(path: string, content: string): DefinitionFile {
   return checked(path, readNamed(path, content), true);
 }
@@ -64,7 +71,7 @@ function readNamed(path: string, content: string): DefinitionFile {
   throw new Error("bad file extension. Must be YAML or JSON");
 }
 
-/** The same for a silence. */
+/** Parses a silence file. */
 export function readSilence(path: string, content: string): DefinitionFile {
   const isJson = /\.json$/i.test(path);
   const file = object(path, isJson ? readJson(path, content) : readYaml(path, content));
@@ -77,10 +84,13 @@ export function readSilence(path: string, content: string): DefinitionFile {
   throw new Error(`${path}: unknown key ${JSON.stringify(strange)}, expected one of ${expected}`);
 }
 
-/** Those of people, rotas and plans whose values are texts. */
+/** Keys of people, rotas and recurring silences whose values are always strings. */
 const ONCALL_TEXTS = ["id", "name", "zone", "turn", "hours", "rest", "author", "comment"];
 
-/** The same for a person, a rota or a plan; the server knows their keys. Notes of one's own (`x-…`) are left out. */
+/**
+ * Parses a person, rota or recurring silence, omitting `x-` keys. The server validates the other
+ * keys.
+ */
 export function readOncall(path: string, content: string): DefinitionFile {
   const isJson = /\.json$/i.test(path);
   const given = isJson ? readJson(path, content) : readYaml(path, content, ONCALL_TEXTS);
@@ -92,11 +102,11 @@ export type VarsFile =
   | { readonly kind: "vars"; readonly vars: DefinitionFile }
   | { readonly kind: "definition"; readonly definition: DefinitionFile };
 
-/** A JSON file of vars: a map of them, or an object whose `vars` holds them. */
+/** Parses a JSON vars file: either a map of vars, or a definition with a `vars` property. */
 export function readVars(path: string, content: string): VarsFile {
   const whole = object(path, readJson(path, content));
   const inner = whole["vars"];
-  // A var named "vars" has a type; a definition's vars do not.
+  // A var named "vars" has a string `type`, whereas a definition's map of vars does not.
   const isVar =
     typeof inner === "object" && inner !== null && typeof Reflect.get(inner, "type") === "string";
   return inner === undefined || isVar
@@ -108,7 +118,7 @@ function named(file: DefinitionFile): DefinitionFile {
   return withKnownNames(file, NAMES);
 }
 
-/** Throws `Error` for the first key that means nothing. */
+/** Throws for the first unknown key. */
 function checked(path: string, file: DefinitionFile, isHandler: boolean): DefinitionFile {
   const strange = Object.keys(file).find(
     (key) => !key.startsWith("x-") && knownName(key, [...NAMES, ...PASSED_OVER]) === undefined,
@@ -125,7 +135,7 @@ function checked(path: string, file: DefinitionFile, isHandler: boolean): Defini
   );
 }
 
-/** Quotes that open a value, and spaces where YAML needs plain ones, as web pages and mail programs make them. */
+/** Typographic quotes and no-break spaces, as pasted from web pages and email. */
 const PASTED_QUOTE = /^([^'"#\n]*[:-][ \t]+)([“”„‘’‚«])([^\n]*)$/mu;
 const PASTED_SPACE = /^(?:[ \t]*\u00a0|[ \t]*(?:- )?[\w-]+:\u00a0)/m;
 
@@ -148,7 +158,10 @@ function checkPasted(content: string): void {
 const lineAt = (content: string, index: number): number =>
   content.slice(0, index).split("\n").length;
 
-/** Handler options that are strings of digits. As a YAML number, `+4930123` would lose its plus sign. */
+/**
+ * Handler options that are strings of digits. As a YAML number, `+4930123` would lose its plus
+ * sign.
+ */
 const NUMERIC_OPTIONS = ["text", "call", "chat-id", "message-thread-id"];
 
 function readYaml(path: string, content: string, texts = TEXTS): unknown {

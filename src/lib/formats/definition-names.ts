@@ -1,23 +1,23 @@
 /**
- * Files of tasks, templates and handlers in a directory: which name a definition has there, and which definition a name is.
+ * Maps the IDs of tasks, templates and handlers to file names and back.
  *
- * A task or template has the name of its file. Some IDs are longer than file names may be, or differ from another one in capitals
- * alone, which not every file system distinguishes. Their files end in `~`, which no ID contains, and a digest; the settings
- * beside the script contain the ID.
+ * A task or template is normally named after its file. If an ID is too long for a file name, or
+ * collides with another on a case-insensitive file system, the name gets a suffix of `~` and a
+ * hash. IDs never contain `~`. The ID is then stored in the settings file next to the script.
  */
 
 import type { DefinitionFile } from "./definition-file.ts";
 
-/** File systems take 255 bytes, the ending included. */
+/** Leaves room for an extension within the usual limit of 255 bytes. */
 const STEM_BYTES_MAX = 200;
 const DIGEST_LENGTH = 16;
 
-/** Does the name of a file not say the ID? */
+/** True if the file name is not the ID itself. */
 export function isShortened(stem: string): boolean {
   return stem.includes("~");
 }
 
-/** The ID of what a file defines. Throws `Error` when nothing says it. */
+/** Returns the ID that a file defines. Throws if a shortened name has no ID in its settings. */
 export function idOfFile(stem: string, settings: DefinitionFile | undefined): string {
   if (!isShortened(stem)) return stem;
   const id = settings?.["id"];
@@ -25,9 +25,9 @@ export function idOfFile(stem: string, settings: DefinitionFile | undefined): st
   throw new Error(`a name with ~ needs a file ${stem}.yaml that says the id`);
 }
 
-/** Names for definitions of one folder; each call gives another one. */
+/** Allocates unique file names within one directory. */
 export class FileNames {
-  /** In small letters. */
+  /** The names in use, in lower case. */
   readonly #taken: Set<string>;
 
   constructor(taken: readonly string[] = []) {
@@ -35,15 +35,17 @@ export class FileNames {
   }
 
   /**
-   * The name for a task or template: its ID, where that is possible. IDs come from a server, which must not be able to choose
-   * another folder.
+   * Returns the name for a task or template, which is its ID if possible. IDs come from a server,
+   * so they are escaped to prevent path traversal.
    */
   ofId(id: string): string {
     const name = escaped(id.replace(/^[.-]+/, ""));
     return this.#free(PLAIN.test(id) ? id : `${name}~`, id);
   }
 
-  /** Of a handler, which its content names: readable, and safe whatever its names hold. */
+  /**
+   * Returns a readable, escaped name for a handler. The file's content holds the real topic and ID.
+   */
   ofHandler(topic: string, id: string): string {
     return this.#free(`${escaped(topic)}.${escaped(id)}`, JSON.stringify([topic, id]));
   }
@@ -59,7 +61,7 @@ export class FileNames {
   }
 }
 
-/** FNV-1a: names shall differ, nobody is kept from making equal ones. */
+/** FNV-1a is enough, because the hash only has to avoid accidental collisions. */
 function digestOf(text: string): string {
   let digest = 0xcbf29ce484222325n;
   for (const byte of Buffer.from(text))
@@ -67,7 +69,7 @@ function digestOf(text: string): string {
   return digest.toString(16).padStart(DIGEST_LENGTH, "0");
 }
 
-/** IDs as servers take them. */
+/** Matches valid IDs. */
 const PLAIN = /^(?!\.{1,2}$)[-._\p{L}0-9]+$/u;
 
 function shortened(text: string): string {
@@ -81,7 +83,7 @@ function shortened(text: string): string {
   return short;
 }
 
-/** Percent signs for all but letters, digits and `_`, `-` and `.` within a word, as in URLs. */
+/** Percent-encodes everything except letters, digits, `_`, and non-leading `-` and `.`. */
 function escaped(text: string): string {
   return text.replaceAll(/^[.-]|[^\p{L}0-9_.-]/gu, (letter) =>
     [...Buffer.from(letter)]
@@ -90,7 +92,10 @@ function escaped(text: string): string {
   );
 }
 
-/** The state of a task in its settings file. Files with a `link` are saved answers of the API, whose state is ignored. */
+/**
+ * The state of a task in its settings file. Files with a `link` are saved answers of the API, whose
+ * state is ignored.
+ */
 export function taskState({ link, status, cluster }: DefinitionFile): {
   readonly status?: "enabled" | "disabled";
   readonly cluster?: boolean;

@@ -1,4 +1,7 @@
-/** Quoted strings and characters as Go prints them (`%q`), which clients and log searches compare. */
+/**
+ * Quotes strings and characters like Go's `%q`, because clients and log searches match on that
+ * format.
+ */
 
 const SHORT: Readonly<Record<string, string>> = {
   "\u0007": "\\a",

@@ -1,9 +1,9 @@
 /**
- * Values that a Go program wrote with its `encoding/gob`, for reading what the original stored.
+ * A decoder for Go's `encoding/gob`, used to import upstream's stored data.
  *
- * A gob describes its own types, so nothing needs to be known of them here. Structs become records without the members that had
- * their zero value, maps become `Map`s, integers are exact, and types that encode themselves (`time.Time`) stay bytes. Format:
- * the documentation of Go's `encoding/gob`.
+ * Gob is self-describing, so no schema is needed. Structs become objects without their zero-valued
+ * fields, maps become `Map`s, and integers are exact. Types with a custom encoding, such as
+ * `time.Time`, are returned as bytes.
  */
 
 import { fromBigInt, type Int64 } from "../int64.ts";
@@ -21,7 +21,7 @@ export interface GobStruct {
   readonly [field: string]: GobValue;
 }
 
-/** Not a gob, or one cut short. */
+/** The input is truncated or not a gob. */
 export class GobError extends Error {
   override name = "GobError";
 }
@@ -37,7 +37,7 @@ interface Field {
   readonly type: number;
 }
 
-/** Values within values; the original's own are four deep. */
+/** Maximum nesting depth. Upstream's values are four levels deep. */
 const DEPTH_MAX = 64;
 
 const struct = (...fields: (readonly [name: string, type: number])[]): GobType => ({
@@ -45,7 +45,7 @@ const struct = (...fields: (readonly [name: string, type: number])[]): GobType =
   fields: fields.map(([name, type]) => ({ name, type })),
 });
 
-/** Types that every gob starts with; those from 16 on describe further types. */
+/** The predefined types. Those with IDs from 16 describe user-defined types. */
 const BASE: readonly (readonly [id: number, type: GobType])[] = [
   [1, { kind: "bool" }],
   [2, { kind: "int" }],
@@ -64,7 +64,7 @@ const BASE: readonly (readonly [id: number, type: GobType])[] = [
   [24, struct(["name", 18])],
 ];
 
-/** Three ways of encoding oneself, all of which give bytes. */
+/** The three kinds of custom encoding, all of which decode to bytes. */
 function selfEncoding(): (readonly [string, number])[] {
   return [24, 24, 24].map((type) => ["bytes", type] as const);
 }
@@ -90,7 +90,7 @@ class Decoder {
       this.#count();
       const id = this.#small(this.#int());
       if (id >= 0) {
-        // A value that is no struct stands behind a zero, as if it were the only field of one.
+        // A top-level value that is not a struct is preceded by a zero field delta.
         if (this.#type(id).kind !== "struct") this.#uint();
         return this.#value(id, 0);
       }
@@ -148,7 +148,7 @@ class Decoder {
     }
   }
 
-  /** Of elements or bytes, each of which takes at least one byte of what is left. */
+  /** Reads a length, which cannot exceed the number of remaining bytes. */
   #count(): number {
     const count = this.#uint();
     if (count > BigInt(this.#bytes.length - this.#at)) throw new GobError("gob cut short");
@@ -161,7 +161,10 @@ class Decoder {
     return number;
   }
 
-  /** Below 128 a byte; else the number of bytes, negated, and those. */
+  /**
+   * A value below 128 is one byte. Otherwise the first byte is the negated byte count, followed by
+   * the big-endian value.
+   */
   #uint(): bigint {
     const [first = 0] = this.#take(1);
     if (first < 128) return BigInt(first);
@@ -178,7 +181,7 @@ class Decoder {
     return (value & 1n) === 0n ? value >> 1n : -(value >> 1n) - 1n;
   }
 
-  /** Its bytes are reversed, so that round numbers are short. */
+  /** Floats are byte-reversed, which makes round numbers short. */
   #float(): number {
     const view = new DataView(new ArrayBuffer(8));
     view.setBigUint64(0, this.#uint(), true);
@@ -194,7 +197,7 @@ class Decoder {
   }
 }
 
-/** The description of a type; it has at most one of these members. */
+/** A type description. At most one of its properties is set. */
 interface Description {
   readonly list?: { readonly element?: number };
   readonly map?: { readonly key?: number; readonly element?: number };

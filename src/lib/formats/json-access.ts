@@ -1,6 +1,6 @@
-/** Reads JSON of unknown shape: what is not there, or of another type, is empty. */
+/** Lenient accessors for untyped JSON. A missing value or one of the wrong type reads as empty. */
 
-/** The value below these names. */
+/** Returns the value at a path of property names. */
 export function memberAt(value: unknown, ...path: readonly string[]): unknown {
   let at = value;
   for (const name of path) {
@@ -10,7 +10,7 @@ export function memberAt(value: unknown, ...path: readonly string[]): unknown {
   return at;
 }
 
-/** A text or number as text; "" for anything else. */
+/** Returns a string or number as a string, and anything else as an empty string. */
 export function textAt(value: unknown, ...path: readonly string[]): string {
   const found = memberAt(value, ...path);
   return typeof found === "string" || typeof found === "number" ? String(found) : "";
@@ -26,7 +26,7 @@ export function listAt(value: unknown, ...path: readonly string[]): readonly unk
   return Array.isArray(found) ? found : [];
 }
 
-/** The texts of a table, by name. */
+/** Returns an object's entries, with the values read as by `textAt`. */
 export function textsAt(
   value: unknown,
   ...path: readonly string[]

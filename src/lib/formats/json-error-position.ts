@@ -1,4 +1,4 @@
-/** Finds the place where a text stops being JSON: the runtime reports the error without it. */
+/** Finds the line of a JSON syntax error, which Bun's `JSON.parse` does not report. */
 
 const BLANK = /[ \t\n\r]*/y;
 const MARK = /[{}[\],:]/y;
@@ -7,7 +7,9 @@ const OTHER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?(?![\w.])|(?:true|fals
 
 type Wanted = "value" | "value or ]" | "key" | "key or }" | ":" | ", or end";
 
-/** The line, from 1, of the first character that does not belong there; of the last one when the text ends too soon. */
+/**
+ * Returns the 1-based line of the first invalid token, or the last line if the text is truncated.
+ */
 export function jsonErrorLine(text: string): number {
   const open: string[] = [];
   let wanted: Wanted = "value";
@@ -36,7 +38,7 @@ export function jsonErrorLine(text: string): number {
   }
 }
 
-/** `undefined` where none may stand. */
+/** Returns the next expected token after a value, or `undefined` if no value is allowed here. */
 function afterValue(wanted: Wanted, isText: boolean): Wanted | undefined {
   if (wanted === "key" || wanted === "key or }") return isText ? ":" : undefined;
   return wanted === "value" || wanted === "value or ]" ? ", or end" : undefined;

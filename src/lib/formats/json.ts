@@ -1,41 +1,48 @@
 /**
- * JSON as Kapacitor's clients expect it on the wire.
+ * JSON encoding that is compatible with upstream's clients.
  *
- * Differences from `JSON.stringify`: `<`, `>`, `&`, U+2028 and U+2029 are escaped, bigints are written as
- * exact integers, and `undefined` members are left out. NaN and infinities, for which JSON has no word, are `null`: a
- * single value must not cost the rest. Object keys keep their insertion order; `sorted` is for maps.
+ * Unlike `JSON.stringify`, it escapes `<`, `>`, `&`, U+2028 and U+2029, and writes bigints as exact
+ * integers. NaN and infinities become `null`, so that one value cannot fail a whole response. Keys
+ * keep their insertion order. Use `sorted` for maps.
  */
 
 import { errorMessage } from "../errors.ts";
 import { jsonErrorLine } from "./json-error-position.ts";
 
-/** Anything that is not written as it is; of surrogates only lone ones are escaped, which is left to the runtime. */
+/** Characters that may need escaping. `JSON.stringify` decides which surrogates are unpaired. */
 const SPECIAL = /[\u0000-\u001f"\\<>&\u2028\u2029\ud800-\udfff]/;
 
-/** One string literal with the escapes above. */
+/** Encodes one string literal. */
 export function encodeJsonString(text: string): string {
-  // Nearly all strings are plain: one test costs a third of asking the runtime.
+  // Most strings need no escaping, and this test costs a third of `JSON.stringify`.
   if (!SPECIAL.test(text)) return `"${text}"`;
   return withEscapes(JSON.stringify(text));
 }
 
 /**
- * A value that holds nothing but strings, booleans, null, numbers that `isPlainNumber` and records and lists of those, as
- * `encodeJson` writes it, in a half to a quarter of the time.
+ * A variant of `encodeJson` that is two to four times faster. The value must not contain bigints,
+ * or numbers that fail `isPlainNumber`.
  */
 export function encodePlainJson(value: unknown, indent = 0): string {
   return withEscapes(JSON.stringify(value, null, indent));
 }
 
-/** Does the runtime write this number as `encodeJson` does? It knows no negative zero. */
+/**
+ * True if `JSON.stringify` encodes the number like `encodeJson`, which differs only for negative
+ * zero.
+ */
 export function isPlainNumber(value: number): boolean {
   return !Object.is(value, -0);
 }
 
-/** Adds escapes to JSON that the runtime wrote. The escaped characters occur only in its strings. */
+/**
+ * Adds the HTML-safe escapes to the output of `JSON.stringify`. These characters can occur only
+ * inside strings.
+ */
 function withEscapes(plain: string): string {
   let json = plain;
-  // Passes of the runtime's own beat a call per character: event details are full of "&#34;".
+  // Several native passes are faster than a callback per match, and alert details are full of
+  // "&#34;".
   if (json.includes("&")) json = json.replaceAll("&", "\\u0026");
   if (json.includes("<")) json = json.replaceAll("<", "\\u003c");
   if (json.includes(">")) json = json.replaceAll(">", "\\u003e");
@@ -49,7 +56,7 @@ export function encodeJson(value: unknown, indent = 0): string {
   return encode(value, " ".repeat(indent), "\n");
 }
 
-/** Without indentation, which is nearly always: added up as it goes, no lists of parts. */
+/** The fast path without indentation. It concatenates strings instead of joining arrays. */
 function compact(value: unknown): string {
   switch (typeof value) {
     case "string":
@@ -114,7 +121,7 @@ function record(value: object, step: string, line: string): string {
   return parts.length === 0 ? "{}" : `{${inner}${parts.join(`,${inner}`)}${line}}`;
 }
 
-/** A copy with keys in ascending byte order, as Go prints maps. Not recursive. */
+/** Returns a shallow copy with keys in byte order, as Go encodes maps. */
 export function sorted<T>(map: Readonly<Record<string, T>>): Record<string, T> {
   const out: Record<string, T> = {};
   for (const key of Object.keys(map).sort(compareBytes)) out[key] = map[key] as T;
@@ -139,7 +146,10 @@ export type ParsedJson =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly error: string };
 
-/** `JSON.parse` as a result; integers beyond 2^53 stay exact as bigint. Errors in texts of several lines name theirs. */
+/**
+ * Parses JSON without throwing. Integers beyond 2^53 become bigints. For multi-line input, the
+ * error includes the line.
+ */
 export function parseJson(text: string): ParsedJson {
   try {
     return { ok: true, value: /\d{16}/.test(text) ? parseExact(text) : JSON.parse(text) };

@@ -1,12 +1,18 @@
-/** Names the wrong member of a JSON body and the value that it must have, for the person who wrote the body. */
+/**
+ * Turns a schema validation failure into a readable message that names the property and its
+ * expected type.
+ */
 
 import type { TSchema } from "@sinclair/typebox";
 import { Value, type ValueError } from "@sinclair/typebox/value";
 
-/** `status must be "enabled" or "disabled"`, `dbrps/0/db is missing`. Values stay out: they can be secret. */
+/**
+ * Returns a message such as `dbrps/0/db is missing`. It never includes values, which may be
+ * secrets.
+ */
 export function wrongMember(schema: TSchema, input: unknown): string {
   const errors = [...Value.Errors(schema, input)].flatMap(withInner);
-  // Of a list or an object that may be left out, the place inside it says more.
+  // Report the deepest error, which is more specific than that of an enclosing union.
   const [first, ...others] = errors;
   if (first === undefined) return "the body has the wrong type";
   const deepest = others.reduce(

@@ -1,4 +1,4 @@
-/** A word as a shell reads it, for commands that people copy. */
+/** Quotes a shell argument if necessary, for commands that users copy. */
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -1,16 +1,16 @@
 /**
- * Snappy's block format: the size of what is packed, then texts and references to what stands before. Large blocks are unpacked
- * in steps, so that they do not hold up their thread.
+ * Decompresses Snappy's block format. Large blocks can be decompressed in steps, so that they do
+ * not block the event loop.
  *
  * Source: https://github.com/google/snappy/blob/main/format_description.txt.
  */
 
-/** Bytes that a block unpacks to; `undefined` when it is none. */
+/** Returns the decompressed size from the header, or `undefined` if it is invalid. */
 export function unpackedSize(block: Uint8Array): number | undefined {
   return sizeOf(block)?.size;
 }
 
-/** Seven bits a byte, the lowest first. */
+/** Decodes the varint length header. */
 function sizeOf(block: Uint8Array): { readonly size: number; readonly end: number } | undefined {
   let size = 0;
   for (let i = 0; i < 5; i++) {
@@ -21,10 +21,10 @@ function sizeOf(block: Uint8Array): { readonly size: number; readonly end: numbe
   return undefined;
 }
 
-/** Bytes that one step gives, about. */
+/** Approximate output size of one step. */
 const STEP_BYTES = 128 * 1024;
 
-/** Unpacks a block at once. Throws `Error` for one that is broken, or larger than `max`. */
+/** Decompresses a block synchronously. Throws if it is corrupt or larger than `max`. */
 export function unpackBlock(block: Uint8Array, max: number): Uint8Array<ArrayBuffer> {
   const steps = unpackSteps(block, max);
   for (;;) {
@@ -33,7 +33,7 @@ export function unpackBlock(block: Uint8Array, max: number): Uint8Array<ArrayBuf
   }
 }
 
-/** The same in steps of a millisecond or so. */
+/** Decompresses a block in steps of about a millisecond. */
 export function* unpackSteps(
   block: Uint8Array,
   max: number,
@@ -54,7 +54,7 @@ export function* unpackSteps(
 
 const broken = (): Error => new Error("it is not packed by Snappy");
 
-/** Unpacks until `until` is reached, or the block ends. */
+/** Decompresses until the output reaches `until` or the block ends. */
 function unpackPart(
   block: Uint8Array,
   out: Uint8Array,

@@ -1,7 +1,9 @@
 /**
- * Texts and names as TICKscript reads them: a backslash escapes the closing quote and means itself everywhere else. So neither
- * kind of quotes can end in a backslash; texts have triple quotes for that, names of fields have nothing. Triple quotes know no
- * escape at all: of a text that has them inside only the backslashes at its end go into such.
+ * Quotes strings and references for TICKscript.
+ *
+ * A backslash escapes only the closing quote, so an ordinary literal cannot end in a backslash.
+ * Such a string uses triple quotes, which have no escapes. If it also contains `'''`, it is split
+ * into a concatenation. References have no such workaround.
  */
 
 export function tickString(text: string): string {
@@ -11,7 +13,7 @@ export function tickString(text: string): string {
   return `${tickString(head)} + '''${text.slice(head.length)}'''`;
 }
 
-/** A field or tag in a condition, a database or its policy. */
+/** Quotes a field, tag, database or retention policy name. */
 export function tickReference(name: string): string {
   return `"${name.replaceAll('"', '\\"')}"`;
 }

@@ -1,12 +1,13 @@
 /**
- * The one way from a user's bytes to text: files, bodies and standard input.
+ * Decodes user-supplied text from files, request bodies and stdin.
  *
- * Text is UTF-8, with or without a byte order mark, or UTF-16 as PowerShell and Notepad write it. Line ends of Windows become
- * line feeds, because quoted texts of scripts may go over several lines. Other encodings are refused, with the line and advice: a
- * wrong guess would lose letters for good. Files that are written back keep their form.
+ * It accepts UTF-8 with or without a byte order mark (BOM), and UTF-16 as written by PowerShell and
+ * Notepad. Line endings are normalized to LF, because string literals in scripts can span lines.
+ * Other encodings are rejected with the line and a hint, because a wrong guess would corrupt
+ * characters.
  */
 
-/** The form of a file's text; `encodeUserText` writes it in the same form again. */
+/** The encoding, BOM and line ending of a file, so that `encodeUserText` can preserve them. */
 export interface TextForm {
   readonly encoding: "utf-8" | "utf-16le" | "utf-16be";
   readonly hasMark: boolean;
@@ -18,7 +19,7 @@ export interface UserText {
   readonly form: TextForm;
 }
 
-/** Bytes that are no text that can be read for certain. The message names the source, the line and what to do. */
+/** The input cannot be decoded. The message names the source and line, and suggests a fix. */
 export class TextError extends Error {
   override name = "TextError";
   readonly line: number;
@@ -36,12 +37,12 @@ const MARKS = [
 ] as const;
 const NEWLINE = 10;
 
-/** `source` is the file as its user named it, or what the bytes are: `request body`. Throws `TextError`. */
+/** `source` names the input in errors, such as a path or `request body`. Throws `TextError`. */
 export function readUserText(bytes: Uint8Array, source: string): string {
   return readWithForm(bytes, source).text;
 }
 
-/** The text and how it was written. Throws `TextError`. */
+/** Returns the text and its original format. Throws `TextError`. */
 export function readWithForm(bytes: Uint8Array, source: string): UserText {
   const { encoding, skipped } = encodingOf(bytes);
   const body = skipped === 0 ? bytes : bytes.subarray(skipped);
@@ -53,13 +54,13 @@ export function readWithForm(bytes: Uint8Array, source: string): UserText {
   };
 }
 
-/** A return alone ends lines only where nothing else does, as old programs of the Mac save them. */
+/** A lone CR counts as a line ending only if the text has no LF, as in classic Mac files. */
 function lineEndOf(text: string): TextForm["lineEnd"] {
   if (text.includes("\r\n")) return "\r\n";
   return text.includes("\r") && !text.includes("\n") ? "\r" : "\n";
 }
 
-/** Bytes of a text in the form that its file had. */
+/** Encodes text in the format of the file that it came from. */
 export function encodeUserText(text: string, { encoding, hasMark, lineEnd }: TextForm): Uint8Array {
   const marked = (hasMark ? "\ufeff" : "") + text.replaceAll("\n", lineEnd);
   if (encoding === "utf-8") return new TextEncoder().encode(marked);
@@ -67,7 +68,7 @@ export function encodeUserText(text: string, { encoding, hasMark, lineEnd }: Tex
   return encoding === "utf-16be" ? bytes.swap16() : bytes;
 }
 
-/** The length of a UTF-8 byte order mark at the start, or 0; for code that reads bytes. */
+/** Returns the length of a leading UTF-8 BOM, or 0. */
 export function markLength(bytes: Uint8Array): number {
   return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? 3 : 0;
 }
@@ -76,7 +77,7 @@ function encodingOf(bytes: Uint8Array): { encoding: TextForm["encoding"]; skippe
   for (const { encoding, bytes: mark } of MARKS) {
     if (mark.every((byte, i) => bytes[i] === byte)) return { encoding, skipped: mark.length };
   }
-  // Without a mark, the zero beside each plain letter gives UTF-16 away; no text of UTF-8 has any.
+  // Without a BOM, detect UTF-16 by the zero byte next to each ASCII character.
   const [a = 1, b = 1, c = 1, d = 1] = bytes;
   if (a !== 0 && b === 0 && c !== 0 && d === 0) return { encoding: "utf-16le", skipped: 0 };
   if (a === 0 && b !== 0 && c === 0 && d !== 0) return { encoding: "utf-16be", skipped: 0 };
@@ -110,7 +111,7 @@ function lineAt(bytes: Uint8Array, at: number): number {
   return line;
 }
 
-/** The index of the first byte that is not UTF-8; the length when there is none. */
+/** Returns the offset of the first invalid UTF-8 byte, or the length if there is none. */
 export function badByte(bytes: Uint8Array): number {
   let i = 0;
   while (i < bytes.length) {
@@ -121,7 +122,10 @@ export function badByte(bytes: Uint8Array): number {
   return i;
 }
 
-/** Bytes of the letter at `at`, 0 when they are no UTF-8: too long a form, a surrogate, or cut off. */
+/**
+ * Returns the length of the UTF-8 sequence at `at`, or 0 if it is overlong, a surrogate or
+ * truncated.
+ */
 function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] as number;
   if (first < 0x80) return 1;

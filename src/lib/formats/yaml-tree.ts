@@ -1,8 +1,8 @@
 /**
- * YAML as a tree whose parts know their lines, for readers that say what is wrong where.
+ * Parses YAML into a tree with line numbers, for precise error messages.
  *
- * All values are texts, as they are written: `010` and `yes` mean what the reader makes of them. Aliases are followed, and
- * `<<` brings in what another map has.
+ * All scalars stay strings, so the caller decides what `010` or `yes` means. Aliases and `<<` merge
+ * keys are resolved.
  */
 
 import {
@@ -32,13 +32,13 @@ export type YamlTree =
     };
 
 export interface YamlFile {
-  /** The first document; `undefined` when there is nothing. */
+  /** The first document, or `undefined` if the file is empty. */
   readonly tree: YamlTree | undefined;
-  /** Line of a second document. */
+  /** The line of a second document, if there is one. */
   readonly more: number | undefined;
 }
 
-/** A fault in a file, with its place. */
+/** An error at a specific line of a file. */
 export class PlaceError extends Error {
   override name = "PlaceError";
   readonly line: number;
@@ -49,7 +49,7 @@ export class PlaceError extends Error {
   }
 }
 
-/** Throws `PlaceError`. */
+/** Throws `LineError`. */
 export function parseYamlTree(text: string): YamlFile {
   const lines = new LineCounter();
   const documents = parseAllDocuments<ParsedNode>(text, { schema: "failsafe", lineCounter: lines });
@@ -71,7 +71,7 @@ export function parseYamlTree(text: string): YamlFile {
   return { tree: new TreeMaker(lineOf, resolve).make(contents), more };
 }
 
-/** Finds the node that each alias stands for, in one pass: resolving a single alias reads the whole file. */
+/** Resolves all aliases in one pass, because the library scans the whole document for each one. */
 function aliasesOf(document: Document.Parsed<ParsedNode>): ReadonlyMap<Alias, Node | undefined> {
   const anchors = new Map<string, Node>();
   const meant = new Map<Alias, Node | undefined>();
@@ -87,7 +87,7 @@ function aliasesOf(document: Document.Parsed<ParsedNode>): ReadonlyMap<Alias, No
 class TreeMaker {
   readonly #lineOf: (node: Node) => number;
   readonly #resolve: (node: Node) => Node | undefined;
-  /** Aliases of aliases could make a small file endless. */
+  /** Remaining node budget. Nested aliases can expand a small file exponentially. */
   #left = YAML_NODES_MAX;
   #depth = 0;
 
@@ -130,7 +130,7 @@ class TreeMaker {
     return node === null ? { kind: "text", text: "", line } : this.make(node);
   }
 
-  /** Of several maps the first counts. */
+  /** If several maps have the same key, the first wins. */
   #merge(from: YamlTree, into: Map<string, YamlTree>): void {
     if (from.kind === "text") throw new PlaceError(from.line, "<< needs a map");
     if (from.kind === "list") for (const one of from.items) this.#merge(one, into);
@@ -140,7 +140,7 @@ class TreeMaker {
   }
 }
 
-/** A plain `null` is nothing. */
+/** An unquoted `null` becomes an empty string. */
 function textOf(scalar: Scalar): string {
   const text = String(scalar.value ?? "");
   const isNull = scalar.type === Scalar.PLAIN && /^(~|null|Null|NULL)$/.test(text);

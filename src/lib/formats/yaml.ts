@@ -1,27 +1,29 @@
 /**
- * YAML as the files of users were written for: version 1.1, in which `yes` and `off` are booleans and `0640` is octal.
+ * Parses YAML 1.1, which existing user files rely on: `yes` and `off` are booleans, and `0640` is
+ * octal.
  *
- * Not of 1.1: dates and `12:30` stay texts, and keys such as `on` keep their name. Of equal keys the last one counts.
- * The result is what JSON can hold; integers beyond 2^53 are exact bigints.
+ * Unlike in 1.1, dates and `12:30` stay strings, and keys such as `on` keep their name. For
+ * duplicate keys, the last wins. The result is JSON-compatible, with bigints for integers beyond
+ * 2^53.
  */
 
 import type { Scalar, YAMLParseError } from "yaml";
 import { YAML_ALIASES_MAX, YAML_DEPTH_MAX, YAML_PIECE_LENGTH } from "../limits.ts";
 
-/** Loaded with the first file: most daemons read none, and it takes half a megabyte. */
+/** Loaded lazily, because it takes half a megabyte and most servers read no YAML. */
 const library = (): typeof import("yaml") => require("yaml");
 
 /** Rules for files of a known kind. */
 export interface YamlRules {
-  /** Keys of the top level whose values are texts, so that `id: 0640` is not a number. */
+  /** Top-level keys whose values are always strings, so that `id: 0640` is not a number. */
   readonly texts: readonly string[];
-  /** The same for the keys of a map named `options`, at any depth. */
+  /** Keys of any `options` map whose values are always strings. */
   readonly optionTexts?: readonly string[];
 }
 
 /**
- * Throws `Error` with a line and column for texts that are no YAML; with rules also for a value that YAML takes for a
- * comment, as in `channel: #ops`.
+ * Throws with a line and column for invalid YAML. With `rules`, it also throws for a value that
+ * parses as a comment, as in `channel: #ops`.
  */
 export function parseYaml(text: string, rules?: YamlRules): unknown {
   const { isPair, isScalar, parseDocument, visit } = library();
@@ -56,8 +58,9 @@ export function parseYaml(text: string, rules?: YamlRules): unknown {
 }
 
 /**
- * The same for files of any size, a piece at a step: the parser needs a millisecond for a kilobyte, and a hundred times
- * the text's size. Only a plain list of keys can be divided; whatever else it is, is parsed in one step.
+ * Parses a large file in steps, because the parser takes about 1 ms per kilobyte and 100 times the
+ * text's size in memory. Only a plain top-level map can be split. Anything else is parsed in one
+ * step.
  */
 export function* parseYamlInPieces(text: string): Generator<undefined, unknown> {
   if (text.length <= YAML_PIECE_LENGTH || !isDivisible(text)) return parseYaml(text);
@@ -68,7 +71,7 @@ export function* parseYamlInPieces(text: string): Generator<undefined, unknown> 
     try {
       piece = parseYaml(text.slice(at, end));
     } catch {
-      // It goes over the places that look like ends, or it is wrong: then the message needs the whole.
+      // Either the split was inside a value or the file is invalid. Parsing it whole handles both.
       return parseYaml(text);
     }
     if (typeof piece === "object" && piece !== null) Object.assign(whole, piece);
@@ -79,12 +82,14 @@ export function* parseYamlInPieces(text: string): Generator<undefined, unknown> 
   return whole;
 }
 
-/** No names that are used elsewhere, no documents, no directives, and it begins with a key. */
+/**
+ * True if the text is a top-level map without anchors, aliases, directives or multiple documents.
+ */
 function isDivisible(text: string): boolean {
   return !/(^|[\s[{,])[&*]\S|<<|^(---|\.\.\.|%|\?|\{|\[)/m.test(text);
 }
 
-/** Behind so many characters, the next line that begins with a key; its first character says so. */
+/** Returns the start of the first top-level key after `YAML_PIECE_LENGTH` characters. */
 function endOfPiece(text: string, at: number): number {
   const key = /\n(?=[\p{L}\p{N}_][^\n:]*:(?:[ \n]|$))/gu;
   key.lastIndex = at + YAML_PIECE_LENGTH;
@@ -92,7 +97,10 @@ function endOfPiece(text: string, at: number): number {
   return found === null ? text.length : found.index + 1;
 }
 
-/** Throws when a value begins with `#` and so is a comment. People who comment an empty value write a space behind the `#`. */
+/**
+ * Throws if a value starts with `#` and is thus parsed as a comment. An intended comment has a
+ * space after the `#`.
+ */
 function checkComment(text: string, key: Scalar, value: Scalar): void {
   const end = key.range?.[1];
   if (value.value !== null || end === undefined) return;
@@ -107,7 +115,7 @@ function checkComment(text: string, key: Scalar, value: Scalar): void {
   );
 }
 
-/** Advice for the most common mistakes, because the texts of the library are for programmers. */
+/** Returns a friendlier message for the most common syntax errors. */
 function adviceFor(text: string, { code, linePos }: YAMLParseError): string | undefined {
   const [{ line }] = linePos ?? [{ line: 1 }];
   if (code === "MULTIPLE_DOCS")
@@ -117,20 +125,20 @@ function adviceFor(text: string, { code, linePos }: YAMLParseError): string | un
   if (code === "BLOCK_AS_IMPLICIT_KEY" && value.includes(": "))
     return `line ${line}: a text with a colon needs quotes; write ${key}: ${quoted(value)}`;
   if (code !== "UNEXPECTED_TOKEN" || !/^(["']).*\1./.test(value)) return undefined;
-  // Brackets keep an expression as it is.
+  // Suggest parentheses for a match expression, which leave its quotes intact.
   const whole = key === "match" ? `(${value})` : quoted(value);
   return `line ${line}: the value ends at its second quote, and more follows; write ${key}: ${whole}`;
 }
 
 function quoted(value: string): string {
-  // The quote in the middle is an apostrophe.
+  // Treat a quote in the middle as an apostrophe.
   const inner = /^'([^']*'[^']*)'$/.exec(value)?.[1] ?? value;
   return `'${inner.replaceAll("'", "''")}'`;
 }
 
 const TIME = "tag:yaml.org,2002:timestamp";
 
-/** The library's message goes on with an excerpt of the file. */
+/** Returns the first line of the library's message, without the source excerpt. */
 export function yamlMessage({ message }: Error): string {
   const [first = ""] = message.split("\n");
   return first.replace(/:$/, "").replace("Maximum call stack size exceeded.", tooDeep());
@@ -140,7 +148,10 @@ export function tooDeep(): string {
   return `more than ${YAML_DEPTH_MAX} lists or maps inside one another, or an alias that stands for itself`;
 }
 
-/** Whole numbers come as bigints so that none loses digits; small ones become numbers again. */
+/**
+ * Integers are parsed as bigints to preserve their digits. This converts the safe ones back to
+ * numbers.
+ */
 function plain(value: unknown, depth = 0): unknown {
   if (depth > YAML_DEPTH_MAX) throw new Error(tooDeep());
   if (typeof value === "bigint") {

@@ -1,21 +1,23 @@
-/** The paths of answer pages and of rotas' calendars, and the removal of their tokens from texts. */
+/** URL paths of acknowledgement pages and rota calendars, and redaction of their tokens. */
 
 export const ACK_PATH = "/ack/";
 
-/** Follows the token in the address to which a key goes that somebody pressed in a call. */
+/** Appended to an acknowledgement URL to form the webhook for a key press in a voice call. */
 export const KEY_PATH = "/key";
 
-/** `ackUrl`: of the answer page. */
+/** Returns the key press webhook for an acknowledgement URL. */
 export const keyAddress = (ackUrl: string): string => `${ackUrl}${KEY_PATH}`;
 
-/** Below it calendars of rotas are served, each at a token with this end. */
+/** Rota calendars are served at this path, followed by a token and `CALENDAR_END`. */
 export const CALENDAR_PATH = `${ACK_PATH}calendar/`;
 export const CALENDAR_END = ".ics";
 
-/** Shorter ones open nothing, whatever is tried in place of what they lack. */
+/**
+ * Matches tokens of 16 or more characters. A shorter prefix is too little to recover a token from.
+ */
 const TOKEN = /(\/ack\/(?:calendar\/)?)[0-9A-Za-z]{16,}/g;
 
-/** For whatever is logged or kept. */
+/** Redacts tokens from text that is logged or stored. */
 export function withoutAckTokens(text: string): string {
   return text.includes(ACK_PATH) ? text.replace(TOKEN, "$1REDACTED") : text;
 }

@@ -1,11 +1,12 @@
 /**
- * HTTP headers as plain records. Their names have no case: `authorization` of a script and `Authorization` of the
- * configuration are one header, which sent twice would reach the receiver as a list of both values.
+ * Helpers for HTTP headers as plain objects. Names are case-insensitive, so `authorization` from a
+ * script must replace `Authorization` from the configuration instead of being sent as a second
+ * value.
  */
 
 export type HttpHeaders = Readonly<Record<string, string>>;
 
-/** All headers; a later one replaces an earlier one of the same name in any case. */
+/** Merges headers. A later header replaces an earlier one with the same name in any case. */
 export function mergeHeaders(...parts: readonly (HttpHeaders | undefined)[]): HttpHeaders {
   const merged = new Map<string, readonly [name: string, value: string]>();
   for (const part of parts) {
@@ -14,18 +15,21 @@ export function mergeHeaders(...parts: readonly (HttpHeaders | undefined)[]): Ht
   return Object.fromEntries(merged.values());
 }
 
-/** The reason why a name is not valid for a header; `undefined` when it is. RFC 9110, 5.1. */
+/** Returns an error message if the header name is invalid according to RFC 9110, section 5.1. */
 export function headerProblem(name: string): string | undefined {
   if (/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name)) return undefined;
   return `${JSON.stringify(name)} is no name of a header: it has letters, digits and hyphens`;
 }
 
-/** Those that were looked through: a handler sends the same ones again and again. */
+/**
+ * Header objects that are known to be valid, because handlers reuse the same object for every
+ * request.
+ */
 const sendable = new WeakSet<HttpHeaders>();
 
 /**
- * The headers as the runtime takes them, which writes each character as one byte: text beyond ASCII is sent as UTF-8. Line
- * breaks, which would end a header, become spaces. Headers with invalid names are left out.
+ * Prepares headers for `fetch`, which writes each character as one byte. Non-ASCII values are
+ * encoded as UTF-8, control characters become spaces, and headers with invalid names are dropped.
  */
 export function sendableHeaders(headers: HttpHeaders): HttpHeaders {
   if (sendable.has(headers)) return headers;

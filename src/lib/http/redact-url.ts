@@ -1,34 +1,37 @@
 /**
- * Addresses as people may see them: without what proves who asks.
+ * Redacts secrets from URLs and JSON values.
  *
- * Passwords stand before the host; keys stand behind names in the query (`sig=`, `token=`), and in the paths of webhooks, whose
- * address is all that somebody needs to post there.
+ * Secrets occur as passwords before the host, as query parameters such as `sig=` and `token=`, and
+ * in the paths of webhooks.
  */
 
 export const MASK = "REDACTED";
 
 const PARTS = /^([a-z][a-z0-9+.-]*:\/\/)([^/?#]*)([^?#]*)(\?[^#]*)?(#.*)?$/is;
 
-/** Names of query values that are keys; `code` is that of Azure's functions. */
+/** Names of secret query parameters. `code` is used by Azure Functions. */
 const SECRET_NAME = /auth(?!or(?!i))|code$|credential|key|pass|pwd|secret|sig|token/i;
 
-/** The text with masks in place of keys; as it is when it is no address. */
+/** Redacts the secrets in a URL. Text that is not a URL is returned unchanged. */
 export function maskedAddress(text: string): string {
   const [, scheme = "", authority = "", path = "", query = "", rest = ""] = PARTS.exec(text) ?? [];
   if (scheme === "") return text;
   return `${scheme}${maskedUser(authority)}${maskedPath(path)}${maskedQuery(query)}${rest}`;
 }
 
-/** Names of what holds a key whole: headers, and options such as `routing-key`; `incident-key` names an incident. */
+/**
+ * Names of headers and options whose whole value is a secret. `routing-key` matches, but
+ * `incident-key` does not.
+ */
 const KEY_NAME =
   /auth(?!or(?!i))|cookie|credential|passw|secret|signature|token|(^|api|[-_])(?<!(class|incident|message|thread)[-_])key$/i;
 
-/** Also in the letters of scripts: `routingKey`. */
+/** Also accepts the camel case of scripts, such as `routingKey`. */
 export function isKeyName(name: string): boolean {
   return KEY_NAME.test(name.replace(/([a-z])([A-Z])/g, "$1-$2"));
 }
 
-/** Any JSON value without keys: those in its addresses, and members whose names say that they are some. */
+/** Recursively redacts URLs and properties with secret names in a JSON value. */
 export function maskedValue(value: unknown): unknown {
   if (typeof value === "string") return maskedAddress(value);
   if (Array.isArray(value)) return value.map(maskedValue);
@@ -49,7 +52,9 @@ function maskedUser(authority: string): string {
   return `${shown}${password.length === 0 ? "" : `:${MASK}`}${authority.slice(at)}`;
 }
 
-/** The token in a webhook path of Discord, Slack or Teams, which is a secret whatever it looks like. */
+/**
+ * The token in a webhook path of Discord, Slack or Teams, which is a secret whatever it looks like.
+ */
 const WEBHOOK_TOKEN =
   /(\/api\/(?:v\d+\/)?webhooks\/\d+\/|\/services\/T\w+\/B\w+\/|\/IncomingWebhook\/)[^/{]+/;
 
@@ -77,10 +82,10 @@ function decoded(text: string): string {
   }
 }
 
-/** Long, and no words that somebody has written: what stands in templates is none, either. */
+/** Heuristic for tokens: long and random-looking, and not a template expression. */
 function isToken(word: string): boolean {
   if (word.length < 16 || /[{}\s]/.test(word)) return false;
-  // Numbers name things, such as a channel.
+  // A plain number is an ID, such as that of a channel.
   if (/^\d+$/.test(word)) return false;
   return /\d/.test(word) || (word.length >= 24 && /[A-Z]/.test(word) && /[a-z]/.test(word));
 }

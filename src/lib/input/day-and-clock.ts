@@ -10,7 +10,10 @@ export const WEEKDAYS = [
   "sunday",
 ] as const;
 
-/** Removes what copying from a chat, a document or a contact card adds: invisible marks, other spaces and dashes. */
+/**
+ * Removes what copying from a chat, a document or a contact card adds: invisible marks, other
+ * spaces and dashes.
+ */
 export function plainText(text: string): string {
   return text
     .replace(/\p{Cf}/gu, "")
@@ -19,7 +22,9 @@ export function plainText(text: string): string {
     .trim();
 }
 
-/** Returns 0 for Monday. Accepts a name, its plural, and any abbreviation of three or more letters. */
+/**
+ * Returns 0 for Monday. Accepts a name, its plural, and any abbreviation of three or more letters.
+ */
 export function parseWeekday(text: string): number | undefined {
   const name = text.toLowerCase().replace(/\.$/, "");
   const day = WEEKDAYS.findIndex((full) => name.length >= 3 && `${full}s`.startsWith(name));

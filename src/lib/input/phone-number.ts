@@ -1,4 +1,7 @@
-/** Phone numbers as people write them: `+44 (0)7700 900123`, `+1 (202) 555-0100`, `tel:+49-30-123456`. */
+/**
+ * Phone numbers as people write them: `+44 (0)7700 900123`, `+1 (202) 555-0100`,
+ * `tel:+49-30-123456`.
+ */
 
 import { plainText } from "./day-and-clock.ts";
 import type { Read } from "./validation.ts";
@@ -7,8 +10,9 @@ import type { Read } from "./validation.ts";
 const COUNTRY_CODE = /^(?:[17]|2[07]|3[0-469]|4[013-9]|5[1-8]|6[0-6]|8[1246]|9[0-58]|\d{3})/;
 
 /**
- * Countries whose numbers keep a leading 0 when dialled from abroad: Italy, San Marino, the Vatican,
- * Côte d'Ivoire, Burkina Faso, Niger, Benin, Gabon and Congo. Elsewhere it is the national prefix.
+ * Countries whose numbers keep a leading 0 when dialled from abroad: Italy, San Marino, the
+ * Vatican, Côte d'Ivoire, Burkina Faso, Niger, Benin, Gabon and Congo. Elsewhere it is the national
+ * prefix.
  */
 const KEEPS_ZERO = new Set(["39", "378", "379", "225", "226", "227", "229", "241", "242"]);
 

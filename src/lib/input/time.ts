@@ -127,7 +127,10 @@ function candidateDays(
   };
 }
 
-/** Returns the time on the first of the days on which it lies in the wanted direction, or on the last. */
+/**
+ * Returns the time on the first of the days on which it lies in the wanted direction, or on the
+ * last.
+ */
 function resolve(days: readonly number[], clock: ZonedClock, { relativeTo }: TimeContext): number {
   const { second, offsetAt, isImplied } = clock;
   const isWanted = (ms: number): boolean =>

@@ -3,7 +3,7 @@
 import { nearestName } from "../did-you-mean.ts";
 import { encodeJson } from "../formats/json.ts";
 
-/** The text names the key and the right form. */
+/** The message names the key and shows the correct form. */
 export class Refusal extends Error {
   override name = "Refusal";
 }
@@ -12,7 +12,7 @@ export type Read<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly error: string };
 
-/** The result of `read`, or its refusal. */
+/** Runs `read` and converts a validation error to a result. */
 export function reading<T>(read: () => T): Read<T> {
   try {
     return { ok: true, value: read() };
@@ -24,7 +24,10 @@ export function reading<T>(read: () => T): Read<T> {
 
 export type Given = Readonly<Record<string, unknown>>;
 
-/** The keys of a map; others than `known` are refused. `place`: what stands before the names of its keys. */
+/**
+ * Validates an object and rejects keys that are not `known`. `place` is the path prefix for error
+ * messages.
+ */
 export function readMap(
   given: unknown,
   known: readonly string[],
@@ -41,7 +44,10 @@ export function readMap(
   throw new Refusal(`${place === "" ? "" : `${place}.`}${wrong}: there is no such key; ${advice}`);
 }
 
-/** Letters, digits, `-`, `.` and `_`: it stands in addresses, file names and commands. */
+/**
+ * IDs appear in URLs, file names and commands, so they are limited to letters, digits, `-`, `.` and
+ * `_`.
+ */
 const ID = /^[-._\p{L}\p{N}]{1,100}$/u;
 
 export function readId(key: string, given: unknown, example: string): string {
@@ -69,7 +75,7 @@ export function shown(value: unknown): string {
   return text.length > 100 ? `${text.slice(0, 100)}…` : text;
 }
 
-/** The text; empty for any other value. */
+/** Returns the value if it is a string, and otherwise an empty string. */
 export function textOf(given: unknown): string {
   return typeof given === "string" ? given : "";
 }

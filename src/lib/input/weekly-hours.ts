@@ -1,5 +1,6 @@
 /**
- * Weekly hours of rotas and recurring silences: `mon-fri 08:00-12:00, 13:00-17:00, sat,sun 10am-2pm`.
+ * Weekly hours of rotas and recurring silences: `mon-fri 08:00-12:00, 13:00-17:00, sat,sun
+ * 10am-2pm`.
  *
  * A list of days applies to all the ranges that follow it. Ranges before any day apply every day.
  *

@@ -1,14 +1,14 @@
 /**
- * Local time, as people want to read it in messages: how far a zone is ahead of UTC at an instant, and its name then.
+ * Time zones for formatting times in messages.
  *
- * The machine's zone is one for the process, as in Go. The daemon sets it at its start; until then, and where results
- * must not depend on the machine (test cases), it is UTC.
+ * As in Go, the local zone is global to the process. The daemon sets it at startup. Until then, and
+ * in test cases that must not depend on the machine, it is UTC.
  */
 
 export interface TimeZone {
-  /** Go's name of the place: `UTC`, `Local`. */
+  /** Go's location name, such as `UTC` or `Local`. */
   readonly place: string;
-  /** Milliseconds ahead of UTC at an instant (ms since 1970). */
+  /** Returns the offset from UTC at a Unix time. Both are in ms. */
   offsetMs(ms: number): number;
   /** The abbreviation of the zone at that instant: `CET`, `CEST`. */
   nameAt(ms: number): string;
@@ -26,7 +26,7 @@ export function setLocalZone(zone: TimeZone): void {
   local = zone;
 }
 
-/** Names a zone by its offset where it has no other name: `+03`, `-0330`. */
+/** Formats an offset as a name for zones without an abbreviation: `+03`, `-0330`. */
 export function offsetName(offsetMs: number): string {
   const minutes = Math.abs(offsetMs) / 60_000;
   const digits = [Math.floor(minutes / 60), minutes % 60].map((n) => String(n).padStart(2, "0"));

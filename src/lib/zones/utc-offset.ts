@@ -5,7 +5,10 @@ const HOUR = 60 * MINUTE;
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-/** Returns the offset at a time in ms, positive east of UTC. Throws `RangeError` for an unknown zone. */
+/**
+ * Returns the offset at a time in ms, positive east of UTC. Throws `RangeError` for an unknown
+ * zone.
+ */
 export function utcOffsetMs(zone: string, at: number): number {
   let format = formats.get(zone);
   if (format === undefined) {

@@ -1,6 +1,7 @@
 /**
- * Days and times of a zone. A time that clocks leave out is as much later; of one that they show twice it is the first, as
- * calendars do it.
+ * Converts between instants and wall-clock times in a time zone. As in calendar applications, a
+ * time skipped by a DST change moves forward by the gap, and a repeated time means its first
+ * occurrence.
  *
  * Temporal is used rather than Intl because it handles days without a midnight and repeated hours.
  */
@@ -9,7 +10,7 @@ export const DAY_MINUTES = 24 * 60;
 const MINUTE_MS = 60_000;
 const DAY_MS = DAY_MINUTES * MINUTE_MS;
 
-/** The clocks of a zone. */
+/** A wall-clock time. */
 export interface LocalTime {
   /** Days since 1970-01-01. */
   readonly day: number;
@@ -30,7 +31,7 @@ export function localTime(zone: string, ms: number): LocalTime {
   return { day, minute: Math.floor((wallMs - day * DAY_MS) / MINUTE_MS) };
 }
 
-/** ms since 1970 when clocks in a zone show this. `minute` may lie on the next day. */
+/** Converts a wall-clock time to Unix ms. `minute` may extend into the next day. */
 export function momentOf(zone: string, day: number, minute: number): number {
   const over = Math.floor(minute / DAY_MINUTES);
   const { from, isPlain } = dayOf(zone, day + over);
@@ -40,11 +41,14 @@ export function momentOf(zone: string, day: number, minute: number): number {
 
 interface Day {
   readonly from: number;
-  /** Clocks go through all of its hours, once. */
+  /** True if the day has exactly 24 hours, without an offset change. */
   readonly isPlain: boolean;
 }
 
-/** The calendar asks for the same days again and again; a look at the time zone's rules takes microseconds. */
+/**
+ * Caches days, because schedules query the same ones repeatedly and a time zone lookup takes
+ * microseconds.
+ */
 const known = new Map<string, Day>();
 const KNOWN_MAX = 20_000;
 
@@ -70,16 +74,16 @@ export function weekday(day: number): number {
   return remainder(day + 3, 7);
 }
 
-/** From 0 on, also of what lies before. */
+/** Modulo with a result that is never negative. */
 export function remainder(value: number, by: number): number {
   return ((value % by) + by) % by;
 }
 
-/** `2027-04-02`; nothing when there is no such day. */
+/** Parses `2027-04-02` to days since 1970. Returns `undefined` for an invalid date. */
 export function readDay(text: string): number | undefined {
   if (!/^\d{4}-\d\d-\d\d$/.test(text)) return undefined;
   const ms = Date.parse(`${text}T00:00:00Z`);
-  // Some readers make 2 March of 30 February.
+  // `Date.parse` rolls February 30 over into March, so check the round trip.
   if (Number.isNaN(ms) || new Date(ms).toISOString().slice(0, 10) !== text) return undefined;
   return ms / DAY_MS;
 }
@@ -108,7 +112,7 @@ const MONTHS = [
   "December",
 ];
 
-/** `Tue 16 March, 09:00`: what people in a zone read in a message. */
+/** Formats a time for messages, such as `Tue 16 March, 09:00`. */
 export function shownTime(zone: string, ms: number): string {
   const { day, month, dayOfWeek, hour, minute } =
     Temporal.Instant.fromEpochMilliseconds(ms).toZonedDateTimeISO(zone);

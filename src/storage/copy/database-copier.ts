@@ -1,9 +1,10 @@
 /**
- * Copies a large database beside the event loop, as it was at one moment, while commits go on.
+ * Takes a point-in-time copy of a large database without blocking the event loop or commits.
  *
- * Commits go to the write-ahead log, so the database file changes only when the log is folded into it. What the log held at that
- * moment, and what a fold is about to overwrite before the copy has come to it, is kept in memory until it has. The copy is a file
- * without a name: it is gone when nobody reads it any more, also after a crash.
+ * Commits go to the WAL, so the database file changes only at a checkpoint. Pages that are in the
+ * WAL when the copy starts, and pages that a checkpoint would overwrite before they are copied, are
+ * kept in memory until the copy reaches them. The copy is an unlinked file, so it disappears when
+ * it is closed, even after a crash.
  */
 
 import type { Database } from "bun:sqlite";
@@ -15,16 +16,19 @@ import type { Clock } from "#lib/clock.ts";
 import { errorCode } from "#lib/errors.ts";
 import { CHECKPOINT_PAGES, COPY_OPENED_WITHIN_MS, COPY_STEP_PAGES } from "../limits.ts";
 
-/** Lengths in the log: its own header, and that of each page in it, which begins with the page's number. */
+/** Sizes of the WAL header and of each frame header. A frame header starts with the page number. */
 const LOG_HEADER_BYTES = 32;
 const FRAME_HEADER_BYTES = 24;
 
 interface Run {
   readonly pageBytes: number;
   readonly pages: number;
-  /** Those before it, from 0, are read; what overwrites them is of no concern. */
+  /** The next page to copy, counted from 0. Earlier pages may be overwritten freely. */
   next: number;
-  /** The contents that the copy needs of pages that the database file does not hold, or soon will not. */
+  /**
+   * Page contents that the copy needs but that the database file does not have, or soon will not
+   * have.
+   */
   readonly kept: Map<number, Uint8Array>;
 }
 
@@ -33,7 +37,7 @@ interface Files {
   readonly log: number;
 }
 
-/** Gives how many bytes it read or wrote: the system may take fewer at a time than it was asked for. */
+/** Returns the number of bytes read or written, which may be fewer than requested. */
 type Step = (file: number, bytes: Buffer, from: number, at: number) => Promise<number>;
 
 const readAsync = promisify(read);
@@ -48,7 +52,10 @@ export class DatabaseCopier {
   readonly #path: string;
   readonly #database: Database;
   readonly #clock: Clock;
-  /** Open for as long as the database is: a process that closes any descriptor of a file gives up its locks on it. */
+  /**
+   * Kept open until the database closes, because closing any descriptor of a file releases the
+   * process's POSIX locks on it.
+   */
   #files: Files | undefined;
   #run: Run | undefined;
   #last: Promise<unknown> = Promise.resolve();
@@ -61,8 +68,9 @@ export class DatabaseCopier {
   }
 
   /**
-   * Copies are made one after the other, each of the database as it is when `commit` has ended its transaction. The copy is to
-   * be opened within `COPY_OPENED_WITHIN_MS`. Rejects with the system's error.
+   * Copies the database as it is after `commit` has ended the open transaction. Copies run
+   * sequentially. The result must be opened within `COPY_OPENED_WITHIN_MS`. Rejects with the system
+   * error.
    */
   copy(commit: () => void): Promise<Blob> {
     const copied = this.#last.then(async () => {
@@ -77,7 +85,10 @@ export class DatabaseCopier {
     return copied;
   }
 
-  /** SQLite folds a long log by itself, but not while a copy is being made. */
+  /**
+   * Checkpoints a long WAL while a copy is running, during which automatic checkpoints are
+   * disabled.
+   */
   afterCommit(): void {
     if (this.#run === undefined) return;
     try {
@@ -85,11 +96,11 @@ export class DatabaseCopier {
       this.beforeFold();
       this.#database.run("PRAGMA wal_checkpoint(PASSIVE)");
     } catch {
-      // The commit is in the log, and the next one tries it again.
+      // The commit is safe in the WAL, and the next commit retries the checkpoint.
     }
   }
 
-  /** Keeps what the copy has not read yet. */
+  /** Saves the pages that a checkpoint would overwrite before they are copied. */
   beforeFold(): void {
     const run = this.#run;
     if (run === undefined || this.#files === undefined) return;
@@ -100,13 +111,15 @@ export class DatabaseCopier {
     }
   }
 
-  /** Gives up the copy that is being made, and resolves when that has ended; `undefined` when there is none. */
+  /**
+   * Aborts the running copy and resolves when it has ended. Returns `undefined` if none is running.
+   */
   stop(): Promise<unknown> | undefined {
     this.#closed = true;
     return this.#run === undefined ? undefined : this.#last;
   }
 
-  /** To be called after the database was closed. */
+  /** Call this after closing the database. */
   close(): void {
     if (this.#files === undefined) return;
     closeSync(this.#files.database);
@@ -152,7 +165,7 @@ export class DatabaseCopier {
     return this.#run;
   }
 
-  /** Pages in the log, from 0, and where each begins that holds the last of it. */
+  /** Maps each page in the WAL, counted from 0, to the offset of its latest version. */
   #pagesIn(log: number, pageBytes: number): ReadonlyMap<number, number> {
     const places = new Map<number, number>();
     const frames = framesIn(this.#database);
@@ -170,7 +183,7 @@ export class DatabaseCopier {
       const first = run.next;
       const end = Math.min(pages, first + COPY_STEP_PAGES);
       const step = buffer.subarray(0, (end - first) * pageBytes);
-      // The file may end before what is only in the log.
+      // The read may be short, because new pages may exist only in the WAL.
       await inFull(readStep, database, step, first * pageBytes);
       this.#checkOpen();
       for (let page = first; page < end; page++) {
@@ -197,7 +210,10 @@ export function sizeOf(database: Database): { readonly pageBytes: number; readon
   };
 }
 
-/** The number of committed pages in the log that are not folded yet; a page counts each time that it was written. */
+/**
+ * Returns the number of committed frames in the WAL. A page counts once for each time that it was
+ * written.
+ */
 function framesIn(database: Database): number {
   return numberOf(database, "PRAGMA wal_checkpoint(NOOP)", 1);
 }
@@ -224,7 +240,7 @@ function openNameless(path: string): number {
   return file;
 }
 
-/** Up to the end of the file. */
+/** Repeats a read or write until the buffer is done or the file ends. */
 async function inFull(step: Step, file: number, bytes: Buffer, at: number): Promise<void> {
   for (let done = 0; done < bytes.length; ) {
     const some = await step(file, bytes, done, at + done);

@@ -1,4 +1,4 @@
-/** Finds what is broken in a database file that nobody has open, without changing anything beside it either. */
+/** Checks the integrity of a database file that is not in use, without writing any files. */
 
 import { constants, Database } from "bun:sqlite";
 import { resolve } from "node:path";
@@ -6,11 +6,11 @@ import { pathToFileURL } from "node:url";
 import { errorMessage } from "#lib/errors.ts";
 
 /**
- * Returns the first fault that SQLite's own check finds, in one line. Values have no checksum, so damage inside them is
- * not found.
+ * Returns the first error from SQLite's integrity check. Values have no checksum, so corruption
+ * inside them is not detected.
  */
 export function damageOf(path: string): string | undefined {
-  // Without it, SQLite would want to make a log beside the file.
+  // `immutable` prevents SQLite from creating a WAL next to the file.
   const address = `${pathToFileURL(resolve(path)).href}?immutable=1`;
   try {
     const flags = constants.SQLITE_OPEN_READONLY | constants.SQLITE_OPEN_URI;

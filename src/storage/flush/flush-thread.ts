@@ -1,16 +1,18 @@
 /**
- * Flushes files to the disk on a thread of its own.
+ * Runs fdatasync on a dedicated thread.
  *
- * The runtime has one pool of threads for name lookups, opened files and flushes. A name server that does not answer, or a
- * pipe without a reader, can occupy all of it; every alert waits for a flush, so the flush stands behind none of them.
+ * Bun uses one thread pool for DNS lookups and file I/O, and an unresponsive name server or a
+ * blocked pipe can exhaust it. Every alert waits for a flush, so flushes must not queue behind that
+ * work.
  */
 
 import { fdatasync } from "node:fs";
 import { promisify } from "node:util";
 
 /**
- * The program of the thread. It is a text because a compiled program has no files beside it. The thread sleeps until the
- * first number of the shared memory changes, which costs less than a message; the second number is the file.
+ * The worker's source, inlined because the compiled executable has no separate files. The worker
+ * waits on the first shared integer, which is cheaper than a message. The second integer is the
+ * file descriptor.
  */
 const PROGRAM = `
 const { fdatasyncSync } = require("node:fs");
@@ -43,22 +45,22 @@ const flushInPool = promisify(fdatasync);
 
 class FlushThread {
   readonly #shared = new Int32Array(new SharedArrayBuffer(8));
-  /** The first is under way. */
+  /** Queued flushes. The first is in progress. */
   readonly #waiting: Waiting[] = [];
   #state: "absent" | "starting" | "ready" | "broken" = "absent";
 
-  /** Rejects with the system's error. */
+  /** Rejects with the system error. */
   async flush(file: number): Promise<void> {
     if (this.#state === "absent") this.#start();
     if (this.#state === "broken") return flushInPool(file);
     const flushed = this.#ask(file);
-    // A start of the thread takes some 20 ms, which the first alert need not wait for.
+    // Starting the thread takes about 20 ms, so race it against the thread pool.
     return this.#state === "ready" ? flushed : Promise.race([flushed, flushInPool(file)]);
   }
 
   #ask(file: number): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    // The other half of a race may have ended; then nobody handles a failure of this one.
+    // Prevent an unhandled rejection if the other side of the race settles first.
     promise.catch(() => {});
     this.#waiting.push({ file, resolve, reject });
     if (this.#waiting.length === 1) this.#wake(file);
@@ -90,7 +92,7 @@ class FlushThread {
     else waiting?.reject(Object.assign(new Error(failure.message), { code: failure.code }));
   }
 
-  /** Without its thread a flush takes its place in the pool. */
+  /** Falls back to the thread pool after the worker has died. */
   #breakDown(): void {
     this.#state = "broken";
     for (const { file, resolve, reject } of this.#waiting.splice(0)) {
@@ -101,7 +103,7 @@ class FlushThread {
 
 const thread = new FlushThread();
 
-/** Resolves when what was written to this open file is on the disk. */
+/** Resolves when the data written to this file descriptor is on disk. */
 export function flushFile(file: number): Promise<void> {
   return thread.flush(file);
 }

@@ -1,9 +1,9 @@
 /**
- * Makes what was committed durable: flushes SQLite's write-ahead log beside the event loop.
+ * Makes commits durable by syncing SQLite's write-ahead log (WAL) off the event loop.
  *
- * SQLite would do it within COMMIT, and the whole process would wait for the disk: half a millisecond on a good one, ten on
- * others. With `synchronous = NORMAL` it flushes only before it folds the log into the database, which keeps the file whole
- * in any case; a commit counts as durable when `flush` has ended after it.
+ * If SQLite synced during COMMIT, the whole process would block for 0.5 to 10 ms. With `synchronous
+ * = NORMAL`, it syncs only before a checkpoint, which still prevents corruption. A commit is
+ * durable once a later `flush` has finished.
  */
 
 import { closeSync, fdatasyncSync, openSync } from "node:fs";
@@ -13,12 +13,12 @@ export class LogFile {
   readonly #path: string;
   #file: number | undefined;
 
-  /** `database`: its path. The log need not exist yet. */
+  /** `database` is the path of the database. Its WAL need not exist yet. */
   constructor(database: string) {
     this.#path = `${database}-wal`;
   }
 
-  /** Rejects with the system's error; what was committed may be lost by a power failure then. */
+  /** Rejects with the system error, in which case a power failure may lose recent commits. */
   async flush(): Promise<void> {
     await flushFile(this.#open());
   }
@@ -32,7 +32,9 @@ export class LogFile {
     this.#file = undefined;
   }
 
-  /** SQLite keeps the file for as long as the database is open, and cuts it at most. */
+  /**
+   * The descriptor stays valid, because SQLite only truncates the WAL while the database is open.
+   */
   #open(): number {
     this.#file ??= openSync(this.#path, "r");
     return this.#file;

@@ -1,7 +1,8 @@
 /**
- * The history of alerts: parts of many entries, whose lines the alert core knows (`alert/history/entry.ts`), and their heads.
+ * The alert history table. It stores parts that hold many entries each (see
+ * `alert/history/entry.ts`), and a header for each part.
  *
- * Heads are rows of their own, `head NUMBER` beside `part NUMBER`: a start reads them and nothing else.
+ * Headers are separate rows, `head NUMBER` for `part NUMBER`, so that startup can read only those.
  */
 
 import type { HistoryHead } from "#alert/history/ports.ts";
@@ -17,7 +18,7 @@ const WIDTH = 12;
 
 export const HEADS = "head ";
 
-/** Keys ascend with their numbers. */
+/** Zero-pads the number so that keys sort numerically. */
 export function historyKeys(id: number): { readonly head: string; readonly part: string } {
   const number = String(id).padStart(WIDTH, "0");
   return { head: HEADS + number, part: `part ${number}` };

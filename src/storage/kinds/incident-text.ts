@@ -1,12 +1,12 @@
-/** The form of incidents on disk and between members. */
+/** The disk and wire format of incidents. */
 
 import type { Incident } from "#alert/incident.ts";
 import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
 
-/** The texts of incidents that go on: each further event is stored with the same one. */
+/** Caches the encoding, because every event of an ongoing incident stores the same object. */
 const texts = new WeakMap<Incident, readonly string[]>();
 
-/** `[since, back, over]` in nanoseconds as text; empty: absent. */
+/** Encodes `[since, back, over]` as nanosecond strings. A missing time is an empty string. */
 export function encodeIncident(incident: Incident): readonly string[] {
   const known = texts.get(incident);
   if (known !== undefined) return known;
@@ -19,7 +19,7 @@ export function encodeIncident(incident: Incident): readonly string[] {
 const textOf = (time: Time | undefined): string =>
   time === undefined ? "" : nanosText(time.ms, time.ns);
 
-/** Throws `Error` for anything else. */
+/** Throws if the input is malformed. */
 export function readIncident(input: unknown): Incident {
   const [since, back, over] = Array.isArray(input) ? input.map(readTime) : [];
   if (since === undefined) throw new Error("incident of an unknown form");

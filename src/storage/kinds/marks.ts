@@ -1,4 +1,4 @@
-/** Marks in the history of alerts, one row per mark under its ID. Cluster replication uses the same text. */
+/** The table of history marks, keyed by ID. Cluster replication uses the same encoding. */
 
 import type { MarkChange } from "#alert/history/mark.ts";
 import { nanosText, timeFromNanos } from "#lib/time.ts";

@@ -1,6 +1,6 @@
 /**
- * The state of each task's nodes, by task ID: JSON text whose form the engine knows (`engine/snapshots/snapshot.ts`). The store
- * does not look into it, so that a state of several megabytes is not taken apart more often than needed.
+ * The table of task snapshots, keyed by task ID. Values are opaque JSON (see
+ * `engine/snapshots/snapshot.ts`) and are not parsed here, because they can be several megabytes.
  */
 
 import { type Kind, StorageError } from "../store.ts";

@@ -1,6 +1,6 @@
 /**
- * Every stored kind that lives in this room, append-only: a kind's name is its table's name on disk. Kinds that
- * need the words of an upper room are defined there and handed to the store by `daemon/wire.ts` beside these.
+ * The tables defined in this module. Their names are stored on disk and must not change. Tables
+ * that depend on higher-level modules are defined there, and `daemon/wire.ts` registers them.
  */
 
 import type { AnyKind } from "../store.ts";

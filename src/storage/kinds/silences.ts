@@ -1,4 +1,7 @@
-/** Silences with their versions, one row per silence under its ID. Cluster replication uses the same text. */
+/**
+ * The table of silences and their versions, keyed by ID. Cluster replication uses the same
+ * encoding.
+ */
 
 import type { SilenceChange, SilenceMatcher } from "#alert/silences/silence.ts";
 import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";

@@ -1,8 +1,8 @@
 /**
- * The last state of every event ID of every topic: one small row per (topic, ID), so that a change costs one
- * row and not the whole topic.
+ * The table of event states, with one row per topic and event ID, so that an update writes only one
+ * row.
  *
- * The key is the topic as a JSON string, a NUL and the ID: no choice of names can make it ambiguous.
+ * The key is the JSON-quoted topic, a NUL and the ID, which is unambiguous for any names.
  */
 
 import type { EventState } from "#alert/event.ts";
@@ -29,10 +29,10 @@ export const topicEvents: Kind<TopicEvent> = {
       toldTime: state.toldTime && nanosText(state.toldTime.ms, state.toldTime.ns),
       duration: String(state.duration),
       level: state.level,
-      // Absent in rows of members alone and of earlier releases.
+      // Absent in rows from standalone members and older releases.
       raisedAt: state.raisedAt,
       raisedBy: state.raisedBy,
-      // Absent in rows of earlier releases.
+      // Absent in rows from older releases.
       tags: state.tags,
       task: state.task,
       name: state.name,

@@ -1,4 +1,4 @@
-/** Reads comments of JavaScript and CSS, up to where the code goes on. */
+/** Skips JavaScript and CSS comments. */
 
 import type { HtmlContext, Step } from "./html-context.ts";
 

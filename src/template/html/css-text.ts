@@ -1,4 +1,4 @@
-/** Reads CSS in an HTML document: strings, comments and addresses. */
+/** Tracks the escaping context through CSS: strings, comments and URLs. */
 
 import { readBlockComment, readLineComment } from "./code-comments.ts";
 import { type HtmlContext, type HtmlState, type Step, urlPartAfter } from "./html-context.ts";
@@ -32,7 +32,8 @@ function readRules(context: HtmlContext, source: string, at: number): Step {
   if (match[0] === '"') return to("cssDouble");
   if (match[0] === "'") return to("cssSingle");
   if (match[0] === "/*") return to("cssBlockComment");
-  // No comment by the standard, but by some preprocessors: treated as one, because it may hold a lone quote.
+  // `//` is not a standard CSS comment, but preprocessors allow it and it may contain an unbalanced
+  // quote.
   if (match[0] === "//") return to("cssLineComment");
   return to(match[1] === '"' ? "cssDoubleUrl" : match[1] === "'" ? "cssSingleUrl" : "cssUrl");
 }

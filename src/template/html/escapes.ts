@@ -1,13 +1,15 @@
 /**
- * Character escapes of the functions `html`, `js` and `urlquery`, shared with the HTML contexts.
+ * Implements the template functions `html`, `js` and `urlquery`. The contextual escapers use them
+ * too.
  */
 
 const HTML_SPECIAL = /[\0"&'<>]/;
 
-/** The function `html`. */
+/** Implements `html`. */
 export function escapeHtml(text: string): string {
   if (!HTML_SPECIAL.test(text)) return text;
-  // Passes of the runtime's own beat a call per character: event details are JSON, full of quotes.
+  // Several native passes are faster than a callback per match, and alert details are full of
+  // quotes.
   let escaped = text.replaceAll("&", "&amp;").replaceAll('"', "&#34;");
   if (escaped.includes("'")) escaped = escaped.replaceAll("'", "&#39;");
   if (escaped.includes("<")) escaped = escaped.replaceAll("<", "&lt;");
@@ -25,7 +27,7 @@ const JS: Readonly<Record<string, string>> = {
   "=": "\\u003D",
 };
 
-/** The function `js`: safe inside a quoted JavaScript string. */
+/** Implements `js`, which escapes text for a quoted JavaScript string. */
 export function escapeJs(text: string): string {
   return text.replace(/[\\'"<>&=\p{C}\p{Zl}\p{Zp}]/gu, (c) => {
     const short = JS[c];
@@ -35,12 +37,15 @@ export function escapeJs(text: string): string {
   });
 }
 
-/** The function `urlquery`: spaces become `+`. */
+/** Implements `urlquery`. Spaces become `+`. */
 export function escapeQuery(text: string): string {
   return percentEncode(text, /[A-Za-z0-9\-_.~]/).replaceAll("%20", "+");
 }
 
-/** Percent-encodes the UTF-8 bytes of every character that `keep` does not match, in upper-case digits. */
+/**
+ * Percent-encodes the UTF-8 bytes of every character that `keep` does not match, with uppercase hex
+ * digits.
+ */
 export function percentEncode(text: string, keep: RegExp): string {
   let out = "";
   for (const char of text) {

@@ -1,4 +1,4 @@
-/** Finds the kind of an HTML attribute's value, by the attribute's name. */
+/** Classifies an HTML attribute's value by the attribute's name. */
 
 import type { AttributeKind } from "./html-context.ts";
 

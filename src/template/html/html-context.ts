@@ -1,9 +1,9 @@
 /**
- * The place in an HTML document where a piece of template text ends. Contextual escaping depends on it.
+ * The HTML parser state at a position in a template, which determines how a value is escaped there.
  *
- * `html-text.ts` reads the text of a template like a browser would read it, as far as it matters for safety: elements,
- * attributes, comments, and inside them addresses, JavaScript (`js-text.ts`) and CSS (`css-text.ts`). The reading is
- * deliberately coarse; text that is not certain is an error at parse time, never an unescaped value.
+ * `html-text.ts` tracks elements, attributes and comments, and within them URLs, JavaScript
+ * (`js-text.ts`) and CSS (`css-text.ts`). The tracking is deliberately conservative: an ambiguous
+ * context is a parse error and never leads to an unescaped value.
  */
 
 export type HtmlState =
@@ -41,19 +41,22 @@ type CssState =
 
 export interface HtmlContext {
   readonly state: HtmlState;
-  /** The end of the current attribute value; "" outside of one. */
+  /** What terminates the current attribute value. Empty outside of one. */
   readonly delimiter: "" | '"' | "'" | "space";
-  /** The part of the address that has been reached. */
+  /** The current part of the URL. */
   readonly urlPart: "start" | "path" | "query" | "unknown";
-  /** The meaning that a `/` would have next in JavaScript. */
+  /** What a `/` would start next in JavaScript. */
   readonly slash: "regexp" | "divide" | "unknown";
   /** The kind of the current attribute's value. */
   readonly attribute: AttributeKind;
-  /** The element whose content needs care: being opened, or that we are in. */
+  /** The special element whose opening tag or content we are in. */
   readonly element: "" | "script" | "style" | "textarea" | "title";
 }
 
-/** `type` and `meaning` are plain text, but say what the element is, so their names are never taken from data. */
+/**
+ * `type` and `meaning` attributes hold plain text but change how the element behaves, so their
+ * names may not come from data.
+ */
 export type AttributeKind = "plain" | "type" | "meaning" | "script" | "style" | "url" | "srcset";
 
 export const HTML_TEXT: HtmlContext = {
@@ -65,19 +68,19 @@ export const HTML_TEXT: HtmlContext = {
   element: "",
 };
 
-/** Text that cannot be read safely; the escaping pass adds the position. */
+/** The context is invalid or ambiguous. The escaping pass adds the position. */
 export class ContextError extends Error {
   override name = "ContextError";
 }
 
-/** The result of one reading step. */
+/** The result of one scanning step. */
 export interface Step {
   readonly context: HtmlContext;
-  /** Where the next one begins. */
+  /** The offset at which the next step starts. */
   readonly at: number;
 }
 
-/** The part of an address that is reached after this piece of it. */
+/** Returns the URL part that follows this piece of a URL. */
 export function urlPartAfter(
   piece: string,
   before: HtmlContext["urlPart"],

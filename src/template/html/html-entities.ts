@@ -1,4 +1,7 @@
-/** Text as it is after a browser has resolved its entities: those that matter for code, others stay as they are. */
+/**
+ * Decodes the HTML entities that can affect how an attribute value is parsed. Other entities are
+ * left unchanged.
+ */
 
 const ENTITIES: Readonly<Record<string, string>> = {
   amp: "&",

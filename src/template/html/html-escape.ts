@@ -1,9 +1,9 @@
 /**
- * Gives every action of a template the escapers of the place it stands in.
+ * Assigns each action of a template the escapers for its HTML context.
  *
- * The trees are walked once at parse time with the HTML context as state. Branches must end in the same context;
- * a called template is escaped once per context it is called from, under a derived name. Mistakes are
- * `TemplateError`s in Go's form (`html/template:name:1:5: …`).
+ * The trees are walked once at parse time. All branches must end in the same context. A called
+ * template is escaped once per calling context, under a derived name. Errors use Go's format:
+ * `html/template:name:1:5: …`.
  */
 
 import { quoteGo } from "#lib/formats/go-quote.ts";
@@ -32,7 +32,9 @@ import {
 } from "./html-escapers.ts";
 import { beforeAction, readText } from "./html-text.ts";
 
-/** The same templates with escapers; the main one keeps its name. Throws `TemplateError`. */
+/**
+ * Returns the trees with escapers added. The main template keeps its name. Throws `TemplateError`.
+ */
 export function escapeTrees(name: string, source: string, trees: Trees): Trees {
   return new HtmlEscaping(name, source, trees).all();
 }
@@ -42,7 +44,7 @@ interface Escaped {
   readonly context: HtmlContext;
 }
 
-/** Contexts that `break` and `continue` leave a loop body with. */
+/** The contexts at each `break` and `continue` of a loop body. */
 type Exits = { readonly context: HtmlContext; readonly at: number }[];
 
 class HtmlEscaping {
@@ -50,7 +52,10 @@ class HtmlEscaping {
   readonly #source: string;
   readonly #trees: Trees;
   readonly #done = new Map<string, readonly TemplateNode[]>();
-  /** Context at the end of each derived template; the start context while it is still being read (recursion). */
+  /**
+   * The end context of each derived template. While it is being escaped, this holds the start
+   * context, which handles recursion.
+   */
   readonly #ends = new Map<string, HtmlContext>();
 
   constructor(name: string, source: string, trees: Trees) {
@@ -111,7 +116,10 @@ class HtmlEscaping {
     };
   }
 
-  /** `html` and `urlquery` at the end of a pipeline do what the context does anyway; elsewhere they would spoil it. */
+  /**
+   * Replaces a final `html` or `urlquery` that the context already applies, to avoid double
+   * escaping. Elsewhere in a pipeline they are an error.
+   */
   #withoutOwnEscaping(node: ActionNode, context: HtmlContext): ActionNode {
     const { commands } = node.pipe;
     const last = commands.length - 1;
@@ -143,7 +151,7 @@ class HtmlEscaping {
     let end = this.#join(node, body.context, otherwise.context);
     if (node.kind === "range") {
       for (const exit of inner) end = this.#join(node, end, exit.context);
-      // The body may run again after itself, so it must also be right from where it ends.
+      // The body may repeat, so it must also be valid when it starts in its own end context.
       if (!same(start, body.context)) {
         end = this.#join(node, end, this.#list(node.body, body.context, []).context);
       }
@@ -209,7 +217,10 @@ function show(context: HtmlContext): string {
 
 const nameFilter = htmlName((name) => attributeKind(name) === "plain");
 
-/** The escapers of one place, in the order they are applied. Throws `ContextError`. */
+/**
+ * Returns the escapers for a context, in the order in which they are applied. Throws
+ * `ContextError`.
+ */
 function escapersFor(context: HtmlContext, shown: string): Escaper[] {
   const inner = innerEscapers(context, shown);
   if (context.delimiter === "") return inner;
@@ -252,7 +263,7 @@ function innerEscapers(context: HtmlContext, shown: string): Escaper[] {
   }
 }
 
-/** Addresses, and CSS strings, which may become addresses. */
+/** Returns the escapers for URLs and for CSS strings, which may be used as URLs. */
 function urlEscapers(context: HtmlContext, shown: string): Escaper[] {
   const inString = context.state === "cssDouble" || context.state === "cssSingle";
   const plain = inString ? cssString : urlNormalize;

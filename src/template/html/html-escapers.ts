@@ -1,8 +1,8 @@
 /**
- * Makes values safe for their places in an HTML document: one function per sort of place.
+ * One escaper for each HTML context.
  *
- * An escaper gets a value and returns text. A value that can never be safe in its place becomes
- * `ZgotmplZ`, which is harmless and easy to search for (source: package html/template, "Security model").
+ * A value that cannot be made safe becomes `ZgotmplZ`, which is harmless and easy to search for.
+ * See "Security model" in Go's html/template package.
  */
 
 import { encodeJson } from "#lib/formats/json.ts";
@@ -11,12 +11,12 @@ import { plainJson } from "../functions.ts";
 import { SafeJs } from "../values.ts";
 import { escapeHtml, percentEncode } from "./escapes.ts";
 
-/** Applied to a printed value; the last one of a list returns the text that is written. */
+/** Escapers are applied in sequence, and the last result is written to the output. */
 export type Escaper = (value: unknown) => string;
 
 export const UNSAFE = "ZgotmplZ";
 
-/** A value as text; nil is the empty string in HTML. */
+/** Converts a value to a string. In HTML templates, nil is empty. */
 function text(value: unknown): string {
   if (typeof value === "string") return value;
   return value === null || value === undefined ? "" : sprint([value]);
@@ -24,7 +24,7 @@ function text(value: unknown): string {
 
 export const htmlText: Escaper = (value) => escapeHtml(text(value)).replaceAll("+", "&#43;");
 
-/** Quoted attribute values, `<title>` and `<textarea>` need the same as text. */
+/** Quoted attribute values are escaped like text. */
 export const htmlAttribute: Escaper = htmlText;
 
 const NOSPACE: Readonly<Record<string, string>> = {
@@ -38,14 +38,14 @@ const NOSPACE: Readonly<Record<string, string>> = {
   "`": "&#96;",
 };
 
-/** Unquoted attribute values: nothing may end them, and they may not be empty. */
+/** For unquoted attribute values, which must not be empty or contain a terminating character. */
 export const htmlUnquoted: Escaper = (value) => {
   const plain = text(value);
   if (plain === "") return UNSAFE;
   return htmlText(plain).replace(/[\t\n\v\f\r =`]/g, (c) => NOSPACE[c] ?? c);
 };
 
-/** A whole attribute name: only plain ones, never one that holds script, style or an address. */
+/** For attribute names. Rejects attributes that can hold scripts, styles or URLs. */
 export function htmlName(isPlain: (name: string) => boolean): Escaper {
   return (value) => {
     const name = text(value).toLowerCase();
@@ -53,13 +53,13 @@ export function htmlName(isPlain: (name: string) => boolean): Escaper {
   };
 }
 
-/** Inside a comment nothing is written. */
+/** Values inside comments are dropped. */
 export const comment: Escaper = () => "";
 
 const UNRESERVED = /[A-Za-z0-9\-._~]/;
 const RESERVED = /[A-Za-z0-9\-._~!#$&*+,/:;=?@[\]]/;
 
-/** The start of an address: only http, https, mailto and relative ones pass. */
+/** For the start of a URL. Allows only relative URLs and the schemes http, https and mailto. */
 export const urlFilter: Escaper = (value) => {
   const address = text(value);
   return safeScheme(address) ? address : `#${UNSAFE}`;
@@ -71,21 +71,21 @@ function safeScheme(address: string): boolean {
   return /^(https?|mailto)$/i.test(address.slice(0, colon));
 }
 
-/** Part of an address before `?`: keeps what has a meaning there, and escapes already made. */
+/** For a URL before the `?`. Preserves reserved characters and existing percent escapes. */
 export const urlNormalize: Escaper = (value) =>
   text(value).replace(/%[0-9A-Fa-f]{2}|[\s\S]/gu, (piece) =>
     piece.length === 3 && piece.startsWith("%") ? piece : lowerPercent(piece, RESERVED),
   );
 
-/** A value after `?` or `#`: escapes everything with a meaning. */
+/** For a URL after `?` or `#`. Escapes all reserved characters. */
 export const urlEscape: Escaper = (value) => lowerPercent(text(value), UNRESERVED);
 
-/** In documents escapes are written in lower case, other than by the function `urlquery`. */
+/** As in Go, contextual escaping uses lowercase hex digits, unlike `urlquery`. */
 function lowerPercent(plain: string, keep: RegExp): string {
   return percentEncode(plain, keep).replace(/%[0-9A-F]{2}/g, (digits) => digits.toLowerCase());
 }
 
-/** A list of addresses with sizes. */
+/** For `srcset`, a list of URLs with size descriptors. */
 export const srcset: Escaper = (value) =>
   text(value)
     .split(",")
@@ -100,7 +100,7 @@ export const srcset: Escaper = (value) =>
 
 const IDENTIFIER_PART = /[\p{L}\p{Nd}_$]/u;
 
-/** A value where JavaScript expects an expression. */
+/** For a JavaScript expression. */
 export const jsValue: Escaper = (value) => {
   if (value instanceof SafeJs) return value.text;
   const json = encodeJson(plainJson(value));
@@ -128,11 +128,11 @@ const JS_STRING: Readonly<Record<string, string>> = {
   "\u2029": "\\u2029",
 };
 
-/** Inside a quoted JavaScript string. */
+/** For a quoted JavaScript string. */
 export const jsString: Escaper = (value) =>
   text(value).replace(/[\0\t\n\v\f\r"`&'+/<>\\\u2028\u2029]/g, (c) => JS_STRING[c] ?? c);
 
-/** Inside a JavaScript regular expression: matches itself. */
+/** For a JavaScript regular expression. The result matches the value literally. */
 export const jsRegexp: Escaper = (value) => {
   const plain = text(value);
   if (plain === "") return "(?:)";
@@ -141,7 +141,7 @@ export const jsRegexp: Escaper = (value) => {
   );
 };
 
-/** A CSS value: a number, length, colour or word; anything that could do more is refused. */
+/** For a CSS value. Allows only numbers, lengths, colours and keywords. */
 export const cssValue: Escaper = (value) => {
   const plain = text(value);
   if (/[\0"'()/;@[\\\]`{}<>]/.test(plain) || plain.includes("--")) return UNSAFE;
@@ -149,7 +149,9 @@ export const cssValue: Escaper = (value) => {
   return word.includes("expression") || word.includes("mozbinding") ? UNSAFE : plain;
 };
 
-/** Inside a CSS string: hexadecimal escapes, with a space where what follows might join them. */
+/**
+ * For a CSS string. Uses hex escapes, followed by a space if the next character could extend them.
+ */
 export const cssString: Escaper = (value) =>
   text(value).replace(
     /([\0\t\n\f\r"&'()+/:;<>\\{}])(?=([\s\S]?))/g,

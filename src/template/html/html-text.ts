@@ -1,4 +1,7 @@
-/** Reads the text of a template as a browser would: in which context it ends, and what of it is written. */
+/**
+ * Scans the literal text of a template like a browser, to find its end context and the text to
+ * output.
+ */
 
 import { readCss } from "./css-text.ts";
 import { attributeKind } from "./html-attributes.ts";
@@ -24,7 +27,9 @@ const VALUE_STATES: Readonly<Record<AttributeKind, HtmlState>> = {
   srcset: "srcset",
 };
 
-/** The context an action stands in when text ended here: a value or a name may begin with it. */
+/**
+ * Returns the context for an action at this position, which may start an attribute name or value.
+ */
 export function beforeAction(context: HtmlContext): HtmlContext {
   switch (context.state) {
     case "tag":
@@ -46,11 +51,11 @@ function valueContext(context: HtmlContext, delimiter: HtmlContext["delimiter"])
 
 export interface ReadText {
   readonly context: HtmlContext;
-  /** The text to write: comments dropped, stray `<` escaped. */
+  /** The output text, with comments removed and stray `<` escaped. */
   readonly text: string;
 }
 
-/** Reads a whole piece of template text. Throws `ContextError`. */
+/** Scans a text node. Throws `ContextError`. */
 export function readText(start: HtmlContext, source: string): ReadText {
   let context = start;
   let at = 0;
@@ -67,7 +72,7 @@ export function readText(start: HtmlContext, source: string): ReadText {
 
 const isComment = (state: HtmlState): boolean => state === "comment" || state.endsWith("Comment");
 
-/** The part of a step's text that is kept. */
+/** Returns the output for one step's text. */
 function written(from: HtmlContext, to: HtmlContext, piece: string): string {
   if (from.delimiter !== "" || to.delimiter !== "") return piece;
   if (isComment(from.state)) {
@@ -83,7 +88,7 @@ function written(from: HtmlContext, to: HtmlContext, piece: string): string {
   return plain.replace(/<(?!!doctype)/gi, "&lt;") + kept.slice(plain.length);
 }
 
-/** Outside attribute values. */
+/** Scans one step outside of attribute values. */
 function readContent(context: HtmlContext, source: string, at: number): Step {
   const end = endTag(context, source, at);
   if (end === at) return { context: HTML_TEXT, at: skipEndTag(source, at) };
@@ -110,7 +115,10 @@ function readContent(context: HtmlContext, source: string, at: number): Step {
   }
 }
 
-/** Where the element we are in is closed; `undefined` when nowhere in this text. */
+/**
+ * Returns the offset of the current element's closing tag, or `undefined` if it is not in this
+ * text.
+ */
 function endTag(context: HtmlContext, source: string, at: number): number | undefined {
   const inContent = context.state === "rcdata" || /^(js|css)/.test(context.state);
   if (context.element === "" || !inContent) return undefined;
@@ -119,7 +127,7 @@ function endTag(context: HtmlContext, source: string, at: number): number | unde
   return pattern.exec(source)?.index;
 }
 
-/** A closing tag has nothing worth reading; its own end is found as a tag. */
+/** Returns the offset after a closing tag. */
 function skipEndTag(source: string, at: number): number {
   const close = source.indexOf(">", at);
   return close < 0 ? source.length : close + 1;
@@ -169,7 +177,7 @@ function readTag(context: HtmlContext, source: string, at: number): Step {
   return readName(context, source, i, undefined);
 }
 
-/** An attribute name; `known` is its kind when an action began it. */
+/** Scans an attribute name. `known` is the attribute's kind if the name started earlier. */
 function readName(
   context: HtmlContext,
   source: string,
@@ -212,7 +220,7 @@ function readBeforeValue(context: HtmlContext, source: string, at: number): Step
   return { context: valueContext(context, "space"), at: i };
 }
 
-/** Inside an attribute value: its text is code after entities are resolved. */
+/** Scans an attribute value, decoding entities first as a browser does. */
 function readValue(context: HtmlContext, source: string, at: number): Step {
   const end = valueEnd(context, source, at);
   let inner = context;
@@ -231,7 +239,10 @@ function readValue(context: HtmlContext, source: string, at: number): Step {
 const SCRIPT_TYPE =
   /^(module|(application|text)\/((x-)?(java|ecma)script[0-9.]*|jscript|livescript|(ld\+)?json))?$/;
 
-/** Is this the type of a script that is none, such as a template for the browser? It is read like a document. */
+/**
+ * True for a script `type` that is not JavaScript, such as a client-side template. Its content is
+ * treated as HTML.
+ */
 function holdsOther({ element, attribute }: HtmlContext, value: string): boolean {
   if (element !== "script" || attribute !== "type") return false;
   const [type = ""] = value.split(";");
@@ -255,7 +266,7 @@ function valueEnd(context: HtmlContext, source: string, at: number): number | un
   return undefined;
 }
 
-/** Addresses, JavaScript and CSS, in an element or in an attribute value. Consumes at least one character. */
+/** Scans a URL, JavaScript or CSS. Consumes at least one character. */
 function readCode(context: HtmlContext, source: string, at: number): Step {
   const { state } = context;
   if (state.startsWith("js")) return readJs(context, source, at);

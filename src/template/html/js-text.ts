@@ -1,4 +1,4 @@
-/** Reads JavaScript in an HTML document: strings, comments, regular expressions, and the meaning of a `/`. */
+/** Tracks the escaping context through JavaScript: strings, comments and regular expressions. */
 
 import { readBlockComment, readLineComment } from "./code-comments.ts";
 import { ContextError, type HtmlContext, type HtmlState, type Step } from "./html-context.ts";
@@ -59,7 +59,10 @@ function readProgram(context: HtmlContext, source: string, at: number): Step {
 const BEFORE_REGEXP =
   /(?:^|[^\p{L}\p{Nd}_$])(?:break|case|continue|delete|do|else|finally|in|instanceof|return|throw|try|typeof|void)$/u;
 
-/** The meaning of a `/` after this JavaScript; `before` when the text is blank. */
+/**
+ * Returns whether a `/` after this code is a division or starts a regex. Returns `before` if the
+ * code is blank.
+ */
 function slashAfter(code: string, before: HtmlContext["slash"]): HtmlContext["slash"] {
   const text = code.trimEnd();
   if (text === "") return before;
