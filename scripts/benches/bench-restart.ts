@@ -14,7 +14,7 @@ import { silentLog } from "#lib/log.ts";
 import { timeFromNanos } from "#lib/time.ts";
 import { topicEventKey, topicEvents } from "#storage/kinds/topic-events.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import { type AnyKind, put, type Store } from "#storage/store.ts";
+import { type AnyTableCodec, put, type Store } from "#storage/store.ts";
 import { NEVER, type StoredTask, taskKind, templateKind } from "#tasks/task-store.ts";
 import { BASE_TIME_MS, CPU_TASK } from "../lab/lab.ts";
 import { BenchDaemon } from "./bench-daemon.ts";
@@ -68,7 +68,7 @@ function listIn(body: unknown, key: string): readonly unknown[] {
 }
 
 async function seed(path: string): Promise<void> {
-  const kinds = [taskKind, templateKind, topicEvents] as readonly AnyKind[];
+  const kinds = [taskKind, templateKind, topicEvents] as readonly AnyTableCodec[];
   const store = SqliteStore.open(path, kinds, systemClock, silentLog);
   await seedTasks(store);
   for (let topic = 0; topic < TOPICS; topic++) await seedTopic(store, `topic-${topic}`);

@@ -8,8 +8,8 @@
 import type { Clock } from "#lib/clock.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { assert, errorMessage } from "#lib/errors.ts";
-import { maskedAddress } from "#lib/http/redact-url.ts";
-import { meantService } from "#lib/service-aliases.ts";
+import { redactUrl } from "#lib/http/redact-url.ts";
+import { serviceForAlias } from "#lib/service-aliases.ts";
 import { TickError } from "#tick/diagnostic.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import { type EscalationPolicy, readEscalation } from "./escalation-policy.ts";
@@ -53,7 +53,7 @@ export interface HandlerKindsOptions {
 function addressFlaws(options: unknown): readonly string[] {
   const url: unknown = Object(options)["url"];
   if (typeof url !== "string" || !/^[\w-]+(\.[\w-]+)*(:\d+)?(\/|$)/.test(url)) return [];
-  return [`url: ${JSON.stringify(maskedAddress(url))} is no address; write https://… or http://…`];
+  return [`url: ${JSON.stringify(redactUrl(url))} is no address; write https://… or http://…`];
 }
 
 /** The reason that reports give for a handler whose kind is disabled. */
@@ -156,7 +156,7 @@ export class HandlerKinds {
   }
 
   #unknownKind(name: string): string {
-    const meant = meantService(name) ?? nearestName(name, this.#byKind.keys());
+    const meant = serviceForAlias(name) ?? nearestName(name, this.#byKind.keys());
     const advice = meant === undefined ? "" : `; did you mean ${JSON.stringify(meant)}?`;
     return `unsupported action kind ${JSON.stringify(name)}${advice}`;
   }

@@ -6,7 +6,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import type { TemplateFunctions } from "#template/functions.ts";
-import { parseTextTemplate, templateMistakes } from "#template/template.ts";
+import { parseTextTemplate, staticTemplateErrors } from "#template/template.ts";
 import type { GoStruct } from "#template/values.ts";
 import { handlerTemplateData, postTemplateData } from "./data.ts";
 import type { AlertEvent } from "./event.ts";
@@ -40,7 +40,7 @@ export function templateProblem(templates: HandlerTemplates): string | undefined
 export function templateFlaws(templates: HandlerTemplates): readonly string[] {
   return Object.entries(templates).flatMap(([name, given]) => {
     const { text = "", sees = OPTION_SAMPLE, functions = {} } = otherOf(given);
-    return templateMistakes(text, sees, { name, functions });
+    return staticTemplateErrors(text, sees, { name, functions });
   });
 }
 

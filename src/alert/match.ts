@@ -31,18 +31,16 @@ const DIFFERS: MatchVerdict = { kind: "differs" };
 
 /** Finds what is certainly wrong with an expression, though events may not get as far. Throws like `compileEventMatch`. */
 export function matchProblem(expression: string, clock: Clock): string | undefined {
-  return expression === ""
-    ? undefined
-    : compileMatch(expression, servicesOf(clock)).certainProblem();
+  return expression === "" ? undefined : compileMatch(expression, servicesOf(clock)).staticError();
 }
 
 /** The same with what is hardly meant, in a sentence for whoever defines the handler. */
 export function matchAdvice(expression: string, clock: Clock): string | undefined {
   if (expression === "") return undefined;
   const match = compileMatch(expression, servicesOf(clock));
-  const problem = match.certainProblem();
+  const problem = match.staticError();
   if (problem !== undefined) return `match fails: ${problem}`;
-  const doubt = match.doubt();
+  const doubt = match.warning();
   return doubt && `match: ${doubt}`;
 }
 

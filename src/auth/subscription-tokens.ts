@@ -7,7 +7,14 @@
  * comparable.
  */
 
-import { jsonKind, type Kind, put, remove, StorageError, type Store } from "#storage/store.ts";
+import {
+  jsonCodec,
+  put,
+  remove,
+  StorageError,
+  type Store,
+  type TableCodec,
+} from "#storage/store.ts";
 import { SUBSCRIPTION_TOKEN_LENGTH_MAX, SUBSCRIPTION_TOKENS_MAX } from "./limits.ts";
 import { type Permission, writeTo } from "./permissions.ts";
 
@@ -15,12 +22,15 @@ import { type Permission, writeTo } from "./permissions.ts";
 type Scope = { readonly database: string } | true;
 
 /** The token is the key. */
-export const subscriptionTokenKind: Kind<Scope> = jsonKind("subscription_tokens", (input) => {
-  if (input === true) return input;
-  const database: unknown = Object(input).database;
-  if (typeof database === "string") return { database };
-  throw new StorageError("stored subscription token of unknown form");
-});
+export const subscriptionTokenKind: TableCodec<Scope> = jsonCodec(
+  "subscription_tokens",
+  (input) => {
+    if (input === true) return input;
+    const database: unknown = Object(input).database;
+    if (typeof database === "string") return { database };
+    throw new StorageError("stored subscription token of unknown form");
+  },
+);
 
 export class SubscriptionTokenStore {
   readonly #store: Store;

@@ -16,7 +16,7 @@ import { Value } from "@sinclair/typebox/value";
 import type { Clock } from "#lib/clock.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import type { Random } from "#lib/random.ts";
-import { jsonKind, put, remove, StorageError, type Store } from "#storage/store.ts";
+import { jsonCodec, put, remove, StorageError, type Store } from "#storage/store.ts";
 import {
   GUESS_MS,
   GUESSED_NAMES_MAX,
@@ -58,7 +58,7 @@ const StoredUserSchema = Type.Object({
 /** A user as stored. The hash never leaves this room. */
 type StoredUser = Readonly<Static<typeof StoredUserSchema>>;
 
-export const userKind = jsonKind<StoredUser>("users", (input) => {
+export const userKind = jsonCodec<StoredUser>("users", (input) => {
   if (!Value.Check(StoredUserSchema, input)) throw new StorageError("stored user cannot be read");
   return input;
 });

@@ -19,7 +19,7 @@ import {
   namedTargets,
   readTargetFile,
   type TargetGroup,
-  TargetPlaces,
+  TargetSources,
   targetsByDns,
 } from "#ingest/prometheus/targets.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -48,14 +48,14 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
   "file-discovery": {
     refreshMs: 300_000,
     async open({ files }) {
-      const places = new TargetPlaces();
+      const places = new TargetSources();
       return async (_, told) => places.find(await pathsOf(files), targetsIn, told);
     },
   },
   dns: {
     refreshMs: 30_000,
     async open({ "record-names": names, port, type }) {
-      const places = new TargetPlaces();
+      const places = new TargetSources();
       const read = async (name: string) => [
         { targets: await targetsByDns(name, type || "SRV", port, new Resolver()), labels: {} },
       ];

@@ -15,9 +15,9 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import {
   keyOfTags,
-  type SentPoint,
-  SentPointsCursor,
-  SentSeries,
+  type StructuredPoint,
+  StructuredPointsCursor,
+  StructuredSeries,
 } from "#model/line-protocol/structured-points.ts";
 import { makeSeries, type Series } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape } from "#model/shape.ts";
@@ -111,7 +111,7 @@ export class InternalStats {
         db,
         rp,
         size: some.length * STATISTIC_BYTES,
-        open: (reading) => new SentPointsCursor(some, reading, (point) => point),
+        open: (reading) => new StructuredPointsCursor(some, reading, (point) => point),
       });
       switch (outcome.kind) {
         case "written":
@@ -138,13 +138,13 @@ export class InternalStats {
     this.counters.points_dropped += count;
   }
 
-  #points(): readonly SentPoint[] {
+  #points(): readonly StructuredPoint[] {
     const now = this.#parts.clock.now();
-    const points: SentPoint[] = [];
+    const points: StructuredPoint[] = [];
     for (const { name, tags, values } of this.#wanted()) {
       const { names, types, fields } = fieldsOf(values);
       if (names.length === 0) continue;
-      const series = new SentSeries(keyOfTags(name, Object.entries(tags), []));
+      const series = new StructuredSeries(keyOfTags(name, Object.entries(tags), []));
       const shape = internShape(names, types);
       points.push({ series, shape, values: fields, timeMs: now.ms, timeNs: now.ns });
     }

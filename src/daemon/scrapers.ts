@@ -12,7 +12,7 @@ import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { Statistic } from "#http/services.ts";
 import { SCRAPE_BYTES_MAX } from "#ingest/limits.ts";
 import { PointBatches } from "#ingest/point-batches.ts";
-import { Scraper, type ScraperOptions, scrapePlaces } from "#ingest/prometheus/scraper.ts";
+import { Scraper, type ScraperOptions, scrapeLimits } from "#ingest/prometheus/scraper.ts";
 import type { Labels } from "#ingest/prometheus/targets.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -53,7 +53,7 @@ type Sections = Pick<DaemonConfig, "scraper"> & DiscoveryConfig;
 
 class Scrapers implements PointInputs {
   readonly #parts: PointInputParts;
-  readonly #places = scrapePlaces();
+  readonly #limits = scrapeLimits();
   #open: readonly { readonly name: string; readonly scraper: Scraper }[] = [];
   #turn: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -111,7 +111,7 @@ class Scrapers implements PointInputs {
         ),
         excluded: new Set(section.blacklist),
         ask: await asking(section),
-        places: this.#places,
+        limits: this.#limits,
         points: new PointBatches({ ...batching, clock, log, take: (chunk) => engine.take(chunk) }),
         clock,
         log,

@@ -26,7 +26,7 @@ import type { UdfInfo } from "#engine/io-ports.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
 import type { ReceivedAlerts } from "#ingest/alertmanager.ts";
-import type { DoubledWrites } from "#ingest/subscriptions/write-dedup.ts";
+import type { WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log, LogEntry, LogLevel } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -142,7 +142,7 @@ export interface Subscriptions {
   /** Checks and repairs them now; rejects with the reason when that fails. */
   relink(): Promise<void>;
   /** Writes that may come twice from InfluxDB. */
-  readonly doubled: DoubledWrites;
+  readonly doubled: WriteDedup;
 }
 
 /** The self-test of one service. */

@@ -26,7 +26,7 @@ import { RULES_TOPIC } from "#tasks/prometheus-rules/rule-script.ts";
 import { levelOfSeverity, TELLING_ANNOTATIONS } from "#tasks/prometheus-rules/severity.ts";
 
 /** An alert as posted by its sender. */
-export interface SentAlert {
+export interface PostedAlert {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly starts?: Time | undefined;
@@ -36,7 +36,7 @@ export interface SentAlert {
   readonly generatorUrl: string;
 }
 
-export interface ReceivedAlertsParts {
+export interface ReceivedAlertsDeps {
   readonly clock: Clock;
   /** Cluster-wide topic reads. */
   readonly reads: Pick<TopicReads, "event" | "events">;
@@ -49,10 +49,10 @@ export interface ReceivedAlertsParts {
  * An alert's expiry time in Unix ms, by sender. Several Prometheus servers may evaluate the same
  * rules.
  */
-type Vouched = Map<string, number>;
+type ExpiryBySender = Map<string, number>;
 
 export class ReceivedAlerts {
-  readonly #parts: ReceivedAlertsParts;
+  readonly #deps: ReceivedAlertsDeps;
   readonly #startMs: number;
   /**
    * Alerts that were firing at startup. Other senders of the same alert may not have resent it yet.
@@ -62,17 +62,17 @@ export class ReceivedAlerts {
    * The subset that one sender has resolved. Their recovery waits until all senders have had time
    * to resend.
    */
-  readonly #doubted = new Set<string>();
+  readonly #postponed = new Set<string>();
   /** When each resolved alert was first received again, in monotonic ms. */
-  readonly #ended = new Map<string, number>();
+  readonly #resolved = new Map<string, number>();
   /** The firing alerts, by event ID. */
-  #lasting: Map<string, Vouched> | undefined;
-  #turn: Promise<void> = Promise.resolve();
+  #firing: Map<string, ExpiryBySender> | undefined;
+  #queue: Promise<void> = Promise.resolve();
   #waiting = 0;
 
-  constructor(parts: ReceivedAlertsParts) {
-    this.#parts = parts;
-    this.#startMs = parts.clock.now().ms;
+  constructor(deps: ReceivedAlertsDeps) {
+    this.#deps = deps;
+    this.#startMs = deps.clock.now().ms;
   }
 
   /**
@@ -81,8 +81,8 @@ export class ReceivedAlerts {
    */
   silentSender({ topic, state }: OpenAlert): string | undefined {
     if (topic !== RULES_TOPIC || !isReceived(state)) return undefined;
-    const vouched = this.#lasting?.get(state.id)?.values() ?? [this.#startMs + RECEIVED_LAST_MS];
-    return Math.max(...vouched) > this.#parts.clock.now().ms ? undefined : state.name;
+    const expiries = this.#firing?.get(state.id)?.values() ?? [this.#startMs + RECEIVED_LAST_MS];
+    return Math.max(...expiries) > this.#deps.clock.now().ms ? undefined : state.name;
   }
 
   /** False if too many requests are queued. */
@@ -94,76 +94,80 @@ export class ReceivedAlerts {
    * Resolves when the resulting events are durable. Requests run sequentially, because each depends
    * on the previous one's events.
    */
-  take(alerts: readonly SentAlert[]): Promise<void> {
+  take(alerts: readonly PostedAlert[]): Promise<void> {
     this.#waiting++;
-    const taken = this.#turn.then(() => this.#take(alerts)).finally(() => this.#waiting--);
-    this.#turn = taken.catch(() => {});
+    const taken = this.#queue.then(() => this.#receive(alerts)).finally(() => this.#waiting--);
+    this.#queue = taken.catch(() => {});
     return taken;
   }
 
-  async #take(alerts: readonly SentAlert[]): Promise<void> {
-    const { clock, settled } = this.#parts;
+  async #receive(alerts: readonly PostedAlert[]): Promise<void> {
+    const { clock, settled } = this.#deps;
     const now = clock.now();
     const fallback = { ms: now.ms + RECEIVED_LAST_MS, ns: 0 };
-    this.#lasting ??= await this.#earlier(fallback.ms);
-    const lasting = this.#lasting;
+    this.#firing ??= await this.#loadFiring(fallback.ms);
+    const firing = this.#firing;
     const senders = new Set<string>();
-    const begun = new Map<string, Begun>();
+    const begun = new Map<string, FiringAlert>();
     for (const alert of alerts) {
       const { starts = now, ends = fallback } = alert;
       const id = idOf(alert);
       const sender = senderOf(alert);
       senders.add(sender);
-      lasting.set(id, (lasting.get(id) ?? new Map()).set(sender, ends.ms));
+      firing.set(id, (firing.get(id) ?? new Map()).set(sender, ends.ms));
       if (ends.ms > now.ms) begun.set(id, { ...alert, id, sender, starts, ends });
     }
-    await inTurns([...begun.values()], (alert) => this.#begin(alert));
-    const told = [...lasting].filter(([, by]) => by.keys().some((sender) => senders.has(sender)));
-    await this.#endOver(told);
+    await forEachInBatches([...begun.values()], (alert) => this.#fire(alert));
+    const candidates = [...firing].filter(([, by]) =>
+      by.keys().some((sender) => senders.has(sender)),
+    );
+    await this.#resolveExpired(candidates);
     await settled();
   }
 
   /** Resolves those of the given alerts that have expired for all senders. */
-  async #endOver(told: Iterable<readonly [id: string, Vouched]>): Promise<void> {
-    const nowMs = this.#parts.clock.now().ms;
+  async #resolveExpired(
+    candidates: Iterable<readonly [id: string, ExpiryBySender]>,
+  ): Promise<void> {
+    const nowMs = this.#deps.clock.now().ms;
     const over: { readonly id: string; readonly endMs: number }[] = [];
-    for (const [id, vouched] of told) {
-      const endMs = Math.max(...vouched.values());
+    for (const [id, expiries] of candidates) {
+      const endMs = Math.max(...expiries.values());
       if (endMs > nowMs) continue;
-      if (vouched.size === 1 && this.#unrepeated.has(id)) this.#doubted.add(id);
+      if (expiries.size === 1 && this.#unrepeated.has(id)) this.#postponed.add(id);
       else over.push({ id, endMs });
     }
-    await inTurns(over, (alert) => this.#end(alert));
+    await forEachInBatches(over, (alert) => this.#resolve(alert));
     for (const { id } of over) {
-      this.#lasting?.delete(id);
+      this.#firing?.delete(id);
       this.#unrepeated.delete(id);
-      this.#ended.delete(id);
+      this.#resolved.delete(id);
     }
   }
 
   /** Resolves the postponed alerts, once all senders have had time to resend after startup. */
-  #endDoubted(): void {
-    const ended = this.#turn.then(() => {
-      const doubted = [...(this.#lasting ?? [])].filter(([id]) => this.#doubted.has(id));
+  #resolvePostponed(): void {
+    const ended = this.#queue.then(() => {
+      const postponed = [...(this.#firing ?? [])].filter(([id]) => this.#postponed.has(id));
       this.#unrepeated.clear();
-      this.#doubted.clear();
-      return this.#endOver(doubted);
+      this.#postponed.clear();
+      return this.#resolveExpired(postponed);
     });
-    this.#turn = ended.catch(() => {});
+    this.#queue = ended.catch(() => {});
   }
 
   /** Loads the alerts that were firing before the restart, so that they can expire. */
-  async #earlier(untilMs: number): Promise<Map<string, Vouched>> {
-    const { clock, reads } = this.#parts;
+  async #loadFiring(untilMs: number): Promise<Map<string, ExpiryBySender>> {
+    const { clock, reads } = this.#deps;
     const open = (await reads.events(RULES_TOPIC, INFO)) ?? [];
     const earlier = open.filter(isReceived);
     for (const { id } of earlier) this.#unrepeated.add(id);
-    if (earlier.length > 0) clock.after(RECEIVED_AGAIN_MS, () => this.#endDoubted());
+    if (earlier.length > 0) clock.after(RECEIVED_AGAIN_MS, () => this.#resolvePostponed());
     return new Map(earlier.map(({ id, name = "" }) => [id, new Map([[name, untilMs]])]));
   }
 
-  async #begin(alert: Begun): Promise<void> {
-    const { reads, publish } = this.#parts;
+  async #fire(alert: FiringAlert): Promise<void> {
+    const { reads, publish } = this.#deps;
     const last = await reads.event(RULES_TOPIC, alert.id);
     if (last === undefined) return publish(eventOf(alert, alert.starts), "cluster");
     // Ignore a resend of a resolved alert. It can look active if this member's clock is behind.
@@ -181,14 +185,14 @@ export class ReceivedAlerts {
    * have been delayed by a process pause.
    */
   #isRepeated(id: string): boolean {
-    const now = this.#parts.clock.monoMs();
-    const first = this.#ended.get(id);
-    if (first === undefined) this.#ended.set(id, now);
+    const now = this.#deps.clock.monoMs();
+    const first = this.#resolved.get(id);
+    if (first === undefined) this.#resolved.set(id, now);
     return first !== undefined && now - first >= RECEIVED_APART_MS;
   }
 
-  async #end({ id, endMs }: { readonly id: string; readonly endMs: number }): Promise<void> {
-    const { reads, publish } = this.#parts;
+  async #resolve({ id, endMs }: { readonly id: string; readonly endMs: number }): Promise<void> {
+    const { reads, publish } = this.#deps;
     const last = await reads.event(RULES_TOPIC, id);
     if (last === undefined || last.level === OK) return;
     const why = `${last.name} does not report this alert any more.`;
@@ -201,14 +205,17 @@ function isReceived({ task, name = "" }: EventState): boolean {
   return task === "" && name !== "";
 }
 
-interface Begun extends SentAlert {
+interface FiringAlert extends PostedAlert {
   readonly id: string;
   readonly sender: string;
   readonly starts: Time;
   readonly ends: Time;
 }
 
-async function inTurns<T>(all: readonly T[], act: (one: T) => Promise<void>): Promise<void> {
+async function forEachInBatches<T>(
+  all: readonly T[],
+  act: (one: T) => Promise<void>,
+): Promise<void> {
   for (let i = 0; i < all.length; i += RECEIVED_AT_ONCE) {
     await Promise.all(all.slice(i, i + RECEIVED_AT_ONCE).map(act));
   }
@@ -218,18 +225,18 @@ async function inTurns<T>(all: readonly T[], act: (one: T) => Promise<void>): Pr
  * Builds the same ID as imported rule files do, so that it is stable when a rule moves from
  * Prometheus to a task.
  */
-function idOf({ labels }: SentAlert): string {
+function idOf({ labels }: PostedAlert): string {
   const tagNames = Object.keys(labels).sort(compareBytes);
   const values = tagNames.map((name) => labels[name] ?? "");
   return groupIdOf("", { byName: false, tagNames }, values);
 }
 
-function senderOf({ generatorUrl }: SentAlert): string {
+function senderOf({ generatorUrl }: PostedAlert): string {
   const url = URL.parse(generatorUrl);
   return url === null || url.origin === "null" ? "unknown sender" : url.origin;
 }
 
-function eventOf(alert: Begun, time: Time): AlertEvent {
+function eventOf(alert: FiringAlert, time: Time): AlertEvent {
   const { id, sender, labels, annotations, generatorUrl } = alert;
   const level = levelOfSeverity(labels["severity"] ?? "");
   const fields = { ...annotations, ...(generatorUrl === "" ? {} : { generatorURL: generatorUrl }) };
@@ -263,8 +270,8 @@ function eventOf(alert: Begun, time: Time): AlertEvent {
 /** Builds the HTML details, which are used as the email body. */
 function detailsOf(fields: Readonly<Record<string, string>>): string {
   const lines = Object.values(fields).map((text) => {
-    const shown = Bun.escapeHTML(text);
-    return /^https?:\/\/\S+$/i.test(text) ? `<a href="${shown}">${shown}</a>` : shown;
+    const escaped = Bun.escapeHTML(text);
+    return /^https?:\/\/\S+$/i.test(text) ? `<a href="${escaped}">${escaped}</a>` : escaped;
   });
   return lines.map((line) => `<p>${line}</p>`).join("\n");
 }
@@ -273,7 +280,7 @@ function detailsOf(fields: Readonly<Record<string, string>>): string {
  * Returns the summary, plus the description if the summary mentions no label value such as the
  * host.
  */
-function textOf(labels: SentAlert["labels"], annotations: SentAlert["annotations"]): string {
+function textOf(labels: PostedAlert["labels"], annotations: PostedAlert["annotations"]): string {
   const texts = TELLING_ANNOTATIONS.flatMap((name) => annotations[name] || []);
   const [first = ""] = texts;
   const { alertname: _, severity: _severity, ...others } = labels;

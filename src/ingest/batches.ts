@@ -50,7 +50,7 @@ export class Batches<T> {
   #waiting: T[][] = [];
   #cancelFlush: Cancel | undefined;
   #sending: Promise<void> | undefined;
-  #room: PromiseWithResolvers<void> | undefined;
+  #capacity: PromiseWithResolvers<void> | undefined;
 
   constructor(options: BatchesOptions<T>) {
     this.#options = options;
@@ -61,10 +61,10 @@ export class Batches<T> {
   }
 
   /** Resolves when the queue has capacity again. */
-  room(): Promise<void> {
+  capacity(): Promise<void> {
     if (!this.isFull) return Promise.resolve();
-    this.#room ??= Promise.withResolvers();
-    return this.#room.promise;
+    this.#capacity ??= Promise.withResolvers();
+    return this.#capacity.promise;
   }
 
   /** Adds an item, or drops it if the queue is full. For senders without backpressure. */
@@ -96,7 +96,7 @@ export class Batches<T> {
 
   /** Waits for capacity, then adds all items without dropping any. */
   async addAll(items: readonly T[]): Promise<void> {
-    while (this.isFull) await this.room();
+    while (this.isFull) await this.capacity();
     this.counters.points_rx += items.length;
     for (const item of items) this.#push(item);
   }
@@ -121,8 +121,8 @@ export class Batches<T> {
     for (let [batch] = this.#waiting; batch !== undefined; [batch] = this.#waiting) {
       if (!(await this.#write(batch))) continue;
       this.#waiting.shift();
-      this.#room?.resolve();
-      this.#room = undefined;
+      this.#capacity?.resolve();
+      this.#capacity = undefined;
     }
     this.#sending = undefined;
   }

@@ -1,7 +1,11 @@
 /** Caches series by their protocol-specific name, so that each name is parsed only once. */
 
 import type { Time } from "#lib/time.ts";
-import { keyOfTags, type SentPoint, SentSeries } from "#model/line-protocol/structured-points.ts";
+import {
+  keyOfTags,
+  type StructuredPoint,
+  StructuredSeries,
+} from "#model/line-protocol/structured-points.ts";
 import { internShape, type Shape } from "#model/shape.ts";
 import { SERIES_NAMES_MAX } from "./limits.ts";
 
@@ -13,15 +17,15 @@ export interface NamedSeries {
 }
 
 export class NumberSeries {
-  readonly #series: SentSeries;
+  readonly #series: StructuredSeries;
   readonly #shape: Shape;
 
   constructor({ measurement, tags, field }: NamedSeries) {
-    this.#series = new SentSeries(keyOfTags(measurement, tags, [field]));
+    this.#series = new StructuredSeries(keyOfTags(measurement, tags, [field]));
     this.#shape = internShape([field], ["float"]);
   }
 
-  point(value: number, { ms, ns }: Time): SentPoint {
+  point(value: number, { ms, ns }: Time): StructuredPoint {
     const [series, shape] = [this.#series, this.#shape];
     return { series, shape, values: [value], timeMs: ms, timeNs: ns };
   }

@@ -88,7 +88,7 @@ export const KAFKA_MARKS_MAX = 10_000;
  * How long writes are deduplicated after a subscription is replaced. InfluxDB may buffer writes for
  * this long.
  */
-export const DOUBLED_MS = 60_000;
+export const DEDUP_WINDOW_MS = 60_000;
 
 /** Maximum writes tracked for deduplication. Older ones may be processed twice. */
-export const DOUBLED_WRITES_MAX = 100_000;
+export const DEDUP_WRITES_MAX = 100_000;

@@ -115,8 +115,8 @@ export class LineServer {
   }
 
   #take(socket: Socket, line: Uint8Array): void {
-    const answer = this.#options.line(textOfBytes(line));
-    if (answer !== undefined) socket.write(answer);
+    const reply = this.#options.line(textOfBytes(line));
+    if (reply !== undefined) socket.write(reply);
   }
 }
 

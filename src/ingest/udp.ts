@@ -108,9 +108,8 @@ export class UdpListener {
   #countRecoded(lines: number): void {
     const { log, bind } = this.#options;
     if (lines > 0 && this.counters.lines_recoded === 0) {
-      const advice =
-        "lines that are not UTF-8 are read as Windows-1252; let the sender write UTF-8";
-      log.warn(advice, { listener: bind, lines });
+      const hint = "lines that are not UTF-8 are read as Windows-1252; let the sender write UTF-8";
+      log.warn(hint, { listener: bind, lines });
     }
     this.counters.lines_recoded += lines;
   }

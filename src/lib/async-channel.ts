@@ -5,7 +5,7 @@
  * stops early, the producer's next call rejects, so it never hangs.
  */
 
-export class Handover<T> {
+export class AsyncChannel<T> {
   readonly #produce: (take: (item: T) => Promise<void>) => Promise<void>;
 
   constructor(produce: (take: (item: T) => Promise<void>) => Promise<void>) {

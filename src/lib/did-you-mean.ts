@@ -23,9 +23,9 @@ export function suggest(wrong: string | readonly string[], known: readonly strin
     const same = known.find((name) => plain(name) === plain(word));
     return same ?? nearestName(word, known);
   });
-  const meant = near.filter((name) => name !== undefined);
-  if (meant.length === words.length) {
-    return `did you mean ${[...new Set(meant)].map((name) => JSON.stringify(name)).join(" and ")}?`;
+  const suggestion = near.filter((name) => name !== undefined);
+  if (suggestion.length === words.length) {
+    return `did you mean ${[...new Set(suggestion)].map((name) => JSON.stringify(name)).join(" and ")}?`;
   }
   return known.length === 0 ? "expected none" : `expected one of ${known.join(", ")}`;
 }

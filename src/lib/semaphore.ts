@@ -1,6 +1,6 @@
 /** A counting semaphore with first-come, first-served waiting. */
 
-export class Slots {
+export class Semaphore {
   readonly #waiting: (() => void)[] = [];
   #free: number;
 

@@ -1,6 +1,6 @@
 /** Maps common alternative names to the actual names of services and handler kinds. */
 
-const MEANT: Readonly<Record<string, string>> = {
+const ALIASES: Readonly<Record<string, string>> = {
   email: "smtp",
   mail: "smtp",
   http: "post",
@@ -12,7 +12,7 @@ const MEANT: Readonly<Record<string, string>> = {
   file: "log",
 };
 
-export function meantService(name: string): string | undefined {
+export function serviceForAlias(name: string): string | undefined {
   const folded = name.toLowerCase();
-  return Object.hasOwn(MEANT, folded) ? MEANT[folded] : undefined;
+  return Object.hasOwn(ALIASES, folded) ? ALIASES[folded] : undefined;
 }

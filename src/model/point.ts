@@ -23,7 +23,7 @@ export class Point {
    * (`engine/filters/point-filters.ts`). The field fits in the object's padding, so it costs no
    * memory.
    */
-  seat = -1;
+  runIndex = -1;
 
   constructor(
     series: Series,

@@ -11,7 +11,7 @@
 import { TAG_VALUES_MAX, TAGS_COUNTED_MAX } from "./limits.ts";
 
 /** Data that the series of one measurement share. */
-export interface SeriesHome {
+export interface SeriesOwner {
   /** Like `Series.slots`, for values that depend only on the measurement. */
   readonly slots: unknown[];
 }
@@ -35,9 +35,9 @@ export class Series {
   /**
    * State shared by all series of the measurement. `undefined` for series that are not interned.
    */
-  readonly home: SeriesHome | undefined;
+  readonly home: SeriesOwner | undefined;
   /** Index of the series within `home`, so that per-series data can be stored in an array. */
-  readonly place: number;
+  readonly index: number;
   /** Per-node caches. Write to them with `setSlot`. */
   slots: readonly unknown[] = NO_SLOTS;
   /**
@@ -52,8 +52,8 @@ export class Series {
     name: string,
     tagKeys: readonly string[],
     tagValues: readonly string[],
-    home?: SeriesHome,
-    place = -1,
+    home?: SeriesOwner,
+    index = -1,
   ) {
     this.db = db;
     this.rp = rp;
@@ -61,10 +61,10 @@ export class Series {
     this.tagKeys = tagKeys;
     this.tagValues = tagValues;
     this.home = home;
-    this.place = place;
+    this.index = index;
   }
 
-  keep(slot: number, value: unknown): void {
+  setSlot(slot: number, value: unknown): void {
     if (this.slots === NO_SLOTS) this.slots = [];
     const slots = this.slots as unknown[];
     // Dense arrays are faster, but do not fill large gaps: a series may use ten of 100,000 slots.
@@ -147,7 +147,7 @@ export class TagValues {
 }
 
 /** True if both arrays have the same strings in the same order. */
-export function sameTexts(a: readonly string[], b: readonly string[]): boolean {
+export function sameStrings(a: readonly string[], b: readonly string[]): boolean {
   if (a === b) return true;
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;

@@ -39,7 +39,7 @@ export class Shape {
 
 const table = new Map<string, Shape>();
 /** Total number of field names in the table. */
-let held = 0;
+let interned = 0;
 
 /** Returns the interned shape for these fields. Names must be distinct. */
 export function internShape(names: readonly string[], types: readonly FieldType[]): Shape {
@@ -47,10 +47,10 @@ export function internShape(names: readonly string[], types: readonly FieldType[
   for (let i = 0; i < names.length; i++) key += `${types[i]}${names[i]?.length}:${names[i]}`;
   let shape = table.get(key);
   if (shape === undefined) {
-    held += names.length;
-    if (table.size >= SHAPES_MAX || held > SHAPE_NAMES_MAX) {
+    interned += names.length;
+    if (table.size >= SHAPES_MAX || interned > SHAPE_NAMES_MAX) {
       table.clear();
-      held = names.length;
+      interned = names.length;
     }
     shape = new Shape(names, types);
     table.set(key, shape);

@@ -6,7 +6,7 @@
  * Reporting those hours as gaps would cause a permanent warning that hides the real problems.
  */
 
-import { shownTime } from "#lib/zones/wall-time.ts";
+import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition, Span } from "./person.ts";
 import type { Rota } from "./rota.ts";
 import { isLeftOut, type Turn } from "./shifts.ts";
@@ -23,7 +23,7 @@ export interface DutyProblem extends Span {
 /** With its times, where they say something: for messages. */
 export function problemText({ kind, from, until, says }: DutyProblem, zone: string): string {
   if (kind === "no-way") return says;
-  return `${says} (from ${shownTime(zone, from)}, until ${shownTime(zone, until)}; ${zone})`;
+  return `${says} (from ${formatLocalTime(zone, from)}, until ${formatLocalTime(zone, until)}; ${zone})`;
 }
 
 export class ProblemFinder {

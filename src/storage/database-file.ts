@@ -36,7 +36,7 @@ import {
   tableOf,
 } from "./migrations.ts";
 import { packTables } from "./packed-rows.ts";
-import { type AnyKind, StorageError, type Write } from "./store.ts";
+import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
 
 /** Identifies our databases: the bytes "KAPA" at offset 68. */
 export const APPLICATION_ID = 0x4b415041;
@@ -49,7 +49,7 @@ const FILE_MODE = 0o600;
 export const KEPT_SUFFIX = ".bolt";
 
 /** Converts the contents of a Bolt database to our rows. Throws on failure. */
-export type TakeOver = (bolt: Uint8Array) => readonly Write[];
+export type BoltImport = (bolt: Uint8Array) => readonly Write[];
 
 /**
  * Opens the file exclusively, creating or migrating it as needed. Throws `StorageError` if the file
@@ -57,9 +57,9 @@ export type TakeOver = (bolt: Uint8Array) => readonly Write[];
  */
 export function openDatabaseFile(
   path: string,
-  kinds: readonly AnyKind[],
+  kinds: readonly AnyTableCodec[],
   nowText: string,
-  takeOver?: TakeOver,
+  importBolt?: BoltImport,
 ): Database {
   checkKindNames(kinds);
   const state = recognise(path);
@@ -74,8 +74,9 @@ export function openDatabaseFile(
     throw damaged(path, "is empty, so it was truncated");
   } else if (state === "unknown")
     throw damaged(path, "is damaged or is not a database of this program");
-  else if (takeOver === undefined) throw refusal(path, "is a Bolt database of another Kapacitor");
-  else takeOverFile(path, kinds, { nowText, takeOver });
+  else if (importBolt === undefined)
+    throw cannotOpen(path, "is a Bolt database of another Kapacitor");
+  else importBoltFile(path, kinds, { nowText, importBolt });
   try {
     return openOwn(path, kinds, nowText);
   } catch (cause) {
@@ -124,7 +125,7 @@ const DISK_PROBLEMS: Readonly<Record<string, string>> = {
   EPERM: "no permission to write",
 };
 
-function checkKindNames(kinds: readonly AnyKind[]): void {
+function checkKindNames(kinds: readonly AnyTableCodec[]): void {
   const seen = new Set<string>([MIGRATIONS_TABLE]);
   for (const { name } of kinds) {
     if (!/^[a-z][a-z0-9_]*$/.test(name) || name.startsWith("sqlite_"))
@@ -139,7 +140,7 @@ function checkKindNames(kinds: readonly AnyKind[]): void {
  */
 export function isDatabaseOfOurs(path: string): boolean {
   const found = recognise(path);
-  if (found === "bolt") throw refusal(path, "is a Bolt database of another Kapacitor");
+  if (found === "bolt") throw cannotOpen(path, "is a Bolt database of another Kapacitor");
   if (found === "unknown") {
     throw new StorageError(`${path} is not a database of this program; take another backup`);
   }
@@ -156,7 +157,7 @@ function recognise(path: string): "absent" | "empty" | "unknown" | "ours" | "bol
     return isBolt ? "bolt" : "unknown";
   }
   if (header.readUInt32BE(68) !== APPLICATION_ID)
-    throw refusal(path, "is an SQLite database of another program");
+    throw cannotOpen(path, "is an SQLite database of another program");
   refuseNewer(path, header.readUInt32BE(60));
   return "ours";
 }
@@ -195,13 +196,13 @@ function isIntact(path: string): boolean {
 
 function refuseNewer(path: string, version: number): void {
   if (version > SCHEMA_VERSION)
-    throw refusal(
+    throw cannotOpen(
       path,
       `has schema ${version}, written by a newer program (this one knows up to ${SCHEMA_VERSION})`,
     );
 }
 
-function refusal(path: string, what: string): StorageError {
+function cannotOpen(path: string, what: string): StorageError {
   return new StorageError(
     `database ${path} ${what}; the file was not touched. ` +
       "Set [storage] boltdb to another path, or move the file away",
@@ -272,10 +273,10 @@ function refuseLogAlone(path: string): void {
  * Replaces upstream's Bolt database with an equivalent SQLite one, and preserves the original under
  * another name.
  */
-function takeOverFile(
+function importBoltFile(
   path: string,
-  kinds: readonly AnyKind[],
-  how: { readonly nowText: string; readonly takeOver: TakeOver },
+  kinds: readonly AnyTableCodec[],
+  how: { readonly nowText: string; readonly importBolt: BoltImport },
 ): void {
   const kept = path + KEPT_SUFFIX;
   const holder = lockHolder(path);
@@ -286,18 +287,18 @@ function takeOverFile(
   }
   let writes: readonly Write[];
   try {
-    writes = how.takeOver(readFileSync(path));
+    writes = how.importBolt(readFileSync(path));
     keepUnder(path, kept);
   } catch (cause) {
     const why = `cannot be taken over and kept as ${kept}: ${errorMessage(cause)}`;
-    throw new StorageError(refusal(path, why).message, { cause });
+    throw new StorageError(cannotOpen(path, why).message, { cause });
   }
   createFile(path, kinds, { nowText: how.nowText, writes });
 }
 
 function createFile(
   path: string,
-  kinds: readonly AnyKind[],
+  kinds: readonly AnyTableCodec[],
   { nowText, writes }: { readonly nowText: string; readonly writes: readonly Write[] },
 ): void {
   const building = `${path}.new`;
@@ -334,7 +335,7 @@ function createFile(
     if (existsSync(path + suffix)) rmSync(path + suffix, { force: true });
 }
 
-function openOwn(path: string, kinds: readonly AnyKind[], nowText: string): Database {
+function openOwn(path: string, kinds: readonly AnyTableCodec[], nowText: string): Database {
   const database = new Database(path, { readwrite: true, create: false });
   try {
     database.run(`PRAGMA busy_timeout = ${LOCK_WAIT_MS}`);
@@ -363,7 +364,7 @@ function openOwn(path: string, kinds: readonly AnyKind[], nowText: string): Data
   }
 }
 
-function createTables(database: Database, kinds: readonly AnyKind[]): void {
+function createTables(database: Database, kinds: readonly AnyTableCodec[]): void {
   for (const { name, packed } of kinds) {
     database.run(tableOf(name));
     for (const sql of packed === true ? packTables(name) : []) database.run(sql);

@@ -6,7 +6,7 @@
 import { errorMessage } from "#lib/errors.ts";
 import { HOW_TO_RESTORE } from "./damage.ts";
 import { KEY_BYTES_MAX, VALUE_LENGTH_MAX } from "./limits.ts";
-import { type AnyKind, StorageError, type Write } from "./store.ts";
+import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
 
 /** A key of this many UTF-16 units cannot exceed `KEY_BYTES_MAX`. */
 const KEY_BYTES_SURE = KEY_BYTES_MAX / 3;
@@ -46,7 +46,7 @@ function encodeValue(write: Write): string | undefined {
   if (write.value === undefined) return undefined;
   let text: string;
   try {
-    text = (write.kind as AnyKind).encode(write.value);
+    text = (write.kind as AnyTableCodec).encode(write.value);
   } catch (cause) {
     const where = `${write.kind.name}/${write.key}`;
     throw new StorageError(`cannot encode ${where}: ${errorMessage(cause)}`, { cause });

@@ -77,4 +77,4 @@ export const TOPIC_STATES_PER_COMMIT = 1_000;
 export const SHARED_STATES_STEP_MS = 250;
 
 /** Delay before failed writes of topic states are retried. */
-export const OWED_STATES_PAUSE_MS = 1_000;
+export const FAILED_STATES_RETRY_MS = 1_000;

@@ -8,12 +8,12 @@
 import { decodeValue, encodeWrites } from "./encode.ts";
 import { boundsOf, compareKeys } from "./key-order.ts";
 import {
-  type AnyKind,
-  type Kind,
+  type AnyTableCodec,
   type RangeOptions,
   StorageError,
   type Store,
   type Table,
+  type TableCodec,
   type Write,
 } from "./store.ts";
 
@@ -22,13 +22,13 @@ export class MemoryStore implements Store {
   #closed = false;
 
   /** If `kinds` is given, other tables are rejected. */
-  constructor(kinds?: readonly AnyKind[]) {
+  constructor(kinds?: readonly AnyTableCodec[]) {
     this.#known = kinds === undefined ? undefined : new Set(kinds.map((kind) => kind.name));
   }
 
   readonly #known: ReadonlySet<string> | undefined;
 
-  table<T>(kind: Kind<T>): Table<T> {
+  table<T>(kind: TableCodec<T>): Table<T> {
     if (!this.#isKnown(kind.name)) throw new StorageError(`unknown kind ${kind.name}`);
     return tableOver(kind, this.#text(kind.name));
   }
@@ -73,7 +73,7 @@ export class MemoryStore implements Store {
   }
 }
 
-function tableOver<T>(kind: Kind<T>, text: SortedText): Table<T> {
+function tableOver<T>(kind: TableCodec<T>, text: SortedText): Table<T> {
   return {
     get(key) {
       const found = text.get(key);

@@ -34,7 +34,7 @@ interface Pack {
   noted: boolean;
 }
 
-interface Place {
+interface RowLocation {
   readonly pack: Pack;
   readonly at: number;
 }
@@ -42,7 +42,7 @@ interface Place {
 /** An undo log entry for an in-memory change made by the current commit. */
 type Step =
   | { readonly kind: "packed"; readonly pack: Pack }
-  | { readonly kind: "gone"; readonly key: string; readonly place: Place }
+  | { readonly kind: "gone"; readonly key: string; readonly location: RowLocation }
   | { readonly kind: "single"; readonly key: string };
 
 /** Returns the statements that create the pack and deletion tables. */
@@ -58,7 +58,7 @@ export class PackedRows {
   readonly #sql: Sql;
   #loaded = false;
   readonly #packs = new Map<number, Pack>();
-  readonly #places = new Map<string, Place>();
+  readonly #locations = new Map<string, RowLocation>();
   /** Keys of individual rows written by older releases. */
   readonly #singles = new Set<string>();
   /** Packs with deletions that are not written yet. */
@@ -99,7 +99,7 @@ export class PackedRows {
   /** Reverts the in-memory changes since `begin`. The caller rolls back the database. */
   undo(): void {
     this.#puts = new Map();
-    for (const step of this.#steps.reverse()) this.#takeBack(step);
+    for (const step of this.#steps.reverse()) this.#undo(step);
     this.#steps = [];
   }
 
@@ -124,7 +124,7 @@ export class PackedRows {
 
   has(key: string): boolean {
     this.#load();
-    return this.#places.has(key) || this.#singles.has(key);
+    return this.#locations.has(key) || this.#singles.has(key);
   }
 
   get(key: string): string | undefined {
@@ -133,14 +133,14 @@ export class PackedRows {
       const find = `SELECT key, value FROM "${this.#kind}" WHERE key = ?`;
       return this.#sql.read(find, [key])[0]?.value;
     }
-    const place = this.#places.get(key);
-    return place === undefined ? undefined : this.#rowsOf(place.pack).get(key);
+    const location = this.#locations.get(key);
+    return location === undefined ? undefined : this.#rowsOf(location.pack).get(key);
   }
 
   count(prefix: string): number {
     this.#load();
     let count = 0;
-    for (const keys of [this.#places.keys(), this.#singles.keys()]) {
+    for (const keys of [this.#locations.keys(), this.#singles.keys()]) {
       for (const key of keys) if (key.startsWith(prefix)) count++;
     }
     return count;
@@ -166,32 +166,32 @@ export class PackedRows {
   }
 
   #remove(key: string): void {
-    const place = this.#places.get(key);
-    if (place !== undefined) this.#takeOut(key, place);
+    const location = this.#locations.get(key);
+    if (location !== undefined) this.#takeOut(key, location);
     else if (this.#singles.delete(key)) {
       this.#steps.push({ kind: "single", key });
       this.#sql.run(`DELETE FROM "${this.#kind}" WHERE key = ?`, [key]);
     }
   }
 
-  #takeOut(key: string, place: Place): void {
-    const { pack, at } = place;
+  #takeOut(key: string, location: RowLocation): void {
+    const { pack, at } = location;
     const length = pack.lengths[at] ?? 0;
-    this.#places.delete(key);
+    this.#locations.delete(key);
     pack.gone.add(at);
     pack.live -= length;
     this.#live -= length;
     this.#dirty.add(pack);
-    this.#steps.push({ kind: "gone", key, place });
+    this.#steps.push({ kind: "gone", key, location });
   }
 
-  #takeBack(step: Step): void {
+  #undo(step: Step): void {
     if (step.kind === "single") this.#singles.add(step.key);
     else if (step.kind === "packed") this.#forget(step.pack);
     else {
-      const { pack, at } = step.place;
+      const { pack, at } = step.location;
       const length = pack.lengths[at] ?? 0;
-      this.#places.set(step.key, step.place);
+      this.#locations.set(step.key, step.location);
       pack.gone.delete(at);
       pack.live += length;
       this.#live += length;
@@ -231,14 +231,14 @@ export class PackedRows {
     id: number,
     keys: readonly string[],
     lengths: readonly number[],
-    places: readonly number[],
+    locations: readonly number[],
   ): Pack {
     const length = lengths.reduce((sum, one) => sum + one, 0);
-    const gone = new Set(places);
-    const pack: Pack = { id, keys, lengths, length, gone, live: 0, noted: places.length > 0 };
+    const gone = new Set(locations);
+    const pack: Pack = { id, keys, lengths, length, gone, live: 0, noted: locations.length > 0 };
     keys.forEach((key, at) => {
       if (gone.has(at)) return;
-      this.#places.set(key, { pack, at });
+      this.#locations.set(key, { pack, at });
       pack.live += lengths[at] ?? 0;
     });
     this.#packs.set(id, pack);
@@ -253,7 +253,7 @@ export class PackedRows {
     this.#length -= pack.length;
     this.#live -= pack.live;
     for (const key of pack.keys) {
-      if (this.#places.get(key)?.pack === pack) this.#places.delete(key);
+      if (this.#locations.get(key)?.pack === pack) this.#locations.delete(key);
     }
   }
 
@@ -266,9 +266,9 @@ export class PackedRows {
       this.#length -= pack.length;
       return;
     }
-    const places = JSON.stringify([...pack.gone]);
+    const locations = JSON.stringify([...pack.gone]);
     const sql = `INSERT OR REPLACE INTO "${this.#kind}_gone" (id, places) VALUES (?, ?)`;
-    this.#sql.run(sql, [id, places]);
+    this.#sql.run(sql, [id, locations]);
     pack.noted = true;
   }
 
@@ -302,7 +302,7 @@ export class PackedRows {
     if (this.#loaded) return;
     const name = this.#kind;
     this.#packs.clear();
-    this.#places.clear();
+    this.#locations.clear();
     this.#dirty.clear();
     this.#singles.clear();
     [this.#length, this.#live] = [0, 0];

@@ -17,9 +17,9 @@ import type { Log } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";
 import { DatabaseCopier, sizeOf } from "./copy/database-copier.ts";
 import { restoreHintFor } from "./damage.ts";
-import { openDatabaseFile, type TakeOver } from "./database-file.ts";
+import { type BoltImport, openDatabaseFile } from "./database-file.ts";
 import { decodeValue, type EncodedWrite, encodeWrites } from "./encode.ts";
-import { LogFile } from "./flush/log-file.ts";
+import { WalFile } from "./flush/log-file.ts";
 import { boundsOf } from "./key-order.ts";
 import {
   COPIED_AT_ONCE_BYTES,
@@ -31,12 +31,12 @@ import {
 } from "./limits.ts";
 import { PackedRows, type Row } from "./packed-rows.ts";
 import {
-  type AnyKind,
-  type Kind,
+  type AnyTableCodec,
   type RangeOptions,
   StorageError,
   type Store,
   type Table,
+  type TableCodec,
   type Write,
 } from "./store.ts";
 
@@ -66,7 +66,7 @@ interface Flushing {
 export class SqliteStore implements Store {
   readonly #path: string;
   readonly #database: Database;
-  readonly #logFile: LogFile;
+  readonly #walFile: WalFile;
   readonly #copier: DatabaseCopier;
   readonly #clock: Clock;
   readonly #log: Log;
@@ -81,7 +81,7 @@ export class SqliteStore implements Store {
   #inTransaction = false;
   #cancelFlush: Cancel | undefined;
   /** The earliest time for the next flush, in monotonic ms. */
-  #restUntil = 0;
+  #pausedUntil = 0;
   #flushing: Flushing | undefined;
   /** True if another group is waiting for the current flush to end. */
   #isOverdue = false;
@@ -93,18 +93,18 @@ export class SqliteStore implements Store {
    * Set after a failed flush. A later fsync may succeed even though earlier WAL pages were lost, so
    * the next commit forces a checkpoint.
    */
-  #isLogInDoubt = false;
+  #isWalSuspect = false;
   #closed = false;
 
   private constructor(
     path: string,
-    kinds: readonly AnyKind[],
+    kinds: readonly AnyTableCodec[],
     services: { database: Database; clock: Clock; log: Log },
   ) {
     this.#path = path;
     this.#kinds = new Map(kinds.map(({ name }) => [name, writeSql(name)]));
     this.#database = services.database;
-    this.#logFile = new LogFile(path);
+    this.#walFile = new WalFile(path);
     this.#copier = new DatabaseCopier(path, services.database, services.clock);
     this.#clock = services.clock;
     this.#log = services.log;
@@ -123,17 +123,17 @@ export class SqliteStore implements Store {
    */
   static open(
     path: string,
-    kinds: readonly AnyKind[],
+    kinds: readonly AnyTableCodec[],
     clock: Clock,
     log: Log,
-    takeOver?: TakeOver,
+    takeOver?: BoltImport,
   ): SqliteStore {
     const now = clock.now();
     const database = openDatabaseFile(path, kinds, formatTime(now.ms, now.ns), takeOver);
     return new SqliteStore(path, kinds, { database, clock, log });
   }
 
-  table<T>(kind: Kind<T>): Table<T> {
+  table<T>(kind: TableCodec<T>): Table<T> {
     const { name } = kind;
     if (!this.#kinds.has(name)) throw new StorageError(`unknown kind ${name}`);
     const packed = this.#packed.get(name);
@@ -164,7 +164,7 @@ export class SqliteStore implements Store {
     };
   }
 
-  #packedTable<T>(kind: Kind<T>, rows: PackedRows): Table<T> {
+  #packedTable<T>(kind: TableCodec<T>, rows: PackedRows): Table<T> {
     return {
       get: (key) => {
         const text = rows.get(key);
@@ -227,7 +227,7 @@ export class SqliteStore implements Store {
     for (const statement of this.#statements.values()) statement.finalize();
     this.#statements.clear();
     try {
-      this.#foldLog();
+      this.#checkpoint();
     } catch (error) {
       // The WAL is durable, and the next start replays it.
       this.#log.warn("failed to fold the write-ahead log into the database", {
@@ -235,7 +235,7 @@ export class SqliteStore implements Store {
         err: errorMessage(error),
       });
     }
-    this.#logFile.close();
+    this.#walFile.close();
     this.#database.close(true);
     this.#copier.close();
   }
@@ -312,7 +312,7 @@ export class SqliteStore implements Store {
   /** Schedules a flush for the next event loop iteration, or after the current delay. */
   #flushSoon(): void {
     if (this.#cancelFlush !== undefined) return;
-    const pauseMs = Math.max(0, this.#restUntil - this.#clock.monoMs());
+    const pauseMs = Math.max(0, this.#pausedUntil - this.#clock.monoMs());
     this.#cancelFlush = this.#clock.after(pauseMs, () => this.#flush());
   }
 
@@ -330,27 +330,27 @@ export class SqliteStore implements Store {
     const isAwaited = this.#isAwaited;
     const group = this.#commitGroup();
     if (group === undefined) return;
-    if (isAwaited) this.#flushLog(group);
+    if (isAwaited) this.#flushWal(group);
     else {
       // These commits now survive a process crash, and none of them needs to survive a power
       // failure.
       for (const waiting of group) waiting.resolve();
       this.#counters.commits += group.length;
-      this.#cancelLateFlush ??= this.#clock.after(LATE_FLUSH_MS, () => this.#flushLog([]));
+      this.#cancelLateFlush ??= this.#clock.after(LATE_FLUSH_MS, () => this.#flushWal([]));
     }
   }
 
-  #flushLog(group: Waiting[]): void {
+  #flushWal(group: Waiting[]): void {
     this.#cancelLateFlush?.();
     this.#cancelLateFlush = undefined;
     const start = this.#clock.monoMs();
-    const ended = this.#logFile.flush().then(
+    const ended = this.#walFile.flush().then(
       () => {
-        this.#rest(start, group);
+        this.#pause(start, group);
         this.#flushed(group);
       },
       (cause: unknown) => {
-        this.#rest(start, group);
+        this.#pause(start, group);
         this.#notFlushed(group, cause);
       },
     );
@@ -362,7 +362,7 @@ export class SqliteStore implements Store {
     const group = this.#commitGroup();
     if (group === undefined) return;
     try {
-      this.#logFile.flushNow();
+      this.#walFile.flushNow();
     } catch (cause) {
       this.#notFlushed(group, cause);
       return;
@@ -381,7 +381,7 @@ export class SqliteStore implements Store {
       for (const packed of this.#packed.values()) packed.flush();
       this.#run("COMMIT");
       isCommitted = true;
-      if (this.#isLogInDoubt) this.#foldLog();
+      if (this.#isWalSuspect) this.#checkpoint();
       else this.#copier.afterCommit();
     } catch (cause) {
       const error = this.#failure("commit failed", cause, isCommitted);
@@ -393,10 +393,10 @@ export class SqliteStore implements Store {
   }
 
   /** Checkpoints the whole WAL into the database and truncates it. */
-  #foldLog(): void {
-    this.#copier.beforeFold();
+  #checkpoint(): void {
+    this.#copier.beforeCheckpoint();
     this.#database.run("PRAGMA wal_checkpoint(TRUNCATE)");
-    this.#isLogInDoubt = false;
+    this.#isWalSuspect = false;
   }
 
   #flushed(group: readonly Waiting[]): void {
@@ -410,7 +410,7 @@ export class SqliteStore implements Store {
    * them.
    */
   #notFlushed(group: readonly Waiting[], cause: unknown): void {
-    this.#isLogInDoubt = true;
+    this.#isWalSuspect = true;
     this.#reject(group, this.#failure("flush failed", cause, true));
   }
 
@@ -418,12 +418,12 @@ export class SqliteStore implements Store {
    * Sets the delay after a flush that began at `start`. A single sequential writer gains nothing
    * from a delay and gets none.
    */
-  #rest(start: number, group: readonly Waiting[]): void {
+  #pause(start: number, group: readonly Waiting[]): void {
     this.#flushing = undefined;
     const end = this.#clock.monoMs();
     const took = end - start;
     const pauses = took >= FLUSH_PAUSE_MIN_MS && (group.length > 1 || this.#isOverdue);
-    this.#restUntil = pauses ? end + Math.min(FLUSH_PAUSE_MAX_MS, took) : end;
+    this.#pausedUntil = pauses ? end + Math.min(FLUSH_PAUSE_MAX_MS, took) : end;
     if (this.#isOverdue && this.#inTransaction) this.#flushSoon();
     this.#isOverdue = false;
   }

@@ -1,13 +1,13 @@
 /**
  * The interface to durable key-value tables.
  *
- * Each table is described by a `Kind`, which holds its name and codec. Writers pass lists of writes
+ * Each table is described by a `TableCodec`, which holds its name and codec. Writers pass lists of writes
  * to `commit`, and many commits share one disk flush (group commit). Reads are synchronous and see
  * every write passed to `commit`, even before it is durable.
  */
 
 /** Describes a table: its name on disk and the codec for its values. */
-export interface Kind<T> {
+export interface TableCodec<T> {
   readonly name: string;
   encode(value: T): string;
   /** Throws if the text is invalid. */
@@ -27,7 +27,7 @@ export interface Kind<T> {
  * A put, or a deletion if `value` is `undefined`. All writes of a commit are applied atomically.
  */
 export interface Write {
-  readonly kind: Kind<never> | Kind<unknown>;
+  readonly kind: TableCodec<never> | TableCodec<unknown>;
   readonly key: string;
   readonly value: unknown;
 }
@@ -53,7 +53,7 @@ export interface Table<T> {
 }
 
 export interface Store {
-  table<T>(kind: Kind<T>): Table<T>;
+  table<T>(kind: TableCodec<T>): Table<T>;
   /**
    * Applies the writes immediately and resolves when they are on disk. Rejects with `StorageError`.
    */
@@ -84,19 +84,19 @@ export class StorageError extends Error {
   }
 }
 
-export function put<T>(kind: Kind<T>, key: string, value: T): Write {
-  return { kind: kind as Kind<never>, key, value };
+export function put<T>(kind: TableCodec<T>, key: string, value: T): Write {
+  return { kind: kind as TableCodec<never>, key, value };
 }
 
-export function remove<T>(kind: Kind<T>, key: string): Write {
-  return { kind: kind as Kind<never>, key, value: undefined };
+export function remove<T>(kind: TableCodec<T>, key: string): Write {
+  return { kind: kind as TableCodec<never>, key, value: undefined };
 }
 
 /** A table descriptor of any value type. */
-export type AnyKind = Kind<unknown>;
+export type AnyTableCodec = TableCodec<unknown>;
 
 /** Describes a table with JSON values. `parse` validates them. */
-export function jsonKind<T>(name: string, parse: (input: unknown) => T): Kind<T> {
+export function jsonCodec<T>(name: string, parse: (input: unknown) => T): TableCodec<T> {
   return {
     name,
     encode: (value) => JSON.stringify(value),

@@ -12,7 +12,11 @@ import type { TopicStore } from "#alert/ports.ts";
 import { type Cancel, type Clock, untilStep } from "#lib/clock.ts";
 import { isStorableKey } from "./encode.ts";
 import { topicEventKey, topicEvents, topicPrefix } from "./kinds/topic-events.ts";
-import { OWED_STATES_PAUSE_MS, SHARED_STATES_STEP_MS, TOPIC_STATES_PER_COMMIT } from "./limits.ts";
+import {
+  FAILED_STATES_RETRY_MS,
+  SHARED_STATES_STEP_MS,
+  TOPIC_STATES_PER_COMMIT,
+} from "./limits.ts";
 import { put, remove, type Store, type Write } from "./store.ts";
 
 /** Rows removed per commit when a topic is deleted. */
@@ -37,18 +41,18 @@ export class StoredTopics implements TopicStore {
    */
   readonly #groups: { own?: Group; shared?: Group } = {};
   /** States whose write failed, by key, and the subset that is not replicated. */
-  readonly #owed = new Map<string, Write>();
-  readonly #ownOwed = new Set<string>();
+  readonly #failed = new Map<string, Write>();
+  readonly #failedLocal = new Set<string>();
   /**
    * Commits in progress, in order. A finished commit stays while an earlier one is pending, because
    * it may supersede that one's rows.
    */
   readonly #commits: Commit[] = [];
   /** The error of the last failed write. */
-  #refusal: unknown;
-  #repeat: Cancel | undefined;
+  #lastError: unknown;
+  #cancelRetry: Cancel | undefined;
   /** The retry in progress. */
-  #paying: Promise<void> | undefined;
+  #retrying: Promise<void> | undefined;
 
   constructor(store: Store, clock: Clock) {
     this.#store = store;
@@ -64,13 +68,13 @@ export class StoredTopics implements TopicStore {
     const write = put(topicEvents, key, { topic, state });
     // Commit an invalid key separately, so that it does not fail the whole batch.
     if (!isStorableKey(key)) return this.#store.commit([write]);
-    const whose = isShared ? "shared" : "own";
-    const group = this.#groups[whose] ?? this.#begin(whose);
+    const scope = isShared ? "shared" : "own";
+    const group = this.#groups[scope] ?? this.#begin(scope);
     // The newest state wins, even if the older one is in the other batch.
     this.#groups[isShared ? "own" : "shared"]?.writes.delete(key);
-    this.#forgetOwed(key);
+    this.#dropFailed(key);
     group.writes.set(key, write);
-    if (group.writes.size >= TOPIC_STATES_PER_COMMIT) this.#write(whose);
+    if (group.writes.size >= TOPIC_STATES_PER_COMMIT) this.#write(scope);
     return group.stored.promise;
   }
 
@@ -80,9 +84,9 @@ export class StoredTopics implements TopicStore {
     this.#write("own");
     this.#write("shared");
     // Wait for pending writes first, so that a failed one cannot be retried after the deletion.
-    await Promise.allSettled([own?.stored.promise, shared?.stored.promise, this.#paying]);
-    for (const key of this.#owed.keys())
-      if (key.startsWith(topicPrefix(topic))) this.#forgetOwed(key);
+    await Promise.allSettled([own?.stored.promise, shared?.stored.promise, this.#retrying]);
+    for (const key of this.#failed.keys())
+      if (key.startsWith(topicPrefix(topic))) this.#dropFailed(key);
     const table = this.#store.table(topicEvents);
     const page = { prefix: topicPrefix(topic), limit: DELETE_ROWS_MAX };
     let after: string | undefined;
@@ -92,7 +96,7 @@ export class StoredTopics implements TopicStore {
       if (rows.length === 0) break;
       const gone = rows.filter(([, { state }]) => !isKept(state));
       try {
-        await this.#pass(removalsOf(gone.map(([key]) => key)));
+        await this.#commit(removalsOf(gone.map(([key]) => key)));
       } catch (why) {
         refusal ??= { why };
       }
@@ -104,30 +108,30 @@ export class StoredTopics implements TopicStore {
 
   forget(topic: string, ids: readonly string[]): void {
     const removals = removalsOf(ids.map((id) => topicEventKey(topic, id)));
-    for (const key of removals.keys()) this.#forgetOwed(key);
+    for (const key of removals.keys()) this.#dropFailed(key);
     // Failed deletions are retried in the background.
-    this.#pass(removals).catch(() => {});
+    this.#commit(removals).catch(() => {});
   }
 
   settled(): Promise<void> | undefined {
-    if (this.#paying !== undefined) return this.#paying.then(() => this.settled());
-    return this.#ownOwed.size === 0 ? undefined : Promise.reject(this.#refusal);
+    if (this.#retrying !== undefined) return this.#retrying.then(() => this.settled());
+    return this.#failedLocal.size === 0 ? undefined : Promise.reject(this.#lastError);
   }
 
   /** Submits all pending writes to the store. */
   close(): void {
     this.#write("own");
     this.#write("shared");
-    this.#pay();
+    this.#startRetry();
   }
 
-  #begin(whose: "own" | "shared"): Group {
+  #begin(scope: "own" | "shared"): Group {
     const group: Group = { writes: new Map(), stored: Promise.withResolvers() };
-    this.#groups[whose] = group;
+    this.#groups[scope] = group;
     const write = (): void => {
-      if (this.#groups[whose] === group) this.#write(whose);
+      if (this.#groups[scope] === group) this.#write(scope);
     };
-    if (whose === "shared") {
+    if (scope === "shared") {
       this.#clock.after(untilStep(this.#clock, SHARED_STATES_STEP_MS), write);
     } else {
       // Defer by two microtasks, so that notifications are started before the state is written.
@@ -136,15 +140,15 @@ export class StoredTopics implements TopicStore {
     return group;
   }
 
-  #write(whose: "own" | "shared"): void {
-    const group = this.#groups[whose];
+  #write(scope: "own" | "shared"): void {
+    const group = this.#groups[scope];
     if (group === undefined) return;
-    delete this.#groups[whose];
+    delete this.#groups[scope];
     const { resolve, reject } = group.stored;
-    this.#pass(group.writes, () => whose === "own").then(() => {
+    this.#commit(group.writes, () => scope === "own").then(() => {
       resolve();
       // The disk works again, so retry the failed writes now.
-      if (this.#owed.size > 0) this.#pay();
+      if (this.#failed.size > 0) this.#startRetry();
     }, reject);
   }
 
@@ -152,13 +156,16 @@ export class StoredTopics implements TopicStore {
    * Commits writes, and queues them for a retry on failure. `isOwn` is true for states that are not
    * replicated.
    */
-  async #pass(writes: ReadonlyMap<string, Write>, isOwn = (_key: string) => false): Promise<void> {
+  async #commit(
+    writes: ReadonlyMap<string, Write>,
+    isOwn = (_key: string) => false,
+  ): Promise<void> {
     const commit = { writes, isDone: false };
     this.#commits.push(commit);
     try {
       await this.#store.commit([...writes.values()]);
     } catch (error) {
-      this.#owe(commit, error, isOwn);
+      this.#keepForRetry(commit, error, isOwn);
       throw error;
     } finally {
       commit.isDone = true;
@@ -166,44 +173,44 @@ export class StoredTopics implements TopicStore {
     }
   }
 
-  #owe(commit: Commit, why: unknown, isOwn: (key: string) => boolean): void {
+  #keepForRetry(commit: Commit, why: unknown, isOwn: (key: string) => boolean): void {
     const { own, shared } = this.#groups;
     const later = this.#commits.slice(this.#commits.indexOf(commit) + 1);
-    this.#refusal = why;
+    this.#lastError = why;
     for (const [key, write] of commit.writes) {
       // Skip keys for which a newer state is pending or already written.
       if (own?.writes.has(key) || shared?.writes.has(key)) continue;
       if (later.some(({ writes }) => writes.has(key))) continue;
-      this.#owed.set(key, write);
-      if (isOwn(key)) this.#ownOwed.add(key);
+      this.#failed.set(key, write);
+      if (isOwn(key)) this.#failedLocal.add(key);
     }
-    this.#repeat ??= this.#clock.after(OWED_STATES_PAUSE_MS, () => this.#pay());
+    this.#cancelRetry ??= this.#clock.after(FAILED_STATES_RETRY_MS, () => this.#startRetry());
   }
 
-  #forgetOwed(key: string): void {
-    if (this.#owed.size === 0) return;
-    this.#owed.delete(key);
-    this.#ownOwed.delete(key);
+  #dropFailed(key: string): void {
+    if (this.#failed.size === 0) return;
+    this.#failed.delete(key);
+    this.#failedLocal.delete(key);
   }
 
-  #pay(): void {
-    this.#repeat?.();
-    this.#repeat = undefined;
-    if (this.#paying !== undefined) return;
-    const paying = this.#payOwed().finally(() => {
-      this.#paying = undefined;
+  #startRetry(): void {
+    this.#cancelRetry?.();
+    this.#cancelRetry = undefined;
+    if (this.#retrying !== undefined) return;
+    const paying = this.#retryFailed().finally(() => {
+      this.#retrying = undefined;
     });
     // `settled` reports a failure, and the retry timer is set in any case.
     paying.catch(() => {});
-    this.#paying = paying;
+    this.#retrying = paying;
   }
 
-  async #payOwed(): Promise<void> {
-    while (this.#owed.size > 0) {
-      const writes = new Map([...this.#owed].slice(0, TOPIC_STATES_PER_COMMIT));
-      const own = new Set([...writes.keys()].filter((key) => this.#ownOwed.has(key)));
-      for (const key of writes.keys()) this.#forgetOwed(key);
-      await this.#pass(writes, (key) => own.has(key));
+  async #retryFailed(): Promise<void> {
+    while (this.#failed.size > 0) {
+      const writes = new Map([...this.#failed].slice(0, TOPIC_STATES_PER_COMMIT));
+      const own = new Set([...writes.keys()].filter((key) => this.#failedLocal.has(key)));
+      for (const key of writes.keys()) this.#dropFailed(key);
+      await this.#commit(writes, (key) => own.has(key));
     }
   }
 }

@@ -3,7 +3,7 @@
 import { type Static, type TSchema, Type } from "@sinclair/typebox";
 import { type TypeCheck, TypeCompiler } from "@sinclair/typebox/compiler";
 import { withSchemaNames } from "#lib/case-insensitive.ts";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { invalid } from "./task-error.ts";
 
 /** A member that may be absent or null. */
@@ -22,6 +22,6 @@ function isOf<T extends TSchema>(schema: T, input: unknown): input is Static<T> 
 /** The input by its schema. Throws an `invalid` `TaskError`: `invalid JSON`, and which member is wrong. */
 export function checked<T extends TSchema>(schema: T, input: unknown): Static<T> {
   const named = withSchemaNames(schema, input);
-  if (!isOf(schema, named)) throw invalid(`invalid JSON: ${wrongMember(schema, named)}`);
+  if (!isOf(schema, named)) throw invalid(`invalid JSON: ${schemaError(schema, named)}`);
   return named;
 }

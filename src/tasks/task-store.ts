@@ -12,7 +12,13 @@ import { Value } from "@sinclair/typebox/value";
 import { compareBytes, encodeJson, parseJson } from "#lib/formats/json.ts";
 import { compileGlob, type Glob, GlobError } from "#lib/glob.ts";
 import { formatTime, type Time, ZERO_TIME } from "#lib/time.ts";
-import { type Kind, StorageError, type Store, type Table, type Write } from "#storage/store.ts";
+import {
+  StorageError,
+  type Store,
+  type Table,
+  type TableCodec,
+  type Write,
+} from "#storage/store.ts";
 import { KEYS_AT_ONCE, ROWS_AT_ONCE, SLICE_LENGTH_MAX } from "./limits.ts";
 
 const Text = Type.String();
@@ -50,8 +56,11 @@ export const StoredTemplateSchema = Type.Object({
 });
 export type StoredTemplate = Readonly<Static<typeof StoredTemplateSchema>>;
 
-export const taskKind: Kind<StoredTask> = exactJsonKind("tasks", StoredTaskSchema);
-export const templateKind: Kind<StoredTemplate> = exactJsonKind("templates", StoredTemplateSchema);
+export const taskKind: TableCodec<StoredTask> = exactJsonKind("tasks", StoredTaskSchema);
+export const templateKind: TableCodec<StoredTemplate> = exactJsonKind(
+  "templates",
+  StoredTemplateSchema,
+);
 
 /** The unset time, `0001-01-01T00:00:00Z`. */
 export const NEVER = formatTime(ZERO_TIME.ms, ZERO_TIME.ns);
@@ -61,7 +70,7 @@ export function stamp(time: Time): string {
 }
 
 /** A JSON kind whose integers beyond 2^53 survive. `decode` throws `StorageError` for another shape. */
-export function exactJsonKind<T extends TSchema>(name: string, schema: T): Kind<Static<T>> {
+export function exactJsonKind<T extends TSchema>(name: string, schema: T): TableCodec<Static<T>> {
   // Walking the schema for each entry took longer than parsing it; compiled when there is an entry at all.
   let check: TypeCheck<T> | undefined;
   return {
@@ -189,14 +198,14 @@ export interface Page {
 }
 
 /** The entries of one page, by ascending ID. */
-export function readPage<T extends Scripted>(store: Store, kind: Kind<T>, page: Page): T[] {
+export function readPage<T extends Scripted>(store: Store, kind: TableCodec<T>, page: Page): T[] {
   return [...readSlices(store, kind, page)].flat();
 }
 
 /** The same a few at a time: whoever reads many lets others have a turn in between. Some slices are empty. */
 export function* readSlices<T extends Scripted>(
   store: Store,
-  kind: Kind<T>,
+  kind: TableCodec<T>,
   page: Page,
 ): Generator<readonly T[]> {
   const table = store.table(kind);

@@ -3,7 +3,7 @@
 import type { Dbrp } from "#model/dbrp.ts";
 import type { TickError } from "#tick/diagnostic.ts";
 import type { NodeType, PropertySpec, TaskType, TickEnvironment } from "#tick/environment.ts";
-import { evaluateScript, hasOpenVars, vetScript } from "#tick/evaluate.ts";
+import { evaluateScript, hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { builtins } from "#tick/functions/builtins.ts";
 import { varsToJson } from "#tick/vars.ts";
 import type { VarsJson } from "./ports.ts";
@@ -38,7 +38,7 @@ export interface VettedScript {
 
 export function vettedScript(script: string, environment: TickEnvironment): VettedScript {
   const template = hasOpenVars(script);
-  const faults = vetScript(script, { environment, template }).map(faultOf);
+  const faults = validateScript(script, { environment, template }).map(faultOf);
   if (faults.length > 0) return { faults, type: "", template, vars: {}, dbrps: [], nodes: [] };
   const { type, vars, dbrps, nodes } = evaluateScript(script, { environment, template });
   return {
@@ -59,7 +59,7 @@ export function vettedScript(script: string, environment: TickEnvironment): Vett
 
 function faultOf(error: TickError): ScriptFault {
   const { line = 0, char = 0, hint = "" } = error;
-  return { line, char, message: error.withoutPlace, hint };
+  return { line, char, message: error.withoutPosition, hint };
 }
 
 interface Word {

@@ -18,7 +18,7 @@ import {
   type Kinded,
   kindOf,
   mapKeys,
-  member,
+  propertyOf,
   SafeJs,
   typeName,
 } from "./values.ts";
@@ -164,13 +164,13 @@ function index(of: unknown, key: unknown): unknown {
         if (k.kind === "nil") throw new ValueError("value is nil; should be of type string");
         throw new ValueError(`value has type ${typeName(key)}; should be string`);
       }
-      return member(v.value, k.value) ?? (v.ofStrings ? "" : null);
+      return propertyOf(v.value, k.value) ?? (v.ofStrings ? "" : null);
     }
     case "slice":
-      return v.value[place(key, v.value.length - 1)];
+      return v.value[toIndex(key, v.value.length - 1)];
     case "string": {
       const bytes = new TextEncoder().encode(v.value);
-      return bytes[place(key, bytes.length - 1)];
+      return bytes[toIndex(key, bytes.length - 1)];
     }
     case "nil":
       throw new ValueError("index of untyped nil");
@@ -179,7 +179,7 @@ function index(of: unknown, key: unknown): unknown {
   }
 }
 
-function place(key: unknown, last: number): number {
+function toIndex(key: unknown, last: number): number {
   const k = kindOf(key);
   if (k.kind === "nil") throw new ValueError("cannot index slice/array with nil");
   if (k.kind !== "int") {
@@ -201,7 +201,7 @@ function slice([of, ...bounds]: readonly unknown[]): unknown {
   }
   const bytes = v.kind === "string" ? new TextEncoder().encode(v.value) : undefined;
   const size = bytes?.length ?? (v.kind === "slice" ? v.value.length : 0);
-  const [from = 0, to = size] = bounds.map((bound) => place(bound, size));
+  const [from = 0, to = size] = bounds.map((bound) => toIndex(bound, size));
   if (from > to) throw new ValueError(`invalid slice index: ${from} > ${to}`);
   if (bytes !== undefined) return new TextDecoder().decode(bytes.subarray(from, to));
   return v.kind === "slice" ? v.value.slice(from, to) : "";

@@ -23,7 +23,7 @@ import type { TemplateFunctions } from "./functions.ts";
 import { TEMPLATE_CALL_DEPTH_MAX, TEMPLATE_OUTPUT_MAX, TEMPLATE_STEPS_MAX } from "./limits.ts";
 import { methodOf } from "./methods.ts";
 import { positionOf, TemplateError, ValueError } from "./template-error.ts";
-import { GoStringMap, GoStruct, isTrue, kindOf, mapKeys, member, typeName } from "./values.ts";
+import { GoStringMap, GoStruct, isTrue, kindOf, mapKeys, propertyOf, typeName } from "./values.ts";
 
 /** A compiled set of templates. */
 export interface Program {
@@ -415,7 +415,7 @@ function field(of: unknown, name: string, args: readonly unknown[], fail: Fail):
   if (v.kind === "map") {
     if (args.length > 0) throw fail(`${name} is not a method but has arguments`);
     if (of instanceof GoStringMap && !Object.hasOwn(of.entries, name)) return of.missing;
-    return member(v.value, name);
+    return propertyOf(v.value, name);
   }
   // As in Go, a field of a missing key is `<no value>`, but a field of a stored nil is an error.
   if (of === undefined) return undefined;

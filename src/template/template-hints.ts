@@ -6,12 +6,12 @@ import { nearestName } from "#lib/did-you-mean.ts";
 const SEEN = ["ID", "Name", "Group", "Level", "Message", "Tags", "Fields", "Time", "Duration"];
 
 /** Returns the message with a hint appended, if one applies. */
-export function withTemplateAdvice(message: string, source: string): string {
-  const advice = templateAdvice(message, source);
-  return advice === undefined ? message : `${message}; ${advice}`;
+export function withTemplateHint(message: string, source: string): string {
+  const hint = templateHint(message, source);
+  return hint === undefined ? message : `${message}; ${hint}`;
 }
 
-function templateAdvice(message: string, source: string): string | undefined {
+function templateHint(message: string, source: string): string | undefined {
   const member =
     /\.(Tags|Fields)(?:\.([\w.]*-[\w.-]*)|\[\s*\\?["']?([^"'\]\\]+)\\?["']?\s*\])/.exec(source);
   if (member !== null && /bad character/.test(message)) {
@@ -28,7 +28,7 @@ function templateAdvice(message: string, source: string): string | undefined {
   }
   const strange = /can't evaluate field (\w+) in type kapacitor\./.exec(message)?.[1];
   if (strange === undefined) return undefined;
-  const meant = nearestName(strange, SEEN);
-  if (meant !== undefined) return `write .${meant}`;
+  const suggestion = nearestName(strange, SEEN);
+  if (suggestion !== undefined) return `write .${suggestion}`;
   return `write {{ index .Tags "${strange}" }} for a tag, {{ index .Fields "${strange}" }} for a field`;
 }

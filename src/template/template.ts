@@ -30,14 +30,14 @@ export interface TemplateOptions {
 }
 
 /** Execution errors that depend only on the template, not on the data. */
-const CERTAIN =
+const STATIC_ERROR =
   /can't evaluate field|wrong number of args|incompatible types for comparison|has arguments but cannot|can't give argument|unknown time zone "[^"]/;
 
 /**
  * Returns the errors that would occur for any data. `sample` must have all standard fields, but no
  * tags or point fields. If the template does not parse, only the parse error is returned.
  */
-export function templateMistakes(
+export function staticTemplateErrors(
   source: string,
   sample: unknown,
   { isHtml = false, ...options }: TemplateOptions & { readonly isHtml?: boolean } = {},
@@ -51,7 +51,7 @@ export function templateMistakes(
     const functions = { ...BUILTINS, ...options.functions };
     const trees = parseTrees(name, source, new Set(Object.keys(functions)), options.variables);
     const onError = ({ message }: TemplateError): void => {
-      if (CERTAIN.test(message)) mistakes.add(message);
+      if (STATIC_ERROR.test(message)) mistakes.add(message);
     };
     compileProgram({ name, source, trees, functions, onError }).run(sample, variables);
   } catch (error) {

@@ -257,6 +257,6 @@ export function mapKeys(map: Readonly<Record<string, unknown>>): string[] {
 }
 
 /** Reads an own property, ignoring the JavaScript prototype chain. */
-export function member(map: Readonly<Record<string, unknown>>, key: string): unknown {
+export function propertyOf(map: Readonly<Record<string, unknown>>, key: string): unknown {
   return Object.hasOwn(map, key) ? map[key] : undefined;
 }

@@ -14,7 +14,7 @@ export interface Called extends Parameters {
 
 const NOWHERE = { line: 0, char: 0 };
 
-export function callAdvice(called: Called, args: readonly TickValue[]): string | undefined {
+export function callHint(called: Called, args: readonly TickValue[]): string | undefined {
   const { name, params, rest, optional = 0 } = called;
   if (args.length < params.length - optional) {
     return `write ${name}(${params.map(exampleOf).join(", ")})`;
@@ -27,18 +27,18 @@ export function callAdvice(called: Called, args: readonly TickValue[]): string |
     return wanted !== "any" && wanted !== arg.kind;
   });
   const arg = args[wrong];
-  return arg === undefined ? undefined : valueAdvice(arg, params[wrong] ?? rest ?? "any");
+  return arg === undefined ? undefined : valueHint(arg, params[wrong] ?? rest ?? "any");
 }
 
 /** Hint for a decimal comma: `90,5` parses as two arguments. */
-export function commaAdvice([first, second, ...more]: readonly TickValue[]): string | undefined {
+export function commaHint([first, second, ...more]: readonly TickValue[]): string | undefined {
   if (first === undefined || second?.kind !== "int" || more.length > 0) return undefined;
   const whole = /\d+$/.exec(textOf(first))?.[0];
   return whole === undefined ? undefined : `write ${whole}.${second.value}`;
 }
 
 /** Returns a hint for converting a value to the wanted type. */
-export function valueAdvice(arg: TickValue, wanted: string): string | undefined {
+export function valueHint(arg: TickValue, wanted: string): string | undefined {
   if (wanted === "duration") {
     if (arg.kind === "int") return "write its unit: 10s, 5m, 1h";
     if (arg.kind === "string" && /^\d+[a-zµ]+$/.test(arg.value)) {

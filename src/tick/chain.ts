@@ -5,7 +5,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { assignmentProblem, methodProblem } from "./arguments.ts";
-import { callAdvice, commaAdvice, valueAdvice } from "./call-hints.ts";
+import { callHint, commaHint, valueHint } from "./call-hints.ts";
 import { TickError } from "./diagnostic.ts";
 import type {
   NodeDefinition,
@@ -47,7 +47,7 @@ const isValue = (arg: Argument): arg is TickValue => arg.kind !== "reference";
 /** Validates arguments and produces a hint for invalid ones. */
 interface Check {
   problemOf(values: readonly TickValue[]): string | undefined;
-  adviceOf(values: readonly TickValue[]): string | undefined;
+  hintFor(values: readonly TickValue[]): string | undefined;
 }
 
 export class ChainEvaluator {
@@ -105,7 +105,7 @@ export class ChainEvaluator {
     const called = { ...type, name: `${operator}${call.name}` };
     const values = this.#checked(target, call, args, {
       problemOf: (given) => methodProblem(type, given),
-      adviceOf: (given) => callAdvice(called, given),
+      hintFor: (given) => callHint(called, given),
     });
     return { kind: "node", value: this.#add(target, type, parent, values, call) };
   }
@@ -137,8 +137,8 @@ export class ChainEvaluator {
       ? this.#assigned(target, call, args, spec)
       : this.#checked(target, call, args, {
           problemOf: (given) => methodProblem(spec, given),
-          adviceOf: (given) =>
-            callAdvice(
+          hintFor: (given) =>
+            callHint(
               { ...spec, name: `.${call.name}`, properties: spec.opens?.properties ?? [] },
               given,
             ),
@@ -170,17 +170,17 @@ export class ChainEvaluator {
     if (args.length !== 1) {
       const field = spec.name.charAt(0).toUpperCase() + spec.name.slice(1);
       const text = `too many arguments to set property ${field} on ${specOf(target).goType}`;
-      const advice = callAdvice({ ...spec, name: `.${call.name}`, properties: [] }, []);
+      const hint = callHint({ ...spec, name: `.${call.name}`, properties: [] }, []);
       return this.#fail(
         text,
         call.position,
-        args.length === 0 ? advice : commaAdvice(args.filter(isValue)),
+        args.length === 0 ? hint : commaHint(args.filter(isValue)),
       );
     }
     const wanted = spec.params[0] ?? "any";
     return this.#checked(target, call, args, {
       problemOf: ([arg]) => (arg === undefined ? undefined : assignmentProblem(wanted, arg)),
-      adviceOf: ([arg]) => (arg === undefined ? undefined : valueAdvice(arg, wanted)),
+      hintFor: ([arg]) => (arg === undefined ? undefined : valueHint(arg, wanted)),
     });
   }
 
@@ -189,7 +189,7 @@ export class ChainEvaluator {
     target: Target,
     call: Call,
     args: readonly Argument[],
-    { problemOf, adviceOf }: Check,
+    { problemOf, hintFor }: Check,
   ): readonly TickValue[] {
     const values: TickValue[] = [];
     for (const arg of args) {
@@ -197,7 +197,7 @@ export class ChainEvaluator {
       values.push(arg);
     }
     const problem = problemOf(values);
-    return problem === undefined ? values : this.#failCall(target, call, problem, adviceOf(values));
+    return problem === undefined ? values : this.#failCall(target, call, problem, hintFor(values));
   }
 
   #failReference(call: Call, reference: Reference): never {
@@ -211,14 +211,14 @@ export class ChainEvaluator {
       position: reference.position,
     });
     const isDuration = /^\d+(u|µ|ms|s|m|h|d|w)$/.test(reference.name);
-    const meant = isDuration ? `${reference.name} for a duration` : `${single} for a string`;
-    return this.#failAt(text, call.position, `write ${meant}`);
+    const suggestion = isDuration ? `${reference.name} for a duration` : `${single} for a string`;
+    return this.#failAt(text, call.position, `write ${suggestion}`);
   }
 
-  #failCall(target: Target, call: Call, problem: string, advice?: string): never {
+  #failCall(target: Target, call: Call, problem: string, hint?: string): never {
     const { goType } = specOf(target);
     const text = `error calling func "${call.name}" on obj ${goType}: ${problem}`;
-    return this.#failAt(text, call.position, advice);
+    return this.#failAt(text, call.position, hint);
   }
 
   /** Fails with the position included in the message. */

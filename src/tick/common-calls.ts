@@ -11,13 +11,13 @@ import type { NodeDefinition, PropertyCall, TickEnvironment, TickValue } from ".
 import type { Expression, Program } from "./syntax/ast.ts";
 import { children } from "./syntax/inspect.ts";
 
-type Said = Pick<NodeDefinition, "args" | "calls">;
-type Changeable = { -readonly [Key in keyof Said]: Said[Key] };
+type NodeCalls = Pick<NodeDefinition, "args" | "calls">;
+type MutableNodeCalls = { -readonly [Key in keyof NodeCalls]: NodeCalls[Key] };
 
 /** The last evaluation of a script. */
 interface Known {
   readonly environment: TickEnvironment;
-  readonly nodes: readonly Said[];
+  readonly nodes: readonly NodeCalls[];
 }
 
 /** Keyed by the script's form, or by its tree if it has no form. */
@@ -39,7 +39,7 @@ export function shareCalls(
   known.set(key, { environment, nodes });
 }
 
-function share(node: Changeable, before: Said | undefined): void {
+function share(node: MutableNodeCalls, before: NodeCalls | undefined): void {
   if (before === undefined) return;
   if (!areSame(node.args, before.args, isSameValue)) return;
   if (!areSame(node.calls, before.calls, isSameCall)) return;

@@ -42,7 +42,7 @@ export class TickError extends Error {
    * The message without its `line L char C: ` prefix, for callers that show the position
    * separately.
    */
-  get withoutPlace(): string {
+  get withoutPosition(): string {
     const place = `line ${this.line} char ${this.char}: `;
     const isRepeated = this.line !== undefined && this.message.startsWith(place);
     return isRepeated ? this.message.slice(place.length) : this.message;

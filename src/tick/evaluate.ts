@@ -31,7 +31,7 @@ import { Regex } from "./lambda/regex.ts";
 import { EMPTY_SCOPE } from "./lambda/scope.ts";
 import { LambdaError, type LambdaType, type LambdaValue } from "./lambda/value.ts";
 import { ERRORS_MAX } from "./limits.ts";
-import { certainProblemOf } from "./lint/static-errors.ts";
+import { staticErrorOf } from "./lint/static-errors.ts";
 import { Resolver } from "./resolve.ts";
 import { ScriptScope, type ScriptValue } from "./scope.ts";
 import type {
@@ -117,7 +117,7 @@ export function hasOpenVars(script: string): boolean {
 }
 
 /** Returns up to `ERRORS_MAX` errors in a script, omitting follow-on errors. */
-export function vetScript(script: string, options: EvaluateOptions): readonly TickError[] {
+export function validateScript(script: string, options: EvaluateOptions): readonly TickError[] {
   if (script.trim() === "") return [new TickError("must provide TICKscript", { script })];
   let parsed: ReturnType<typeof parseAll>;
   try {
@@ -241,7 +241,7 @@ class Evaluator {
   /** Finds static type errors, which would otherwise surface only when the task is enabled. */
   *#impossible(): Iterable<TickError> {
     for (const node of this.#graph.nodes) {
-      const problem = certainProblemOf(node);
+      const problem = staticErrorOf(node);
       if (problem !== undefined) yield this.#error(problem.message, problem.position, problem.hint);
     }
   }
@@ -438,8 +438,8 @@ class Evaluator {
     const context = { services: services ?? NO_SERVICES, state: new FunctionState() };
     const functions = services === undefined ? WITHOUT_SERVICES : builtins;
     try {
-      const around = { functions, context, contextOf: () => context, references: [] };
-      const { type, value } = interpret(expression, EMPTY_SCOPE, around);
+      const env = { functions, context, contextOf: () => context, references: [] };
+      const { type, value } = interpret(expression, EMPTY_SCOPE, env);
       return valueOfResult(type, value) ?? this.#fail(`unexpected type ${type}`, node.position);
     } catch (error) {
       if (!(error instanceof LambdaError)) throw error;

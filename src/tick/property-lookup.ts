@@ -131,7 +131,7 @@ function sourceHint({ nodes }: TickEnvironment, target: Target, name: string): s
   return `say first what of the stream: stream|from()|${name}(…)`;
 }
 
-export interface Complaint {
+export interface LookupError {
   readonly message: string;
   readonly hint: string | undefined;
 }
@@ -142,7 +142,7 @@ export function unknownMember(
   target: Target,
   operator: ChainOperator,
   name: string,
-): Complaint {
+): LookupError {
   const { goType } = specOf(target);
   const right = rightOperator(environment, target, name);
   if (right !== undefined && right.operator !== operator) {
@@ -155,11 +155,11 @@ export function unknownMember(
   const names = operator === "@" ? environment.dynamic.keys() : memberNames(environment, target);
   const known = [...names].map(plainUrl);
   const near = SYNONYMS[name.toLowerCase()]?.find((word) => known.includes(word));
-  const meant = near ?? nearestName(name, known);
+  const suggestion = near ?? nearestName(name, known);
   const hint =
-    meant === undefined
+    suggestion === undefined
       ? (HINTS[operator] ?? sourceHint(environment, target, name))
-      : `did you mean ${meant}?`;
+      : `did you mean ${suggestion}?`;
   return { message: `no method or property "${name}" on ${goType}`, hint };
 }
 

@@ -76,8 +76,8 @@ function parseVar(name: string, entry: unknown): Var {
     const types: Readonly<Record<string, VarType>> = { boolean: "bool", string: "string" };
     const type = types[typeof entry] ?? (Number.isInteger(entry) ? "int" : "float");
     const written = `{"type": "${type}", "value": ${typeof entry === "string" ? JSON.stringify(entry) : entry}}`;
-    const advice = typeof entry === "object" ? "" : `; write ${written}`;
-    throw new VarError(`var ${quoteGo(name)} must be an object${advice}`);
+    const hint = typeof entry === "object" ? "" : `; write ${written}`;
+    throw new VarError(`var ${quoteGo(name)} must be an object${hint}`);
   }
   const { type, value, description = "" } = withKnownNames(entry, VAR_KEYS);
   if (typeof type !== "string" || !isVarType(type)) {

@@ -21,7 +21,7 @@ import { silentLog } from "#lib/log.ts";
 import { timeFromNanos } from "#lib/time.ts";
 import { KINDS } from "#storage/kinds/registry.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import type { AnyKind } from "#storage/store.ts";
+import type { AnyTableCodec } from "#storage/store.ts";
 import { StoredTopics } from "#storage/topic-states.ts";
 import { FLAKY, HUNG, type Report, wallMs } from "./alert-receivers.ts";
 
@@ -40,7 +40,7 @@ const child = Bun.spawn([process.execPath, join(import.meta.dir, "alert-receiver
 const urls = await firstLine(child.stdout);
 
 const random = new SystemRandom();
-const OWN_KINDS = [alertCompletions, pendingAlerts] as readonly AnyKind[];
+const OWN_KINDS = [alertCompletions, pendingAlerts] as readonly AnyTableCodec[];
 const store = SqliteStore.open(
   join(folder, "soak.db"),
   [...KINDS, ...OWN_KINDS],

@@ -1,14 +1,14 @@
 /** Places for work that goes on at once. */
 
 import { expect, test } from "bun:test";
-import { Slots } from "#lib/semaphore.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 20; i++) await Promise.resolve();
 };
 
 test("so many at once, the others in order; a failure gives its place back", async () => {
-  const slots = new Slots(2);
+  const slots = new Semaphore(2);
   const begun: number[] = [];
   const ends: PromiseWithResolvers<void>[] = [];
   const { signal } = new AbortController();
@@ -31,7 +31,7 @@ test("so many at once, the others in order; a failure gives its place back", asy
 });
 
 test("who stops waiting gives up its turn", async () => {
-  const slots = new Slots(1);
+  const slots = new Semaphore(1);
   const first = Promise.withResolvers<void>();
   const { signal } = new AbortController();
   const running = slots.run(() => first.promise, signal);

@@ -6,7 +6,11 @@ import type { WriteOutcome } from "#engine/ports.ts";
 import { Forwarding } from "#engine/receiver.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
-import { keyOfTags, SentPointsCursor, SentSeries } from "#model/line-protocol/structured-points.ts";
+import {
+  keyOfTags,
+  StructuredPointsCursor,
+  StructuredSeries,
+} from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
 
@@ -194,7 +198,7 @@ describe("writing", () => {
   test("a message that is repeated after the disk refused its alerts counts once", async () => {
     const t = new TestEngine();
     t.start("all", "stream\n|from()\n|alert().crit(lambda: TRUE).topic('x')");
-    const series = new SentSeries(keyOfTags("m", [], []));
+    const series = new StructuredSeries(keyOfTags("m", [], []));
     const sent = {
       series,
       shape: internShape(["v"], ["float"]),
@@ -208,7 +212,7 @@ describe("writing", () => {
         rp: "rp",
         size: 1,
         mark: () => text,
-        open: (reading) => new SentPointsCursor([sent], reading, (one) => one),
+        open: (reading) => new StructuredPointsCursor([sent], reading, (one) => one),
       });
     const collected = () => t.engine.stats("all")?.nodeStats["from1"]?.["collected"];
     t.alerts.safe = Promise.reject(new Error("disk is full"));

@@ -33,7 +33,7 @@ class Seen implements ForkTarget {
     this.runs++;
     for (let i = 0; i < count; i++) {
       this.points.push(points[i] as Point);
-      this.seats.push((points[i] as Point).seat);
+      this.seats.push((points[i] as Point).runIndex);
       // Allowed by the contract.
       points[i] = point("other", {}, {}, 0);
     }
@@ -70,7 +70,7 @@ describe("the fork", () => {
     fork.pushRun(mixed, 1, 5);
     expect(seen.points).toEqual([mixed[1], mixed[4]] as Point[]);
     expect(seen.seats).toEqual([0, 3]);
-    expect(mixed.map(({ seat }) => seat)).toEqual([-1, -1, -1, -1, -1, -1]);
+    expect(mixed.map(({ runIndex }) => runIndex)).toEqual([-1, -1, -1, -1, -1, -1]);
     fork.close();
   });
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
-import { DoubledWrites, type Way } from "#ingest/subscriptions/write-dedup.ts";
+import { type Route, WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const chunk = (text: string, db = "db"): WriteChunk => ({
@@ -14,7 +14,7 @@ const chunk = (text: string, db = "db"): WriteChunk => ({
 
 function build() {
   const clock = new VirtualClock();
-  const doubled = new DoubledWrites(clock);
+  const doubled = new WriteDedup(clock);
   const written: string[] = [];
   const outcomes: WriteOutcome[] = [];
   const write = async (one: WriteChunk): Promise<WriteOutcome> => {
@@ -22,7 +22,8 @@ function build() {
     if (outcome.kind === "written") written.push(`${one.db} ${new TextDecoder().decode(one.body)}`);
     return outcome;
   };
-  const come = (way: Way, text: string, db?: string) => doubled.write(way, chunk(text, db), write);
+  const come = (way: Route, text: string, db?: string) =>
+    doubled.write(way, chunk(text, db), write);
   return { clock, doubled, written, outcomes, come };
 }
 

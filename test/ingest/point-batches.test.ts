@@ -3,11 +3,11 @@
 import { expect, test } from "bun:test";
 import { NumberSeries } from "#ingest/known-series.ts";
 import { OVERLOAD_PAUSE_MS } from "#ingest/limits.ts";
-import type { SentPoint } from "#model/line-protocol/structured-points.ts";
+import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
 import { until } from "#test/support/until.ts";
 import { TakenPoints } from "./support/taken-points.ts";
 
-const point = (measurement: string, ms = 1): SentPoint =>
+const point = (measurement: string, ms = 1): StructuredPoint =>
   new NumberSeries({ measurement, tags: new Map(), field: "v" }).point(1, { ms, ns: 0 });
 const line = (measurement: string): string => `${measurement} v=1 1000000`;
 
@@ -26,7 +26,7 @@ test("while the engine is full, batches wait; then there is room again", async (
   for (const name of ["a", "b", "c"]) points.batches.add(point(name));
   expect(points.batches.isFull).toBe(true);
   expect(points.batches.counters.dropped).toBe(1);
-  const room = points.batches.room();
+  const room = points.batches.capacity();
   await until("the pause", () => {
     points.clock.advance(OVERLOAD_PAUSE_MS);
     return points.lines.length === 2;

@@ -1,7 +1,7 @@
 /** The answers of Prometheus targets, the places where targets are found, and the times of scrapes. */
 
 import { describe, expect, test } from "bun:test";
-import { type ScrapeAnswer, Scraper } from "#ingest/prometheus/scraper.ts";
+import { type ScrapeResponse, Scraper } from "#ingest/prometheus/scraper.ts";
 import { SharedTexts, TargetSeries } from "#ingest/prometheus/target-series.ts";
 import {
   type Discoverer,
@@ -119,7 +119,7 @@ describe("targets", () => {
   });
 });
 
-function scraping(discoverer: Discoverer, ask: (target: string) => Promise<ScrapeAnswer>) {
+function scraping(discoverer: Discoverer, ask: (target: string) => Promise<ScrapeResponse>) {
   const points = new TakenPoints();
   const { clock, batches } = points;
   const excluded = new Set(["no:1"]);
@@ -127,7 +127,7 @@ function scraping(discoverer: Discoverer, ask: (target: string) => Promise<Scrap
   return { points, scraper: new Scraper({ ...options, points: batches, clock, log: silentLog }) };
 }
 
-const answer = (text: string): ScrapeAnswer => ({ text, isOpenMetrics: false });
+const answer = (text: string): ScrapeResponse => ({ text, isOpenMetrics: false });
 
 test("each target is asked once in an interval, and one that is silent is down", async () => {
   const group = { targets: ["a:1", "b:1", "no:1"], labels: { dc: "x" } };

@@ -1,12 +1,12 @@
 /** The choice between the cluster's name and the server's name for subscriptions. */
 
 import { expect, test } from "bun:test";
-import { type Company, isNameOf, subscriptionNames } from "#ingest/subscriptions/names.ts";
+import { isNameOf, type OtherSubscribers, subscriptionNames } from "#ingest/subscriptions/names.ts";
 
-const alone: Company = { clusterId: "c", serverId: "s", hasOthers: false, isShared: "no" };
-const among: Company = { ...alone, hasOthers: true };
+const alone: OtherSubscribers = { clusterId: "c", serverId: "s", hasOthers: false, isShared: "no" };
+const among: OtherSubscribers = { ...alone, hasOthers: true };
 
-test.each<[string, Company, "cluster" | "server" | undefined]>([
+test.each<[string, OtherSubscribers, "cluster" | "server" | undefined]>([
   ["", alone, "cluster"],
   ["", among, "server"],
   ["", { ...among, isShared: "yes" }, "cluster"],

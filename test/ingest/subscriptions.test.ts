@@ -335,7 +335,7 @@ describe.skipIf(missing !== undefined)(
       const { subscriptions } = build();
       await subscriptions.start();
       expect(await shown()).toEqual([ours("a")]);
-      expect(subscriptions.doubled.isOpen).toBe(true);
+      expect(subscriptions.dedup.isOpen).toBe(true);
     });
 
     test("two members drop what a third left behind at the same time", async () => {

@@ -1,7 +1,7 @@
 /** People may see addresses, but not what proves who asks. */
 
 import { expect, test } from "bun:test";
-import { maskedAddress, maskedValue } from "#lib/http/redact-url.ts";
+import { redactUrl, redactValue } from "#lib/http/redact-url.ts";
 
 test.each([
   ["http://u:pw@h/a", "http://u:REDACTED@h/a"],
@@ -26,7 +26,7 @@ test.each([
   ["http://h/services/T01/B02/short", "http://h/services/T01/B02/REDACTED"],
   ["ops@example.org", "same"],
 ])("%s is shown as %s", (text, shown) => {
-  expect(maskedAddress(text)).toBe(shown === "same" ? text : shown);
+  expect(redactUrl(text)).toBe(shown === "same" ? text : shown);
 });
 
 test("keys in options and headers are masked, and other values are not", () => {
@@ -38,7 +38,7 @@ test("keys in options and headers are masked, and other values are not", () => {
     messagekey: "{{ .ID }}",
     list: [{ url: "http://u:k@h" }, 1, null],
   };
-  expect(maskedValue(options)).toEqual({
+  expect(redactValue(options)).toEqual({
     url: "http://h/?token=REDACTED",
     headers: { Authorization: "REDACTED", Accept: "text/x" },
     "routing-key": "REDACTED",

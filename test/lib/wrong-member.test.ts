@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { Type } from "@sinclair/typebox";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 
 const maybeEmpty = <T extends Parameters<typeof Type.Optional>[0]>(schema: T) =>
   Type.Optional(Type.Union([schema, Type.Null()]));
@@ -24,5 +24,5 @@ test.each([
   [{ id: "a", status: "on" }, 'status must be "enabled" or "disabled"'],
   [[], "the body must be an object with id"],
 ])("%j: %s", (body, message) => {
-  expect(wrongMember(Body, body)).toBe(message);
+  expect(schemaError(Body, body)).toBe(message);
 });

@@ -9,8 +9,8 @@ import { silentLog } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import {
-  type AnyKind,
-  jsonKind,
+  type AnyTableCodec,
+  jsonCodec,
   put,
   type RangeOptions,
   remove,
@@ -19,19 +19,19 @@ import {
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";
 
-const fruits = jsonKind<unknown>("fruits", (input) => input);
-const stones = jsonKind<number>("stones", (input) => {
+const fruits = jsonCodec<unknown>("fruits", (input) => input);
+const stones = jsonCodec<number>("stones", (input) => {
   if (typeof input !== "number") throw new Error("expected a number");
   return input;
 });
-const refusing: AnyKind = {
+const refusing: AnyTableCodec = {
   name: "refusing",
   encode: () => {
     throw new Error("cannot be text");
   },
   decode: (text) => text,
 };
-const KINDS: readonly AnyKind[] = [fruits, stones, refusing];
+const KINDS: readonly AnyTableCodec[] = [fruits, stones, refusing];
 const PACKED = KINDS.map((kind) => ({ ...kind, packed: true }));
 
 let directory: string | undefined;
@@ -149,7 +149,7 @@ describe.each(STORES)("$name store", ({ create, restore }) => {
 
   test("an unknown kind is refused", async () => {
     const store = create();
-    const other = jsonKind("others", (input) => input);
+    const other = jsonCodec("others", (input) => input);
     expect(() => store.table(other)).toThrow("unknown kind others");
     await expect(store.commit([put(other, "a", 1)])).rejects.toThrow("unknown kind others");
   });

@@ -7,11 +7,11 @@ import { writeSync } from "node:fs";
 import { systemClock } from "#daemon/process/system.ts";
 import { silentLog } from "#lib/log.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import { jsonKind, put } from "#storage/store.ts";
+import { jsonCodec, put } from "#storage/store.ts";
 
 const [path = "", writers = "1", sort] = process.argv.slice(2);
 const kind = {
-  ...jsonKind<unknown>("acknowledged", (input) => input),
+  ...jsonCodec<unknown>("acknowledged", (input) => input),
   packed: sort === "packed",
 };
 const store = SqliteStore.open(path, [kind], systemClock, silentLog);

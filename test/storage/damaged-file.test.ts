@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { systemClock } from "#daemon/process/system.ts";
 import { silentLog } from "#lib/log.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import { type Kind, put } from "#storage/store.ts";
+import { put, type TableCodec } from "#storage/store.ts";
 
 const ADVICE = "run kapacitor restore BACKUP";
 const PAGE = 4096;
-const notes: Kind<string> = { name: "notes", encode: (text) => text, decode: (text) => text };
+const notes: TableCodec<string> = { name: "notes", encode: (text) => text, decode: (text) => text };
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-damaged-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 

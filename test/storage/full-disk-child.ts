@@ -6,11 +6,11 @@
 import { systemClock } from "#daemon/process/system.ts";
 import { silentLog } from "#lib/log.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import { jsonKind, put, StorageError } from "#storage/store.ts";
+import { jsonCodec, put, StorageError } from "#storage/store.ts";
 
 const [path = "", sort] = process.argv.slice(2);
 const kind = {
-  ...jsonKind<unknown>("acknowledged", (input) => input),
+  ...jsonCodec<unknown>("acknowledged", (input) => input),
   packed: sort === "packed",
 };
 const store = SqliteStore.open(path, [kind], systemClock, silentLog);

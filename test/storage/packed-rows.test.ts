@@ -9,10 +9,10 @@ import { systemClock } from "#daemon/process/system.ts";
 import { silentLog } from "#lib/log.ts";
 import { DEAD_LENGTH_MAX, PACK_LENGTH_MAX, PACK_ROWS_MAX } from "#storage/limits.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import { jsonKind, put, remove, type Write } from "#storage/store.ts";
+import { jsonCodec, put, remove, type Write } from "#storage/store.ts";
 import fc from "#test/support/fc.ts";
 
-const single = jsonKind<unknown>("things", (input) => input);
+const single = jsonCodec<unknown>("things", (input) => input);
 const things = { ...single, packed: true, removalsMayWait: true };
 let directory = "";
 let path = "";

@@ -20,10 +20,10 @@ import { silentLog } from "#lib/log.ts";
 import { FLUSH_PAUSE_MAX_MS, GROUP_COMMITS_MAX, LATE_FLUSH_MS } from "#storage/limits.ts";
 import { rewriteIndexTables, SCHEMA_VERSION } from "#storage/migrations.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import { jsonKind, put, remove, StorageError } from "#storage/store.ts";
+import { jsonCodec, put, remove, StorageError } from "#storage/store.ts";
 
-const things = jsonKind<unknown>("things", (input) => input);
-const patient = { ...jsonKind<unknown>("patient", (input) => input), removalsMayWait: true };
+const things = jsonCodec<unknown>("things", (input) => input);
+const patient = { ...jsonCodec<unknown>("patient", (input) => input), removalsMayWait: true };
 let directory = "";
 let path = "";
 
@@ -35,7 +35,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 /** The records that child processes write; those of the sort `packed` share rows. */
 const acknowledgedKind = (sort: string) => ({
-  ...jsonKind<unknown>("acknowledged", (input) => input),
+  ...jsonCodec<unknown>("acknowledged", (input) => input),
   packed: sort === "packed",
 });
 
@@ -235,7 +235,7 @@ describe("file", () => {
     const first = open();
     await first.commit([put(things, "a", 1)]);
     await first.close();
-    const more = jsonKind<unknown>("more", (input) => input);
+    const more = jsonCodec<unknown>("more", (input) => input);
     const second = SqliteStore.open(path, [things, more], systemClock, silentLog);
     expect(second.table(things).get("a")).toBe(1);
     expect(second.table(more).count()).toBe(0);
@@ -288,7 +288,7 @@ describe("file", () => {
     "states of schema %p are kept, in ordinary tables",
     async (version) => {
       earlierDatabase(version).close();
-      const kind = jsonKind<unknown>("topic_events", (input) => input);
+      const kind = jsonCodec<unknown>("topic_events", (input) => input);
       const store = SqliteStore.open(path, [kind], systemClock, silentLog);
       expect(store.table(kind).entries()).toEqual([
         ["a", "a"],

@@ -14,11 +14,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "#daemon/process/system.ts";
 import { silentLog } from "#lib/log.ts";
-import type { TakeOver } from "#storage/database-file.ts";
+import type { BoltImport } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import { jsonKind, put } from "#storage/store.ts";
+import { jsonCodec, put } from "#storage/store.ts";
 
-const things = jsonKind<unknown>("things", (input) => input);
+const things = jsonCodec<unknown>("things", (input) => input);
 const bolt = Buffer.alloc(64 * 1024, 1);
 bolt.writeUInt32LE(0xed0cdaed, 16);
 let directory = "";
@@ -31,7 +31,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-const sizeOf: TakeOver = (bytes) => [put(things, "size", bytes.length)];
+const sizeOf: BoltImport = (bytes) => [put(things, "size", bytes.length)];
 const open = (takeOver = sizeOf): SqliteStore =>
   SqliteStore.open(path, [things], systemClock, silentLog, takeOver);
 

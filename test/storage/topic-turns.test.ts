@@ -9,7 +9,7 @@ import { CRITICAL } from "#alert/level.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { topicEvents } from "#storage/kinds/topic-events.ts";
 import {
-  OWED_STATES_PAUSE_MS,
+  FAILED_STATES_RETRY_MS,
   SHARED_STATES_STEP_MS,
   TOPIC_STATES_PER_COMMIT,
 } from "#storage/limits.ts";
@@ -165,11 +165,11 @@ describe("a full disk", () => {
     await Promise.allSettled(ids.map((id) => topics.put("t", state(id, 1))));
     await Promise.allSettled([topics.put("t", state("0", 2)), topics.put("gone", state("a", 1))]);
     await topics.deleteTopic("gone");
-    clock.advance(OWED_STATES_PAUSE_MS);
+    clock.advance(FAILED_STATES_RETRY_MS);
     await Bun.sleep(0);
     store.hasRoom = true;
     await topics.put("t", state("1", 3));
-    clock.advance(OWED_STATES_PAUSE_MS);
+    clock.advance(FAILED_STATES_RETRY_MS);
     await Bun.sleep(0);
     const kept = new Map(stored(topics).map((row) => [String((row as string[])[1]), row]));
     expect(kept.size).toBe(ids.length);
@@ -193,7 +193,7 @@ describe("a full disk", () => {
     await Promise.allSettled([topics.put("t", state("5", 2))]);
     expect(topics.settled()).rejects.toThrow("disk full");
     store.hasRoom = true;
-    clock.advance(OWED_STATES_PAUSE_MS);
+    clock.advance(FAILED_STATES_RETRY_MS);
     await topics.settled();
     expect(stored(topics)).toEqual([
       ["t", "5", 2],
@@ -219,7 +219,7 @@ describe("a full disk", () => {
     await Bun.sleep(0);
     for (const end of ends) end();
     await Promise.allSettled(puts);
-    clock.advance(OWED_STATES_PAUSE_MS);
+    clock.advance(FAILED_STATES_RETRY_MS);
     await Bun.sleep(0);
     expect(stored(topics)).toEqual([
       ["t", "a", 2],

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { Handover } from "#lib/async-channel.ts";
+import { AsyncChannel } from "#lib/async-channel.ts";
 
 test("the producer waits until each item was taken", async () => {
   const seen: string[] = [];
-  const handover = new Handover<number>(async (take) => {
+  const handover = new AsyncChannel<number>(async (take) => {
     for (const item of [1, 2]) {
       seen.push(`offer ${item}`);
       await take(item);
@@ -15,7 +15,7 @@ test("the producer waits until each item was taken", async () => {
 
 test("a producer that fails at once or after an item fails the reader", async () => {
   const failing = (items: readonly number[]) =>
-    new Handover<number>(async (take) => {
+    new AsyncChannel<number>(async (take) => {
       for (const item of items) await take(item);
       throw new Error("broken");
     }).items();
@@ -27,7 +27,7 @@ test("a producer that fails at once or after an item fails the reader", async ()
 
 test("a reader that stops early ends the producer", async () => {
   const ended = Promise.withResolvers<unknown>();
-  const items = new Handover<number>(async (take) => {
+  const items = new AsyncChannel<number>(async (take) => {
     try {
       for (let i = 0; ; i++) await take(i);
     } catch (error) {

@@ -2,7 +2,11 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { existsSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { ZERO_TIME } from "#lib/time.ts";
-import { keyOfTags, SentPointsCursor, SentSeries } from "#model/line-protocol/structured-points.ts";
+import {
+  keyOfTags,
+  StructuredPointsCursor,
+  StructuredSeries,
+} from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { put, StorageError } from "#storage/store.ts";
 import { RECORDING_BACKLOG_CHARS_MAX, RECORDINGS_RUNNING_MAX } from "#tasks/recordings/limits.ts";
@@ -92,14 +96,14 @@ describe("a stream recording", () => {
     const made = await world();
     await made.define("t", CPU);
     await made.recordings.recordStream({ id: "r", task: "t", stop: at(1) });
-    const series = new SentSeries(keyOfTags("cpu", [["disk", "C:\\"]], []));
+    const series = new StructuredSeries(keyOfTags("cpu", [["disk", "C:\\"]], []));
     const shape = internShape(["v"], ["float"]);
     const sent = [{ series, shape, values: [1], timeMs: 0, timeNs: 3 }];
     await made.main.engine.take({
       db: "db",
       rp: "rp",
       size: 1,
-      open: (reading) => new SentPointsCursor(sent, reading, (one) => one),
+      open: (reading) => new StructuredPointsCursor(sent, reading, (one) => one),
     });
     await made.main.write("cpu v=1 3\ncpu v=1 2000000000\n");
     await ended(made, "r");

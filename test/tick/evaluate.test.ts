@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { TickError } from "#tick/diagnostic.ts";
 import type { NodeDefinition, ScriptResult, TaskType, TickValue } from "#tick/environment.ts";
-import { evaluateScript, inferTaskType, vetScript } from "#tick/evaluate.ts";
+import { evaluateScript, inferTaskType, validateScript } from "#tick/evaluate.ts";
 import { compileLambda } from "#tick/lambda/lambda.ts";
 import { formatExpression, formatScript } from "#tick/syntax/format.ts";
 import { varsFromJson } from "#tick/vars.ts";
@@ -359,7 +359,7 @@ describe("whole scripts", () => {
 });
 
 describe("vetScript", () => {
-  const vet = (script: string) => vetScript(script, { environment: TEST_ENVIRONMENT });
+  const vet = (script: string) => validateScript(script, { environment: TEST_ENVIRONMENT });
 
   test("shows a condition that can be defined but never enabled", () => {
     const script = "stream|from()|alert().crit(lambda: 'usage_idle' < 10)";

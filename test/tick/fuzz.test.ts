@@ -8,7 +8,7 @@ import { expect, test } from "bun:test";
 import { type Random, SeededRandom } from "#lib/random.ts";
 import { sized } from "#test/support/full.ts";
 import { TickError } from "#tick/diagnostic.ts";
-import { evaluateScript, vetScript } from "#tick/evaluate.ts";
+import { evaluateScript, validateScript } from "#tick/evaluate.ts";
 import type { Program } from "#tick/syntax/ast.ts";
 import { formatProgram, formatScript } from "#tick/syntax/format.ts";
 import { parseScript } from "#tick/syntax/parser.ts";
@@ -195,7 +195,7 @@ function evaluated(script: string): void {
       throw new Error(`crash on ${JSON.stringify(script)}`, { cause: error });
   }
   try {
-    vetScript(script, options);
+    validateScript(script, options);
   } catch (error) {
     throw new Error(`vet crashed on ${JSON.stringify(script)}`, { cause: error });
   }

@@ -5,7 +5,7 @@ import { compileLambda } from "#tick/lambda/lambda.ts";
 import { binaryType } from "#tick/lambda/operators.ts";
 import type { LambdaType } from "#tick/lambda/value.ts";
 import { VARIANTS_MAX } from "#tick/limits.ts";
-import { certainProblem } from "#tick/lint/static-errors.ts";
+import { findStaticError } from "#tick/lint/static-errors.ts";
 import type { BinaryOperator } from "#tick/syntax/ast.ts";
 import { parseExpression } from "#tick/syntax/parser.ts";
 import vectors from "../golden/tick/lambda.json";
@@ -114,15 +114,15 @@ describe("certain problems", () => {
   ])("of %s", (text, problem) => {
     const expected =
       text === '("a" > 1) + 1' ? "invalid math operator + for type boolean" : problem;
-    expect(certainProblem(parseExpression(text))?.message).toBe(expected);
+    expect(findStaticError(parseExpression(text))?.message).toBe(expected);
   });
 });
 
 test("a name between the wrong quotes is pointed out", () => {
-  const { hint, position } = certainProblem(parseExpression("TRUE AND 'usage_idle' < 10")) ?? {};
+  const { hint, position } = findStaticError(parseExpression("TRUE AND 'usage_idle' < 10")) ?? {};
   expect(hint).toBe(`'usage_idle' is text; a field or tag of that name is written "usage_idle"`);
   expect(position).toEqual({ line: 1, char: 23 });
-  expect(certainProblem(parseExpression("1 + 1.0"))?.hint).toBe("write 1.0");
+  expect(findStaticError(parseExpression("1 + 1.0"))?.hint).toBe("write 1.0");
 });
 
 describe("functions", () => {

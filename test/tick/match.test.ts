@@ -107,7 +107,7 @@ describe("match conditions", () => {
       "TypeGuard: expression returned unexpected type int, expected boolean",
     ],
   ])("%s is certainly wrong", (text, problem) => {
-    expect(compileMatch(text, services).certainProblem()).toBe(problem);
+    expect(compileMatch(text, services).staticError()).toBe(problem);
   });
 
   test.each([
@@ -121,7 +121,7 @@ describe("match conditions", () => {
     '"is_down" OR "a" + "b" > "c"',
     "if(changed(), 'a', name()) == 'a' AND !(alertDuration() > 10m)",
   ])("%s may hold", (text) => {
-    expect(compileMatch(text, services).certainProblem()).toBeUndefined();
+    expect(compileMatch(text, services).staticError()).toBeUndefined();
   });
 
   test("the clock is there when it is given", () => {

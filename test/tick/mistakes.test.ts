@@ -6,7 +6,7 @@
 
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
-import { vetScript } from "#tick/evaluate.ts";
+import { validateScript } from "#tick/evaluate.ts";
 import { scriptFlaws } from "#tick/lint/errors.ts";
 
 const environment = offlineEnvironment();
@@ -93,7 +93,7 @@ test.each<readonly [string, string]>([
   ...IN_CHAIN.map(([typed, advice]) => [`stream|from()${typed}`, advice] as const),
   ...WHOLE,
 ])("%s leads to %s", (script, advice) => {
-  const faults = vetScript(script, { environment });
+  const faults = validateScript(script, { environment });
   const [first] = faults.length > 0 ? faults : scriptFlaws(script, { environment });
   expect(`${first?.message}\n${first?.hint}`).toContain(advice);
 });
@@ -101,5 +101,5 @@ test.each<readonly [string, string]>([
 test("addresses are called url, too, where the original says uRL", () => {
   const script =
     "stream|from()|alert().googleChat().url('http://x').discord().avatarUrl('http://y')";
-  expect(vetScript(script, { environment })).toEqual([]);
+  expect(validateScript(script, { environment })).toEqual([]);
 });

@@ -2,7 +2,7 @@
 
 import { nearestName } from "#lib/did-you-mean.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
-import { meantService } from "#lib/service-aliases.ts";
+import { serviceForAlias } from "#lib/service-aliases.ts";
 import { type ApiClient, type JsonRecord, pathPart, record, records } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
@@ -87,7 +87,7 @@ async function named(elements: readonly Element[], place: string): Promise<reado
   const { SECTIONS } = await import("#config/sections/registry.ts");
   const names = SECTIONS.map(({ name }) => name);
   if (!names.some((name) => name === section)) {
-    const near = meantService(section) ?? nearestName(section, names);
+    const near = serviceForAlias(section) ?? nearestName(section, names);
     const advice = near === undefined ? `these can change: ${known}` : `did you mean ${near}?`;
     throw new Error(`there is no section ${section}; ${advice}`);
   }

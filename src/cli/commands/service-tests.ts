@@ -1,7 +1,7 @@
 /** `service-tests`: lets the server try its connections to other services. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
-import { meantService } from "#lib/service-aliases.ts";
+import { serviceForAlias } from "#lib/service-aliases.ts";
 import {
   type ApiClient,
   type JsonRecord,
@@ -70,5 +70,5 @@ async function testServices({ rest: patterns }: Flags, context: CommandContext) 
 
 async function meant(name: string, api: ApiClient): Promise<string | undefined> {
   const all = records(await api.get("/service-tests"), "services").map((one) => text(one, "name"));
-  return meantService(name) ?? nearestName(name, all);
+  return serviceForAlias(name) ?? nearestName(name, all);
 }

@@ -2,7 +2,7 @@
 
 import { TickError } from "#tick/diagnostic.ts";
 import type { TickValue } from "#tick/environment.ts";
-import { NO_TASK_TYPE, vetScript } from "#tick/evaluate.ts";
+import { NO_TASK_TYPE, validateScript } from "#tick/evaluate.ts";
 import { VarError, varsFromJson } from "#tick/vars.ts";
 import type { ScriptAtHand } from "../output/script-error.ts";
 
@@ -16,7 +16,7 @@ export async function excerptOf(script: ScriptAtHand, answer: string): Promise<s
   const { offlineEnvironment } = await import("#daemon/offline/offline.ts");
   const vars = readableVars(script.vars);
   const { text, template } = script;
-  const faults = vetScript(text, { environment: offlineEnvironment(), template, vars });
+  const faults = validateScript(text, { environment: offlineEnvironment(), template, vars });
   const known = faults.find((fault) => fault.message === message);
   return (known ?? positioned(text, message))?.caretBlock() ?? "";
 }

@@ -11,7 +11,7 @@ export interface ScriptFault {
 }
 
 export function scriptFault(file: string, error: TickError): ScriptFault {
-  return { file, at: error, message: error.withoutPlace };
+  return { file, at: error, message: error.withoutPosition };
 }
 
 /** `file:line:char: message`; the place is left out where there is none. */

@@ -4,9 +4,9 @@ import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
-import { hasOpenVars, vetScript } from "#tick/evaluate.ts";
+import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { scriptFlaws } from "#tick/lint/errors.ts";
-import { scriptDoubts } from "#tick/lint/warnings.ts";
+import { scriptWarnings } from "#tick/lint/warnings.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type CommandContext, FaultsFound, UsageError } from "../command.ts";
 import { manualCommandFor } from "../manual.ts";
@@ -42,7 +42,7 @@ function doubtsIn(
   environment: TickEnvironment,
 ): readonly string[] {
   const options = { environment, template: hasOpenVars(text) };
-  return scriptDoubts(text, options).map(({ line, message }) => `${name}:${line}: ${message}`);
+  return scriptWarnings(text, options).map(({ line, message }) => `${name}:${line}: ${message}`);
 }
 
 function namedUdf(text: string): NamedUdf {
@@ -85,7 +85,7 @@ function vetOne(file: ScriptFile, environment: TickEnvironment): readonly Script
   if (file.kind === "unreadable") return [{ file: file.name, message: file.error }];
   const template = hasOpenVars(file.text);
   const options = { environment, template };
-  const faults = vetScript(file.text, options);
+  const faults = validateScript(file.text, options);
   const all = faults.length > 0 ? faults : scriptFlaws(file.text, options);
   return all.map((fault) => scriptFault(file.name, fault));
 }

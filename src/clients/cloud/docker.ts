@@ -7,7 +7,7 @@
  */
 
 import { encodeJson } from "#lib/formats/json.ts";
-import { memberAt, numberAt, textAt } from "#lib/formats/json-access.ts";
+import { numberAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
 import type { TlsContents } from "../tls-files.ts";
 import { cloudRequest, cloudRequestJson, type RequestContext, tryEachServer } from "./request.ts";
 
@@ -41,7 +41,7 @@ export class SwarmApi {
     await this.#onAnyManager(context, async (server) => {
       const found = await this.#service(server, service, context);
       if (replicasIn(service, found) === replicas) return;
-      const spec = memberAt(found, "Spec");
+      const spec = propertyAt(found, "Spec");
       const mode = { Replicated: { Replicas: replicas } };
       const id = encodeURIComponent(textAt(found, "ID"));
       const version = textAt(found, "Version", "Index");
@@ -86,7 +86,7 @@ function serverOf(server: string, { ca, cert }: TlsContents): string {
 }
 
 function replicasIn(service: string, found: unknown): number {
-  const mode = memberAt(found, "Spec", "Mode", "Replicated");
+  const mode = propertyAt(found, "Spec", "Mode", "Replicated");
   if (mode === undefined) throw new Error(`service ${JSON.stringify(service)} is not replicated`);
   // Docker defaults to one replica.
   return numberAt(mode, "Replicas") ?? 1;

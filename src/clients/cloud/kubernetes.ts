@@ -8,7 +8,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { encodeJson } from "#lib/formats/json.ts";
-import { listAt, memberAt, numberAt, textAt } from "#lib/formats/json-access.ts";
+import { listAt, numberAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
 import type { TlsContents } from "../tls-files.ts";
 import { allPages } from "./pagination.ts";
 import {
@@ -79,7 +79,7 @@ export class KubernetesApi {
     const path = scalePath(workload);
     const scale = await this.#request({ path }, context);
     if (replicasIn(scale) === replicas) return;
-    const metadata = memberAt(scale, "metadata");
+    const metadata = propertyAt(scale, "metadata");
     const body = encodeJson({
       apiVersion: "autoscaling/v1",
       kind: "Scale",
@@ -124,6 +124,6 @@ function scalePath({ namespace, kind, name }: Workload): string {
 
 /** Kubernetes omits `replicas` when it is 0. */
 function replicasIn(scale: unknown): number {
-  if (memberAt(scale, "spec") === undefined) throw new Error("the answer has no scale");
+  if (propertyAt(scale, "spec") === undefined) throw new Error("the answer has no scale");
   return numberAt(scale, "spec", "replicas") ?? 0;
 }

@@ -10,7 +10,7 @@ import type { AnswerEnd, ResultSeries, Retryable, TakeSeries } from "#engine/io-
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
+import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
 import { boundedText } from "../bounded-text.ts";
 import { Pace } from "../pace.ts";
 import { networkErrorText } from "../send-error.ts";
@@ -186,9 +186,9 @@ async function endOf(splitter: SeriesSplitter, take: TakeSeries): Promise<Answer
   const single = singleOf(envelope);
   if (single !== undefined) await take(single);
   const warnings = listAt(envelope, "warnings").map(String);
-  const isPartial = memberAt(envelope, "isPartial") === true || warnings.some(isAboutData);
+  const isPartial = propertyAt(envelope, "isPartial") === true || warnings.some(isAboutData);
   const remarks = [...warnings, ...listAt(envelope, "infos").map(String)];
-  if (memberAt(envelope, "isPartial") === true) remarks.unshift("some storage did not answer");
+  if (propertyAt(envelope, "isPartial") === true) remarks.unshift("some storage did not answer");
   return { isWhole: !isPartial, remarks: remarks.map(shown) };
 }
 

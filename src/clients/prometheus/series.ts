@@ -6,7 +6,7 @@
  */
 
 import type { PointCursor, ResultSeries } from "#engine/io-ports.ts";
-import { listAt, memberAt, textAt, textsAt } from "#lib/formats/json-access.ts";
+import { listAt, propertyAt, textAt, textsAt } from "#lib/formats/json-access.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
@@ -34,8 +34,8 @@ export function seriesOf(json: string): ResultSeries {
     if (label === NAME) name = value;
     else tags[label] = value;
   }
-  const single = memberAt(input, "value");
-  const histogram = memberAt(input, "histogram");
+  const single = propertyAt(input, "value");
+  const histogram = propertyAt(input, "histogram");
   const samples = [...(single === undefined ? [] : [single]), ...listAt(input, "values")].map(
     floatOf,
   );
@@ -55,7 +55,7 @@ export function seriesOf(json: string): ResultSeries {
  */
 export function singleOf(response: unknown): ResultSeries | undefined {
   const type = textAt(response, "data", "resultType");
-  const result = memberAt(response, "data", "result");
+  const result = propertyAt(response, "data", "result");
   if (type === "scalar") return new SampledSeries(NAMELESS, {}, [floatOf(result)]);
   if (type !== "string") return undefined;
   const [time, text] = pairOf(result);
@@ -102,7 +102,7 @@ function floatOf(sample: unknown): Sample {
 
 function histogramOf(sample: unknown): Sample {
   const [time, histogram] = pairOf(sample);
-  const values = [numberOf(memberAt(histogram, "count")), numberOf(memberAt(histogram, "sum"))];
+  const values = [numberOf(propertyAt(histogram, "count")), numberOf(propertyAt(histogram, "sum"))];
   return { ...timeOf(time), shape: HISTOGRAM, values };
 }
 

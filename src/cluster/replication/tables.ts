@@ -1,7 +1,7 @@
 /** Storage tables for replication: versioned definitions, and the cluster that they belong to. */
 
 import type { HandlerSpec } from "#alert/handler.ts";
-import { jsonKind, type Kind } from "#storage/store.ts";
+import { jsonCodec, type TableCodec } from "#storage/store.ts";
 import { encodeDefinition, type Fields } from "../calls/payloads/definition-payloads.ts";
 import { encodeHandler, readHandler } from "../calls/payloads/handler-payloads.ts";
 import { readShared } from "../calls/payloads/shared-payloads.ts";
@@ -11,21 +11,21 @@ import { wireCount, wireRecord, wireText } from "../rpc/define-call.ts";
 import type { Definition } from "./definitions/definition-table.ts";
 
 /** Keyed by `handlerKey`. Large integers in options are stored exactly. */
-export const handlerDefinitions: Kind<Definition<HandlerSpec>> = definitionKind(
+export const handlerDefinitions: TableCodec<Definition<HandlerSpec>> = definitionKind(
   "handler_definitions",
   encodeHandler,
   readHandler,
 );
 
 /** Keyed by `task/ID` or `template/ID`. Large integers in vars are stored exactly. */
-export const taskDefinitions: Kind<Definition<TaskFields>> = definitionKind(
+export const taskDefinitions: TableCodec<Definition<TaskFields>> = definitionKind(
   "task_definitions",
   encodeDefinition,
   readTask,
 );
 
 /** Keyed by `KIND/ID`. Holds every kind declared with `lib/shared-records.ts`. */
-export const sharedRecords: Kind<Definition<Fields>> = definitionKind(
+export const sharedRecords: TableCodec<Definition<Fields>> = definitionKind(
   "shared_records",
   encodeDefinition,
   readShared,
@@ -35,7 +35,7 @@ function definitionKind<V>(
   name: string,
   encode: (definition: Definition<V>) => unknown,
   read: (input: unknown) => Definition<V>,
-): Kind<Definition<V>> {
+): TableCodec<Definition<V>> {
   return {
     name,
     encode: (definition) => encodePayload(encode(definition)),
@@ -62,8 +62,8 @@ export const handlerState = stateKind("handler_replication");
 export const taskState = stateKind("task_replication");
 export const sharedState = stateKind("shared_replication");
 
-function stateKind(name: string): Kind<ReplicationState> {
-  return jsonKind(name, (input) => {
+function stateKind(name: string): TableCodec<ReplicationState> {
+  return jsonCodec(name, (input) => {
     const raw = wireRecord(input, "replication state");
     return {
       clusterId: wireText(raw["clusterId"], "clusterId"),

@@ -8,7 +8,7 @@
 
 import { formatGoDuration } from "#lib/duration.ts";
 import { compareBytes, sorted } from "#lib/formats/json.ts";
-import { MASK, maskedAddress } from "#lib/http/redact-url.ts";
+import { MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { isInt64 } from "#lib/int64.ts";
 import { isTable } from "../decode.ts";
 import { type Field, type Fields, isWholeNumber } from "../field.ts";
@@ -71,7 +71,7 @@ function viewValue(spec: Field<unknown>, value: unknown): unknown {
     case "text":
       if (typeof value !== "string") return value;
       if (spec.shape.numbers === true && isWholeNumber(value)) return Number(value);
-      return maskedAddress(value || spec.shownUnset);
+      return redactUrl(value || spec.shownUnset);
     case "flag":
     case "integer":
     case "float":
@@ -80,7 +80,7 @@ function viewValue(spec: Field<unknown>, value: unknown): unknown {
       return isInt64(value) ? formatGoDuration(value) : value;
     case "texts":
       if (!Array.isArray(value) || value.length === 0) return null;
-      return value.map((text: unknown) => (typeof text === "string" ? maskedAddress(text) : text));
+      return value.map((text: unknown) => (typeof text === "string" ? redactUrl(text) : text));
     case "text-map":
     case "texts-map":
     case "table-map":

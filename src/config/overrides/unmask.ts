@@ -4,7 +4,7 @@
  * A mask in a text that was changed around it is refused: storing it would silently cost the alerts that go there.
  */
 
-import { MASK, maskedAddress } from "#lib/http/redact-url.ts";
+import { MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { isTable } from "../decode.ts";
 import { ActionError } from "./override-action.ts";
 
@@ -40,7 +40,7 @@ function textsOf(value: unknown): readonly string[] {
 
 function unmaskedText(option: string, text: string, known: readonly string[]): string {
   if (!text.includes(MASK)) return text;
-  const found = known.find((one) => maskedAddress(one) === text);
+  const found = known.find((one) => redactUrl(one) === text);
   if (found !== undefined) return found;
   if (!hidesKey(text)) return text;
   throw standsForNothing(option);
@@ -54,5 +54,5 @@ const ANY_KEY = "0123456789abcdef0123456789abcdef";
 
 /** Does the mask stand where a key would be masked? The word may mean itself. */
 function hidesKey(text: string): boolean {
-  return maskedAddress(text.replaceAll(MASK, ANY_KEY)) === text;
+  return redactUrl(text.replaceAll(MASK, ANY_KEY)) === text;
 }

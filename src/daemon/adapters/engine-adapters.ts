@@ -42,7 +42,7 @@ import { influxClientOptions } from "#ingest/subscriptions/config.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import { Slots } from "#lib/semaphore.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { formatTime } from "#lib/time.ts";
 import type { RawQueries } from "#tasks/recordings/record-query.ts";
 import type { SharedDuties } from "../cluster/open-cluster.ts";
@@ -137,7 +137,7 @@ class InfluxClients {
 class Queries implements BatchSource, RawQueries {
   readonly #clients: InfluxClients;
   readonly #options: OutsideOptions;
-  readonly #slots = new WeakMap<InfluxClient, Slots>();
+  readonly #slots = new WeakMap<InfluxClient, Semaphore>();
   readonly #prometheus: PrometheusQueries;
 
   constructor(options: OutsideOptions, clients: InfluxClients, prometheus: PrometheusQueries) {
@@ -187,7 +187,7 @@ class Queries implements BatchSource, RawQueries {
     const client = this.#clients.get(cluster);
     let slots = this.#slots.get(client);
     if (slots === undefined) {
-      slots = new Slots(this.#options.config().task["batch-query-concurrency"]);
+      slots = new Semaphore(this.#options.config().task["batch-query-concurrency"]);
       this.#slots.set(client, slots);
     }
     await slots.run(() => work(client), signal);

@@ -15,7 +15,7 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import { defaultPrometheus, type PrometheusConfig } from "#config/sections/prometheus.ts";
 import type { AnswerEnd, OpenPromQuery, PromRange, PromSpec } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
-import { Slots } from "#lib/semaphore.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { addDuration, type Time } from "#lib/time.ts";
 import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "../limits.ts";
 import { tlsOf } from "./tls-of.ts";
@@ -28,7 +28,7 @@ export interface PrometheusOptions {
 
 export class PrometheusQueries {
   readonly #options: PrometheusOptions;
-  readonly #slots = new Map<string, Slots>();
+  readonly #slots = new Map<string, Semaphore>();
   /** Databases that did not answer a check are not asked for a while. */
   readonly #silentUntilMs = new Map<string, number>();
 
@@ -81,10 +81,10 @@ export class PrometheusQueries {
     return listPrometheusNames(access, metric, { clock: this.#options.clock, signal });
   }
 
-  #slotsOf({ name }: PrometheusConfig): Slots {
+  #slotsOf({ name }: PrometheusConfig): Semaphore {
     let slots = this.#slots.get(name);
     if (slots === undefined) {
-      slots = new Slots(this.#options.config().task["batch-query-concurrency"]);
+      slots = new Semaphore(this.#options.config().task["batch-query-concurrency"]);
       this.#slots.set(name, slots);
     }
     return slots;

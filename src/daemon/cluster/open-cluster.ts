@@ -42,7 +42,7 @@ import type { Statistic } from "#http/services.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
-import type { AnyKind, Store } from "#storage/store.ts";
+import type { AnyTableCodec, Store } from "#storage/store.ts";
 import type { Identity } from "../process/identity.ts";
 import { COMMIT, VERSION } from "../process/version.ts";
 import type { RunOptions } from "../run-options.ts";
@@ -56,11 +56,11 @@ import { readRpcTls } from "./rpc-tls.ts";
 import { SetAside, setAsideKind } from "./suspension.ts";
 
 /** The kinds of rows that the cluster keeps in the store. */
-export const CLUSTER_KINDS: readonly AnyKind[] = [
+export const CLUSTER_KINDS: readonly AnyTableCodec[] = [
   ...OWNERSHIP_KINDS,
   ...REPLICATION_KINDS,
   setAsideKind,
-] as readonly AnyKind[];
+] as readonly AnyTableCodec[];
 
 export interface OpenClusterOptions {
   readonly settings: ClusterSettings;

@@ -8,10 +8,10 @@
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { jsonKind, put, remove, StorageError, type Store } from "#storage/store.ts";
+import { jsonCodec, put, remove, StorageError, type Store } from "#storage/store.ts";
 
 /** One row while it is so. */
-export const setAsideKind = jsonKind("set_aside", (input) => {
+export const setAsideKind = jsonCodec("set_aside", (input) => {
   const sinceMs: unknown = Object(input).sinceMs;
   if (typeof sinceMs === "number") return { sinceMs };
   throw new StorageError("stored removal of an unknown form");

@@ -94,7 +94,7 @@ export class MqttInput {
   async #take(topic: string, value: Uint8Array): Promise<void> {
     this.#counters.messages++;
     this.#messages.add({ topic, value, timeMs: this.#parts.clock.now().ms });
-    await this.#messages.room();
+    await this.#messages.capacity();
   }
 
   /** Senders repeat their mistakes: only the first one is logged, all are counted. */

@@ -18,7 +18,7 @@ import { dirname } from "node:path";
 import { taskDefinitions } from "#cluster/replication/tables.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
-import { damageOf } from "#storage/copy/integrity-check.ts";
+import { findCorruption } from "#storage/copy/integrity-check.ts";
 import { isDatabaseOfOurs } from "#storage/database-file.ts";
 import { syncDirectory } from "#storage/durable-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
@@ -73,7 +73,7 @@ export function checkBackup(backup: string, database: string): void {
 /** Throws `Error` for what is no backup, or a damaged one. */
 export function checkReadable(backup: string): void {
   if (!isDatabaseOfOurs(backup)) throw new Error(`${backup} is no backup: it is empty or missing`);
-  const damage = damageOf(backup);
+  const damage = findCorruption(backup);
   if (damage === undefined) return;
   throw new Error(`${backup} is damaged; take another backup: ${damage}`);
 }

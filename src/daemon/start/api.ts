@@ -158,7 +158,7 @@ function apiServices(parts: Parts): HttpServices {
     subscriptions: {
       count: () => subscriptions.count,
       relink: () => subscriptions.relink(),
-      doubled: subscriptions.doubled,
+      doubled: subscriptions.dedup,
       permissionOf: (token) => tokens.permission(token),
       hasTokens: () => !tokens.isEmpty,
     },

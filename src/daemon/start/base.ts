@@ -20,7 +20,7 @@ import { HOW_TO_RESTORE } from "#storage/damage.ts";
 import { KEPT_SUFFIX } from "#storage/database-file.ts";
 import { KINDS } from "#storage/kinds/registry.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import type { AnyKind } from "#storage/store.ts";
+import type { AnyTableCodec } from "#storage/store.ts";
 import { loadKind } from "#tasks/load/load-directory.ts";
 import { goneRuleKind } from "#tasks/orphans/deleted-rules.ts";
 import { deletedTaskKind } from "#tasks/orphans/deleted-tasks.ts";
@@ -34,7 +34,7 @@ import { machineZone } from "../process/machine-zone.ts";
 import type { RunOptions } from "../run-options.ts";
 
 /** The kinds of rows that hold definitions of users; `KINDS` and `CLUSTER_KINDS` are those of lower rooms. */
-const DEFINITION_KINDS: readonly AnyKind[] = [
+const DEFINITION_KINDS: readonly AnyTableCodec[] = [
   configOverrides,
   deletedTaskKind,
   goneRuleKind,
@@ -44,7 +44,7 @@ const DEFINITION_KINDS: readonly AnyKind[] = [
   taskKind,
   templateKind,
   userKind,
-] as readonly AnyKind[];
+] as readonly AnyTableCodec[];
 
 export interface ServerNames {
   readonly hostname: string;
@@ -66,7 +66,11 @@ export interface Base {
 }
 
 /** Every kind of row that the database may hold. */
-export const STORED_KINDS: readonly AnyKind[] = [...KINDS, ...CLUSTER_KINDS, ...DEFINITION_KINDS];
+export const STORED_KINDS: readonly AnyTableCodec[] = [
+  ...KINDS,
+  ...CLUSTER_KINDS,
+  ...DEFINITION_KINDS,
+];
 
 export async function openBase(
   file: DaemonConfig,

@@ -16,7 +16,7 @@ import {
   readStamp,
 } from "#cluster/calls/payloads/alert-payloads.ts";
 import { wireCount, wireFlag, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
-import { jsonKind, type Kind } from "#storage/store.ts";
+import { jsonCodec, type TableCodec } from "#storage/store.ts";
 import type { Completion, CompletionRow } from "./pending/completions.ts";
 import type { PendingAlert } from "./ports.ts";
 import type { Stamp } from "./stamp.ts";
@@ -24,7 +24,7 @@ import type { Stamp } from "./stamp.ts";
 const HANDLERS_MAX = 10_000;
 
 /** Key: start of the process and a number; its order means nothing. */
-export const pendingAlerts: Kind<PendingAlert> = {
+export const pendingAlerts: TableCodec<PendingAlert> = {
   name: "pending_alerts",
   // An event that a crash brings back is found sent, or is sent once more; both are so also for the shortest wait.
   removalsMayWait: true,
@@ -51,7 +51,7 @@ export const pendingAlerts: Kind<PendingAlert> = {
 };
 
 /** Key: `rowKey(topic, event ID)`. */
-export const alertCompletions: Kind<CompletionRow> = {
+export const alertCompletions: TableCodec<CompletionRow> = {
   name: "alert_completions",
   encode: ({ topic, id, handlers }) =>
     JSON.stringify({
@@ -87,7 +87,7 @@ export const gatheredEvents = ofHandlers("gathered_events");
 /** Open alerts for handlers with `after` or `repeat`. Key: as above. */
 export const alertSteps = ofHandlers("alert_steps");
 
-function ofHandlers(name: string): Kind<DeferredEvent> {
+function ofHandlers(name: string): TableCodec<DeferredEvent> {
   return {
     name,
     encode: ({ event, last, ...rest }) =>
@@ -130,7 +130,7 @@ export interface HybridClockRow {
 /** One row under this key; none until the member is of a cluster with others. */
 export const HYBRID_CLOCK_ROW = "bound";
 
-export const hybridClock: Kind<HybridClockRow> = jsonKind("hybrid_clock", (input) => ({
+export const hybridClock: TableCodec<HybridClockRow> = jsonCodec("hybrid_clock", (input) => ({
   untilMs: wireCount(wireRecord(input, "hybrid clock")["untilMs"], "untilMs"),
 }));
 

@@ -2,12 +2,12 @@
 
 import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
 import { isStorableKey } from "#storage/encode.ts";
-import { type Kind, put, remove, type Store } from "#storage/store.ts";
+import { put, remove, type Store, type TableCodec } from "#storage/store.ts";
 import { owedEvents } from "../ownership/tables.ts";
 
 export class StoredDeferredEvents implements DeferredStore {
   readonly #store: Store;
-  readonly #kind: Kind<DeferredEvent>;
+  readonly #kind: TableCodec<DeferredEvent>;
 
   constructor(store: Store, kind = owedEvents) {
     this.#store = store;

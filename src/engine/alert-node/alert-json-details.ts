@@ -10,7 +10,7 @@ import { levelName } from "#alert/level.ts";
 import { compareBytes, encodeJsonString } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
 import type { Point } from "#model/point.ts";
-import { sameTexts } from "#model/series.ts";
+import { sameStrings } from "#model/series.ts";
 import type { FieldValue, Shape } from "#model/shape.ts";
 import { htmlText } from "#template/html/html-escapers.ts";
 import type { AlertSubject } from "./alert-texts.ts";
@@ -97,7 +97,7 @@ function fieldsText({ shape, values }: Point): string {
 
 function tagsText(tags: AlertSubject["tags"]): string {
   const names = Object.keys(tags);
-  if (!sameTexts(names, lastTagHeads.names)) lastTagHeads = headsOf(names);
+  if (!sameStrings(names, lastTagHeads.names)) lastTagHeads = headsOf(names);
   const { members } = lastTagHeads;
   let text = "";
   for (let i = 0; i < members.length; i++) {

@@ -17,11 +17,11 @@ import { TEMPLATE_OUTPUT_MAX } from "#template/limits.ts";
 import {
   parseHtmlTemplate,
   parseTextTemplate,
+  staticTemplateErrors,
   type Template,
-  templateMistakes,
 } from "#template/template.ts";
 import { TemplateError } from "#template/template-error.ts";
-import { withTemplateAdvice } from "#template/template-hints.ts";
+import { withTemplateHint } from "#template/template-hints.ts";
 import { GoDuration, GoFloat, GoStruct, GoTime, stringMap } from "#template/values.ts";
 import { ALERT_TEMPLATES_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
@@ -92,19 +92,19 @@ function advised<T>(source: string, run: () => T): T {
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
     const { message, line, column } = error;
-    throw new TemplateError(withTemplateAdvice(message, source), line, column);
+    throw new TemplateError(withTemplateHint(message, source), line, column);
   }
 }
 
 /** Finds mistakes in a template that show with any event; such events get the default text. */
 export function textFlaws(name: TextName, source: string): readonly string[] {
-  return mistakesIn(name, source).map((message) => withTemplateAdvice(message, source));
+  return mistakesIn(name, source).map((message) => withTemplateHint(message, source));
 }
 
 function mistakesIn(name: TextName, source: string): readonly string[] {
   const nobody = serverInfo({ hostname: "", clusterId: "", serverId: "" });
   const common = commonFields("", "", NO_GROUP, {}, nobody);
-  if (name === "id") return templateMistakes(source, new GoStruct(ID_TYPE, common), { name });
+  if (name === "id") return staticTemplateErrors(source, new GoStruct(ID_TYPE, common), { name });
   const time = { ms: 0, ns: 0 };
   const seen = {
     ...common,
@@ -115,10 +115,14 @@ function mistakesIn(name: TextName, source: string): readonly string[] {
     Duration: new GoDuration(0),
   };
   if (name === "message") {
-    return templateMistakes(source, seenAs(MESSAGE_TYPE, seen, NOWHERE), { name });
+    return staticTemplateErrors(source, seenAs(MESSAGE_TYPE, seen, NOWHERE), { name });
   }
   const options = { name, functions: JSON_FUNCTIONS, isHtml: true };
-  return templateMistakes(source, seenAs(DETAILS_TYPE, { ...seen, Message: "" }, NOWHERE), options);
+  return staticTemplateErrors(
+    source,
+    seenAs(DETAILS_TYPE, { ...seen, Message: "" }, NOWHERE),
+    options,
+  );
 }
 
 /** Takes the place of a group that is not known. */

@@ -169,14 +169,14 @@ class SharedFilter implements PointFilter {
   }
 
   test(point: Point): boolean {
-    const { seat } = point;
-    if (seat < 0) return this.lambda.test(point, this.#state);
+    const { runIndex } = point;
+    if (runIndex < 0) return this.lambda.test(point, this.#state);
     this.#attend();
-    const answer = this.#answers[seat];
+    const answer = this.#answers[runIndex];
     if (answer === HOLDS) return true;
     if (answer === HOLDS_NOT) return false;
-    if (answer === FAILS) throw this.#errors[seat];
-    return this.#judge(point, seat);
+    if (answer === FAILS) throw this.#errors[runIndex];
+    return this.#judge(point, runIndex);
   }
 
   answers(points: readonly Point[], count: number): Uint8Array | undefined {
@@ -186,8 +186,8 @@ class SharedFilter implements PointFilter {
       i = this.lambda.testRun(points, [i, count], this.#state, answers);
       if (i === count) break;
       const point = points[i] as Point;
-      if (point.seat < 0) return undefined;
-      this.#answer(point, point.seat);
+      if (point.runIndex < 0) return undefined;
+      this.#answer(point, point.runIndex);
     }
     return answers;
   }
@@ -221,7 +221,7 @@ class SharedFilter implements PointFilter {
     const answers = this.answers(points, count);
     if (answers === undefined) return 0;
     let misses = 0;
-    while (misses < count && answers[(points[misses] as Point).seat] === HOLDS_NOT) misses++;
+    while (misses < count && answers[(points[misses] as Point).runIndex] === HOLDS_NOT) misses++;
     this.#missed.set(points, { of: count, misses });
     return misses;
   }
@@ -234,9 +234,9 @@ class SharedFilter implements PointFilter {
     let size = 0;
     for (let i = 0; i < count; i++) {
       const point = points[i] as Point;
-      const { seat } = point;
-      const answer = seat < 0 ? ASK : answers[seat];
-      if (answer === FAILS) kept.failures.push(this.#errors[seat]);
+      const { runIndex } = point;
+      const answer = runIndex < 0 ? ASK : answers[runIndex];
+      if (answer === FAILS) kept.failures.push(this.#errors[runIndex]);
       else if (answer === HOLDS || (answer === ASK && this.#holdsLoose(point))) {
         kept.points[size++] = point;
       }

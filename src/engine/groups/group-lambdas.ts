@@ -11,7 +11,7 @@ import type { Point } from "#model/point.ts";
 import type { LambdaServices } from "#tick/functions/spec.ts";
 import { compileLambda, type Lambda } from "#tick/lambda/lambda.ts";
 import type { LambdaState } from "#tick/lambda/state.ts";
-import { certainProblem } from "#tick/lint/static-errors.ts";
+import { findStaticError } from "#tick/lint/static-errors.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { ASK, HOLDS, HOLDS_NOT } from "../filters/filter-cache.ts";
 import type { KeptPoints, PointFilter } from "../filters/point-filters.ts";
@@ -75,7 +75,7 @@ export function loadState(state: LambdaState, saved: unknown): void {
 
 /** Throws when an expression can never have a value because of its constant types. */
 export function refuseImpossible(expression: Expression, index = 0): void {
-  const problem = certainProblem(expression);
+  const problem = findStaticError(expression);
   if (problem === undefined) return;
   const hint = problem.hint === undefined ? "" : `; ${problem.hint}`;
   throw new Error(`Failed to compile ${index} expression: ${problem.message}${hint}`);
@@ -153,7 +153,7 @@ export class GroupLambda {
       if (group !== this.#lastGroup && !(shared && this.#states.get(group) !== undefined)) {
         this.#of(group);
       }
-      const answer = answers === undefined ? ASK : (answers[point.seat] as number);
+      const answer = answers === undefined ? ASK : (answers[point.runIndex] as number);
       if (answer === HOLDS_NOT) continue;
       if (answer !== HOLDS && !this.#holds(group, point, failed)) continue;
       groups[kept] = group;

@@ -7,7 +7,7 @@
  */
 
 import { type Dimensions, Group } from "#model/group.ts";
-import { type Series, sameTexts } from "#model/series.ts";
+import { type Series, sameStrings } from "#model/series.ts";
 import type { Expiring } from "../node.ts";
 
 /** Limits the number of groups of a task. */
@@ -184,9 +184,9 @@ function isSame(
   tagValues: readonly string[],
 ): boolean {
   if (dimensions.byName && group.name !== name) return false;
-  if (!sameTexts(group.tagValues, tagValues)) return false;
+  if (!sameStrings(group.tagValues, tagValues)) return false;
   return (
-    group.dimensions === dimensions || sameTexts(group.dimensions.tagNames, dimensions.tagNames)
+    group.dimensions === dimensions || sameStrings(group.dimensions.tagNames, dimensions.tagNames)
   );
 }
 

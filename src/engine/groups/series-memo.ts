@@ -28,7 +28,7 @@ export class OwnedMemo<T extends { readonly owner: unknown }> {
   }
 
   set(series: Series, value: T): T {
-    series.keep(this.#slot, value);
+    series.setSlot(this.#slot, value);
     return value;
   }
 }
@@ -52,7 +52,7 @@ export class SeriesMemo<T> {
   }
 
   set(series: Series, value: T): T {
-    series.keep(this.#slot, { owner: this, value } satisfies Entry<T>);
+    series.setSlot(this.#slot, { owner: this, value } satisfies Entry<T>);
     return value;
   }
 }

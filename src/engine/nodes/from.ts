@@ -11,7 +11,7 @@ import type { DurationNs } from "#lib/int64.ts";
 import { roundTime, truncateTime } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
-import type { Series, SeriesHome } from "#model/series.ts";
+import type { Series, SeriesOwner } from "#model/series.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { argument, Calls } from "../calls.ts";
 import type { PointFilter } from "../filters/point-filters.ts";
@@ -99,7 +99,7 @@ interface Misfit {
   readonly owner: GroupTable;
 }
 
-const NOWHERE_YET: SeriesHome = { slots: [] };
+const NOWHERE_YET: SeriesOwner = { slots: [] };
 /** Of tasks that had no points; a list of its own comes with the first home. */
 const NO_PLACES: never[] = [];
 /** A list of places is at least so full when it grows, one in … */
@@ -113,7 +113,7 @@ class From extends Forwarding {
   /** True when all points that fit are of one measurement of one database. */
   readonly #hasOneHome: boolean;
   /** Groups of the series of `#home` by place: dense, where a slot in each series is a cache miss per point. */
-  #home: SeriesHome = NOWHERE_YET;
+  #home: SeriesOwner = NOWHERE_YET;
   #places: (Group | Misfit | undefined)[] = NO_PLACES;
   /** Of series that stand far behind: a task that few of them reach needs no list of all. */
   #few: Map<Series, Group | Misfit> | undefined;
@@ -199,7 +199,7 @@ class From extends Forwarding {
   #choiceOf(series: Series): Group | Misfit {
     if (this.#isGrouped) {
       if (series.home === this.#home) {
-        const known = this.#places[series.place];
+        const known = this.#places[series.index];
         if (known !== undefined && known.owner !== undefined) return known;
       }
       return this.#newChoice(series);
@@ -221,10 +221,10 @@ class From extends Forwarding {
   }
 
   #homeChoice(series: Series): Group | Misfit {
-    const { home, place } = series;
+    const { home, index } = series;
     const known = home === this.#home ? this.#few?.get(series) : undefined;
     const isGood = known !== undefined && known.owner !== undefined;
-    const isFar = place > PLACES_PER_SERIES * (this.#known + 1);
+    const isFar = index > PLACES_PER_SERIES * (this.#known + 1);
     if (isGood && isFar) return known;
     const choice = isGood ? known : this.#choose(series);
     if (choice === this.#misfit) return choice;
@@ -241,8 +241,8 @@ class From extends Forwarding {
       return choice;
     }
     this.#few?.delete(series);
-    while (this.#places.length < place) this.#places.push(undefined);
-    this.#places[place] = choice;
+    while (this.#places.length < index) this.#places.push(undefined);
+    this.#places[index] = choice;
     return choice;
   }
 

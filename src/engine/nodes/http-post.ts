@@ -14,7 +14,7 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import { type Row, rowOfBatch, rowOfPoint } from "#model/result.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
-import { parseTextTemplate, type Template, templateMistakes } from "#template/template.ts";
+import { parseTextTemplate, staticTemplateErrors, type Template } from "#template/template.ts";
 import { GoDuration, GoFloat, GoStruct, GoTime, stringMap } from "#template/values.ts";
 import { Calls, strings, timerMs } from "../calls.ts";
 import type { PostEndpoint } from "../io-ports.ts";
@@ -274,7 +274,7 @@ class HttpPost extends Collecting {
 /** Finds mistakes in an endpoint's `row-template` that show with any data. */
 export function rowTemplateFlaws(name: string, source: string): readonly string[] {
   const sample = templateData({ row: {}, name: "", tags: {}, points: [] });
-  return templateMistakes(source, sample, { name, functions: JSON_FUNCTIONS });
+  return staticTemplateErrors(source, sample, { name, functions: JSON_FUNCTIONS });
 }
 
 /** `.Name`, `.Tags` and `.Values`: one map per point, with `time`, fields, and tags that are not the group's. */

@@ -13,7 +13,7 @@
 
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Point } from "#model/point.ts";
-import { releaseSlot, type Series, type SeriesHome, takeSlot } from "#model/series.ts";
+import { releaseSlot, type Series, type SeriesOwner, takeSlot } from "#model/series.ts";
 import { OwnedMemo } from "../groups/series-memo.ts";
 import { ROUTES_MAX } from "../limits.ts";
 import { atOnce, type FieldNeeds, NO_FIELDS, unionOf } from "./projection.ts";
@@ -152,7 +152,7 @@ export class Fork {
     const tags = this.#busyTagged;
     for (let i = from; i < end; i++) {
       const point = points[i] as Point;
-      point.seat = i - from;
+      point.runIndex = i - from;
       const { lanes, tagged } = this.#routeOf(point.series);
       if (tagged !== undefined) tagged.deal(point, tags);
       for (let l = 0; l < lanes.length; l++) {
@@ -169,7 +169,7 @@ export class Fork {
       for (const target of targets) this.#give(target, found, count);
     }
     tags.length = 0;
-    for (let i = from; i < end; i++) (points[i] as Point).seat = -1;
+    for (let i = from; i < end; i++) (points[i] as Point).runIndex = -1;
   }
 
   #serve(lane: Lane): void {
@@ -218,7 +218,7 @@ export class Fork {
     return this.#memo.set(series, this.#route(series.db, series.rp, series.name));
   }
 
-  #routeOfHome({ slots }: SeriesHome, series: Series): Route {
+  #routeOfHome({ slots }: SeriesOwner, series: Series): Route {
     const known = slots[this.#slot] as Route | undefined;
     if (known !== undefined && known.owner === this && known.version === this.#version) {
       return known;

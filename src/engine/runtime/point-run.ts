@@ -18,7 +18,7 @@ export class PointRun {
     const cursor = this.#cursor;
     if (cursor === undefined) return point;
     // One that goes alone has no seat; nor has one that a node made, which is not in the list.
-    const index = this.#first + Math.max(0, point.seat);
+    const index = this.#first + Math.max(0, point.runIndex);
     return cursor.points[index] === point ? (cursor.whole?.(index) ?? point) : point;
   }
 }

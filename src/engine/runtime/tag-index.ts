@@ -8,7 +8,7 @@
  */
 
 import type { Point } from "#model/point.ts";
-import type { Series, SeriesHome } from "#model/series.ts";
+import type { Series, SeriesOwner } from "#model/series.ts";
 import type { Shape } from "#model/shape.ts";
 import type { ForkTarget } from "./fork.ts";
 import { type FieldNeeds, NO_FIELDS, unionOf } from "./projection.ts";
@@ -28,7 +28,7 @@ export interface PointTally {
 
 const NOBODY = newLane(false);
 const EVERYBODY = newLane(false);
-const NO_HOME: SeriesHome = { slots: [] };
+const NO_HOME: SeriesOwner = { slots: [] };
 
 export class TagIndex implements PointTally {
   readonly measurement: string;
@@ -119,7 +119,7 @@ class TagForm {
    * Lanes of the series of `#home` by place, good where `#rounds` has the number of `#found`, or of `#missed` for those that
    * nobody wants: of these alone a new lane may change something.
    */
-  #home: SeriesHome = NO_HOME;
+  #home: SeriesOwner = NO_HOME;
   #places: (TagLane | undefined)[] = [];
   #rounds: number[] = [];
   #found = 1;
@@ -171,22 +171,22 @@ class TagForm {
       this.#isPlain = this.#canJudge(shape, series.tagKeys);
     }
     if (!this.#isPlain) return EVERYBODY;
-    const { home, place } = series;
+    const { home, index } = series;
     if (home === undefined) return this.#find(series);
     if (home !== this.#home) {
       this.#home = home;
       this.#places = [];
       this.#rounds = [];
     }
-    const round = this.#rounds[place];
-    if (round === this.#found || round === this.#missed) return this.#places[place] as TagLane;
-    while (this.#places.length < place) {
+    const round = this.#rounds[index];
+    if (round === this.#found || round === this.#missed) return this.#places[index] as TagLane;
+    while (this.#places.length < index) {
       this.#places.push(undefined);
       this.#rounds.push(0);
     }
     const lane = this.#find(series);
-    this.#places[place] = lane;
-    this.#rounds[place] = lane === NOBODY ? this.#missed : this.#found;
+    this.#places[index] = lane;
+    this.#rounds[index] = lane === NOBODY ? this.#missed : this.#found;
     return lane;
   }
 

@@ -11,7 +11,7 @@
  */
 
 import { type Principal, seesKeys } from "#auth/permissions.ts";
-import { isKeyName, MASK, maskedAddress } from "#lib/http/redact-url.ts";
+import { isSecretName, MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 
 type Vars = Readonly<Record<string, unknown>>;
@@ -42,7 +42,7 @@ export function varsFor(user: Principal, vars: Vars, script: string): Vars {
   return Object.fromEntries(
     Object.entries(vars).map(([name, variable]) => [
       name,
-      redactVar(Object(variable), isKeyName(name) || secretVars.has(name)),
+      redactVar(Object(variable), isSecretName(name) || secretVars.has(name)),
     ]),
   );
 }
@@ -62,7 +62,7 @@ function redactValue(value: unknown, isSecret: boolean, also: readonly string[] 
   return Object.fromEntries(
     Object.entries(value).map(([name, item]) => [
       name,
-      redactValue(item, isSecret || isKeyName(name) || also.includes(name.toLowerCase())),
+      redactValue(item, isSecret || isSecretName(name) || also.includes(name.toLowerCase())),
     ]),
   );
 }
@@ -72,7 +72,7 @@ function namesSecret(item: unknown): boolean {
   if (typeof item !== "string" || !/^[\w-]{1,64}$/.test(item)) return false;
   // A plain lowercase word is more likely the name of a tag, as in `groupBy('token', 'host')`.
   if (/^[a-z_]+$/.test(item) && item !== "authorization") return false;
-  return isKeyName(item) || /^(-u|--user|--?pass|--?pwd)$/.test(item);
+  return isSecretName(item) || /^(-u|--user|--?pass|--?pwd)$/.test(item);
 }
 
 function isPhoneNumber(text: string): boolean {
@@ -110,9 +110,9 @@ function redactInside(text: string): string {
   return NAMED_VALUES.reduce(
     (redacted, pattern) =>
       redacted.replace(pattern, (whole, prefix: string, name: string) =>
-        isKeyName(name) ? `${prefix}${MASK}` : whole,
+        isSecretName(name) ? `${prefix}${MASK}` : whole,
       ),
-    text.replace(URL_IN_TEXT, maskedAddress),
+    text.replace(URL_IN_TEXT, redactUrl),
   );
 }
 
@@ -140,7 +140,7 @@ function redactScript(script: string): RedactedScript {
   const first = redactLiterals(script, secretVars);
   const text = (secretVars.size === 0 ? first : redactLiterals(script, secretVars)).replace(
     NAMED_LITERAL,
-    (whole, prefix: string, name: string) => (isKeyName(name) ? `${prefix}'${MASK}'` : whole),
+    (whole, prefix: string, name: string) => (isSecretName(name) ? `${prefix}'${MASK}'` : whole),
   );
   return { text: redactInside(text), secretVars };
 }
@@ -165,7 +165,7 @@ function redactLiterals(script: string, secretVars: Set<string>): string {
       return token;
     }
     privateOptions = PRIVATE_OPTIONS.get(word) ?? (word === "alert" ? [] : privateOptions);
-    inSecret = isKeyName(word) || privateOptions.includes(word) || secretVars.has(word);
+    inSecret = isSecretName(word) || privateOptions.includes(word) || secretVars.has(word);
     return token;
   };
   return script.replace(SCRIPT_TOKEN, (token, literal, word, opens) => {

@@ -1,7 +1,7 @@
 /** The common part of all routes that receive points: limits for bodies and concurrent writes, permissions, and error answers. */
 
 import type { RefusedPoints, SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
-import { wayOf } from "#ingest/subscriptions/write-dedup.ts";
+import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { pointText } from "#model/point-text.ts";
 import { SeriesTable } from "#model/series-table.ts";
@@ -81,7 +81,7 @@ export async function takeWrite(
       "open" in chunk
         ? await engine.take(chunk)
         : doubled.isOpen
-          ? await doubled.write(wayOf(call.query), chunk, (one) => engine.write(one))
+          ? await doubled.write(routeOf(call.query), chunk, (one) => engine.write(one))
           : await engine.write(chunk);
     if (body !== sent) releaseBody(body);
     if (outcome.kind !== "written") throw refusalOf(outcome);

@@ -6,7 +6,7 @@ import type { AckDefinitions, AckDraft, AckEdit, AlertName } from "#alert/acks/a
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { levelName } from "#alert/level.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
@@ -85,7 +85,7 @@ async function changeAcks(call: Call, services: HttpServices): Promise<Response>
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid acknowledgement json: ${body.error}`);
   if (!Value.Check(AckBody, body.value)) {
-    throw badRequest(`invalid acknowledgement json: ${wrongMember(AckBody, body.value)}`);
+    throw badRequest(`invalid acknowledgement json: ${schemaError(AckBody, body.value)}`);
   }
   const draft = draftOf(body.value, call, services);
   const named = await namedBy(body.value.alerts, services);

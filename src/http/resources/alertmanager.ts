@@ -2,8 +2,8 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import type { SentAlert } from "#ingest/alertmanager.ts";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import type { PostedAlert } from "#ingest/alertmanager.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { parseTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import { badRequest, overloaded } from "../errors.ts";
 import { authorizeWrite } from "../middleware/authenticate.ts";
@@ -49,7 +49,7 @@ async function takeAlerts(call: Call, { receivedAlerts }: HttpServices): Promise
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid alerts json: ${body.error}`);
   if (!Value.Check(AlertsBody, body.value)) {
-    throw badRequest(`invalid alerts json: ${wrongMember(AlertsBody, body.value)}`);
+    throw badRequest(`invalid alerts json: ${schemaError(AlertsBody, body.value)}`);
   }
   const read = body.value.map(alertOf);
   await receivedAlerts.take(read.filter((alert) => typeof alert !== "string"));
@@ -61,7 +61,7 @@ async function takeAlerts(call: Call, { receivedAlerts }: HttpServices): Promise
 }
 
 /** Or why it is none. */
-function alertOf(given: Static<typeof AlertBody>): SentAlert | string {
+function alertOf(given: Static<typeof AlertBody>): PostedAlert | string {
   // A label without a text is the same as none.
   const labels = Object.entries(given.labels).filter(([, text]) => text !== "");
   if (labels.length === 0) return "it has no labels";

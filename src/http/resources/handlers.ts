@@ -12,7 +12,7 @@ import { matchAdvice } from "#alert/match.ts";
 import type { HandlerEdit } from "#alert/ports.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { compileGlob } from "#lib/glob.ts";
 import { isAllowedId } from "#tasks/ids.ts";
 import { badRequest, failure, unknown } from "../errors.ts";
@@ -211,7 +211,7 @@ async function readSpec(call: Call, topic: string, old?: HandlerSpec): Promise<H
 /** Names that are there already stay: those of files and of another Kapacitor's database may have other letters. */
 export function checkedSpec(value: unknown, topic: string, old?: HandlerSpec): HandlerSpec {
   if (!Value.Check(HandlerBody, value)) {
-    throw badRequest(`invalid handler json: ${wrongMember(HandlerBody, value)}`);
+    throw badRequest(`invalid handler json: ${schemaError(HandlerBody, value)}`);
   }
   const spec = specOf(value, topic);
   const wrong =

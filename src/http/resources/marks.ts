@@ -4,7 +4,7 @@ import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { Mark } from "#alert/history/mark.ts";
 import type { MarkEdit } from "#alert/history/ports.ts";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { formatTime, parseTime, type Time } from "#lib/time.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
@@ -62,7 +62,7 @@ async function createMark(call: Call, services: HttpServices): Promise<Response>
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid mark json: ${body.error}`);
   if (!Value.Check(MarkBody, body.value)) {
-    throw badRequest(`invalid mark json: ${wrongMember(MarkBody, body.value)}`);
+    throw badRequest(`invalid mark json: ${schemaError(MarkBody, body.value)}`);
   }
   const { text, time, user } = body.value;
   const given = timeOf(time ?? "");

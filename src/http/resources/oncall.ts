@@ -3,7 +3,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
 import type { DutyProblem } from "#oncall/coverage-gaps.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
@@ -142,7 +142,7 @@ async function makeSwap(call: Call, services: HttpServices): Promise<Response> {
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid swap json: ${body.error}`);
   if (!Value.Check(SwapBody, body.value)) {
-    throw badRequest(`invalid swap json: ${wrongMember(SwapBody, body.value)}`);
+    throw badRequest(`invalid swap json: ${schemaError(SwapBody, body.value)}`);
   }
   const { rota, who, user } = body.value;
   const by = services.settings.authEnabled ? call.user.name : (user ?? "");

@@ -2,7 +2,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
@@ -51,7 +51,7 @@ async function endAlerts(call: Call, services: HttpServices): Promise<Response> 
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid end json: ${body.error}`);
   if (!Value.Check(EndBody, body.value)) {
-    throw badRequest(`invalid end json: ${wrongMember(EndBody, body.value)}`);
+    throw badRequest(`invalid end json: ${schemaError(EndBody, body.value)}`);
   }
   const { force = false, user = "" } = body.value;
   const wanted = await wantedBy(body.value, services);

@@ -6,7 +6,7 @@ import type { SilenceEdit } from "#alert/ports.ts";
 import { planOf } from "#alert/silences/recurring-silence.ts";
 import { type Silence, type SilenceDraft, silenceStatus } from "#alert/silences/silence.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
@@ -90,7 +90,7 @@ async function createSilence(call: Call, services: HttpServices): Promise<Respon
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid silence json: ${body.error}`);
   if (!Value.Check(SilenceBody, body.value)) {
-    throw badRequest(`invalid silence json: ${wrongMember(SilenceBody, body.value)}`);
+    throw badRequest(`invalid silence json: ${schemaError(SilenceBody, body.value)}`);
   }
   const now = services.clock.now();
   const { authEnabled } = services.settings;

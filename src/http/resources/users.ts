@@ -4,7 +4,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { Principal } from "#auth/permissions.ts";
 import { type UserChange, UserError, type UserService } from "#auth/user-service.ts";
-import { wrongMember } from "#lib/formats/schema-error.ts";
+import { schemaError } from "#lib/formats/schema-error.ts";
 import { compileGlob, type Glob } from "#lib/glob.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
@@ -177,7 +177,7 @@ async function readBody(call: Call): Promise<Static<typeof UserBody>> {
   const body = await readJson(call.request, UserBody);
   if (!body.ok) throw badRequest(`invalid JSON: ${body.error}`);
   if (!Value.Check(UserBody, body.value))
-    throw badRequest(`invalid JSON: ${wrongMember(UserBody, body.value)}`);
+    throw badRequest(`invalid JSON: ${schemaError(UserBody, body.value)}`);
   return body.value;
 }
 

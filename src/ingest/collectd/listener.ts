@@ -10,7 +10,7 @@ import type { Socket } from "node:dgram";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
-import { keyOfTags, SentSeries } from "#model/line-protocol/structured-points.ts";
+import { keyOfTags, StructuredSeries } from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { KnownSeries, NumberSeries } from "../known-series.ts";
 import type { PointBatches } from "../point-batches.ts";
@@ -120,9 +120,9 @@ function seriesOf(key: readonly string[]): NumberSeries {
   });
 }
 
-function joinedOf(key: readonly string[]): SentSeries {
+function joinedOf(key: readonly string[]): StructuredSeries {
   const [, plugin = ""] = key;
-  return new SentSeries(keyOfTags(plugin, tagsOf(key), []));
+  return new StructuredSeries(keyOfTags(plugin, tagsOf(key), []));
 }
 
 function tagsOf([host = "", , instance = "", type = "", typeInstance = ""]: readonly string[]) {

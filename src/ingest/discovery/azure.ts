@@ -14,7 +14,7 @@ import {
   cloudRequestJson,
   type RequestContext,
 } from "#clients/cloud/request.ts";
-import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
+import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
 import type { TargetGroup } from "../prometheus/targets.ts";
 
 export interface AzureSource {
@@ -27,17 +27,17 @@ export interface AzureSource {
 
 export async function azureTargets(
   { endpoint, subscription, port, token }: AzureSource,
-  asking: RequestContext,
+  context: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const headers = { Authorization: `Bearer ${await token()}` };
   const list = (path: string, version: string): Promise<readonly unknown[]> =>
     allPages(path, async (next) => {
       const from = next || `${path}?api-version=${version}`;
-      const answer = await cloudRequestJson({ server: endpoint, path: from, headers }, asking);
-      const link = URL.parse(textAt(answer, "nextLink"));
+      const response = await cloudRequestJson({ server: endpoint, path: from, headers }, context);
+      const link = URL.parse(textAt(response, "nextLink"));
       // Use only the link's path, so that the token is never sent to another host.
       return {
-        items: listAt(answer, "value"),
+        items: listAt(response, "value"),
         next: link === null ? "" : link.pathname + link.search,
       };
     });
@@ -65,9 +65,9 @@ function noneIfGone(error: unknown): readonly unknown[] {
 function machineOf(card: unknown, port: number, scaleSet?: unknown): readonly TargetGroup[] {
   const machine = textAt(card, "properties", "virtualMachine", "id");
   const addresses = listAt(card, "properties", "ipConfigurations");
-  const isPrimary = (one: unknown): boolean => memberAt(one, "properties", "primary") !== false;
+  const isPrimary = (one: unknown): boolean => propertyAt(one, "properties", "primary") !== false;
   const host = textAt(addresses.find(isPrimary), "properties", "privateIPAddress");
-  const isMain = memberAt(card, "properties", "primary") !== false;
+  const isMain = propertyAt(card, "properties", "primary") !== false;
   if (machine === "" || host === "" || !isMain) return [];
   const [, group = ""] = /\/resourceGroups\/([^/]+)/i.exec(machine) ?? [];
   const name = machine.split("/").at(-1) ?? "";

@@ -9,7 +9,7 @@ import {
   cloudRequestJson,
   type RequestContext,
 } from "#clients/cloud/request.ts";
-import { memberAt, textAt, textsAt } from "#lib/formats/json-access.ts";
+import { propertyAt, textAt, textsAt } from "#lib/formats/json-access.ts";
 import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
 export interface ConsulSource {
@@ -27,11 +27,11 @@ export interface ConsulSource {
 
 export async function consulTargets(
   { server, headers, tls, datacenter, services, tagSeparator }: ConsulSource,
-  asking: RequestContext,
+  context: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const query = datacenter === "" ? "" : `?${new URLSearchParams({ dc: datacenter })}`;
   const ask = (path: string): Promise<unknown> =>
-    cloudRequestJson({ server, headers, tls, path: `/v1/catalog/${path}${query}` }, asking);
+    cloudRequestJson({ server, headers, tls, path: `/v1/catalog/${path}${query}` }, context);
   const known =
     services.length > 0 ? services : textsAt(await ask("services")).map(([name]) => name);
   const groups: TargetGroup[] = [];
@@ -40,7 +40,7 @@ export async function consulTargets(
     const instances = await ask(`service/${encodeURIComponent(service)}`);
     for (const instance of Array.isArray(instances) ? instances : []) {
       const host = textAt(instance, "ServiceAddress") || textAt(instance, "Address");
-      const tags: unknown = memberAt(instance, "ServiceTags");
+      const tags: unknown = propertyAt(instance, "ServiceTags");
       groups.push({
         targets: [`${hostIn(host)}:${textAt(instance, "ServicePort")}`],
         labels: {

@@ -14,14 +14,14 @@ const RUNNING = { "Filter.1.Name": "instance-state-name", "Filter.1.Value.1": "r
 export async function ec2Targets(
   api: Pick<AwsApi, "call">,
   port: number,
-  asking: RequestContext,
+  context: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const instances = await allPages("ec2: instances", async (next) => {
     const more = next === "" ? {} : { NextToken: next };
     const parameters = { Action: "DescribeInstances", MaxResults: "1000", ...RUNNING, ...more };
-    const answer = await api.call("ec2", parameters, asking);
-    const items = xmlAt(answer, "reservationSet", "item", "instancesSet", "item");
-    return { items, next: xmlTextAt(answer, "nextToken") };
+    const response = await api.call("ec2", parameters, context);
+    const items = xmlAt(response, "reservationSet", "item", "instancesSet", "item");
+    return { items, next: xmlTextAt(response, "nextToken") };
   });
   return instances.flatMap((instance) => {
     const host = xmlTextAt(instance, "privateIpAddress");

@@ -19,15 +19,15 @@ export interface GceSource {
   /** Joins an instance's tags in the `tags` label. */
   readonly tagSeparator: string;
   /** Returns a bearer token. */
-  token(asking: RequestContext): Promise<string>;
+  token(context: RequestContext): Promise<string>;
 }
 
 export async function gceTargets(
   source: GceSource,
-  asking: RequestContext,
+  context: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const { endpoint: server, project, zone, filter } = source;
-  const headers = { Authorization: `Bearer ${await source.token(asking)}` };
+  const headers = { Authorization: `Bearer ${await source.token(context)}` };
   const path = `/compute/v1/projects/${encodeURIComponent(project)}/zones/${encodeURIComponent(zone)}/instances`;
   const instances = await allPages("gce: instances", async (next) => {
     const query = new URLSearchParams({
@@ -35,8 +35,8 @@ export async function gceTargets(
       ...(filter === "" ? {} : { filter }),
       ...(next === "" ? {} : { pageToken: next }),
     });
-    const answer = await cloudRequestJson({ server, path: `${path}?${query}`, headers }, asking);
-    return { items: listAt(answer, "items"), next: textAt(answer, "nextPageToken") };
+    const response = await cloudRequestJson({ server, path: `${path}?${query}`, headers }, context);
+    return { items: listAt(response, "items"), next: textAt(response, "nextPageToken") };
   });
   return instances.flatMap((instance) => instanceOf(instance, source));
 }

@@ -6,7 +6,7 @@
 
 import type { KubernetesApi } from "#clients/cloud/kubernetes.ts";
 import { CloudResponseError, type RequestContext } from "#clients/cloud/request.ts";
-import { listAt, memberAt, textAt } from "#lib/formats/json-access.ts";
+import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
 import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
 /** Node address types, in order of preference. */
@@ -17,10 +17,10 @@ const OVER: readonly string[] = ["Succeeded", "Failed"];
 export async function kubernetesTargets(
   api: Pick<KubernetesApi, "list">,
   { resource, namespace }: { readonly resource: string; readonly namespace: string },
-  asking: RequestContext,
+  context: RequestContext,
 ): Promise<readonly TargetGroup[]> {
   const within = namespace === "" ? "" : `namespaces/${encodeURIComponent(namespace)}/`;
-  const list = (path: string): Promise<readonly unknown[]> => api.list(path, asking);
+  const list = (path: string): Promise<readonly unknown[]> => api.list(path, context);
   switch (resource) {
     case "node":
       return (await list("/api/v1/nodes")).flatMap(nodeTargets);
@@ -46,7 +46,7 @@ export async function kubernetesTargets(
   }
 }
 
-function placeOf(object: unknown): { readonly namespace: string; readonly name: string } {
+function locationOf(object: unknown): { readonly namespace: string; readonly name: string } {
   return {
     namespace: textAt(object, "metadata", "namespace"),
     name: textAt(object, "metadata", "name"),
@@ -62,14 +62,14 @@ function nodeTargets(node: unknown): readonly TargetGroup[] {
     ),
   ).find((address) => address !== "");
   const port = textAt(node, "status", "daemonEndpoints", "kubeletEndpoint", "Port") || "10250";
-  const labels = { node: placeOf(node).name };
+  const labels = { node: locationOf(node).name };
   return host === undefined ? [] : [{ targets: [`${hostIn(host)}:${port}`], labels }];
 }
 
 function podTargets(pod: unknown): readonly TargetGroup[] {
   const host = textAt(pod, "status", "podIP");
   if (host === "" || OVER.includes(textAt(pod, "status", "phase"))) return [];
-  const { namespace, name } = placeOf(pod);
+  const { namespace, name } = locationOf(pod);
   const targets = listAt(pod, "spec", "containers")
     .flatMap((container) => listAt(container, "ports"))
     .filter((port) => (textAt(port, "protocol") || "TCP") === "TCP")
@@ -78,7 +78,7 @@ function podTargets(pod: unknown): readonly TargetGroup[] {
 }
 
 function serviceTargets(service: unknown): readonly TargetGroup[] {
-  const { namespace, name } = placeOf(service);
+  const { namespace, name } = locationOf(service);
   const targets = listAt(service, "spec", "ports")
     .filter((port) => (textAt(port, "protocol") || "TCP") === "TCP")
     .map((port) => `${name}.${namespace}.svc:${textAt(port, "port")}`);
@@ -86,11 +86,11 @@ function serviceTargets(service: unknown): readonly TargetGroup[] {
 }
 
 function sliceTargets(slice: unknown): readonly TargetGroup[] {
-  const { namespace } = placeOf(slice);
+  const { namespace } = locationOf(slice);
   const service = textAt(slice, "metadata", "labels", "kubernetes.io/service-name");
   const ports = listAt(slice, "ports");
   return listAt(slice, "endpoints")
-    .filter((endpoint) => memberAt(endpoint, "conditions", "ready") !== false)
+    .filter((endpoint) => propertyAt(endpoint, "conditions", "ready") !== false)
     .map((endpoint) => ({
       targets: targetsOf(listAt(endpoint, "addresses").slice(0, 1).map(String), ports),
       labels: { namespace, service, pod: textAt(endpoint, "targetRef", "name") },
@@ -98,7 +98,7 @@ function sliceTargets(slice: unknown): readonly TargetGroup[] {
 }
 
 function endpointTargets(endpoints: unknown): readonly TargetGroup[] {
-  const { namespace, name: service } = placeOf(endpoints);
+  const { namespace, name: service } = locationOf(endpoints);
   return listAt(endpoints, "subsets").flatMap((subset) =>
     listAt(subset, "addresses").map((address) => ({
       targets: targetsOf([textAt(address, "ip")], listAt(subset, "ports")),

@@ -21,12 +21,12 @@ export interface MarathonSource {
 
 export async function marathonTargets(
   { servers, headers, tls }: MarathonSource,
-  asking: RequestContext,
+  context: RequestContext,
 ): Promise<readonly TargetGroup[]> {
-  const answer = await tryEachServer(servers, (server) =>
-    cloudRequestJson({ server, headers, tls, path: "/v2/apps/?embed=apps.tasks" }, asking),
+  const response = await tryEachServer(servers, (server) =>
+    cloudRequestJson({ server, headers, tls, path: "/v2/apps/?embed=apps.tasks" }, context),
   );
-  return listAt(answer, "apps").flatMap((app) =>
+  return listAt(response, "apps").flatMap((app) =>
     listAt(app, "tasks").flatMap((task) => {
       const targets = addressesOf(app, task);
       const labels = { app: textAt(app, "id"), task: textAt(task, "id") };

@@ -24,10 +24,10 @@ export interface TritonSource {
 
 export async function tritonTargets(
   { server, version, dnsSuffix, port, tls }: TritonSource,
-  asking: RequestContext,
+  context: RequestContext,
 ): Promise<readonly TargetGroup[]> {
-  const answer = await cloudRequestJson({ server, tls, path: `/v${version}/discover` }, asking);
-  return listAt(answer, "containers").map((container) => ({
+  const response = await cloudRequestJson({ server, tls, path: `/v${version}/discover` }, context);
+  return listAt(response, "containers").map((container) => ({
     targets: [`${textAt(container, "vm_uuid")}.${dnsSuffix}:${port}`],
     labels: {
       machine: textAt(container, "vm_alias"),

@@ -32,7 +32,7 @@ export class GraphiteListener {
     this.#server = new LineServer({
       bind,
       line: (text) => this.#take(text),
-      wait: () => (points.isFull ? points.room() : undefined),
+      wait: () => (points.isFull ? points.capacity() : undefined),
     });
   }
 

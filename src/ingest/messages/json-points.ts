@@ -7,7 +7,11 @@
 import { parseJson } from "#lib/formats/json.ts";
 import type { Time } from "#lib/time.ts";
 import { LINE_FIELDS_MAX } from "#model/limits.ts";
-import { keyOfTags, type SentPoint, SentSeries } from "#model/line-protocol/structured-points.ts";
+import {
+  keyOfTags,
+  type StructuredPoint,
+  StructuredSeries,
+} from "#model/line-protocol/structured-points.ts";
 import { type FieldType, type FieldValue, internShape } from "#model/shape.ts";
 import { KnownSeries } from "../known-series.ts";
 import { JSON_MESSAGE_BYTES_MAX } from "../limits.ts";
@@ -33,7 +37,7 @@ export class JsonPoints {
   /** Keyed by the JSON of the measurement, the tags, and the field names that collide with tags. */
   readonly #series = new KnownSeries((text) => {
     const [name, tags, fields] = JSON.parse(text) as [string, [string, string][], string[]];
-    return new SentSeries(keyOfTags(name, tags, fields));
+    return new StructuredSeries(keyOfTags(name, tags, fields));
   });
 
   constructor(mapping: JsonMapping) {
@@ -56,7 +60,7 @@ export class JsonPoints {
    * Converts an item to a point, or returns `undefined` if it has no fields. `now` is the default
    * timestamp. Throws if the item is invalid.
    */
-  point(topic: string, item: unknown, now: Time): SentPoint | undefined {
+  point(topic: string, item: unknown, now: Time): StructuredPoint | undefined {
     const mapping = this.#mapping;
     const members = isObject(item) ? Object.entries(item) : [["value", item] as const];
     const tags = new Map(mapping.topicTag === "" ? [] : [[mapping.topicTag, topic]]);

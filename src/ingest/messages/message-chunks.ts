@@ -2,7 +2,7 @@
 
 import type { ChunkPlace, EngineHost, WriteOutcome } from "#engine/ports.ts";
 import { ChainedCursor } from "#model/line-protocol/chained-cursor.ts";
-import { SentPointsCursor } from "#model/line-protocol/structured-points.ts";
+import { StructuredPointsCursor } from "#model/line-protocol/structured-points.ts";
 import { openWriteRequest } from "../prometheus/write-request.ts";
 import { type JsonMapping, JsonPoints } from "./json-points.ts";
 
@@ -49,7 +49,7 @@ export function messageWriter(
           messages.map(({ topic, value, timeMs }) => () => {
             if (json === undefined) return openWriteRequest(value, reading);
             const now = { ms: timeMs, ns: 0 };
-            return new SentPointsCursor(json.items(value), reading, (item) =>
+            return new StructuredPointsCursor(json.items(value), reading, (item) =>
               json.point(topic, item, now),
             );
           }),

@@ -8,7 +8,7 @@ import { Pace } from "#clients/pace.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import type { SentPoint } from "#model/line-protocol/structured-points.ts";
+import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
 import { OPENTSDB_BODY_BYTES_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
 import { readJsonPoint } from "./points.ts";
@@ -38,7 +38,7 @@ export class OpentsdbHttp {
     this.#points = points;
     this.#clock = clock;
     this.#refused = refused;
-    this.#server = createServer((request, response) => void this.#answer(request, response));
+    this.#server = createServer((request, response) => void this.#respond(request, response));
   }
 
   /** Takes the connection over and returns true if it starts with an HTTP method. */
@@ -51,30 +51,30 @@ export class OpentsdbHttp {
     return true;
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? "/", "http://host");
     const body = await bodyOf(request).catch(
       (error: unknown): Refusal => ({ status: 400, error: errorMessage(error) }),
     );
     if (request.method !== "POST" || !/^\/api\/put\/?$/.test(url.pathname)) {
-      answerJson(response, 404, { error: { code: 404, message: "only POST /api/put is served" } });
+      respondJson(response, 404, { error: { code: 404, message: "only POST /api/put is served" } });
       return;
     }
     const items = "error" in body ? body : itemsOf(body.text);
     if ("error" in items) {
       const { status, error } = items;
-      answerJson(response, status, { error: { code: status, message: error } });
+      respondJson(response, status, { error: { code: status, message: error } });
       return;
     }
     const errors = await this.#take(items.items);
     const counts = { success: items.items.length - errors.length, failed: errors.length };
     const status = errors.length === 0 ? 200 : 400;
-    if (url.searchParams.has("details")) answerJson(response, status, { ...counts, errors });
-    else if (url.searchParams.has("summary")) answerJson(response, status, counts);
+    if (url.searchParams.has("details")) respondJson(response, status, { ...counts, errors });
+    else if (url.searchParams.has("summary")) respondJson(response, status, counts);
     else if (errors.length === 0) response.writeHead(204).end();
     else {
       const message = `One or more data points had errors: ${errors[0]?.error}`;
-      answerJson(response, 400, { error: { code: 400, message } });
+      respondJson(response, 400, { error: { code: 400, message } });
     }
   }
 
@@ -84,7 +84,7 @@ export class OpentsdbHttp {
     const pace = new Pace(this.#clock);
     const errors: Refused[] = [];
     for (let at = 0; at < items.length; at += ITEMS_PER_STEP) {
-      const taken: SentPoint[] = [];
+      const taken: StructuredPoint[] = [];
       for (const item of items.slice(at, at + ITEMS_PER_STEP)) {
         const read = readJsonPoint(item, this.#clock.now());
         if (read.ok) {
@@ -102,7 +102,7 @@ export class OpentsdbHttp {
   }
 }
 
-function answerJson(response: ServerResponse, status: number, body: unknown): void {
+function respondJson(response: ServerResponse, status: number, body: unknown): void {
   response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
 }
 

@@ -28,8 +28,8 @@ export class OpentsdbListener {
     this.#server = new LineServer({
       bind,
       tls,
-      line: (text) => this.#answer(text),
-      wait: () => (points.isFull ? points.room() : undefined),
+      line: (text) => this.#respond(text),
+      wait: () => (points.isFull ? points.capacity() : undefined),
       takesOver: (socket: Socket, first) => http.takesOver(socket, first),
     });
   }
@@ -49,7 +49,7 @@ export class OpentsdbListener {
   }
 
   /** Handles a telnet command. As in OpenTSDB, a successful `put` gets no reply. */
-  #answer(text: string): string | undefined {
+  #respond(text: string): string | undefined {
     const [command, ...words] = text.trim().split(/\s+/);
     if (command === undefined || command === "") return undefined;
     if (command === "version") return "kapacitor, as OpenTSDB\n";

@@ -4,12 +4,12 @@
  */
 
 import type { Time } from "#lib/time.ts";
-import type { SentPoint } from "#model/line-protocol/structured-points.ts";
+import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
 import { KnownSeries, NumberSeries } from "../known-series.ts";
 import { readTimeOf } from "../messages/written-times.ts";
 
 export type ReadPoint =
-  | { readonly ok: true; readonly point: SentPoint }
+  | { readonly ok: true; readonly point: StructuredPoint }
   | { readonly ok: false; readonly error: string };
 
 const refused = (error: string): ReadPoint => ({ ok: false, error });

@@ -12,33 +12,33 @@ import { Pace } from "#clients/pace.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { Slots } from "#lib/semaphore.ts";
-import type { SentPoint } from "#model/line-protocol/structured-points.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
 import { SCRAPE_TARGETS_MAX, SCRAPES_IN_FLIGHT_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
 import { SharedTexts, TargetSeries } from "./target-series.ts";
 import { type Discoverer, type Labels, tagsOf } from "./targets.ts";
 import { readMetrics } from "./text-format.ts";
 
-export interface ScrapeAnswer {
+export interface ScrapeResponse {
   readonly text: string;
   readonly isOpenMetrics: boolean;
 }
 
 /** Concurrency limits shared by all scrapers of the process. */
-export interface ScrapePlaces {
+export interface ScrapeLimits {
   /** Limits concurrent scrapes. */
-  readonly asking: Slots;
+  readonly requests: Semaphore;
   /** Limits concurrent parsing of responses. */
-  readonly reading: Slots;
+  readonly reading: Semaphore;
 }
 
-export function scrapePlaces(): ScrapePlaces {
-  return { asking: new Slots(SCRAPES_IN_FLIGHT_MAX), reading: new Slots(1) };
+export function scrapeLimits(): ScrapeLimits {
+  return { requests: new Semaphore(SCRAPES_IN_FLIGHT_MAX), reading: new Semaphore(1) };
 }
 
 /** Number of samples parsed between checks whether to yield. */
-const SAMPLES_PER_LOOK = 128;
+const SAMPLES_PER_YIELD = 128;
 const NEVER = new AbortController().signal;
 const NO_LABELS: ReadonlyMap<string, string> = new Map();
 
@@ -49,12 +49,12 @@ export interface ScraperOptions {
   /** Targets to skip. */
   readonly excluded: ReadonlySet<string>;
   /** Fetches a target's metrics. Its labels may override the scheme, path and parameters. */
-  readonly ask: (target: string, labels: Labels) => Promise<ScrapeAnswer>;
+  readonly ask: (target: string, labels: Labels) => Promise<ScrapeResponse>;
   readonly points: PointBatches;
   readonly clock: Clock;
   readonly log: Log;
   /** Defaults to limits for this scraper alone. */
-  readonly places?: ScrapePlaces;
+  readonly limits?: ScrapeLimits;
 }
 
 interface Target {
@@ -74,12 +74,12 @@ export class Scraper {
   #cancelRefresh: Cancel | undefined;
   #isClosed = false;
   readonly #counters = { scrapes: 0, scrapes_failed: 0, scrapes_skipped: 0, samples: 0 };
-  readonly #places: ScrapePlaces;
+  readonly #limits: ScrapeLimits;
   readonly #texts = new SharedTexts();
 
   constructor(options: ScraperOptions) {
     this.#options = options;
-    this.#places = options.places ?? scrapePlaces();
+    this.#limits = options.limits ?? scrapeLimits();
   }
 
   /** Resolves when the first discovery has succeeded or failed. */
@@ -107,13 +107,13 @@ export class Scraper {
   async #refresh(): Promise<void> {
     const { discoverer, excluded, log } = this.#options;
     const found = new Map<string, { readonly name: string; readonly labels: Labels }>();
-    const told = (err: string): void =>
+    const onError = (err: string): void =>
       log.error("some targets cannot be found, the known ones stay", { err });
     try {
-      for (const { targets, labels } of await discoverer.find(told)) {
-        const said = JSON.stringify(Object.entries(labels).sort());
+      for (const { targets, labels } of await discoverer.find(onError)) {
+        const labelsKey = JSON.stringify(Object.entries(labels).sort());
         for (const name of targets) {
-          if (!excluded.has(name)) found.set(`${name} ${said}`, { name, labels });
+          if (!excluded.has(name)) found.set(`${name} ${labelsKey}`, { name, labels });
         }
       }
     } catch (error) {
@@ -157,23 +157,23 @@ export class Scraper {
     }
     target.isAsked = true;
     // Hold the semaphore until the engine has accepted the points, which bounds memory use.
-    await this.#places.asking.run(() => this.#ask(target, atMs), NEVER);
+    await this.#limits.requests.run(() => this.#request(target, atMs), NEVER);
     target.isAsked = false;
   }
 
   /** Never rejects. */
-  async #ask(target: Target, atMs: number): Promise<void> {
+  async #request(target: Target, atMs: number): Promise<void> {
     if (this.#isClosed) return;
     const { ask, clock, log, points } = this.#options;
     const { name, labels, series } = target;
     const begunAt = clock.monoMs();
-    let read: SentPoint[] = [];
+    let read: StructuredPoint[] = [];
     let samples = 0;
     this.#counters.scrapes++;
     try {
-      const answer = await ask(name, labels);
-      [read, samples] = await this.#places.reading.run(
-        () => this.#read(answer, series, atMs),
+      const response = await ask(name, labels);
+      [read, samples] = await this.#limits.reading.run(
+        () => this.#read(response, series, atMs),
         NEVER,
       );
       this.#counters.samples += samples;
@@ -198,16 +198,16 @@ export class Scraper {
 
   /** Parses a response into points and counts its samples. Rejects if any line is invalid. */
   async #read(
-    { text, isOpenMetrics }: ScrapeAnswer,
+    { text, isOpenMetrics }: ScrapeResponse,
     series: TargetSeries,
     atMs: number,
-  ): Promise<[points: SentPoint[], samples: number]> {
+  ): Promise<[points: StructuredPoint[], samples: number]> {
     const pace = new Pace(this.#options.clock);
-    const points: SentPoint[] = [];
+    const points: StructuredPoint[] = [];
     const isKnown = (text: string): boolean => series.has(text);
     let samples = 0;
     for (const sample of readMetrics(text, isOpenMetrics, isKnown)) {
-      if (++samples % SAMPLES_PER_LOOK === 0) await pace.step();
+      if (++samples % SAMPLES_PER_YIELD === 0) await pace.step();
       const { series: name, metric, value, timeMs = atMs } = sample;
       // Exporters use NaN for missing values.
       if (!Number.isNaN(value)) points.push(series.point(name, metric, value, timeMs));

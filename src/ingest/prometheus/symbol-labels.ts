@@ -13,7 +13,7 @@ export class SymbolLabels {
   readonly #message: Uint8Array;
   /** Start and end offset of each symbol. */
   readonly #texts: number[] = [];
-  #places: number[] = [];
+  #offsets: number[] = [];
   #bytes = new Uint8Array(1_024);
   #view = new DataView(this.#bytes.buffer);
   #length = 0;
@@ -27,18 +27,18 @@ export class SymbolLabels {
   }
 
   clear(): void {
-    this.#places = [];
+    this.#offsets = [];
   }
 
   /** Reads label references, which may be packed or unpacked. */
   read(reader: BinaryReader, type: WireType, within: number): void {
     if (type !== LENGTH_DELIMITED) {
-      this.#places.push(reader.uint32());
+      this.#offsets.push(reader.uint32());
       return;
     }
     const end = reader.uint32() + reader.pos;
     if (end > within) throw new Error("a part is longer than what holds it");
-    while (reader.pos < end) this.#places.push(reader.uint32());
+    while (reader.pos < end) this.#offsets.push(reader.uint32());
   }
 
   /**
@@ -46,7 +46,7 @@ export class SymbolLabels {
    * out of range.
    */
   labels(): readonly [view: DataView, at: number, length: number] {
-    const places = this.#places;
+    const places = this.#offsets;
     this.#length = 0;
     for (let i = 0; i + 1 < places.length; i += 2) {
       const [name, value] = [this.#textAt(places[i]), this.#textAt(places[i + 1])];

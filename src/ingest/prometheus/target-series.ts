@@ -6,7 +6,11 @@
  * series.
  */
 
-import { keyOfTags, type SentPoint, SentSeries } from "#model/line-protocol/structured-points.ts";
+import {
+  keyOfTags,
+  type StructuredPoint,
+  StructuredSeries,
+} from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { SERIES_NAMES_MAX } from "../limits.ts";
 import type { Metric } from "./text-format.ts";
@@ -32,7 +36,7 @@ export class SharedTexts {
 export class TargetSeries {
   readonly #tags: ReadonlyMap<string, string>;
   readonly #texts: SharedTexts;
-  readonly #known = new Map<string, SentSeries>();
+  readonly #known = new Map<string, StructuredSeries>();
 
   /**
    * `tags` are the target's labels. A scraped label with the same name gets the prefix `exported_`.
@@ -47,7 +51,7 @@ export class TargetSeries {
   }
 
   /** `metric` is required if the series is not cached. */
-  point(text: string, metric: Metric | undefined, value: number, timeMs: number): SentPoint {
+  point(text: string, metric: Metric | undefined, value: number, timeMs: number): StructuredPoint {
     const series = this.#known.get(text) ?? this.#make(text, metric);
     return { series, shape: SHAPE, values: [value], timeMs: Math.round(timeMs), timeNs: 0 };
   }
@@ -57,12 +61,14 @@ export class TargetSeries {
     if (this.#known.size > 2 * samples + 100) this.#known.clear();
   }
 
-  #make(text: string, metric: Metric | undefined): SentSeries {
+  #make(text: string, metric: Metric | undefined): StructuredSeries {
     if (metric === undefined) throw new Error(`unknown series ${text}`);
-    const said = [...metric.labels].map(
+    const scraped = [...metric.labels].map(
       ([name, value]) => [this.#tags.has(name) ? `exported_${name}` : name, value] as const,
     );
-    const series = new SentSeries(keyOfTags(metric.name, [...said, ...this.#tags], METRIC_FIELDS));
+    const series = new StructuredSeries(
+      keyOfTags(metric.name, [...scraped, ...this.#tags], METRIC_FIELDS),
+    );
     this.#known.set(this.#texts.of(text), series);
     return series;
   }

@@ -32,7 +32,7 @@ export interface Discoverer {
    * Rejects if the whole source fails, in which case the known targets are kept. `onError` is
    * called for each file or name that fails.
    */
-  find(told: (problem: string) => void): Promise<readonly TargetGroup[]>;
+  find(onError: (problem: string) => void): Promise<readonly TargetGroup[]>;
 }
 
 export function namedTargets(group: TargetGroup): Discoverer {
@@ -43,22 +43,22 @@ export function namedTargets(group: TargetGroup): Discoverer {
  * Combines the targets of several files or DNS names. A source that fails keeps its previous
  * targets.
  */
-export class TargetPlaces {
+export class TargetSources {
   #known = new Map<string, readonly TargetGroup[]>();
 
   async find(
-    places: readonly string[],
-    read: (place: string) => Promise<readonly TargetGroup[]>,
-    told: (problem: string) => void,
+    sources: readonly string[],
+    read: (source: string) => Promise<readonly TargetGroup[]>,
+    onError: (problem: string) => void,
   ): Promise<readonly TargetGroup[]> {
     const known = this.#known;
-    const found = places.map(async (place) => {
+    const found = sources.map(async (source) => {
       try {
-        return [place, await read(place)] as const;
+        return [source, await read(source)] as const;
       } catch (error) {
         const problem = errorMessage(error);
-        told(problem.includes(place) ? problem : `${place}: ${problem}`);
-        return [place, known.get(place) ?? []] as const;
+        onError(problem.includes(source) ? problem : `${source}: ${problem}`);
+        return [source, known.get(source) ?? []] as const;
       }
     });
     this.#known = new Map(await Promise.all(found));

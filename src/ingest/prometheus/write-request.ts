@@ -11,7 +11,7 @@ import { BinaryReader, type WireType } from "@bufbuild/protobuf/wire";
 import { errorMessage } from "#lib/errors.ts";
 import { unpackBlock } from "#lib/formats/snappy.ts";
 import { LINE_ERRORS_MAX } from "#model/limits.ts";
-import { shownText, utf8 } from "#model/line-protocol/bytes.ts";
+import { displayText, utf8 } from "#model/line-protocol/bytes.ts";
 import type { PointCursor, PointReading } from "#model/line-protocol/point-cursor.ts";
 import { checkKey, isTime, keyOfTags } from "#model/line-protocol/structured-points.ts";
 import { Point } from "#model/point.ts";
@@ -56,7 +56,7 @@ export class WriteRequestCursor implements PointCursor {
   readonly #reading: PointReading;
   readonly #symbols: SymbolLabels | undefined;
   /** Remote write 2.0: series are decoded last, because the symbol table may follow them. */
-  readonly #starts: number[] = [];
+  readonly #seriesOffsets: number[] = [];
   #nextStart = 0;
   #current: Current | undefined;
 
@@ -100,13 +100,13 @@ export class WriteRequestCursor implements PointCursor {
       return;
     }
     if (number === 4) this.#symbols?.add(reader.pos, end);
-    else if (number === 5) this.#starts.push(start);
+    else if (number === 5) this.#seriesOffsets.push(start);
     reader.pos = end;
   }
 
   /** Opens the next deferred series. Returns false if there is none. */
   #openNext(): boolean {
-    const start = this.#version === 1 ? undefined : this.#starts[this.#nextStart++];
+    const start = this.#version === 1 ? undefined : this.#seriesOffsets[this.#nextStart++];
     if (start === undefined) return false;
     this.#reader.pos = start;
     this.#open(this.#end(this.#reader.len));
@@ -236,7 +236,7 @@ function textIn(bytes: Uint8Array, reader: BinaryReader): string {
   const end = reader.uint32() + reader.pos;
   const start = reader.pos;
   reader.pos = end;
-  return utf8(bytes, start, end) ?? shownText(bytes, start, end);
+  return utf8(bytes, start, end) ?? displayText(bytes, start, end);
 }
 
 /** Opens a 1.0 message from a broker, which may or may not be Snappy-compressed. */

@@ -35,7 +35,7 @@ import {
 import type { SubscriptionMode, SubscriptionNames } from "./names.ts";
 import { keyOf, type Policy, type SubscriptionRow, subscriptionRows } from "./rows.ts";
 import { UdpListeners } from "./udp-listeners.ts";
-import { type DoubledWrites, STAND_IN } from "./write-dedup.ts";
+import { STAND_IN, type WriteDedup } from "./write-dedup.ts";
 
 /** The durable store of subscription tokens that the HTTP API accepts. */
 export interface SubscriptionTokens {
@@ -52,7 +52,7 @@ export interface LinkOptions {
   readonly httpPort: number;
   /** Set if the HTTP API requires authentication. */
   readonly tokens: SubscriptionTokens | undefined;
-  readonly doubled: DoubledWrites;
+  readonly dedup: WriteDedup;
   readonly random: Random;
   readonly log: Log;
   readonly write: (chunk: WriteChunk) => Promise<WriteOutcome>;
@@ -66,7 +66,7 @@ export interface LinkCounters {
 }
 
 /** A retention policy and our existing subscriptions on it. */
-interface Place extends Policy {
+interface PolicyState extends Policy {
   readonly isWanted: boolean;
   readonly rows: SubscriptionRow[];
 }
@@ -82,16 +82,16 @@ export class SubscriptionLink {
   mode: SubscriptionMode | undefined;
   readonly #options: LinkOptions;
   readonly #listeners: UdpListeners;
-  readonly #standIns: UdpListeners;
+  readonly #temporaryListeners: UdpListeners;
 
   constructor(section: InfluxdbSection, options: LinkOptions) {
     this.section = section;
     this.#options = options;
-    const { doubled, log, write } = options;
-    const listeners = (way: "usual" | "stand-in"): UdpListeners =>
-      new UdpListeners({ section, log, write: (chunk) => doubled.write(way, chunk, write) });
+    const { dedup, log, write } = options;
+    const listeners = (route: "usual" | "stand-in"): UdpListeners =>
+      new UdpListeners({ section, log, write: (chunk) => dedup.write(route, chunk, write) });
     this.#listeners = listeners("usual");
-    this.#standIns = listeners("stand-in");
+    this.#temporaryListeners = listeners("stand-in");
   }
 
   /** Runs one pass. Throws the first error without undoing earlier changes. */
@@ -110,7 +110,7 @@ export class SubscriptionLink {
     await client.ping(signal);
     const generation = await client.majorVersion(signal);
     if (generation !== 1) {
-      this.#cannot(generation);
+      this.#warnUnsupported(generation);
       return;
     }
     this.silent = undefined;
@@ -120,12 +120,12 @@ export class SubscriptionLink {
     const name = names.by[this.mode];
     const rows = await this.#takeOver({ ...names, name }, found, signal);
     const running = new Map<string, Destination>();
-    for (const place of this.#places(policies, rows, [...names.former, names.standIn])) {
-      const destination = await this.#settle(place, { ...names, name }, signal);
-      if (destination !== undefined) running.set(keyOf(place), destination);
+    for (const state of this.#policyStates(policies, rows, [...names.former, names.standIn])) {
+      const destination = await this.#reconcile(state, { ...names, name }, signal);
+      if (destination !== undefined) running.set(keyOf(state), destination);
     }
     await this.#listeners.close((key) => running.has(key));
-    await this.#standIns.close();
+    await this.#temporaryListeners.close();
     // Keep the tokens of dropped subscriptions valid until the next pass, because their writes may
     // still be in flight.
     const before = found.flatMap(({ destinations: [to = ""] }) => parseDestination(to) ?? []);
@@ -134,7 +134,7 @@ export class SubscriptionLink {
   }
 
   /** Warns once that this InfluxDB version has no subscriptions. */
-  #cannot(generation: 2 | 3): void {
+  #warnUnsupported(generation: 2 | 3): void {
     if (this.silent === generation) return;
     this.silent = generation;
     this.#options.log.warn(
@@ -167,7 +167,7 @@ export class SubscriptionLink {
   async close(): Promise<void> {
     this.running = 0;
     await this.#listeners.close();
-    await this.#standIns.close();
+    await this.#temporaryListeners.close();
   }
 
   async #policies(signal: AbortSignal): Promise<Policy[]> {
@@ -233,48 +233,49 @@ export class SubscriptionLink {
     return rows;
   }
 
-  #places(
+  #policyStates(
     policies: readonly Policy[],
     rows: readonly SubscriptionRow[],
     names: readonly string[],
-  ): Iterable<Place> {
-    const places = new Map<string, Place>();
+  ): Iterable<PolicyState> {
+    const states = new Map<string, PolicyState>();
     for (const { db, rp } of policies) {
-      const place = { db, rp, isWanted: isWanted(this.section, db, rp), rows: [] };
-      places.set(keyOf(place), place);
+      const state = { db, rp, isWanted: isWanted(this.section, db, rp), rows: [] };
+      states.set(keyOf(state), state);
     }
     for (const row of rows) {
-      if (names.includes(row.name)) places.get(keyOf(row))?.rows.push(row);
+      if (names.includes(row.name)) states.get(keyOf(row))?.rows.push(row);
     }
-    return places.values();
+    return states.values();
   }
 
   /**
    * Reconciles the subscriptions of one retention policy, and returns the resulting destination.
    */
-  async #settle(
-    place: Place,
+  async #reconcile(
+    state: PolicyState,
     names: SubscriptionNames & { readonly name: string },
     signal: AbortSignal,
   ): Promise<Destination | undefined> {
     const { name, standIn } = names;
-    const own = place.rows.find((row) => row.name === name);
-    const right = own === undefined || !place.isWanted ? undefined : await this.#right(own);
+    const own = state.rows.find((row) => row.name === name);
+    const right =
+      own === undefined || !state.isWanted ? undefined : await this.#correctDestination(own);
     const others: SubscriptionRow[] = [];
-    for (const row of place.rows) {
+    for (const row of state.rows) {
       if (row !== own && (await this.#reachesUs(row, right))) others.push(row);
     }
-    if (others.length > 0) this.#options.doubled.open();
+    if (others.length > 0) this.#options.dedup.open();
     // A stand-in may be left over from an interrupted pass.
     let standing = others.find((row) => row.name === standIn);
     const gone = right === undefined && own !== undefined ? [own, ...others] : others;
-    const isMissing = right === undefined && place.isWanted;
+    const isMissing = right === undefined && state.isWanted;
     if (isMissing && standing === undefined && gone.some((row) => this.#pointsToUs(row))) {
-      this.#options.doubled.open();
-      standing = await this.#standIn(standIn, place, signal);
+      this.#options.dedup.open();
+      standing = await this.#createTemporary(standIn, state, signal);
     }
     for (const row of gone) if (row !== standing) await this.#drop(row, signal);
-    const destination = isMissing ? await this.#create(name, place, signal) : right;
+    const destination = isMissing ? await this.#create(name, state, signal) : right;
     // Drop the stand-in without logging, because it was only temporary.
     if (standing !== undefined) {
       await this.#options.client.query(dropSubscription(standing), signal);
@@ -290,7 +291,7 @@ export class SubscriptionLink {
     if (!this.#pointsToUs(row)) return false;
     const to = parseDestination(row.destinations[0] ?? "");
     if (to?.protocol !== "udp") return true;
-    const listeners = right === undefined ? this.#listeners : this.#standIns;
+    const listeners = right === undefined ? this.#listeners : this.#temporaryListeners;
     return listeners.listen(row, to.port);
   }
 
@@ -302,13 +303,13 @@ export class SubscriptionLink {
   }
 
   /** Returns the subscription's destination if it is correct. The path is not compared. */
-  async #right(row: SubscriptionRow): Promise<Destination | undefined> {
-    const to = this.#ours(row);
+  async #correctDestination(row: SubscriptionRow): Promise<Destination | undefined> {
+    const to = this.#ownDestination(row);
     if (to?.protocol !== "udp") return to;
     return (await this.#listeners.listen(row, to.port)) ? to : undefined;
   }
 
-  #ours(row: SubscriptionRow): Destination | undefined {
+  #ownDestination(row: SubscriptionRow): Destination | undefined {
     const to = parseDestination(row.destinations[0] ?? "");
     const { host, port } = this.#address();
     if (to === undefined || to.protocol !== this.section["subscription-protocol"]) return undefined;
@@ -345,10 +346,14 @@ export class SubscriptionLink {
     return destination;
   }
 
-  async #standIn(name: string, policy: Policy, signal: AbortSignal): Promise<SubscriptionRow> {
+  async #createTemporary(
+    name: string,
+    policy: Policy,
+    signal: AbortSignal,
+  ): Promise<SubscriptionRow> {
     const given = this.section["subscription-path"];
     const path = `${given}${given.includes("?") ? "&" : "?"}${STAND_IN}`;
-    const how = { path, listeners: this.#standIns };
+    const how = { path, listeners: this.#temporaryListeners };
     return (await this.#subscribe({ ...policy, name }, how, signal)).row;
   }
 
@@ -372,7 +377,7 @@ export class SubscriptionLink {
     } catch (error) {
       // Another member behind the same address may have created it first.
       const made = await this.#find(row, signal);
-      const theirs = made === undefined || isUdp ? undefined : this.#ours(made);
+      const theirs = made === undefined || isUdp ? undefined : this.#ownDestination(made);
       if (made === undefined || theirs === undefined) throw error;
       return { destination: theirs, row: made };
     }

@@ -12,7 +12,7 @@ import type { InfluxdbSection } from "./config.ts";
 export type SubscriptionMode = "cluster" | "server";
 
 /** The cluster state that subscription names depend on. */
-export interface Company {
+export interface OtherSubscribers {
   readonly clusterId: string;
   readonly serverId: string;
   /** True if the cluster has other members. */
@@ -45,7 +45,7 @@ export interface SubscriptionNames {
 /** `abandoned` lists the IDs of clusters that this member used to belong to. */
 export function subscriptionNames(
   section: Pick<InfluxdbSection, "name" | "subscription-mode">,
-  { clusterId, serverId, hasOthers, isShared }: Company,
+  { clusterId, serverId, hasOthers, isShared }: OtherSubscribers,
   abandoned: readonly string[],
 ): SubscriptionNames {
   const by = { cluster: nameOf(clusterId), server: nameOf(serverId) };
@@ -63,7 +63,7 @@ export function subscriptionNames(
 function modeOf(
   configured: string,
   hasOthers: boolean,
-  isShared: Company["isShared"],
+  isShared: OtherSubscribers["isShared"],
 ): SubscriptionMode | undefined {
   if (configured === "cluster" || configured === "server") return configured;
   if (!hasOthers || isShared === "yes") return "cluster";

@@ -27,13 +27,13 @@ import { dataAddress, type InfluxdbSection, influxClientOf, toMs } from "./confi
 import { addressOf, parseDestination, tokenOwner } from "./destination.ts";
 import { SubscriptionLink, type SubscriptionTokens } from "./link.ts";
 import {
-  type Company,
   isNameOf,
+  type OtherSubscribers,
   type SubscriptionMode,
   type SubscriptionNames,
   subscriptionNames,
 } from "./names.ts";
-import { DoubledWrites } from "./write-dedup.ts";
+import { WriteDedup } from "./write-dedup.ts";
 
 /** The IDs of this member and its cluster. `clusterId` may change at run time. */
 export interface SubscriptionIdentity {
@@ -100,19 +100,19 @@ interface Managed {
 
 export class Subscriptions {
   /** Deduplicates writes while a subscription is being replaced. */
-  readonly doubled: DoubledWrites;
+  readonly dedup: WriteDedup;
   readonly #options: SubscriptionsOptions;
   #links: Managed[] = [];
   #linkedClusterId: string;
   #abandoned: string[] = [];
   #closed = false;
   #isAssumed: boolean;
-  #isAbsenceTold = false;
+  #isAbsenceLogged = false;
 
   constructor(options: SubscriptionsOptions) {
     this.#options = options;
     this.#isAssumed = options.isAssumed ?? false;
-    this.doubled = new DoubledWrites(options.clock);
+    this.dedup = new WriteDedup(options.clock);
     this.#linkedClusterId = options.identity.clusterId();
     this.#links = options.sections.flatMap((section) => this.#manage(section));
   }
@@ -177,12 +177,12 @@ export class Subscriptions {
     this.#links = sections.flatMap((section) => this.#manage(section));
     for (const managed of old) {
       const { link } = managed;
-      await this.#halt(managed);
+      await this.#stop(managed);
       const heir = this.#links.find((other) => other.link.section.name === link.section.name);
       for (const [id, addresses] of managed.departed) heir?.departed.set(id, addresses);
       const end =
         heir === undefined
-          ? this.#bounded(undefined, (signal) => link.unlink(this.#namesOf(link), signal))
+          ? this.#withTimeout(undefined, (signal) => link.unlink(this.#namesOf(link), signal))
           : link.close();
       await end.catch((error) => this.#failed(link, error));
     }
@@ -196,9 +196,9 @@ export class Subscriptions {
   /** Stops all passes and closes the listeners. The subscriptions remain in InfluxDB. */
   async stop(): Promise<void> {
     this.#closed = true;
-    this.doubled.close();
+    this.dedup.close();
     for (const managed of this.#links) {
-      await this.#halt(managed);
+      await this.#stop(managed);
       await managed.link.close();
     }
   }
@@ -243,10 +243,10 @@ export class Subscriptions {
   #manage(section: InfluxdbSection): Managed[] {
     if (!section.enabled || section["disable-subscriptions"]) return [];
     const { hostname, httpPort, tokens, random, clock, write } = this.#options;
-    const { doubled } = this;
+    const { dedup } = this;
     const client = influxClientOf(section, clock, this.#options.sharedSecret ?? "");
     const log = this.#options.log.with({ influxdb: section.name });
-    const options = { client, hostname, httpPort, tokens, doubled, random, log, write };
+    const options = { client, hostname, httpPort, tokens, dedup, random, log, write };
     const link = new SubscriptionLink(section, options);
     const stop = new AbortController();
     const life = { cancelTick: () => {}, turn: Promise.resolve(), pending: 0 };
@@ -260,7 +260,7 @@ export class Subscriptions {
     });
   }
 
-  async #halt(managed: Managed): Promise<void> {
+  async #stop(managed: Managed): Promise<void> {
     managed.cancelTick();
     managed.stop.abort(new Error("stopped"));
     await managed.turn;
@@ -280,7 +280,7 @@ export class Subscriptions {
       managed.named = this.#namedNow(link);
       this.#warnContested(managed);
       const names = this.#namesOf(link);
-      await this.#bounded(stop.signal, async (signal) => {
+      await this.#withTimeout(stop.signal, async (signal) => {
         if (this.#options.takesPoints?.() === false) await link.unlink(names, signal);
         else await link.pass(names, signal);
         await this.#dropDeparted(managed, signal);
@@ -315,7 +315,7 @@ export class Subscriptions {
   }
 
   /** Runs a function with a timeout of `PASS_MS_MAX`. */
-  async #bounded(
+  async #withTimeout(
     parent: AbortSignal | undefined,
     run: (signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
@@ -387,18 +387,22 @@ export class Subscriptions {
   }
 
   #namesOf({ section }: SubscriptionLink): SubscriptionNames {
-    const names = subscriptionNames(section, this.#company(section), this.#abandoned);
+    const names = subscriptionNames(section, this.#otherSubscribers(section), this.#abandoned);
     // Two sections may refer to the same InfluxDB, so do not drop the other section's
     // subscriptions.
     const others = this.#links.flatMap(({ link }) => {
       if (link.section.name === section.name) return [];
-      const { by, mode } = subscriptionNames(link.section, this.#company(link.section), []);
+      const { by, mode } = subscriptionNames(
+        link.section,
+        this.#otherSubscribers(link.section),
+        [],
+      );
       return mode === undefined ? [] : by[mode];
     });
     return { ...names, former: names.former.filter((name) => !others.includes(name)) };
   }
 
-  #company(section: InfluxdbSection): Company {
+  #otherSubscribers(section: InfluxdbSection): OtherSubscribers {
     const others = this.#others();
     const address = addressOf(dataAddress(section, this.#options));
     const there = others.map((member) => this.#isAt(address, member));
@@ -440,13 +444,13 @@ export class Subscriptions {
   #isAbsent({ section }: SubscriptionLink, error: unknown): boolean {
     if (!this.#isAssumed || !(error instanceof InfluxError) || error.status !== undefined)
       return false;
-    if (!this.#isAbsenceTold) {
+    if (!this.#isAbsenceLogged) {
       const places = section.urls.map((url) => url.replace(/^https?:\/\//, "")).join(", ");
       this.#options.log.info(
         `there is no InfluxDB at ${places}; points can be written here, or come from another one: [[influxdb]] urls`,
       );
     }
-    this.#isAbsenceTold = true;
+    this.#isAbsenceLogged = true;
     return true;
   }
 

@@ -8,27 +8,27 @@
 
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
-import { DOUBLED_MS, DOUBLED_WRITES_MAX } from "../limits.ts";
+import { DEDUP_WINDOW_MS, DEDUP_WRITES_MAX } from "../limits.ts";
 
 /** The subscription that delivered a write. */
-export type Way = "usual" | "stand-in";
+export type Route = "usual" | "stand-in";
 
 /** The query parameter that marks a stand-in subscription. Older releases ignore it. */
 export const STAND_IN = "via=stand-in";
 
 /** Returns the route of a write from its query string. */
-export function wayOf(query: URLSearchParams): Way {
+export function routeOf(query: URLSearchParams): Route {
   return query.get("via") === "stand-in" ? "stand-in" : "usual";
 }
 
 interface Copies {
-  readonly by: Record<Way, number>;
+  readonly by: Record<Route, number>;
   taken: number;
 }
 
 const REPEATED: WriteOutcome = { kind: "written", points: 0 };
 
-export class DoubledWrites {
+export class WriteDedup {
   readonly #clock: Clock;
   readonly #copies = new Map<bigint, Copies>();
   #isOpen = false;
@@ -47,7 +47,7 @@ export class DoubledWrites {
   open(): void {
     this.#isOpen = true;
     this.#cancel();
-    this.#cancel = this.#clock.after(DOUBLED_MS, () => this.close());
+    this.#cancel = this.#clock.after(DEDUP_WINDOW_MS, () => this.close());
   }
 
   close(): void {
@@ -58,13 +58,13 @@ export class DoubledWrites {
 
   /** Performs the write unless it has already arrived by the other route. */
   async write(
-    way: Way,
+    route: Route,
     chunk: WriteChunk,
     write: (chunk: WriteChunk) => Promise<WriteOutcome>,
   ): Promise<WriteOutcome> {
     if (!this.#isOpen) return write(chunk);
     const copies = this.#copiesOf(chunk);
-    if (++copies.by[way] <= copies.taken) return REPEATED;
+    if (++copies.by[route] <= copies.taken) return REPEATED;
     copies.taken++;
     let outcome: WriteOutcome | undefined;
     try {
@@ -74,7 +74,7 @@ export class DoubledWrites {
       // The write failed, so let its duplicate through.
       if (outcome?.kind !== "written") {
         copies.taken--;
-        copies.by[way]--;
+        copies.by[route]--;
       }
     }
   }
@@ -86,7 +86,7 @@ export class DoubledWrites {
     const copies: Copies = { by: { usual: 0, "stand-in": 0 }, taken: 0 };
     this.#copies.set(key, copies);
     const [oldest = key] = this.#copies.keys();
-    if (this.#copies.size > DOUBLED_WRITES_MAX) this.#copies.delete(oldest);
+    if (this.#copies.size > DEDUP_WRITES_MAX) this.#copies.delete(oldest);
     return copies;
   }
 }

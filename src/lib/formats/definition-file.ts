@@ -34,7 +34,7 @@ const TEXTS = ["id", "template-id", "topic", "kind", "match"];
  * Keys that are accepted and ignored: those in saved API responses, and annotations. Keys starting
  * with `x-` are ignored too.
  */
-const PASSED_OVER = [
+const IGNORED = [
   "link",
   "type",
   "script",
@@ -121,12 +121,12 @@ function named(file: DefinitionFile): DefinitionFile {
 /** Throws for the first unknown key. */
 function checked(path: string, file: DefinitionFile, isHandler: boolean): DefinitionFile {
   const strange = Object.keys(file).find(
-    (key) => !key.startsWith("x-") && knownName(key, [...NAMES, ...PASSED_OVER]) === undefined,
+    (key) => !key.startsWith("x-") && knownName(key, [...NAMES, ...IGNORED]) === undefined,
   );
   if (strange === undefined) return file;
   if (isHandler && "options" in file && (file["options"] ?? null) === null) {
-    const advice = `it stands beside "options" instead of below it; indent it by two spaces`;
-    throw new Error(`${path}: unknown key ${JSON.stringify(strange)}: ${advice}`);
+    const hint = `it stands beside "options" instead of below it; indent it by two spaces`;
+    throw new Error(`${path}: unknown key ${JSON.stringify(strange)}: ${hint}`);
   }
   const known = isHandler ? HANDLER_NAMES : TASK_NAMES;
   const more = isHandler ? "; what the kind of handler takes stands below options" : "";

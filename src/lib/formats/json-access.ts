@@ -1,7 +1,7 @@
 /** Lenient accessors for untyped JSON. A missing value or one of the wrong type reads as empty. */
 
 /** Returns the value at a path of property names. */
-export function memberAt(value: unknown, ...path: readonly string[]): unknown {
+export function propertyAt(value: unknown, ...path: readonly string[]): unknown {
   let at = value;
   for (const name of path) {
     if (typeof at !== "object" || at === null || !Object.hasOwn(at, name)) return undefined;
@@ -12,17 +12,17 @@ export function memberAt(value: unknown, ...path: readonly string[]): unknown {
 
 /** Returns a string or number as a string, and anything else as an empty string. */
 export function textAt(value: unknown, ...path: readonly string[]): string {
-  const found = memberAt(value, ...path);
+  const found = propertyAt(value, ...path);
   return typeof found === "string" || typeof found === "number" ? String(found) : "";
 }
 
 export function numberAt(value: unknown, ...path: readonly string[]): number | undefined {
-  const found = memberAt(value, ...path);
+  const found = propertyAt(value, ...path);
   return typeof found === "number" ? found : undefined;
 }
 
 export function listAt(value: unknown, ...path: readonly string[]): readonly unknown[] {
-  const found = memberAt(value, ...path);
+  const found = propertyAt(value, ...path);
   return Array.isArray(found) ? found : [];
 }
 
@@ -31,7 +31,7 @@ export function textsAt(
   value: unknown,
   ...path: readonly string[]
 ): readonly (readonly [name: string, text: string])[] {
-  const found = memberAt(value, ...path);
+  const found = propertyAt(value, ...path);
   if (typeof found !== "object" || found === null || Array.isArray(found)) return [];
   return Object.keys(found).map((name) => [name, textAt(found, name)] as const);
 }

@@ -10,7 +10,7 @@ import { Value, type ValueError } from "@sinclair/typebox/value";
  * Returns a message such as `dbrps/0/db is missing`. It never includes values, which may be
  * secrets.
  */
-export function wrongMember(schema: TSchema, input: unknown): string {
+export function schemaError(schema: TSchema, input: unknown): string {
   const errors = [...Value.Errors(schema, input)].flatMap(withInner);
   // Report the deepest error, which is more specific than that of an enclosing union.
   const [first, ...others] = errors;
@@ -19,9 +19,9 @@ export function wrongMember(schema: TSchema, input: unknown): string {
     (best, error) => (depthOf(error) > depthOf(best) ? error : best),
     first,
   );
-  const place = deepest.path === "" ? "the body" : deepest.path.slice(1);
-  if (deepest.value === undefined) return `${place} is missing`;
-  return `${place} must be ${named(deepest.schema)}`;
+  const location = deepest.path === "" ? "the body" : deepest.path.slice(1);
+  if (deepest.value === undefined) return `${location} is missing`;
+  return `${location} must be ${named(deepest.schema)}`;
 }
 
 const depthOf = ({ path }: ValueError): number => path.split("/").length;
@@ -41,8 +41,10 @@ const TYPES: Readonly<Record<string, string>> = {
 
 function named(schema: TSchema): string {
   const choices: readonly TSchema[] = schema["anyOf"] ?? [];
-  const meant = choices.filter((choice) => choice["type"] !== "null" && choice["const"] !== "");
-  if (meant.length > 0) return [...new Set(meant.map(named))].join(" or ");
+  const suggestion = choices.filter(
+    (choice) => choice["type"] !== "null" && choice["const"] !== "",
+  );
+  if (suggestion.length > 0) return [...new Set(suggestion.map(named))].join(" or ");
   if (schema["const"] !== undefined) return JSON.stringify(schema["const"]);
   if (schema["type"] !== "object") return TYPES[schema["type"]] ?? "of another type";
   const required: readonly string[] = schema["required"] ?? [];

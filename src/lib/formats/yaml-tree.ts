@@ -39,8 +39,8 @@ export interface YamlFile {
 }
 
 /** An error at a specific line of a file. */
-export class PlaceError extends Error {
-  override name = "PlaceError";
+export class LineError extends Error {
+  override name = "LineError";
   readonly line: number;
 
   constructor(line: number, message: string) {
@@ -58,7 +58,7 @@ export function parseYamlTree(text: string): YamlFile {
   const [error] = first?.errors ?? [];
   if (error !== undefined) {
     const message = yamlMessage(error).replace(/ at line \d+, column \d+$/, "");
-    throw new PlaceError(lines.linePos(error.pos[0]).line, message);
+    throw new LineError(lines.linePos(error.pos[0]).line, message);
   }
   if (first === undefined) return { tree: undefined, more: undefined };
   const more = second === undefined ? undefined : lines.linePos(second.range?.[0] ?? 0).line;
@@ -66,22 +66,22 @@ export function parseYamlTree(text: string): YamlFile {
   const isEmpty = contents === null || (isScalar(contents) && contents.source === "");
   if (isEmpty) return { tree: undefined, more };
   const lineOf = (node: Node): number => lines.linePos(node.range?.[0] ?? 0).line;
-  const meant = aliasesOf(first);
-  const resolve = (node: Node): Node | undefined => (isAlias(node) ? meant.get(node) : node);
+  const suggestion = aliasesOf(first);
+  const resolve = (node: Node): Node | undefined => (isAlias(node) ? suggestion.get(node) : node);
   return { tree: new TreeMaker(lineOf, resolve).make(contents), more };
 }
 
 /** Resolves all aliases in one pass, because the library scans the whole document for each one. */
 function aliasesOf(document: Document.Parsed<ParsedNode>): ReadonlyMap<Alias, Node | undefined> {
   const anchors = new Map<string, Node>();
-  const meant = new Map<Alias, Node | undefined>();
+  const suggestion = new Map<Alias, Node | undefined>();
   visit(document, {
     Node: (_key, node) => {
-      if (isAlias(node)) meant.set(node, anchors.get(node.source));
+      if (isAlias(node)) suggestion.set(node, anchors.get(node.source));
       else if (node.anchor !== undefined) anchors.set(node.anchor, node);
     },
   });
-  return meant;
+  return suggestion;
 }
 
 class TreeMaker {
@@ -98,8 +98,8 @@ class TreeMaker {
 
   make(given: Node): YamlTree {
     const line = this.#lineOf(given);
-    if (this.#left-- <= 0) throw new PlaceError(line, `more than ${YAML_NODES_MAX} values`);
-    if (this.#depth >= YAML_DEPTH_MAX) throw new PlaceError(line, tooDeep());
+    if (this.#left-- <= 0) throw new LineError(line, `more than ${YAML_NODES_MAX} values`);
+    if (this.#depth >= YAML_DEPTH_MAX) throw new LineError(line, tooDeep());
     this.#depth++;
     const tree = this.#read(given, line);
     this.#depth--;
@@ -112,12 +112,12 @@ class TreeMaker {
     if (isSeq<Node | null>(node)) {
       return { kind: "list", items: node.items.map((item) => this.#child(item, line)), line };
     }
-    if (!isMap<Node, Node | null>(node)) throw new PlaceError(line, "an alias of nothing");
+    if (!isMap<Node, Node | null>(node)) throw new LineError(line, "an alias of nothing");
     const own = new Map<string, YamlTree>();
     const merged = new Map<string, YamlTree>();
     for (const { key, value } of node.items) {
       const name = this.make(key);
-      if (name.kind !== "text") throw new PlaceError(name.line, "a key must be a text");
+      if (name.kind !== "text") throw new LineError(name.line, "a key must be a text");
       const child = this.#child(value, name.line);
       if (name.text === "<<") this.#merge(child, merged);
       else own.set(name.text, child);
@@ -132,7 +132,7 @@ class TreeMaker {
 
   /** If several maps have the same key, the first wins. */
   #merge(from: YamlTree, into: Map<string, YamlTree>): void {
-    if (from.kind === "text") throw new PlaceError(from.line, "<< needs a map");
+    if (from.kind === "text") throw new LineError(from.line, "<< needs a map");
     if (from.kind === "list") for (const one of from.items) this.#merge(one, into);
     else {
       for (const [name, child] of from.members) if (!into.has(name)) into.set(name, child);

@@ -40,7 +40,7 @@ export function parseYaml(text: string, rules?: YamlRules): unknown {
       tags.filter((tag) => typeof tag === "string" || (tag.format !== "TIME" && tag.tag !== TIME)),
   });
   const [error] = document.errors;
-  if (error !== undefined) throw new Error(adviceFor(text, error) ?? yamlMessage(error));
+  if (error !== undefined) throw new Error(hintFor(text, error) ?? yamlMessage(error));
   visit(document, {
     Pair(_, { key, value }, path) {
       if (isScalar(key) && typeof key.value === "boolean") key.value = key.source;
@@ -116,7 +116,7 @@ function checkComment(text: string, key: Scalar, value: Scalar): void {
 }
 
 /** Returns a friendlier message for the most common syntax errors. */
-function adviceFor(text: string, { code, linePos }: YAMLParseError): string | undefined {
+function hintFor(text: string, { code, linePos }: YAMLParseError): string | undefined {
   const [{ line }] = linePos ?? [{ line: 1 }];
   if (code === "MULTIPLE_DOCS")
     return `line ${line}: a second definition begins behind ---; give each a file of its own`;

@@ -13,10 +13,10 @@ const PARTS = /^([a-z][a-z0-9+.-]*:\/\/)([^/?#]*)([^?#]*)(\?[^#]*)?(#.*)?$/is;
 const SECRET_NAME = /auth(?!or(?!i))|code$|credential|key|pass|pwd|secret|sig|token/i;
 
 /** Redacts the secrets in a URL. Text that is not a URL is returned unchanged. */
-export function maskedAddress(text: string): string {
+export function redactUrl(text: string): string {
   const [, scheme = "", authority = "", path = "", query = "", rest = ""] = PARTS.exec(text) ?? [];
   if (scheme === "") return text;
-  return `${scheme}${maskedUser(authority)}${maskedPath(path)}${maskedQuery(query)}${rest}`;
+  return `${scheme}${redactUserInfo(authority)}${redactPath(path)}${redactQuery(query)}${rest}`;
 }
 
 /**
@@ -27,24 +27,24 @@ const KEY_NAME =
   /auth(?!or(?!i))|cookie|credential|passw|secret|signature|token|(^|api|[-_])(?<!(class|incident|message|thread)[-_])key$/i;
 
 /** Also accepts the camel case of scripts, such as `routingKey`. */
-export function isKeyName(name: string): boolean {
+export function isSecretName(name: string): boolean {
   return KEY_NAME.test(name.replace(/([a-z])([A-Z])/g, "$1-$2"));
 }
 
 /** Recursively redacts URLs and properties with secret names in a JSON value. */
-export function maskedValue(value: unknown): unknown {
-  if (typeof value === "string") return maskedAddress(value);
-  if (Array.isArray(value)) return value.map(maskedValue);
+export function redactValue(value: unknown): unknown {
+  if (typeof value === "string") return redactUrl(value);
+  if (Array.isArray(value)) return value.map(redactValue);
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, item]: [string, unknown]) => {
-      const isKey = typeof item === "string" && item !== "" && isKeyName(name);
-      return [name, isKey ? MASK : maskedValue(item)];
+      const isKey = typeof item === "string" && item !== "" && isSecretName(name);
+      return [name, isKey ? MASK : redactValue(item)];
     }),
   );
 }
 
-function maskedUser(authority: string): string {
+function redactUserInfo(authority: string): string {
   const at = authority.lastIndexOf("@");
   if (at < 0) return authority;
   const [user = "", ...password] = authority.slice(0, at).split(":");
@@ -58,7 +58,7 @@ function maskedUser(authority: string): string {
 const WEBHOOK_TOKEN =
   /(\/api\/(?:v\d+\/)?webhooks\/\d+\/|\/services\/T\w+\/B\w+\/|\/IncomingWebhook\/)[^/{]+/;
 
-function maskedPath(path: string): string {
+function redactPath(path: string): string {
   return path
     .replace(WEBHOOK_TOKEN, `$1${MASK}`)
     .split("/")
@@ -66,7 +66,7 @@ function maskedPath(path: string): string {
     .join("/");
 }
 
-function maskedQuery(query: string): string {
+function redactQuery(query: string): string {
   return query.replace(/([?&;])([^=&;]*)=([^&;]*)/g, (pair, before: string, name: string, value) =>
     value !== "" && (SECRET_NAME.test(name) || isToken(decoded(value)))
       ? `${before}${name}=${MASK}`

@@ -39,9 +39,9 @@ export function readMap(
   const values: Given = { ...given };
   const wrong = Object.keys(values).find((key) => !known.includes(key));
   if (wrong === undefined) return values;
-  const meant = nearestName(wrong, known);
-  const advice = meant === undefined ? `there are ${known.join(", ")}` : `write ${meant}`;
-  throw new Refusal(`${place === "" ? "" : `${place}.`}${wrong}: there is no such key; ${advice}`);
+  const suggestion = nearestName(wrong, known);
+  const hint = suggestion === undefined ? `there are ${known.join(", ")}` : `write ${suggestion}`;
+  throw new Refusal(`${place === "" ? "" : `${place}.`}${wrong}: there is no such key; ${hint}`);
 }
 
 /**

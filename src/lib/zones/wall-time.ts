@@ -113,7 +113,7 @@ const MONTHS = [
 ];
 
 /** Formats a time for messages, such as `Tue 16 March, 09:00`. */
-export function shownTime(zone: string, ms: number): string {
+export function formatLocalTime(zone: string, ms: number): string {
   const { day, month, dayOfWeek, hour, minute } =
     Temporal.Instant.fromEpochMilliseconds(ms).toZonedDateTimeISO(zone);
   const clock = [hour, minute].map((part) => String(part).padStart(2, "0")).join(":");

@@ -50,7 +50,7 @@ export function utf8(bytes: Uint8Array, from: number, end: number): string | und
 }
 
 /** Decodes UTF-8 leniently, for error messages that may be truncated mid-character. */
-export function shownText(bytes: Uint8Array, from: number, end: number): string {
+export function displayText(bytes: Uint8Array, from: number, end: number): string {
   return lenient.decode(bytes.subarray(from, end));
 }
 

@@ -55,7 +55,7 @@ export class FieldLayout {
    * byte by byte.
    */
   readonly words: readonly number[];
-  readonly wordPlaces: readonly number[];
+  readonly wordOffsets: readonly number[];
   /** `wordEnds[i]` is the end index of field i's words. */
   readonly wordEnds: readonly number[];
   readonly #all: Selection;
@@ -75,9 +75,9 @@ export class FieldLayout {
       at += key.length;
       this.ends[i] = at;
     });
-    const { words, places, wordEnds } = wordsOf(this.bytes, this.ends);
+    const { words, places: positions, wordEnds } = wordsOf(this.bytes, this.ends);
     this.words = words;
-    this.wordPlaces = places;
+    this.wordOffsets = positions;
     this.wordEnds = wordEnds;
     this.#all = { shape, slots: Int32Array.from(keys, (_, i) => i), leaves: false };
     const unwanted = new Int32Array(keys.length).fill(UNWANTED);
@@ -121,7 +121,7 @@ function wordsOf(
 ): Readonly<Record<"words" | "places" | "wordEnds", readonly number[]>> {
   const view = new DataView(bytes.buffer);
   const words: number[] = [];
-  const places: number[] = [];
+  const positions: number[] = [];
   const wordEnds: number[] = [];
   let start = 0;
   for (const end of ends) {
@@ -129,17 +129,17 @@ function wordsOf(
     const last = end - start - WORD_BYTES;
     let areExact = last >= 0;
     for (let i = 0; areExact && i < end - start; i += WORD_BYTES) {
-      const place = Math.min(i, last);
-      const word = view.getFloat64(start + place, true);
+      const position = Math.min(i, last);
+      const word = view.getFloat64(start + position, true);
       areExact = isExactWord(word);
       words.push(word);
-      places.push(place);
+      positions.push(position);
     }
-    if (!areExact) words.length = places.length = first;
+    if (!areExact) words.length = positions.length = first;
     wordEnds.push(words.length);
     start = end;
   }
-  return { words, places, wordEnds };
+  return { words, places: positions, wordEnds };
 }
 
 /** Projects a shape onto the wanted fields, preserving their order. */

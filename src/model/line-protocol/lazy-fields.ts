@@ -1,6 +1,6 @@
 /**
- * Fields of a body's lines that were only checked when they were read, since few of them are ever
- * looked at: where they stand, by the place of their point among the points of the body.
+ * Converts fields on demand that were only validated during parsing. For each point of a body, it
+ * stores the layout and the offset of the fields.
  *
  * Converting numbers is a quarter of the cost of parsing a line, and few points raise an event, so
  * an alert converts most fields only when it raises one.
@@ -14,13 +14,13 @@ import { readFields } from "./scan.ts";
 
 const NEWLINE = 10;
 
-export class LeftFields {
+export class LazyFields {
   readonly #body: Uint8Array;
   readonly #view: DataView;
   /** Offset after the last newline. Scanners need no bounds checks before it. */
   readonly #end: number;
   readonly #layouts: (FieldLayout | undefined)[] = [];
-  readonly #places: number[] = [];
+  readonly #offsets: number[] = [];
 
   constructor(body: Uint8Array) {
     this.#body = body;
@@ -32,10 +32,10 @@ export class LeftFields {
   add(index: number, layout: FieldLayout, at: number): void {
     while (this.#layouts.length < index) {
       this.#layouts.push(undefined);
-      this.#places.push(0);
+      this.#offsets.push(0);
     }
     this.#layouts.push(layout);
-    this.#places.push(at);
+    this.#offsets.push(at);
   }
 
   /** Returns the point with all fields of its line, or `undefined` if it has no lazy fields. */
@@ -44,7 +44,7 @@ export class LeftFields {
     if (layout === undefined) return undefined;
     const { shape } = layout;
     const all = layout.select(true);
-    const at = this.#places[index] as number;
+    const at = this.#offsets[index] as number;
     const values = new Array<FieldValue>(shape.names.length);
     const end = readFields(this.#body, this.#view, at, this.#end, layout, all, values);
     if (end === UNKNOWN) {

@@ -22,10 +22,10 @@ import {
   type SeriesTable,
 } from "../series-table.ts";
 import { type FieldValue, internShape, type Shape } from "../shape.ts";
-import { NO_VALUES, recoded, shownText, UNKNOWN } from "./bytes.ts";
+import { displayText, NO_VALUES, recoded, UNKNOWN } from "./bytes.ts";
 import { type LinePrecision, PRECISION_NS } from "./format.ts";
 import { FieldLayout, selectFields } from "./layout.ts";
-import { LeftFields } from "./lazy-fields.ts";
+import { LazyFields } from "./lazy-fields.ts";
 import { lineEnd, type ParsedLine, parseLine, parsePlainKey, skipBlank } from "./line.ts";
 import { POWERS } from "./number.ts";
 import { OTHERS_LATER, type PointCursor, type Wants } from "./point-cursor.ts";
@@ -143,7 +143,7 @@ export class LineProtocolCursor implements PointCursor {
   #at = 0;
   /** Offset in the body of the buffer being parsed. Nonzero only in `#fastTail`. */
   #shift = 0;
-  #left: LeftFields | undefined;
+  #left: LazyFields | undefined;
   /** Timestamp of the current line, set by `#stamp`. */
   #ms = 0;
   #ns = 0;
@@ -262,7 +262,7 @@ export class LineProtocolCursor implements PointCursor {
 
   /** Records the offset of the next point's fields for lazy conversion. */
   #leave(layout: FieldLayout, at: number): void {
-    this.#left ??= new LeftFields(this.#body);
+    this.#left ??= new LazyFields(this.#body);
     this.#left.add(this.points.length, layout, this.#shift + at);
   }
 
@@ -408,14 +408,14 @@ export class LineProtocolCursor implements PointCursor {
 
   /** Applies the default timestamp to a line without one. */
   #unstamped(body: Uint8Array, from: number): number {
-    if (this.#times !== undefined) this.#turnTo(this.#times, from);
+    if (this.#times !== undefined) this.#switchTo(this.#times, from);
     this.#ms = this.#now.ms;
     this.#ns = this.#now.ns;
     return body[from] === NEWLINE ? from + 1 : afterReturn(body, from);
   }
 
   /** Sets the default timestamp to that of the part containing offset `at`. */
-  #turnTo({ ends, ms }: PartTimes, at: number): void {
+  #switchTo({ ends, ms }: PartTimes, at: number): void {
     let part = Math.max(0, this.#part);
     while (part + 1 < ends.length && (ends[part] as number) <= at) part += 1;
     if (part === this.#part) return;
@@ -465,7 +465,7 @@ export class LineProtocolCursor implements PointCursor {
       this.#refuse(start, line, parsed);
       return;
     }
-    if (parsed.time === undefined && this.#times !== undefined) this.#turnTo(this.#times, start);
+    if (parsed.time === undefined && this.#times !== undefined) this.#switchTo(this.#times, start);
     const entry = inUtf8 === undefined ? this.#known(start, parsed) : this.#recodedEntry(parsed);
     const shape = internShape(parsed.names, parsed.types);
     this.#learn(entry, shape, parsed);
@@ -529,6 +529,6 @@ function afterReturn(body: Uint8Array, at: number): number {
 }
 
 function badLine(line: Uint8Array, reason: string): string {
-  const text = shownText(line, 0, Math.min(line.length, LINE_QUOTED_MAX));
+  const text = displayText(line, 0, Math.min(line.length, LINE_QUOTED_MAX));
   return `unable to parse '${text}${line.length > LINE_QUOTED_MAX ? "…" : ""}': ${reason}`;
 }

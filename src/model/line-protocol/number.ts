@@ -25,7 +25,7 @@ const LOW: readonly number[] = POWERS.map((d, i) => d - (HIGH[i] as number));
  */
 const INVERSE: readonly number[] = POWERS.map((d) => 1 / d);
 /** A generous bound on the relative error of the quotient's low part. */
-const DOUBT = 2 ** -40;
+const ERROR_MARGIN = 2 ** -40;
 
 /**
  * Returns (high · 10^extra + low) / 10^decimals correctly rounded, or NaN if that cannot be
@@ -54,6 +54,6 @@ export function longDecimal(high: number, low: number, extra: number, decimals: 
   const pe = qh * dh - p + qh * dl + ql * dh + ql * dl;
   const rest = (s - p - pe + e) * inverse;
   const result = q + rest;
-  const slack = Math.abs(rest) * DOUBT;
+  const slack = Math.abs(rest) * ERROR_MARGIN;
   return q + (rest - slack) === q + (rest + slack) ? result : Number.NaN;
 }

@@ -51,7 +51,7 @@ export function readFields(
   selection: Selection,
   values: FieldValue[],
 ): number {
-  const { bytes, codes, ends, wordEnds, wordPlaces, words } = layout;
+  const { bytes, codes, ends, wordEnds, wordOffsets, words } = layout;
   const { slots } = selection;
   const fields = ends.length;
   let i = at;
@@ -66,7 +66,7 @@ export function readFields(
       for (let k = 0; k < size; k++) if (body[i + k] !== bytes[keyAt + k]) return UNKNOWN;
     }
     for (; word < wordEnd; word++) {
-      if (view.getFloat64(i + (wordPlaces[word] as number), true) !== words[word]) return UNKNOWN;
+      if (view.getFloat64(i + (wordOffsets[word] as number), true) !== words[word]) return UNKNOWN;
     }
     keyAt = keyEnd;
     i += size;

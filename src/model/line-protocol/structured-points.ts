@@ -10,8 +10,8 @@ import { layoutOf, type Measurement, type ParsedKey, type SeriesSpace } from "..
 import type { FieldValue, Shape } from "../shape.ts";
 import type { PointCursor, PointReading } from "./point-cursor.ts";
 
-export interface SentPoint {
-  readonly series: SentSeries;
+export interface StructuredPoint {
+  readonly series: StructuredSeries;
   /** At least one field. */
   readonly shape: Shape;
   readonly values: readonly FieldValue[];
@@ -23,7 +23,7 @@ export interface SentPoint {
  * A series key from a sender. It caches its interned series, so reusing the object avoids a lookup
  * per point.
  */
-export class SentSeries {
+export class StructuredSeries {
   /** Replaced by the equivalent interned series after the first lookup, to save memory. */
   #key: ParsedKey | Series;
   #space = 0;
@@ -90,33 +90,37 @@ export function isTime(timeMs: number): boolean {
  * A cursor over structured points. Invalid points are counted and reported, and the others are
  * accepted.
  */
-export class SentPointsCursor<T = SentPoint> implements PointCursor {
+export class StructuredPointsCursor<T = StructuredPoint> implements PointCursor {
   readonly points: Point[] = [];
   readonly errors: string[] = [];
   readonly recoded = 0;
   lines = 0;
   bad = 0;
   firstBad = 0;
-  readonly #sent: readonly T[];
+  readonly #points: readonly T[];
   readonly #reading: PointReading;
-  readonly #read: (sent: T) => SentPoint | undefined;
+  readonly #read: (sent: T) => StructuredPoint | undefined;
   #at = 0;
 
   /**
    * `read` converts an item to a point. It returns `undefined` to skip the item, or throws to
    * reject it.
    */
-  constructor(sent: readonly T[], reading: PointReading, read: (sent: T) => SentPoint | undefined) {
-    this.#sent = sent;
+  constructor(
+    sent: readonly T[],
+    reading: PointReading,
+    read: (sent: T) => StructuredPoint | undefined,
+  ) {
+    this.#points = sent;
     this.#reading = reading;
     this.#read = read;
   }
 
   next(linesMax: number): boolean {
-    const end = Math.min(this.#sent.length, this.#at + linesMax);
+    const end = Math.min(this.#points.length, this.#at + linesMax);
     for (; this.#at < end; this.#at++) {
       try {
-        const sent = this.#read(this.#sent[this.#at] as T);
+        const sent = this.#read(this.#points[this.#at] as T);
         if (sent !== undefined) this.#take(sent);
       } catch (error) {
         if (!(error instanceof Error)) throw error;
@@ -124,10 +128,10 @@ export class SentPointsCursor<T = SentPoint> implements PointCursor {
         if (this.errors.length < LINE_ERRORS_MAX) this.errors.push(error.message);
       }
     }
-    return this.#at === this.#sent.length;
+    return this.#at === this.#points.length;
   }
 
-  #take({ series: sent, shape, values, timeMs, timeNs }: SentPoint): void {
+  #take({ series: sent, shape, values, timeMs, timeNs }: StructuredPoint): void {
     if (!isTime(timeMs)) throw new Error(`a time of ${sent.name} is out of range`);
     const series = sent.in(this.#reading.space);
     const home = series.home as Measurement;

@@ -6,7 +6,7 @@
  * Daily shifts get no reminder a day ahead, because people ignore messages that arrive every day.
  */
 
-import { shownTime } from "#lib/zones/wall-time.ts";
+import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { Span } from "../person.ts";
 import type { Swap } from "../records.ts";
 import type { CalendarRecords } from "../schedule.ts";
@@ -136,6 +136,6 @@ function othersOf(records: CalendarRecords, { id, rota, who, undone, ...swap }: 
 }
 
 function timesText({ from, until }: Span, zone: string): string {
-  const end = until === Number.POSITIVE_INFINITY ? "" : `, until ${shownTime(zone, until)}`;
-  return `from ${shownTime(zone, from)}${end} (${zone})`;
+  const end = until === Number.POSITIVE_INFINITY ? "" : `, until ${formatLocalTime(zone, until)}`;
+  return `from ${formatLocalTime(zone, from)}${end} (${zone})`;
 }

@@ -1,7 +1,7 @@
 /** A report in words, for a terminal and for whoever copies it into a chat. */
 
 import { levelName } from "#alert/level.ts";
-import { shownTime } from "#lib/zones/wall-time.ts";
+import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { firstOf, type Wake } from "./interruptions.ts";
 import { type People, wokenBy } from "./night-hours.ts";
 
@@ -38,7 +38,7 @@ export function wordsOf(report: Report): Words {
     const rest = others === 0 ? [] : [`${many(others, "alert")} went to channels only.`];
     const { lastMs } = report;
     const last =
-      lastMs === undefined ? [] : [`Somebody was woken last on ${shownTime(zone, lastMs)}.`];
+      lastMs === undefined ? [] : [`Somebody was woken last on ${formatLocalTime(zone, lastMs)}.`];
     return { title: "Everybody slept", lead: [...byDay, ...rest, ...last].join(" ") };
   }
   const asleep = members.filter((who) => !awake.includes(who));
@@ -91,7 +91,7 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
     const who = [...new Set(notices.map((notice) => nameOf(notice.who, people)))];
     const { comment = "" } = holder ?? {};
     return [
-      `${shownTime(zone, firstOf(wake))}  ${levelName(level)}  ${oneLine(message || id)}`,
+      `${formatLocalTime(zone, firstOf(wake))}  ${levelName(level)}  ${oneLine(message || id)}`,
       `  notified ${listed(who)}; ${outcomeWords(wake, people).join("; ")}`,
       ...(comment === "" ? [] : [`  “${oneLine(comment)}”`]),
     ];

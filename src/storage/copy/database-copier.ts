@@ -93,7 +93,7 @@ export class DatabaseCopier {
     if (this.#run === undefined) return;
     try {
       if (framesIn(this.#database) < CHECKPOINT_PAGES) return;
-      this.beforeFold();
+      this.beforeCheckpoint();
       this.#database.run("PRAGMA wal_checkpoint(PASSIVE)");
     } catch {
       // The commit is safe in the WAL, and the next commit retries the checkpoint.
@@ -101,7 +101,7 @@ export class DatabaseCopier {
   }
 
   /** Saves the pages that a checkpoint would overwrite before they are copied. */
-  beforeFold(): void {
+  beforeCheckpoint(): void {
     const run = this.#run;
     if (run === undefined || this.#files === undefined) return;
     const { database, log } = this.#files;

@@ -9,7 +9,7 @@ import { errorMessage } from "#lib/errors.ts";
  * Returns the first error from SQLite's integrity check. Values have no checksum, so corruption
  * inside them is not detected.
  */
-export function damageOf(path: string): string | undefined {
+export function findCorruption(path: string): string | undefined {
   // `immutable` prevents SQLite from creating a WAL next to the file.
   const address = `${pathToFileURL(resolve(path)).href}?immutable=1`;
   try {

@@ -53,12 +53,12 @@ class FlushThread {
   async flush(file: number): Promise<void> {
     if (this.#state === "absent") this.#start();
     if (this.#state === "broken") return flushInPool(file);
-    const flushed = this.#ask(file);
+    const flushed = this.#request(file);
     // Starting the thread takes about 20 ms, so race it against the thread pool.
     return this.#state === "ready" ? flushed : Promise.race([flushed, flushInPool(file)]);
   }
 
-  #ask(file: number): Promise<void> {
+  #request(file: number): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     // Prevent an unhandled rejection if the other side of the race settles first.
     promise.catch(() => {});
@@ -77,13 +77,13 @@ class FlushThread {
     this.#state = "starting";
     const { Worker } = process.getBuiltinModule("node:worker_threads");
     const worker = new Worker(PROGRAM, { eval: true, env: {}, workerData: this.#shared });
-    worker.on("message", (failure?: Failure) => this.#answered(failure));
-    worker.on("error", () => this.#breakDown());
-    worker.on("exit", () => this.#breakDown());
+    worker.on("message", (failure?: Failure) => this.#onResponse(failure));
+    worker.on("error", () => this.#fail());
+    worker.on("exit", () => this.#fail());
     worker.unref();
   }
 
-  #answered(failure: Failure | undefined): void {
+  #onResponse(failure: Failure | undefined): void {
     this.#state = "ready";
     const waiting = this.#waiting.shift();
     const [next] = this.#waiting;
@@ -93,7 +93,7 @@ class FlushThread {
   }
 
   /** Falls back to the thread pool after the worker has died. */
-  #breakDown(): void {
+  #fail(): void {
     this.#state = "broken";
     for (const { file, resolve, reject } of this.#waiting.splice(0)) {
       flushInPool(file).then(resolve, reject);

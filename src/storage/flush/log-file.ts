@@ -9,7 +9,7 @@
 import { closeSync, fdatasyncSync, openSync } from "node:fs";
 import { flushFile } from "./flush-thread.ts";
 
-export class LogFile {
+export class WalFile {
   readonly #path: string;
   #file: number | undefined;
 

@@ -6,9 +6,9 @@
  */
 
 import type { HistoryHead } from "#alert/history/ports.ts";
-import { type Kind, StorageError } from "../store.ts";
+import { StorageError, type TableCodec } from "../store.ts";
 
-export const alertHistory: Kind<string> = {
+export const alertHistory: TableCodec<string> = {
   name: "alert_history",
   encode: (text) => text,
   decode: (text) => text,

@@ -3,9 +3,9 @@
  * `engine/snapshots/snapshot.ts`) and are not parsed here, because they can be several megabytes.
  */
 
-import { type Kind, StorageError } from "../store.ts";
+import { StorageError, type TableCodec } from "../store.ts";
 
-export const nodeSnapshots: Kind<string> = {
+export const nodeSnapshots: TableCodec<string> = {
   name: "node_snapshots",
   encode: (text) => text,
   decode: (text) => {

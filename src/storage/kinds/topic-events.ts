@@ -9,7 +9,7 @@ import type { EventState } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import { fromBigInt } from "#lib/int64.ts";
 import { nanosText, timeFromNanos } from "#lib/time.ts";
-import { type Kind, StorageError } from "../store.ts";
+import { StorageError, type TableCodec } from "../store.ts";
 import { encodeIncident, readIncident } from "./incident-text.ts";
 
 export interface TopicEvent {
@@ -17,7 +17,7 @@ export interface TopicEvent {
   readonly state: EventState;
 }
 
-export const topicEvents: Kind<TopicEvent> = {
+export const topicEvents: TableCodec<TopicEvent> = {
   name: "topic_events",
   encode: ({ topic, state }) =>
     JSON.stringify({

@@ -12,7 +12,7 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Random } from "#lib/random.ts";
-import { Slots } from "#lib/semaphore.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { compareTime, parseTime, type Time } from "#lib/time.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import type { Dbrp } from "#model/dbrp.ts";
@@ -90,7 +90,7 @@ export class BacktestService {
   readonly #services: BacktestServices;
   readonly #closing = new AbortController();
   readonly #past: PastFiles;
-  readonly #slots = new Slots(BACKTESTS_RUNNING_MAX);
+  readonly #slots = new Semaphore(BACKTESTS_RUNNING_MAX);
   #asked = 0;
   /** The share of the data that each named backtest has received, from 0 to 1. */
   readonly #progress = new Map<string, number>();

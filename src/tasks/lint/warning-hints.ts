@@ -1,7 +1,7 @@
 /** Warns people who define a task of parts of its script that probably do not do what they mean. */
 
 import type { TickEnvironment } from "#tick/environment.ts";
-import { scriptDoubts } from "#tick/lint/warnings.ts";
+import { scriptWarnings } from "#tick/lint/warnings.ts";
 import { parseVars, varValues } from "#tick/vars.ts";
 import type { StoredTask } from "../task-store.ts";
 
@@ -14,7 +14,7 @@ export function doubtAdvice(
   const names = Object.keys(vars);
   const declared = names.length === 0 ? new Set() : new Set(script.match(DECLARED));
   const unknown = names.filter((name) => !declared.has(name));
-  const doubts = scriptDoubts(script, { environment, type, vars: values, isToRun: true });
+  const doubts = scriptWarnings(script, { environment, type, vars: values, isToRun: true });
   return [
     ...unknown.map((name) => `task ${id}: its script has no var ${name}`),
     ...doubts.map(({ line, message }) => `task ${id}, line ${line}: ${message}`),

@@ -7,7 +7,7 @@
 import { textMistake } from "#engine/prometheus/label-templates.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { parsePrometheusDuration } from "#lib/duration.ts";
-import { PlaceError, parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
+import { LineError, parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import type { DurationNs } from "#lib/int64.ts";
 
 /** An alerting rule, with what its group says. */
@@ -57,7 +57,7 @@ const INTERVAL_NS = 60_000_000_000;
 const NO_MEMBERS: Members = new Map();
 
 class Reading {
-  readonly errors: PlaceError[] = [];
+  readonly errors: LineError[] = [];
   readonly #path: string;
   readonly #rules: AlertingRule[] = [];
   readonly #recorded: string[] = [];
@@ -96,8 +96,8 @@ class Reading {
         const group = membersOf(tree, "a group");
         this.#checkKeys(group, GROUP_KEYS, "a group");
         const name = textIn(group, "name");
-        if (name === "") throw new PlaceError(tree.line, "a group needs a name");
-        if (names.has(name)) throw new PlaceError(tree.line, `group ${name} is there twice`);
+        if (name === "") throw new LineError(tree.line, "a group needs a name");
+        if (names.has(name)) throw new LineError(tree.line, `group ${name} is there twice`);
         names.add(name);
         this.#group(name, group);
       });
@@ -126,13 +126,13 @@ class Reading {
     const rule = membersOf(tree, "a rule");
     const [alert, record] = [textIn(rule, "alert"), textIn(rule, "record")];
     if (alert !== "" && record !== "")
-      throw new PlaceError(line, "a rule has alert or record, not both");
+      throw new LineError(line, "a rule has alert or record, not both");
     const name = alert || record;
-    if (name === "") throw new PlaceError(line, "a rule needs alert or record");
+    if (name === "") throw new LineError(line, "a rule needs alert or record");
     if (record === "") this.#checkKeys(rule, [...ALERT_KEYS, "record"], `alert ${name}`);
     else this.#checkKeys(rule, [...RECORD_KEYS, "alert"], `recording rule ${name}`);
     const expr = textIn(rule, "expr");
-    if (expr.trim() === "") throw new PlaceError(line, `${name} needs an expr`);
+    if (expr.trim() === "") throw new LineError(line, `${name} needs an expr`);
     const labels = this.#texts(rule, "labels");
     if (record !== "") {
       this.#recorded.push(name);
@@ -157,15 +157,15 @@ class Reading {
     if (tree === undefined || isNothing(tree)) return texts;
     for (const [name, value] of membersOf(tree, key)) {
       this.#try(() => {
-        if (value.kind !== "text") throw new PlaceError(value.line, `${name} must be a text`);
+        if (value.kind !== "text") throw new LineError(value.line, `${name} must be a text`);
         // Any other text is a name for Prometheus 3: service.name.
         if (name === "" || name === "__name__")
-          throw new PlaceError(
+          throw new LineError(
             value.line,
             `${JSON.stringify(name)} is no name that ${key} may have`,
           );
         const mistake = textMistake(value.text);
-        if (mistake !== undefined) throw new PlaceError(value.line, `${name}: ${mistake}`);
+        if (mistake !== undefined) throw new LineError(value.line, `${name}: ${mistake}`);
         texts.set(name, value.text);
       });
     }
@@ -178,14 +178,14 @@ class Reading {
     const duration = parsePrometheusDuration(text);
     if (duration !== undefined) return duration;
     const line = members.get(key)?.line ?? 1;
-    throw new PlaceError(line, `${key} must be a duration such as 5m or 1h30m, not ${text}`);
+    throw new LineError(line, `${key} must be a duration such as 5m or 1h30m, not ${text}`);
   }
 
   #limit(members: Members): number {
     const text = textIn(members, "limit");
     const limit = Number(text.replaceAll("_", ""));
     if (Number.isSafeInteger(limit)) return Math.max(0, limit);
-    throw new PlaceError(members.get("limit")?.line ?? 1, `limit must be a number, not ${text}`);
+    throw new LineError(members.get("limit")?.line ?? 1, `limit must be a number, not ${text}`);
   }
 
   #checkKeys(members: Members, known: readonly string[], what: string): void {
@@ -193,7 +193,7 @@ class Reading {
       if (known.includes(key)) continue;
       const near = nearestName(key, known);
       const advice = near === undefined ? `expected one of ${known.join(", ")}` : `write ${near}`;
-      this.errors.push(new PlaceError(line, `${what} has no key ${key}; ${advice}`));
+      this.errors.push(new LineError(line, `${what} has no key ${key}; ${advice}`));
     }
   }
 
@@ -202,7 +202,7 @@ class Reading {
     try {
       read();
     } catch (error) {
-      if (!(error instanceof PlaceError)) throw error;
+      if (!(error instanceof LineError)) throw error;
       this.errors.push(error);
     }
   }
@@ -213,18 +213,18 @@ const isNothing = (tree: YamlTree): boolean => tree.kind === "text" && tree.text
 function membersOf(tree: YamlTree, what: string): Members {
   if (tree.kind === "map") return tree.members;
   if (isNothing(tree)) return NO_MEMBERS;
-  throw new PlaceError(tree.line, `${what} must have keys and values`);
+  throw new LineError(tree.line, `${what} must have keys and values`);
 }
 
 function itemsOf(tree: YamlTree | undefined, what: string): readonly YamlTree[] {
   if (tree === undefined || isNothing(tree)) return [];
   if (tree.kind === "list") return tree.items;
-  throw new PlaceError(tree.line, `${what} must be a list`);
+  throw new LineError(tree.line, `${what} must be a list`);
 }
 
 function textIn(members: Members, key: string): string {
   const tree = members.get(key);
   if (tree === undefined) return "";
   if (tree.kind === "text") return tree.text;
-  throw new PlaceError(tree.line, `${key} must be a text`);
+  throw new LineError(tree.line, `${key} must be a text`);
 }

@@ -7,7 +7,7 @@
 
 import { type QueryHistory, queryHistory } from "#engine/batches/batch-history.ts";
 import type { BatchSource, ResultSeries } from "#engine/io-ports.ts";
-import { Handover } from "#lib/async-channel.ts";
+import { AsyncChannel } from "#lib/async-channel.ts";
 import type { Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
@@ -66,7 +66,7 @@ export function linesOf(
 function handedOver(
   produce: (take: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
 ): AsyncGenerator<Uint8Array> {
-  return new Handover<Uint8Array>(produce).items();
+  return new AsyncChannel<Uint8Array>(produce).items();
 }
 
 function encoded(text: string): Uint8Array {

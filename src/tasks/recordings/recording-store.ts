@@ -8,7 +8,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob, GlobError } from "#lib/glob.ts";
-import type { AnyKind, Store } from "#storage/store.ts";
+import type { AnyTableCodec, Store } from "#storage/store.ts";
 import { exactJsonKind, type Page } from "../task-store.ts";
 
 const Text = Type.String();
@@ -63,9 +63,9 @@ export const recordingKind = exactJsonKind("recordings", RecordingSchema);
 export const replayKind = exactJsonKind("replays", ReplaySchema);
 
 /** For the list of all kinds that the store is opened with. */
-export const RECORDING_KINDS: readonly AnyKind[] = [
-  recordingKind as AnyKind,
-  replayKind as AnyKind,
+export const RECORDING_KINDS: readonly AnyTableCodec[] = [
+  recordingKind as AnyTableCodec,
+  replayKind as AnyTableCodec,
 ];
 
 /** The error of recordings and replays that were running when the daemon ended. */

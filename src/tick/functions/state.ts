@@ -42,14 +42,14 @@ export function freshContext(services: LambdaServices): CallContext {
   return { services, state: new FunctionState() };
 }
 
-const forgetful = new WeakMap<LambdaServices, CallContext>();
+const statelessContexts = new WeakMap<LambdaServices, CallContext>();
 
 /** Returns one shared context for all stateless expressions, to save memory. */
 export function sharedContext(services: LambdaServices): CallContext {
-  let context = forgetful.get(services);
+  let context = statelessContexts.get(services);
   if (context === undefined) {
     context = freshContext(services);
-    forgetful.set(services, context);
+    statelessContexts.set(services, context);
   }
   return context;
 }

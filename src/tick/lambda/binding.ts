@@ -17,11 +17,11 @@ export type RunAll = (
   first: number,
   end: number,
   state: LambdaState,
-  answers: Uint8Array,
+  results: Uint8Array,
 ) => number;
 
 /** Where each reference is found. The arrays are parallel to `Lambda.references`. */
-export interface Places {
+export interface FieldSlots {
   /** Slot in the shape, or −1. */
   readonly slots: readonly number[];
   /** Index among the series' tags, or −1. */
@@ -30,7 +30,7 @@ export interface Places {
   readonly extras: readonly number[];
 }
 
-export interface Bound extends Places {
+export interface Binding extends FieldSlots {
   readonly run: Run;
   /** `undefined` if the lambda is interpreted. */
   readonly runAll: RunAll | undefined;

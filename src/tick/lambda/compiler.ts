@@ -182,11 +182,11 @@ class Generator {
     const body = this.#remembered(this.#code(expression), expression).text;
     const names = Object.keys(TOOLS);
     const constants = this.#constants.map((_, i) => `c${i}`);
-    const places = this.#input.references.map((_, i) => i);
+    const indexes = this.#input.references.map((_, i) => i);
     const memo = this.#usesMemo ? "let memo;" : "";
     const bound = [
       "(slots, tags, extras) {",
-      ...places.map((i) => `const s${i} = slots[${i}], t${i} = tags[${i}], x${i} = extras[${i}];`),
+      ...indexes.map((i) => `const s${i} = slots[${i}], t${i} = tags[${i}], x${i} = extras[${i}];`),
     ].join("\n");
     const text = [
       `"use strict"; const { ${names.join(", ")} } = tools;`,
@@ -201,7 +201,7 @@ class Generator {
       `bindAll: function ${bound}`,
       ALL_POINTS,
       `const v = point.values; ${memo}`,
-      `answers[seat] = ${body} === true ? 1 : 2; } return i; }; } }; };`,
+      `results[runIndex] = ${body} === true ? 1 : 2; } return i; }; } }; };`,
     ].join("\n");
     return makerOf(text)(this.#constants, this.#input.memos);
   }
@@ -447,13 +447,13 @@ class Generator {
 /**
  * The loop is part of the generated code, because a call per point costs more than most conditions.
  */
-const ALL_POINTS = `return function (points, first, end, state, answers) {
+const ALL_POINTS = `return function (points, first, end, state, results) {
 const { shape, tagKeys } = state, extra = undefined;
 let i = first;
 for (; i < end; i++) {
-const point = points[i], seat = point.seat;
-if (seat < 0 || point.shape !== shape || point.series.tagKeys !== tagKeys) return i;
-if (answers[seat] !== 0) continue;`;
+const point = points[i], runIndex = point.runIndex;
+if (runIndex < 0 || point.shape !== shape || point.series.tagKeys !== tagKeys) return i;
+if (results[runIndex] !== 0) continue;`;
 
 const MEMO_OF = `const { slot, owner } = memos;
 function memoOf(series) {

@@ -18,7 +18,7 @@ import { Typing } from "./typing.ts";
 import { LambdaError, type LambdaType, type LambdaValue } from "./value.ts";
 
 /** The functions and state available to an evaluation. */
-export interface Surroundings {
+export interface InterpreterEnv {
   readonly functions: ReadonlyMap<string, FunctionSpec>;
   /** The context for the expression's own function calls. */
   readonly context: CallContext;
@@ -34,25 +34,25 @@ export interface Evaluated {
 }
 
 /** Evaluates an expression. Throws `LambdaError` on failure or if the result is missing. */
-export function interpret(node: Expression, scope: Scope, around: Surroundings): Evaluated {
-  const typing = new Typing(scope, around.functions, around.references);
+export function interpret(node: Expression, scope: Scope, env: InterpreterEnv): Evaluated {
+  const typing = new Typing(scope, env.functions, env.references);
   const type = typing.checkRoot(node);
-  return { type, value: new Walker(scope, typing, around).run(node) };
+  return { type, value: new Walker(scope, typing, env).run(node) };
 }
 
 class Walker {
   readonly #scope: Scope;
   readonly #typing: Typing;
-  readonly #around: Surroundings;
+  readonly #env: InterpreterEnv;
   #context: CallContext;
   /** Type of the last value returned by `run`. */
   #type: LambdaType = "missing";
 
-  constructor(scope: Scope, typing: Typing, around: Surroundings) {
+  constructor(scope: Scope, typing: Typing, env: InterpreterEnv) {
     this.#scope = scope;
     this.#typing = typing;
-    this.#around = around;
-    this.#context = around.context;
+    this.#env = env;
+    this.#context = env.context;
   }
 
   /** Evaluates an expression that has passed type checking. */
@@ -94,7 +94,7 @@ class Walker {
 
   #nested(node: LambdaExpression): LambdaValue {
     const outer = this.#context;
-    this.#context = this.#around.contextOf(node);
+    this.#context = this.#env.contextOf(node);
     try {
       return this.run(node.body);
     } finally {

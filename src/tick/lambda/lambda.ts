@@ -14,7 +14,7 @@ import { freshContext, sharedContext } from "../functions/state.ts";
 import { LAMBDAS_MAX, VARIANTS_MAX } from "../limits.ts";
 import type { Expression, LambdaExpression } from "../syntax/ast.ts";
 import { children, expressionKey, referencesOf } from "../syntax/inspect.ts";
-import type { Bound, Places, Run } from "./binding.ts";
+import type { Binding, FieldSlots, Run } from "./binding.ts";
 import { type Compiled, compile, type Source } from "./compiler.ts";
 import { type Evaluated, interpret } from "./interpreter.ts";
 import { wrongType } from "./operators.ts";
@@ -36,7 +36,7 @@ const NOTHING_NESTED: ReadonlyMap<Expression, number> = new Map();
 const NO_CONTEXTS: readonly CallContext[] = [];
 
 /** Maximum cached bindings per shape. They differ in tag indexes and extra scopes. */
-const BOUNDS_MAX = 16;
+const BINDINGS_MAX = 16;
 
 /** A two-generation cache. A lambda survives as long as it is requested once per generation. */
 let recent = new Map<string, Lambda>();
@@ -87,7 +87,7 @@ export class Lambda {
    * is interpreted.
    */
   #variants: Map<string, Compiled | undefined> | undefined = undefined;
-  #bounds: WeakMap<Shape, Bound[]> | undefined;
+  #bounds: WeakMap<Shape, Binding[]> | undefined;
 
   constructor(expression: Expression) {
     this.expression = expression;
@@ -155,25 +155,25 @@ export class Lambda {
     points: readonly Point[],
     [first, end]: readonly [number, number],
     state: LambdaState,
-    answers: Uint8Array,
+    results: Uint8Array,
   ): number {
     let i = first;
     while (i < end) {
       const point = points[i] as Point;
-      const { seat } = point;
-      if (seat < 0) return i;
-      if (answers[seat] !== 0) {
+      const { runIndex } = point;
+      if (runIndex < 0) return i;
+      if (results[runIndex] !== 0) {
         i++;
         continue;
       }
       const bound = this.#boundFor(point, state, undefined);
       if (bound.predicateError !== undefined) return i;
       try {
-        if (bound.runAll !== undefined) i = bound.runAll(points, i, end, state, answers);
-        else answers[seat] = bound.run(point, state, undefined) === true ? 1 : 2;
+        if (bound.runAll !== undefined) i = bound.runAll(points, i, end, state, results);
+        else results[runIndex] = bound.run(point, state, undefined) === true ? 1 : 2;
       } catch {
         // Return the failing point. The caller tests it individually to get the error.
-        while (answers[(points[i] as Point).seat] !== 0) i++;
+        while (results[(points[i] as Point).runIndex] !== 0) i++;
         return i;
       }
     }
@@ -181,7 +181,7 @@ export class Lambda {
   }
 
   /** Returns the binding for a point, reusing the previous one if it still applies. */
-  #boundFor(point: Point, state: LambdaState, extra: ExtraScope | undefined): Bound {
+  #boundFor(point: Point, state: LambdaState, extra: ExtraScope | undefined): Binding {
     const bound = state.bound;
     if (
       bound !== undefined &&
@@ -203,7 +203,7 @@ export class Lambda {
     return this.#bind(point, state, extra);
   }
 
-  #sameTags({ tags }: Bound, tagKeys: readonly string[]): boolean {
+  #sameTags({ tags }: Binding, tagKeys: readonly string[]): boolean {
     const { references } = this;
     for (let i = 0; i < references.length; i++) {
       if (tagKeys.indexOf(references[i] as string) !== tags[i]) return false;
@@ -211,7 +211,7 @@ export class Lambda {
     return true;
   }
 
-  #bind(point: Point, state: LambdaState, extra: ExtraScope | undefined): Bound {
+  #bind(point: Point, state: LambdaState, extra: ExtraScope | undefined): Binding {
     this.#bounds ??= new WeakMap();
     let known = this.#bounds.get(point.shape);
     if (known === undefined) {
@@ -220,8 +220,8 @@ export class Lambda {
     }
     let bound = this.#fitting(known, point.series.tagKeys, extra);
     if (bound === undefined) {
-      bound = this.#newBound(point, placesOf(point, this.references, extra), extra);
-      if (known.length >= BOUNDS_MAX) known.length = 0;
+      bound = this.#newBound(point, fieldSlotsOf(point, this.references, extra), extra);
+      if (known.length >= BINDINGS_MAX) known.length = 0;
       known.push(bound);
     }
     state.bound = bound;
@@ -236,19 +236,19 @@ export class Lambda {
    * every point.
    */
   #fitting(
-    known: readonly Bound[],
+    known: readonly Binding[],
     tagKeys: readonly string[],
     extra: ExtraScope | undefined,
-  ): Bound | undefined {
+  ): Binding | undefined {
     for (let i = 0; i < known.length; i++) {
-      const bound = known[i] as Bound;
+      const bound = known[i] as Binding;
       if (bound.extraNames !== extra?.names || !this.#sameTags(bound, tagKeys)) continue;
       if (extra === undefined || fitsExtra(bound, extra)) return bound;
     }
     return undefined;
   }
 
-  #newBound(point: Point, places: Places, extra: ExtraScope | undefined): Bound {
+  #newBound(point: Point, places: FieldSlots, extra: ExtraScope | undefined): Binding {
     const extraTypes = places.extras.map((at) => extra?.types[at]);
     const shared = { ...places, extraNames: extra?.names, extraTypes };
     const conflict = this.references.find(
@@ -257,7 +257,13 @@ export class Lambda {
     );
     if (conflict !== undefined) {
       const run = thrower(new LambdaError(conflictText(conflict)));
-      return { ...shared, run, runAll: undefined, resultType: "missing", ...complaints("missing") };
+      return {
+        ...shared,
+        run,
+        runAll: undefined,
+        resultType: "missing",
+        ...resultTypeErrors("missing"),
+      };
     }
     const sources = this.references.map((name, i) => sourceOf(name, i, point.shape, places, extra));
     const variant = this.#variant(sources);
@@ -265,7 +271,7 @@ export class Lambda {
     const run = variant?.bind(slots, tags, extras) ?? this.#interpreted();
     const runAll = variant?.bindAll(slots, tags, extras);
     const resultType = variant?.resultType ?? this.#typeFor(point, extra);
-    return { ...shared, run, runAll, resultType, ...complaints(resultType) };
+    return { ...shared, run, runAll, resultType, ...resultTypeErrors(resultType) };
   }
 
   #variant(sources: readonly Source[]): Compiled | undefined {
@@ -347,11 +353,11 @@ function nestedLambdas(root: Expression): readonly LambdaExpression[] {
 }
 
 /** Locates each reference in a point's fields and tags, or else in the extra scope. */
-function placesOf(
+function fieldSlotsOf(
   point: Point,
   references: readonly string[],
   extra: ExtraScope | undefined,
-): Places {
+): FieldSlots {
   const { shape, series } = point;
   const slots = references.map((name) => shape.slot(name));
   const tags = references.map((name) => series.tagKeys.indexOf(name));
@@ -363,7 +369,7 @@ function placesOf(
   return { slots, tags, extras };
 }
 
-function fitsExtra(bound: Bound, extra: ExtraScope): boolean {
+function fitsExtra(bound: Binding, extra: ExtraScope): boolean {
   const { extras, extraTypes } = bound;
   for (let i = 0; i < extras.length; i++) {
     const at = extras[i] as number;
@@ -376,7 +382,7 @@ function sourceOf(
   name: string,
   index: number,
   shape: Shape,
-  { slots, tags, extras }: Places,
+  { slots, tags, extras }: FieldSlots,
   extra: ExtraScope | undefined,
 ): Source {
   if (name === TIME_NAME) return { from: "nowhere" };
@@ -407,7 +413,7 @@ function thrower(error: LambdaError): Run {
   };
 }
 
-function complaints(type: LambdaType): Pick<Bound, "predicateError" | "valueError"> {
+function resultTypeErrors(type: LambdaType): Pick<Binding, "predicateError" | "valueError"> {
   const unusable = type === "time" || type === "regex";
   return {
     predicateError: type === "boolean" ? undefined : new LambdaError(wrongType(type, "boolean")),

@@ -13,11 +13,11 @@ import { builtins } from "../functions/builtins.ts";
 import type { CallContext, FunctionSpec, LambdaServices } from "../functions/spec.ts";
 import { FunctionState } from "../functions/state.ts";
 import { mistakenQuotes } from "../lint/quotes.ts";
-import { certainProblem } from "../lint/static-errors.ts";
+import { findStaticError } from "../lint/static-errors.ts";
 import type { Binary, Call, Expression, Unary } from "../syntax/ast.ts";
 import { referencesOf } from "../syntax/inspect.ts";
 import { parseExpression } from "../syntax/parser.ts";
-import { type Evaluated, interpret, type Surroundings } from "./interpreter.ts";
+import { type Evaluated, type InterpreterEnv, interpret } from "./interpreter.ts";
 import { wrongType } from "./operators.ts";
 import { evaluatePartially } from "./partial-evaluation.ts";
 import { problemForAllTypes } from "./unknown-types.ts";
@@ -44,9 +44,9 @@ export interface Match {
   /** Throws `LambdaError`, for example when the result depends on a missing tag. */
   evaluate(scope: MatchScope): boolean;
   /** Returns an error that the condition would raise for every event. */
-  certainProblem(): string | undefined;
+  staticError(): string | undefined;
   /** Returns a warning if strings or levels seem to be in double quotes by mistake. */
-  doubt(): string | undefined;
+  warning(): string | undefined;
   /** True if the condition type-checks only with non-string references, which must be fields. */
   needsFields(): boolean;
 }
@@ -63,7 +63,7 @@ export function compileMatch(text: string, services?: LambdaServices): Match {
   const references = referencesOf(expression);
   const event: { scope: MatchScope } = { scope: NO_EVENT };
   const context: CallContext = { services: services ?? NO_SERVICES, state: new FunctionState() };
-  const around: Surroundings = {
+  const env: InterpreterEnv = {
     functions: functionsFor(event, services !== undefined),
     context,
     contextOf: () => context,
@@ -73,19 +73,19 @@ export function compileMatch(text: string, services?: LambdaServices): Match {
     text,
     evaluate(scope) {
       event.scope = scope;
-      return evaluateMatch(expression, scope, around);
+      return evaluateMatch(expression, scope, env);
     },
-    certainProblem: () => problemOf(text, expression, around),
-    doubt: () => doubtOf(expression, references),
+    staticError: () => problemOf(text, expression, env),
+    warning: () => warningFor(expression, references),
     needsFields: () =>
-      problemForAllTypes(expression, around.functions, ["string"]) !== undefined &&
-      problemForAllTypes(expression, around.functions) === undefined,
+      problemForAllTypes(expression, env.functions, ["string"]) !== undefined &&
+      problemForAllTypes(expression, env.functions) === undefined,
   };
 }
 
-function problemOf(text: string, expression: Expression, around: Surroundings): string | undefined {
+function problemOf(text: string, expression: Expression, env: InterpreterEnv): string | undefined {
   const problem =
-    problemForAllTypes(expression, around.functions) ?? certainProblem(expression)?.message;
+    problemForAllTypes(expression, env.functions) ?? findStaticError(expression)?.message;
   const hint = problem === undefined ? undefined : hintFor(text);
   return hint === undefined ? problem : `${problem?.replace(/\.$/, "")}; ${hint}`;
 }
@@ -97,17 +97,17 @@ function hintFor(text: string): string | undefined {
   return text.includes('"time"') ? '"time" is a tag or a field here, write now()' : undefined;
 }
 
-function doubtOf(expression: Expression, references: Iterable<string>): string | undefined {
+function warningFor(expression: Expression, references: Iterable<string>): string | undefined {
   const level = [...references].find((name) => name in LEVELS);
   if (level !== undefined) return `"${level}" is a tag or a field; write ${level} without quotes`;
   const [mistaken] = mistakenQuotes(expression);
   return mistaken?.message;
 }
 
-function evaluateMatch(expression: Expression, scope: MatchScope, around: Surroundings): boolean {
+function evaluateMatch(expression: Expression, scope: MatchScope, env: InterpreterEnv): boolean {
   const found = new Map<string, Evaluated>();
   let isComplete = true;
-  for (const name of around.references) {
+  for (const name of env.references) {
     const one = scope.find(name);
     if (one === undefined) isComplete = false;
     else found.set(name, one);
@@ -117,7 +117,7 @@ function evaluateMatch(expression: Expression, scope: MatchScope, around: Surrou
     valueOf: (name: string): LambdaValue => found.get(name)?.value ?? null,
   };
   const holds = (condition: Expression): boolean => {
-    const { type, value } = interpret(condition, names, around);
+    const { type, value } = interpret(condition, names, env);
     if (type !== "boolean") throw new LambdaError(wrongType(type, "boolean"));
     return value === true;
   };

@@ -9,7 +9,7 @@
 import type { Shape } from "#model/shape.ts";
 import type { CallContext } from "../functions/spec.ts";
 import { freshContext } from "../functions/state.ts";
-import type { Bound } from "./binding.ts";
+import type { Binding } from "./binding.ts";
 import type { LambdaType } from "./value.ts";
 
 export class LambdaState {
@@ -23,7 +23,7 @@ export class LambdaState {
    * The previous point's binding, with the shape and tag keys that it applies to. It is tried first
    * for the next point.
    */
-  bound: Bound | undefined;
+  bound: Binding | undefined;
   shape: Shape | undefined;
   tagKeys: readonly string[] | undefined;
 

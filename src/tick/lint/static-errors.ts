@@ -10,45 +10,45 @@ import { binaryProblem, binaryType, familyOf } from "../lambda/operators.ts";
 import type { LambdaType } from "../lambda/value.ts";
 import type { Binary, Call, Expression } from "../syntax/ast.ts";
 
-export interface CertainProblem {
+export interface StaticError {
   readonly message: string;
   readonly position: Position;
   readonly hint: string | undefined;
 }
 
 /** Returns the first static error in an expression. */
-export function certainProblem(root: Expression): CertainProblem | undefined {
+export function findStaticError(root: Expression): StaticError | undefined {
   switch (root.kind) {
     case "unary":
-      return certainProblem(root.operand);
+      return findStaticError(root.operand);
     case "lambda":
-      return certainProblem(root.body);
+      return findStaticError(root.body);
     case "call":
-      return firstOf(root.args, certainProblem) ?? unknownZone(root);
+      return firstOf(root.args, findStaticError) ?? unknownZone(root);
     case "binary":
-      return certainProblem(root.left) ?? certainProblem(root.right) ?? pairProblem(root);
+      return findStaticError(root.left) ?? findStaticError(root.right) ?? pairProblem(root);
     default:
       return undefined;
   }
 }
 
 /** Returns the first static error in a node's arguments and property calls. */
-export function certainProblemOf(node: NodeDefinition): CertainProblem | undefined {
+export function staticErrorOf(node: NodeDefinition): StaticError | undefined {
   return firstOf(node.args, problemOfValue) ?? firstOf(node.calls, problemOfCall);
 }
 
-function problemOfCall({ args, calls }: PropertyCall): CertainProblem | undefined {
+function problemOfCall({ args, calls }: PropertyCall): StaticError | undefined {
   return firstOf(args, problemOfValue) ?? firstOf(calls, problemOfCall);
 }
 
-function problemOfValue(value: TickValue): CertainProblem | undefined {
-  return value.kind === "lambda" ? certainProblem(value.value) : undefined;
+function problemOfValue(value: TickValue): StaticError | undefined {
+  return value.kind === "lambda" ? findStaticError(value.value) : undefined;
 }
 
 function firstOf<T>(
   items: readonly T[],
-  find: (item: T) => CertainProblem | undefined,
-): CertainProblem | undefined {
+  find: (item: T) => StaticError | undefined,
+): StaticError | undefined {
   for (const item of items) {
     const found = find(item);
     if (found !== undefined) return found;
@@ -56,14 +56,14 @@ function firstOf<T>(
   return undefined;
 }
 
-function unknownZone({ name, args: [, zone] }: Call): CertainProblem | undefined {
+function unknownZone({ name, args: [, zone] }: Call): StaticError | undefined {
   if (!ZONED.has(name) || zone?.kind !== "string") return undefined;
   const message = zoneProblem(zone.value);
   if (message === undefined) return undefined;
   return { message, position: zone.position, hint: "write a name such as 'Europe/Berlin'" };
 }
 
-function pairProblem(node: Binary): CertainProblem | undefined {
+function pairProblem(node: Binary): StaticError | undefined {
   const left = constantType(node.left);
   const right = constantType(node.right);
   if (left === undefined || right === undefined) return undefined;

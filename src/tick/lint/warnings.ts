@@ -7,7 +7,7 @@ import type { TickValue } from "../environment.ts";
 import { type EvaluateOptions, evaluateScript } from "../evaluate.ts";
 import { mistakenQuotes } from "./quotes.ts";
 
-export interface Doubt {
+export interface ScriptWarning {
   readonly line: number;
   readonly message: string;
 }
@@ -19,7 +19,7 @@ const HAS_ALERT = /\|\s*alert\s*\(/;
 const NO_LEVEL = "this alert never begins, because it has no level; add .crit(lambda: …)";
 
 /** Returns the warnings sorted by line, or none if the script is invalid. */
-export function scriptDoubts(script: string, options: EvaluateOptions): readonly Doubt[] {
+export function scriptWarnings(script: string, options: EvaluateOptions): readonly ScriptWarning[] {
   const hasNoLevel = HAS_ALERT.test(script) && !HAS_LEVEL.test(script);
   // Skip evaluation unless a cheap text search finds a candidate.
   if (!hasNoLevel && !MAY_BE_MISTAKEN.test(script)) return [];
@@ -43,7 +43,7 @@ export function scriptDoubts(script: string, options: EvaluateOptions): readonly
  * Ignores names that also occur elsewhere in the script or have a join prefix such as `a.host`,
  * because those are real references.
  */
-function quotesIn(value: TickValue, script: string): readonly Doubt[] {
+function quotesIn(value: TickValue, script: string): readonly ScriptWarning[] {
   if (value.kind !== "lambda") return [];
   return [...mistakenQuotes(value.value)]
     .filter(({ name }) => !name.includes(".") && script.split(name).length === 2)

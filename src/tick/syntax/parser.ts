@@ -35,7 +35,7 @@ import type {
 } from "./ast.ts";
 import { measure } from "./inspect.ts";
 import { Lexer } from "./lexer.ts";
-import { syntaxAdvice } from "./syntax-hints.ts";
+import { syntaxHint } from "./syntax-hints.ts";
 import type { Token, TokenKind } from "./token.ts";
 
 export interface ParseAll {
@@ -186,7 +186,7 @@ class Parser {
     return this.#error(
       `unexpected ${what} line ${line} char ${char} in "${snippet}". expected: ${list}`,
       token.position,
-      syntaxAdvice(this.#script, token, expected),
+      syntaxHint(this.#script, token, expected),
     );
   }
 

@@ -60,12 +60,12 @@ function readTree(script: string): ScriptTree {
   const known = forms.get(form);
   const tree = known === undefined ? firstOf(script, constants) : likeKnown(known, constants);
   if (tree === undefined) return { program: parseScript(script), literals: [], isExact: true };
-  if (known === undefined) makeRoom(form.length);
+  if (known === undefined) evict(form.length);
   forms.set(form, tree);
   return tree;
 }
 
-function makeRoom(length: number): void {
+function evict(length: number): void {
   formsLength += length;
   if (formsLength <= FORMS_LENGTH_MAX) return;
   forms.clear();

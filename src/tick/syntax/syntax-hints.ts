@@ -8,7 +8,7 @@
 import { formatTickDuration } from "#lib/duration.ts";
 import type { Token, TokenKind } from "./token.ts";
 
-interface Place {
+interface ErrorSite {
   readonly token: Token;
   readonly expected: readonly TokenKind[];
   /** The beginning of the script. */
@@ -21,9 +21,9 @@ interface Place {
 /** Number of characters inspected on each side of the error. */
 const AROUND = 200;
 
-type Rule = (place: Place) => string | undefined;
+type Rule = (site: ErrorSite) => string | undefined;
 
-export function syntaxAdvice(
+export function syntaxHint(
   script: string,
   token: Token,
   expected: readonly TokenKind[],
@@ -33,30 +33,30 @@ export function syntaxAdvice(
   const before = script.slice(Math.max(0, offset - AROUND), offset);
   const after = script.slice(offset, offset + AROUND);
   for (const rule of RULES) {
-    const advice = rule({ token, expected, start, before, after });
-    if (advice !== undefined) return advice;
+    const hint = rule({ token, expected, start, before, after });
+    if (hint !== undefined) return hint;
   }
   return undefined;
 }
 
 const RULES: readonly Rule[] = [
-  fluxAdvice,
-  dbrpAdvice,
-  quotesAdvice,
-  characterAdvice,
-  numberAdvice,
-  wordAdvice,
-  lambdaAdvice,
-  listAdvice,
-  missingAdvice,
+  fluxHint,
+  dbrpHint,
+  quotesHint,
+  characterHint,
+  numberHint,
+  wordHint,
+  lambdaHint,
+  listHint,
+  missingHint,
 ];
 
-function fluxAdvice({ start }: Place): string | undefined {
+function fluxHint({ start }: ErrorSite): string | undefined {
   if (!/^\s*(import\s*"|from\(\s*bucket)/.test(start)) return undefined;
   return "this is Flux: a task asks it with batch|queryFlux('''…''')";
 }
 
-function dbrpAdvice({ before, after }: Place): string | undefined {
+function dbrpHint({ before, after }: ErrorSite): string | undefined {
   const line = /(?:^|\n)[ \t]*dbrp\b([^\n]*)\n?\s*$/.exec(before);
   if (line === null) return undefined;
   const rest = line[0].endsWith("\n") ? "" : (after.split("\n", 1)[0] ?? "");
@@ -65,7 +65,7 @@ function dbrpAdvice({ before, after }: Place): string | undefined {
   return `write dbrp "${db}"."${rp}"`;
 }
 
-function quotesAdvice({ token, expected, before, after }: Place): string | undefined {
+function quotesHint({ token, expected, before, after }: ErrorSite): string | undefined {
   // An unclosed string runs to a quote on a later line, or to the end of the script.
   const open =
     token.text === "unterminated string"
@@ -81,7 +81,7 @@ function quotesAdvice({ token, expected, before, after }: Place): string | undef
   return undefined;
 }
 
-function characterAdvice({ token, expected, before, after }: Place): string | undefined {
+function characterHint({ token, expected, before, after }: ErrorSite): string | undefined {
   if (token.kind === "=") {
     const typed = /\bvar\s+(\w+)\s+\w+\s*$/.exec(before)?.[1];
     if (typed !== undefined) return `leave out the type: var ${typed} = …`;
@@ -115,7 +115,7 @@ const DURATION = new RegExp(`^(?:\\d+(?:\\.\\d+)?\\s*(?:${UNIT}))+$`, "i");
 const PART = new RegExp(`(\\d+(?:\\.\\d+)?)\\s*(${UNIT})`, "gi");
 
 /** Hints for numbers such as `5min`, `1h30m`, `0.5h`, `1e3` and `90%`. */
-function numberAdvice({ token, before, after }: Place): string | undefined {
+function numberHint({ token, before, after }: ErrorSite): string | undefined {
   const percent = /([\d.]+)\s*%\s*$/.exec(before);
   if (percent !== null) return `write ${percent[1]}: % is the rest of a division`;
   if (token.kind !== "identifier" && token.kind !== "duration") return undefined;
@@ -139,25 +139,25 @@ const WORDS: Readonly<Record<string, string>> = {
   in: "compare with a pattern: =~ /^(a|b)$/",
 };
 
-function wordAdvice({ token, before }: Place): string | undefined {
+function wordHint({ token, before }: ErrorSite): string | undefined {
   if (/\bnot\s+$/i.test(before)) return "write ! for not";
   return token.kind === "identifier" ? WORDS[token.text.toLowerCase()] : undefined;
 }
 
-function lambdaAdvice({ token, expected, before }: Place): string | undefined {
+function lambdaHint({ token, expected, before }: ErrorSite): string | undefined {
   if (/\blambda\s+$/.test(before)) return "write lambda: with a colon";
   if (token.kind !== "lambda" || !expected.includes("(")) return undefined;
   return "write lambda: once, before the whole expression";
 }
 
-function listAdvice({ expected }: Place): string | undefined {
+function listHint({ expected }: ErrorSite): string | undefined {
   const isItem = expected.includes("*") && expected.includes("string");
   return isItem ? "a list holds 'texts', names of vars and *" : undefined;
 }
 
 const STARTS: readonly TokenKind[] = [".", "|", "@", "var", "dbrp", "EOF", "identifier"];
 
-function missingAdvice({ token, expected, before }: Place): string | undefined {
+function missingHint({ token, expected, before }: ErrorSite): string | undefined {
   const [operator] = /(?:\b(?:AND|OR)|[-+*/=<>~])\s*$/.exec(before) ?? [];
   if (operator !== undefined && token.kind === ")") {
     return `something is missing behind ${operator.trim()}`;

@@ -1,6 +1,6 @@
 /** A handler while somebody fills in its form. */
 
-import { maskedValue } from "#lib/http/redact-url.ts";
+import { redactValue } from "#lib/http/redact-url.ts";
 import type { Definition } from "../components/commands.ts";
 import { type Kind, optionText, readOption } from "./kinds.ts";
 
@@ -45,7 +45,7 @@ const PLACES = ["channel", "to", "rota", "topic", "url", "path", "prog", "room",
 /** `slack #ops`: whom the handler notifies, and of what. Keys in addresses stay out. */
 export function receiverWords({ kind, options, match = "" }: Definition): string {
   const name = PLACES.find((one) => optionText(options?.[one]) !== "");
-  const place = name === undefined ? "" : ` ${optionText(maskedValue(options?.[name]))}`;
+  const place = name === undefined ? "" : ` ${optionText(redactValue(options?.[name]))}`;
   return `${kind}${place}${match === "" ? "" : `, when ${match}`}`;
 }
 

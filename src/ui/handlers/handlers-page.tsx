@@ -1,7 +1,7 @@
 /** The handlers: can each receiver be reached, what waits, and does a test arrive? */
 
 import { useEffect, useState } from "preact/hooks";
-import { maskedValue } from "#lib/http/redact-url.ts";
+import { redactValue } from "#lib/http/redact-url.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import type { Health } from "../api/answers.ts";
 import { get, part, post, type Refusal, remove } from "../api/api.ts";
@@ -287,7 +287,7 @@ function Queue({ topic, handler, defined }: QueueProps) {
     ["Match", defined?.match ?? ""],
     [
       "Options",
-      defined === undefined ? "in the task’s script" : JSON.stringify(maskedValue(defined.options)),
+      defined === undefined ? "in the task’s script" : JSON.stringify(redactValue(defined.options)),
     ],
   ];
   return (

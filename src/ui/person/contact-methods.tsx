@@ -1,7 +1,7 @@
 /** The list of ways to reach a person: the time and the address of each, and the result of a test. */
 
 import { useEffect, useState } from "preact/hooks";
-import { maskedValue } from "#lib/http/redact-url.ts";
+import { redactValue } from "#lib/http/redact-url.ts";
 import { Sign } from "../components/level-icon.tsx";
 import { visible } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
@@ -83,7 +83,7 @@ function WayLine(props: LineProps) {
   const isKnown = AFTERS.some(([value]) => value === after);
   const { after: _, ...atOnce } = way;
   const replace = (next: Way): void => change(ways.with(at, next));
-  const values = Object.values(Object(maskedValue(options ?? {})) as Record<string, unknown>);
+  const values = Object.values(Object(redactValue(options ?? {})) as Record<string, unknown>);
   return (
     <li onKeyDown={({ key }) => key === "Escape" && isOpen && open()}>
       <label>

@@ -13,7 +13,7 @@ import { HISTORY_PART_LENGTH, HISTORY_TEXT_MAX } from "#alert/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { alertHistory } from "#storage/kinds/alert-history.ts";
 import { MemoryStore } from "#storage/memory.ts";
-import { type Kind, StorageError, type Table, type Write } from "#storage/store.ts";
+import { StorageError, type Table, type TableCodec, type Write } from "#storage/store.ts";
 import fc from "#test/support/fc.ts";
 import { event, quiet } from "../support.ts";
 import { DAY_MS, openHistory, passing, read } from "./support.ts";
@@ -81,7 +81,7 @@ test("what is asked for by name again and again reads only the parts that hold i
 class CountingStore extends MemoryStore {
   reads = 0;
 
-  override table<T>(kind: Kind<T>): Table<T> {
+  override table<T>(kind: TableCodec<T>): Table<T> {
     const table = super.table(kind);
     return {
       ...table,

@@ -6,7 +6,7 @@ import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { MemoryStore } from "#storage/memory.ts";
-import { jsonKind, put } from "#storage/store.ts";
+import { jsonCodec, put } from "#storage/store.ts";
 import {
   type FakeMember,
   FakeNetwork,
@@ -15,7 +15,7 @@ import {
 } from "#test/cluster/rpc/fake-network.ts";
 
 const DAY = 24 * 60 * 60 * 1000;
-const rows = jsonKind("rows", String);
+const rows = jsonCodec("rows", String);
 
 class Site {
   readonly member: FakeMember;

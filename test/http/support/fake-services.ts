@@ -20,7 +20,7 @@ import type {
   WriteOutcome,
 } from "#engine/ports.ts";
 import type { HttpServices, Profiler, TimedEntry } from "#http/services.ts";
-import { DoubledWrites } from "#ingest/subscriptions/write-dedup.ts";
+import { WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
@@ -377,7 +377,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       permissionOf: (token) => (token === "t0ken" ? "write_points:telegraf" : undefined),
       hasTokens: () => false,
       relink: async () => {},
-      doubled: new DoubledWrites(clock),
+      doubled: new WriteDedup(clock),
     },
     udfs: new Map([
       [

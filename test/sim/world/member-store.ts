@@ -8,7 +8,13 @@
 
 import { type EncodedWrite, encodeWrites } from "#storage/encode.ts";
 import { MemoryStore } from "#storage/memory.ts";
-import { type Kind, StorageError, type Store, type Table, type Write } from "#storage/store.ts";
+import {
+  StorageError,
+  type Store,
+  type Table,
+  type TableCodec,
+  type Write,
+} from "#storage/store.ts";
 import type { SimMember, World } from "./sim-member.ts";
 
 /** The content of a disk: encoded values by table and key. */
@@ -42,7 +48,7 @@ export class MemberStore implements Store {
     return this.#unsynced;
   }
 
-  table<T>(kind: Kind<T>): Table<T> {
+  table<T>(kind: TableCodec<T>): Table<T> {
     return this.#live.table(kind);
   }
 

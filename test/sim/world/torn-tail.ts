@@ -21,7 +21,7 @@ import { silentLog } from "#lib/log.ts";
 import { writeFileDurably } from "#storage/durable-file.ts";
 import type { EncodedWrite } from "#storage/encode.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
-import { type Kind, put, remove, type Write } from "#storage/store.ts";
+import { put, remove, type TableCodec, type Write } from "#storage/store.ts";
 import type { Platter } from "./member-store.ts";
 
 /** Header of a write-ahead log, bytes: a shorter one is none. */
@@ -54,7 +54,7 @@ export function tornPlatter(
         if (kind === undefined) return [];
         return [text === undefined ? remove(kind, key) : put(kind, key, text)];
       });
-    const all = [...kinds.values()] as unknown as Kind<unknown>[];
+    const all = [...kinds.values()] as unknown as TableCodec<unknown>[];
     const path = join(directory, "kapacitor.db");
     const before = SqliteStore.open(path, all, STILL, silentLog);
     void before.commit(writesOf(encodedOf(platter)));
@@ -99,7 +99,7 @@ function encodedOf(platter: Platter): EncodedWrite[] {
   );
 }
 
-function textKind(name: string): Kind<string> {
+function textKind(name: string): TableCodec<string> {
   return { name, encode: (text) => text, decode: (text) => text };
 }
 

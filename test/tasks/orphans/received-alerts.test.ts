@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { type AlertEvent, type EventState, eventKey, stateOf } from "#alert/event.ts";
 import { levelName } from "#alert/level.ts";
-import { ReceivedAlerts, type SentAlert } from "#ingest/alertmanager.ts";
+import { type PostedAlert, ReceivedAlerts } from "#ingest/alertmanager.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { RECEIVED_AGAIN_MS, RECEIVED_LAST_MS, RECEIVED_WAITING_MAX } from "#tasks/limits.ts";
@@ -82,7 +82,7 @@ class Site {
 function alertOf(
   name: string,
   { sender = "prom-1", endMs = 0, startMs = START_MS } = {},
-): SentAlert {
+): PostedAlert {
   return {
     labels: { alertname: name, instance: "web1", severity: "page" },
     annotations: { summary: `${name} on web1` },

@@ -3,7 +3,7 @@
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import type { Kind, Store } from "#storage/store.ts";
+import type { Store, TableCodec } from "#storage/store.ts";
 import type { SyncRequest, SyncResponse } from "../../calls/payloads/definition-payloads.ts";
 import type { ClusterView, Rpc } from "../../ports.ts";
 import type { Call } from "../../rpc/define-call.ts";
@@ -27,8 +27,8 @@ export interface ReplicationDeps {
 export interface ReplicatedKind<V> {
   /** Singular name, used in log messages and counter names. */
   readonly noun: string;
-  readonly definitions: Kind<Definition<V>>;
-  readonly state: Kind<ReplicationState>;
+  readonly definitions: TableCodec<Definition<V>>;
+  readonly state: TableCodec<ReplicationState>;
   readonly push: Call<readonly Definition<V>[], null>;
   readonly sync: Call<SyncRequest, SyncResponse<V>>;
   readonly encode: (definition: Definition<V>) => unknown;
