@@ -5,6 +5,7 @@
  * Evaluated when a task starts.
  */
 
+import { isRecord } from "#lib/is-record.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import type { HandlerKind, HandlerServices } from "./handler.ts";
 import type { HandlerKinds } from "./handler-kinds.ts";
@@ -51,8 +52,4 @@ function flagsOf(
     return { stateChangesOnly: element["state-changes-only"] === true };
   }
   return undefined;
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
 }

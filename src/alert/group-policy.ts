@@ -6,6 +6,7 @@
 import { DigestTexts } from "#delivery/grouping/digest-texts.ts";
 import { parseGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { GROUP_EVENTS_MAX, GROUP_TAGS_MAX, GROUP_TIME_MAX_MS } from "./limits.ts";
 
 export interface GroupPolicy {
@@ -39,7 +40,7 @@ export function readGroup(given: unknown): ReadGroup {
 }
 
 function policyOf(given: unknown): GroupPolicy {
-  if (typeof given !== "object" || given === null || Array.isArray(given)) {
+  if (!isRecord(given)) {
     throw new Refusal(`group: ${shown(given)} is no map; write group: {by: [host], wait: 30s}`);
   }
   const values: Readonly<Record<string, unknown>> = { ...given };

@@ -10,6 +10,7 @@ import { suggest } from "#lib/did-you-mean.ts";
 import { isTinyDuration, parseGoDuration } from "#lib/duration.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { DurationNs } from "#lib/int64.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { typeName } from "#template/values.ts";
 
 /** The Go type an option decodes to; kept in the schema, because JSON Schema has no durations. */
@@ -212,7 +213,5 @@ function kindName(value: unknown): string {
 }
 
 function asRecord(value: unknown): Readonly<Record<string, unknown>> | undefined {
-  return typeof value === "object" && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value))
-    : undefined;
+  return isRecord(value) ? Object.fromEntries(Object.entries(value)) : undefined;
 }

@@ -16,6 +16,7 @@ import { ACK_PATH } from "#lib/http/ack-path.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import { ACK_CLAIM_BYTES_MAX, ACK_TOKEN_LENGTH_MAX } from "./limits.ts";
 
 export interface AckKey {
@@ -152,8 +153,7 @@ function decrypted(bytes: Buffer, { secret }: AckKey): Buffer | undefined {
   }
 }
 
-/** Of the time, the next full minute: incidents of an alert are further apart. */
-const MINUTE_MS = 60_000;
+/** The time is rounded up to a full minute, because incidents of an alert are further apart. */
 const TIME_BYTES = 4;
 
 /** Time, then topic, handler and person with their lengths, then the event ID. */

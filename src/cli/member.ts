@@ -4,6 +4,7 @@
  * Shared by `kapacitorctl` and `kapacitor member`.
  */
 
+import { splitAtPort } from "#lib/host-port.ts";
 import {
   ApiClient,
   ApiFailure,
@@ -137,7 +138,7 @@ async function explainPort(error: unknown, address: string): Promise<never> {
     () => false,
   );
   if (!isApi) throw error;
-  const port = address.slice(address.lastIndexOf(":") + 1);
+  const port = splitAtPort(address)?.port ?? address;
   const message = `${error.message.replace(/: frame of .*/, "")}; ${port} is the API's port, RPC is ${RPC_PORT} by default`;
   throw new ApiFailure(error.status, message, { cause: error });
 }

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import type { SideloadFiles, SideloadSource } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { yieldToEventLoop } from "#lib/yield.ts";
 import { SIDELOAD_SLICE_MS } from "./limits.ts";
 import { readDirectory, readDocument, type SideloadMap } from "./sideload-files.ts";
 
@@ -77,7 +78,7 @@ export class SideloadSources implements SideloadSource {
       const step = reading.next();
       if (step.done === true) return step.value;
       if (clock.monoMs() - sinceMs < SIDELOAD_SLICE_MS) continue;
-      await new Promise<void>((resolve) => void clock.after(0, resolve));
+      await yieldToEventLoop(clock);
       sinceMs = clock.monoMs();
     }
   }

@@ -11,6 +11,7 @@ import { knownName } from "#lib/case-insensitive.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import { parseGoDuration } from "#lib/duration.ts";
 import { type DurationNs, fromBigInt, INT64_MAX, INT64_MIN } from "#lib/int64.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { type ConfigPath, FieldError } from "./config-error.ts";
 import type { Field, Fields } from "./field.ts";
 
@@ -144,9 +145,7 @@ function durationOf(raw: unknown, spec: Field<unknown>, path: ConfigPath): Durat
 }
 
 export function isTable(value: unknown): value is Readonly<Record<string, unknown>> {
-  return (
-    typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Date)
-  );
+  return isRecord(value) && !(value instanceof Date);
 }
 
 const SHOWN_LENGTH_MAX = 60;

@@ -20,6 +20,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { decodeGob, type GobStruct, type GobValue } from "#lib/formats/gob.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { fromBigInt, isInt64 } from "#lib/int64.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { formatTime, parseTime, ZERO_TIME } from "#lib/time.ts";
 import { type BoltBucket, openBolt } from "#storage/bolt-file.ts";
 import { topicEventKey, topicEvents } from "#storage/kinds/topic-events.ts";
@@ -208,7 +209,7 @@ function versioned(bytes: Uint8Array): Json {
 }
 
 function recordOf(value: unknown): Json {
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Json;
+  if (isRecord(value)) return value as Json;
   throw new Error("a record was expected");
 }
 

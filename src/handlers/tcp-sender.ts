@@ -4,6 +4,7 @@
 
 import type { HandlerServices } from "#alert/handler.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
+import { parseHostPort } from "#lib/host-port.ts";
 import { allowedAddress, BlockedAddress, isRestricted } from "./http/allowed-address.ts";
 import { connectionError } from "./http/http-sender.ts";
 import { ANSWER_BYTES_MAX } from "./limits.ts";
@@ -23,11 +24,10 @@ export interface TcpMessage {
 export function hostAndPort(
   address: string,
 ): { readonly host: string; readonly port: number } | undefined {
-  const match = /^(?:\[([^\]]+)\]|([^:]*)):(\d{1,5})$/.exec(address);
-  if (match === null) return undefined;
-  const port = Number(match[3]);
-  const host = match[1] ?? match[2] ?? "";
-  return port > 0 && port <= 65_535 ? { host: host === "" ? "localhost" : host, port } : undefined;
+  const parsed = parseHostPort(address);
+  if (parsed === undefined || parsed.port === 0) return undefined;
+  if (parsed.isBracketed && parsed.host === "") return undefined;
+  return { host: parsed.host || "localhost", port: parsed.port };
 }
 
 export async function sendTcp(

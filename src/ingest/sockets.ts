@@ -4,6 +4,7 @@ import type { Socket } from "node:dgram";
 import { isIP } from "node:net";
 import { binding } from "#lib/bind-error.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { splitAtPort, withoutBrackets } from "#lib/host-port.ts";
 import type { Log } from "#lib/log.ts";
 
 export interface BindAddress {
@@ -14,9 +15,10 @@ export interface BindAddress {
 
 /** Splits a bind address. A missing port is 0, and brackets around an IPv6 host are removed. */
 export function splitBind(bind: string): BindAddress {
-  const match = /^(.*?)(?::(\d*))?$/.exec(bind);
-  const host = match?.[1] ?? "";
-  return { host: host.replace(/^\[(.*)\]$/, "$1"), port: Number(match?.[2] ?? 0) };
+  const parts = splitAtPort(bind);
+  return parts !== undefined && /^\d*$/.test(parts.port)
+    ? { host: parts.host, port: Number(parts.port) }
+    : { host: withoutBrackets(bind), port: 0 };
 }
 
 export interface DatagramOptions {

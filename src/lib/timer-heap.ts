@@ -1,8 +1,8 @@
 /**
- * Many timers behind one: a heap ordered by time, then by creation, so that runs repeat exactly.
+ * Multiplexes many timers onto one real timer. Timers fire in order of due time and then of
+ * creation, which keeps runs deterministic.
  *
- * Cancelled entries stay until their time; waits are seconds, so they are few compared to the
- * events.
+ * A cancelled timer stays in the heap until it is due, or until `cancel` compacts the heap.
  */
 
 import { Heap } from "./heap.ts";
@@ -12,13 +12,20 @@ export interface HeapTimer {
   live: boolean;
 }
 
-interface Entry extends HeapTimer {
-  readonly order: number;
+export interface DueTimer {
   fire(): void;
 }
 
+interface Entry extends HeapTimer, DueTimer {
+  at: number;
+  readonly order: number;
+}
+
+/** The number of cancellations below which compaction is not worthwhile. */
+const COMPACT_AFTER = 64;
+
 class Timer<T> implements Entry {
-  readonly at: number;
+  at: number;
   readonly order: number;
   live = true;
   readonly #run: (subject: T) => void;
@@ -40,21 +47,43 @@ class Timer<T> implements Entry {
 export class TimerHeap {
   readonly #heap = new Heap(compareEntries);
   #order = 0;
+  /** Calls to `cancel` since the last compaction. */
+  #cancelled = 0;
+
+  /** The number of live timers. Takes linear time. */
+  get size(): number {
+    return this.#heap.items.filter(isLive).length;
+  }
 
   set(at: number, run: () => void): HeapTimer {
     return this.setFor(undefined, at, run);
   }
 
-  /**
-   * The same with what `run` is given: where there are many timers, one function serves them all.
-   */
+  /** Like `set`, but passes `subject` to `run`, which avoids allocating a closure per timer. */
   setFor<T>(subject: T, at: number, run: (subject: T) => void): HeapTimer {
     const timer = new Timer(at, this.#order++, run, subject);
     this.#heap.add(timer);
     return timer;
   }
 
-  /** When the next live timer is due; `undefined` when there is none. */
+  cancel(timer: HeapTimer | undefined): void {
+    if (timer === undefined || !timer.live) return;
+    timer.live = false;
+    if (++this.#cancelled > COMPACT_AFTER && this.#cancelled * 2 > this.#heap.size) this.#compact();
+  }
+
+  /** Cancels all timers. */
+  clear(): void {
+    for (const timer of this.#heap.items) timer.live = false;
+    this.#compact();
+  }
+
+  /** Postpones all timers by the same amount, which preserves their order. */
+  shift(ms: number): void {
+    for (const timer of this.#heap.items) timer.at += ms;
+  }
+
+  /** Returns when the next live timer is due, or `undefined` if there is none. */
   nextAt(): number | undefined {
     for (;;) {
       const { first } = this.#heap;
@@ -63,18 +92,28 @@ export class TimerHeap {
     }
   }
 
-  /** Runs everything due, also what these runs set for a time not after `now`. */
+  /** Removes and returns the next timer that is due at `now`, without firing it. */
+  takeDue(now: number): DueTimer | undefined {
+    const at = this.nextAt();
+    if (at === undefined || at > now) return undefined;
+    const timer = this.#heap.take();
+    if (timer !== undefined) timer.live = false;
+    return timer;
+  }
+
+  /** Fires all timers that are due at `now`, including those that are set meanwhile. */
   runDue(now: number): void {
-    for (;;) {
-      const at = this.nextAt();
-      if (at === undefined || at > now) return;
-      const entry = this.#heap.take();
-      if (entry === undefined) return;
-      entry.live = false;
-      entry.fire();
-    }
+    for (let timer = this.takeDue(now); timer !== undefined; timer = this.takeDue(now))
+      timer.fire();
+  }
+
+  #compact(): void {
+    this.#heap.keep(isLive);
+    this.#cancelled = 0;
   }
 }
+
+const isLive = (timer: HeapTimer): boolean => timer.live;
 
 function compareEntries(a: Entry, b: Entry): number {
   return a.at - b.at || a.order - b.order;

@@ -2,6 +2,8 @@
 
 import { ONCALL_AHEAD_MAX_MS, ROTAS_AT_ONCE } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
+import { WEEK_MS } from "#lib/time-units.ts";
+import { yieldToEventLoop } from "#lib/yield.ts";
 import type { Span } from "./person.ts";
 import { type CalendarRecords, type Duty, dutyAt } from "./schedule.ts";
 
@@ -77,8 +79,6 @@ export function stintsFrom(
   return stints;
 }
 
-const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
-
 /** Infinite for whoever has it for months. */
 function endOfStint(records: CalendarRecords, rota: string, first: Turn): number {
   let { until } = first;
@@ -149,7 +149,7 @@ function isSame(a: Turn, b: Turn): boolean {
 export async function* unhurried<T>(rotas: readonly T[], clock: Clock): AsyncGenerator<T> {
   for (const [i, rota] of rotas.entries()) {
     if (i > 0 && i % ROTAS_AT_ONCE === 0) {
-      await new Promise<void>((resolve) => void clock.after(0, resolve));
+      await yieldToEventLoop(clock);
     }
     yield rota;
   }

@@ -9,12 +9,12 @@
  * A cluster task is stored here like any other, but its row follows the cluster's definition (`SharedTaskRows`).
  */
 
-import { Pace } from "#clients/pace.ts";
 import type { StartOutcome, TaskDefinition, TaskStats } from "#engine/ports.ts";
 import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { uuid4 } from "#lib/uuid.ts";
+import { Pace, TurnBudget } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
 import type { ScriptResult, Var } from "#tick/environment.ts";
 import { varValues } from "#tick/vars.ts";
@@ -40,7 +40,6 @@ import {
   taskKind,
   templateKind,
 } from "./task-store.ts";
-import { Turns } from "./turns.ts";
 
 /** The pipeline and the error of a task, from its script: the task need not run. */
 export interface Inspection {
@@ -54,13 +53,13 @@ export class TaskService {
   readonly #lock = new KeyedLock();
   readonly #index: TaskIndex;
   readonly #rows: SharedTaskRows;
-  readonly #turns: Turns;
+  readonly #turns: TurnBudget;
 
   constructor(given: TaskServices) {
     this.#index = new TaskIndex(given.store);
     const services = { ...given, store: this.#index.watched() };
     this.#services = services;
-    this.#turns = new Turns(given.clock);
+    this.#turns = new TurnBudget(given.clock);
     this.#rows = new SharedTaskRows({
       services,
       index: this.#index,
@@ -219,7 +218,7 @@ export class TaskService {
           const now = this.#index.changes === changes ? row : this.get(row.id);
           if (now !== undefined) await this.#startStored(now);
         });
-        await pace.step();
+        await pace.yieldIfDue();
       }
     }
     this.#index.complete();
@@ -513,7 +512,7 @@ export class TaskService {
   ): Promise<{ readonly id: string; readonly error: string } | undefined> {
     const pace = new Pace(this.#services.clock);
     for (const task of tasks) {
-      await pace.step();
+      await pace.yieldIfDue();
       if (task.status !== "enabled") continue;
       if (task.cluster !== undefined && !this.#rows.isStarted(task.id)) continue;
       await this.#services.refreshStates?.();

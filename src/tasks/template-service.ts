@@ -7,10 +7,10 @@
  * template although it answers with an error.)
  */
 
-import { Pace } from "#clients/pace.ts";
 import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { uuid4 } from "#lib/uuid.ts";
+import { Pace } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { type SharedTasks, templateKey, templateRow } from "./cluster/shared-tasks.ts";
@@ -232,7 +232,7 @@ export class TemplateService {
     const pace = new Pace(this.#services.clock);
     const next = new Map<string, StoredTask>();
     for (const task of tasks) {
-      await pace.step();
+      await pace.yieldIfDue();
       next.set(task.id, this.#follow(task, template, changes.get(task.id), hadDbrps));
     }
     const renamed = template.id !== old.id;

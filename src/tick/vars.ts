@@ -11,6 +11,7 @@ import { parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { quoteGo } from "#lib/formats/go-quote.ts";
 import { fromBigInt, INT64_MAX, INT64_MIN, type Int64, isInt64 } from "#lib/int64.ts";
+import { isRecord } from "#lib/is-record.ts";
 import type { TickValue, Var, VarType } from "./environment.ts";
 import { regexError } from "./lambda/regex.ts";
 import { formatExpression } from "./syntax/format.ts";
@@ -186,8 +187,4 @@ function valueToJson(value: TickValue): unknown {
     default:
       return value.value;
   }
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -4,10 +4,10 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { BatchQuery } from "#clients/influx/batch-query.ts";
 import { InfluxClient } from "#clients/influx/client.ts";
 import { streamSeries } from "#clients/influx/stream-series.ts";
-import { Pace } from "#clients/pace.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import type { ResultSeries } from "#engine/io-ports.ts";
 import { SECOND } from "#lib/duration.ts";
+import { Pace } from "#lib/yield.ts";
 import { allPoints } from "#test/support/fake-outside.ts";
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 

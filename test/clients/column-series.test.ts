@@ -5,10 +5,10 @@ import { ColumnSeries } from "#clients/influx/column-series.ts";
 import { CHUNK_ROWS, SERIES_ROWS_MAX } from "#clients/influx/limits.ts";
 import { type InfluxSeries, parseResponse } from "#clients/influx/result.ts";
 import { streamSeries } from "#clients/influx/stream-series.ts";
-import { Pace } from "#clients/pace.ts";
 import type { ResultSeries } from "#engine/io-ports.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { formatTime } from "#lib/time.ts";
+import { Pace } from "#lib/yield.ts";
 import { allPoints } from "#test/support/fake-outside.ts";
 import fc from "#test/support/fc.ts";
 

@@ -6,6 +6,7 @@
 
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import { yieldToEventLoop } from "#lib/yield.ts";
 import type { AlertEvent } from "../event.ts";
 import {
   HISTORY_NAMES_MAX,
@@ -130,7 +131,7 @@ export class AlertHistory implements HistoryReads {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => void this.#clock.after(0, resolve));
+    return yieldToEventLoop(this.#clock);
   }
 }
 

@@ -9,6 +9,7 @@
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { UrlError } from "../command.ts";
 
 /** The server refused, or cannot be reached. `status` 0 means there was no answer. */
@@ -343,7 +344,7 @@ export function pathPart(text: string): string {
 }
 
 export function record(value: unknown): JsonRecord {
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) {
+  if (isRecord(value)) {
     return Object.fromEntries(Object.entries(value));
   }
   throw new ApiFailure(200, "invalid response: an object was expected");

@@ -9,6 +9,7 @@ import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";
+import { splitAtPort } from "#lib/host-port.ts";
 import type { Flags } from "../arguments/flags.ts";
 import type { Environment } from "../process/runtime-environment.ts";
 import { type Beginning, becomeDaemon, beginDaemon, isFirstProcess } from "./begin-daemon.ts";
@@ -146,7 +147,7 @@ async function beginningOf(
 
 function listenerOf({ http }: DaemonConfig) {
   const address = http["bind-address"];
-  const port = address.slice(address.lastIndexOf(":") + 1);
+  const port = splitAtPort(address)?.port ?? address;
   const isLocal = /^(127\.|localhost:|\[::1\])/.test(address);
   return { port, isLocal, scheme: http["https-enabled"] ? "https" : "http" };
 }

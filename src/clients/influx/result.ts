@@ -5,6 +5,7 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { parseTime, type Time, timeFromNanos } from "#lib/time.ts";
 
 /** One series of a result, with its rows as raw JSON values. */
@@ -70,10 +71,6 @@ function parseSeries(value: unknown, mayContinue: boolean): InfluxSeries[] {
 
 function list(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function onlyStrings(map: Record<string, unknown>): Record<string, string> {

@@ -7,8 +7,8 @@
  */
 
 import type { TakeSeries } from "#engine/io-ports.ts";
+import type { Pace } from "#lib/yield.ts";
 import type { Dbrp } from "#model/dbrp.ts";
-import type { Pace } from "../pace.ts";
 import type { InfluxClient } from "./client.ts";
 import { ColumnSeries, type ColumnSpec } from "./column-series.ts";
 import { CHUNK_ROWS } from "./limits.ts";
@@ -46,7 +46,7 @@ export async function streamSeries(
       openKey = mayContinue ? key : undefined;
       open ??= new ColumnSeries(chunk.name, chunk.tags);
       open.addRows(columnsOf(chunk), chunk.columns.indexOf("time"), chunk.values);
-      await pace.step();
+      await pace.yieldIfDue();
     },
     signal,
     source,

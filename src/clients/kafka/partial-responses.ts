@@ -9,6 +9,7 @@
 import type { Cluster } from "kafkajs";
 import type { Clock } from "#lib/clock.ts";
 import { kafkaErrorText } from "./error-hints.ts";
+import { interceptRequests } from "./kafkajs-patches.ts";
 import type { TopicPartition } from "./sticky-assigner.ts";
 
 export interface PartialResponsesDeps {
@@ -40,11 +41,6 @@ const HANDLED = new Set([
   "UNKNOWN_LEADER_EPOCH",
 ]);
 
-/** Untyped internals of kafkajs. */
-interface Inside {
-  readonly brokerPool: { createBroker: (options: object) => { lookupRequest: Lookup } };
-}
-type Lookup = (api: number, definition: unknown) => (request: RequestOptions) => Exchange;
 interface Exchange {
   readonly response: ResponseCodec;
 }
@@ -100,19 +96,9 @@ export class PartialResponses {
 
   /** Installs the interceptor. Call it before the cluster's first connection. */
   guard(cluster: Cluster): void {
-    const { brokerPool } = cluster as unknown as Inside;
-    const create = brokerPool.createBroker;
-    brokerPool.createBroker = (options) => {
-      const broker = create(options);
-      // The library sets it anew with each connection.
-      let lookup = broker.lookupRequest;
-      return Object.defineProperty(broker, "lookupRequest", {
-        get: (): Lookup => (api, definition) => this.#guarded(api, lookup(api, definition)),
-        set: (next: Lookup) => {
-          lookup = next;
-        },
-      });
-    };
+    interceptRequests<(request: RequestOptions) => Exchange>(cluster, (api, make) =>
+      this.#guarded(api, make),
+    );
   }
 
   #guarded(

@@ -11,8 +11,8 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
+import { Pace } from "#lib/yield.ts";
 import { boundedText } from "../bounded-text.ts";
-import { Pace } from "../pace.ts";
 import { networkErrorText } from "../send-error.ts";
 import type { TlsContents } from "../tls-files.ts";
 import { PROM_ERROR_BYTES_MAX, PROM_NAMES_BYTES_MAX, PROM_SHOWN_LENGTH_MAX } from "./limits.ts";
@@ -159,7 +159,7 @@ async function readResponse(
     if (done) break;
     for (const json of splitter.push(decoder.decode(value, { stream: true }))) {
       await take(readSeries(json));
-      await pace.step();
+      await pace.yieldIfDue();
     }
   }
   splitter.push(decoder.decode());

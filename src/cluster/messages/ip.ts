@@ -6,6 +6,7 @@
  * links.
  */
 
+import { parseHostPort } from "#lib/host-port.ts";
 import type { Address } from "../ports.ts";
 
 /** Returns the 4 or 16 bytes of an IP address, or `undefined` if the text is not one. */
@@ -35,12 +36,12 @@ export function formatHostPort(address: Address): string {
     : `${address.host}:${address.port}`;
 }
 
-/** Splits `host:port`, `[v6]:port` or `:port` (empty host); `undefined` when it is none of them. */
+/** Parses a member address. Brackets must hold an IPv6 address, and the host may be empty. */
 export function splitHostPort(text: string): Address | undefined {
-  const match = /^(?:\[([0-9a-fA-F:.%]+)\]|([^:[\]\s]*)):(\d{1,5})$/.exec(text);
-  if (match === null) return undefined;
-  const port = Number(match[3]);
-  return port > 65535 ? undefined : { host: match[1] ?? match[2] ?? "", port };
+  const parsed = parseHostPort(text);
+  if (parsed === undefined) return undefined;
+  const { host, port, isBracketed } = parsed;
+  return (isBracketed ? /^[0-9a-fA-F:.%]+$/ : /^\S*$/).test(host) ? { host, port } : undefined;
 }
 
 /** True for 0.0.0.0, :: and the empty host, which can be bound but not advertised. */

@@ -5,6 +5,7 @@
  * are plain JSON data, so they need no encoder, but incoming payloads must be validated.
  */
 
+import { isRecord } from "#lib/is-record.ts";
 import { WireError } from "../ports.ts";
 
 export interface Call<Request = unknown, Answer = unknown> {
@@ -40,7 +41,7 @@ export function defineCall<Request, Answer>(
  * message.
  */
 export function wireRecord(input: unknown, what: string): Readonly<Record<string, unknown>> {
-  if (typeof input !== "object" || input === null || Array.isArray(input)) {
+  if (!isRecord(input)) {
     throw new WireError(`${what}: an object expected`);
   }
   return input as Readonly<Record<string, unknown>>;

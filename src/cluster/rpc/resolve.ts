@@ -6,27 +6,26 @@
 
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
+import { parseHostPort } from "#lib/host-port.ts";
 import { type Address, WireError } from "../ports.ts";
 
 /**
  * Parses an address to dial. An empty host means loopback. Throws `WireError` if the address is
  * invalid.
  */
-export function parseHostPort(text: string): Address {
-  const match = /^(?:\[([^\]]*)\]|([^:[\]]*)):(\d{1,5})$/.exec(text.trim());
-  const port = Number(match?.[3]);
-  if (match === null || port < 1 || port > 65535) {
+export function parseDialAddress(text: string): Address {
+  const parsed = parseHostPort(text.trim());
+  if (parsed === undefined || parsed.port === 0) {
     throw new WireError(`address ${JSON.stringify(text)} is not host:port`);
   }
-  const host = match[1] ?? match[2] ?? "";
-  return { host: host === "" ? "127.0.0.1" : host, port };
+  return { host: parsed.host || "127.0.0.1", port: parsed.port };
 }
 
 /**
  * Returns all IP addresses for `host:port` in resolver order. Throws `WireError` if there are none.
  */
 export async function resolveAddress(text: string): Promise<readonly Address[]> {
-  const { host, port } = parseHostPort(text);
+  const { host, port } = parseDialAddress(text);
   if (isIP(host) !== 0) return [{ host, port }];
   try {
     const found = await lookup(host, { all: true });

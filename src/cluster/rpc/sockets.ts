@@ -9,7 +9,7 @@
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { CONNECT_TIMEOUT_MS } from "./limits.ts";
-import { parseHostPort, resolveAddress } from "./resolve.ts";
+import { parseDialAddress, resolveAddress } from "./resolve.ts";
 import { RpcError } from "./rpc-error.ts";
 import type { ByteSink } from "./write-queue.ts";
 
@@ -105,7 +105,7 @@ export async function dialEach<C extends ByteConnection>(
   const candidates = await resolveAddress(address).catch((error) => {
     throw new RpcError("unreachable", errorMessage(error));
   });
-  const { host: name } = parseHostPort(address);
+  const { host: name } = parseDialAddress(address);
   let failure = new RpcError("unreachable", `${address} has no address`);
   let allRefused = true;
   for (const { host, port } of candidates) {

@@ -7,6 +7,7 @@
  * within and across connections.
  */
 
+import type { HeapTimer } from "#lib/timer-heap.ts";
 import {
   CONNECTIONS_MAX,
   CONNECTIONS_PER_ADDRESS_MAX,
@@ -39,7 +40,6 @@ import type { EndReason } from "./io.ts";
 import type { RingKey } from "./packets/key-ring.ts";
 import type { VerifiedPacket } from "./packets/packet.ts";
 import type { Entry } from "./table.ts";
-import type { Timer } from "./timers.ts";
 
 /** Why a connection ended: a network error, a protocol error, or `done` for a normal close. */
 export type CloseReason = EndReason | "not-the-member" | "protocol" | "full" | "done";
@@ -65,7 +65,7 @@ export interface GossipConnection {
   channels: Channels | undefined;
   sent: number;
   received: number;
-  timer: Timer | undefined;
+  timer: HeapTimer | undefined;
   persistent: boolean;
   onReady: (conn: GossipConnection) => void;
   onEnd: (why: CloseReason) => void;
@@ -398,7 +398,7 @@ export class GossipConnections {
   #resetDeadline(conn: GossipConnection, ms: number): void {
     const core = this.#core;
     core.timers.cancel(conn.timer);
-    conn.timer = core.timers.add(core.now + ms, () => {
+    conn.timer = core.timers.set(core.now + ms, () => {
       if (this.#connections.get(conn.id) !== conn) return;
       core.count(conn.state === "ready" ? "connections-idle" : "connections-hello-timeout");
       this.#fail(conn, "timeout");

@@ -7,6 +7,7 @@
 
 import type { LogFields, LogLevel } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
+import { TimerHeap } from "#lib/timer-heap.ts";
 import { INCARNATION_RESERVE, PACKET_MIN, PERSIST_EVERY_MS } from "../limits.ts";
 import { ByteWriter } from "../messages/bytes.ts";
 import { IdTable } from "../messages/member-id.ts";
@@ -25,7 +26,6 @@ import { PacketCodec } from "./packets/packet.ts";
 import { Awareness } from "./probing/awareness.ts";
 import type { StartNumbers } from "./snapshot.ts";
 import { type Entry, INCARNATION_MAX, MemberTable, pathOf } from "./table.ts";
-import { Timers } from "./timers.ts";
 
 /** Bugs that tests inject to verify that the simulator detects them. Never set in production. */
 export type InjectedBug =
@@ -76,7 +76,7 @@ export class Core {
   now: MonoMs = 0;
   out: Action[] = [];
   readonly counters: Record<string, number> = {};
-  readonly timers = new Timers();
+  readonly timers = new TimerHeap();
   readonly queue = new BroadcastQueue();
   readonly awareness = new Awareness();
   readonly ids: IdTable;
@@ -331,7 +331,7 @@ export class Core {
   #armPersist(at: MonoMs): void {
     if (this.#persistArmed) return;
     this.#persistArmed = true;
-    this.timers.add(Math.max(at, this.now), () => {
+    this.timers.set(Math.max(at, this.now), () => {
       this.#persistArmed = false;
       if (this.#dirty && this.#outstanding === undefined) this.#flush();
     });

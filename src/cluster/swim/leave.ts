@@ -49,7 +49,7 @@ export class Leave {
     const count = 2 * core.options.gossipMembers;
     for (const entry of others.splice(0, count)) core.send(entry, [left]);
     if (others.length > 0 && core.now < until) {
-      core.timers.add(core.now + BATCH_MS, () => this.#batch(others, until));
+      core.timers.set(core.now + BATCH_MS, () => this.#batch(others, until));
       return;
     }
     core.halted = true;

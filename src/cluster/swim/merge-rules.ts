@@ -343,7 +343,7 @@ export class Merger {
     suspicion.deadline =
       suspicion.deadline === 0 ? wanted : Math.min(wanted, suspicion.timer?.at ?? wanted);
     core.timers.cancel(suspicion.timer);
-    suspicion.timer = core.timers.add(Math.max(suspicion.deadline, core.now), () => {
+    suspicion.timer = core.timers.set(Math.max(suspicion.deadline, core.now), () => {
       core.count("suspicions-timed-out");
       this.#markDead(entry, entry.incarnation, core.id, suspicion.reason);
     });

@@ -6,6 +6,7 @@
  * before a crash.
  */
 
+import { isRecord } from "#lib/is-record.ts";
 import type { Random } from "#lib/random.ts";
 import { INCARNATION_RESERVE } from "../limits.ts";
 import { formatHostPort, parseIp, splitHostPort } from "../messages/ip.ts";
@@ -172,7 +173,7 @@ export function nextStart(
 }
 
 function record(input: unknown, what: string): Record<string, unknown> {
-  if (typeof input !== "object" || input === null || Array.isArray(input)) {
+  if (!isRecord(input)) {
     throw new Error(`${what} must be an object`);
   }
   return input as Record<string, unknown>;

@@ -10,6 +10,7 @@
  */
 
 import type { Random } from "#lib/random.ts";
+import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { IdTable, KnownId } from "../messages/member-id.ts";
 import {
   ALIVE,
@@ -22,7 +23,6 @@ import {
 import type { MemberId, MonoMs } from "../ports.ts";
 import type { ReplayWindow } from "./packets/replay-window.ts";
 import type { Suspicion } from "./probing/suspicion.ts";
-import type { Timer } from "./timers.ts";
 
 /**
  * The maximum incarnation. Removed entries use it, because a removal overrides every incarnation of
@@ -46,7 +46,7 @@ export interface Path {
   loggedAt: MonoMs;
   /** Number of redials since the member went down, and the timer for the next one. */
   dials: number;
-  dialTimer: Timer | undefined;
+  dialTimer: HeapTimer | undefined;
 }
 
 export interface Entry {

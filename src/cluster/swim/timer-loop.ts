@@ -30,7 +30,7 @@ export class TimerLoop {
   /** Detects a stall, shifts all timers by its duration, and pauses them briefly. */
   detectStall(): void {
     const core = this.#core;
-    const due = core.timers.next();
+    const due = core.timers.nextAt();
     if (due === undefined || core.injected("no-stall-rule")) return;
     const late = core.now - due;
     if (late <= Math.max(STALL_MS_MIN, core.options.probeIntervalMs)) return;
@@ -53,7 +53,7 @@ export class TimerLoop {
     while (!core.halted) {
       const timer = core.timers.takeDue(core.now);
       if (timer === undefined) return;
-      timer.run();
+      timer.fire();
     }
     core.timers.clear();
   }
@@ -61,7 +61,7 @@ export class TimerLoop {
   /** Requests a wake-up for the next timer if its due time has changed. */
   requestWake(): void {
     const core = this.#core;
-    const next = core.timers.next();
+    const next = core.timers.nextAt();
     const at = next === undefined ? undefined : Math.max(next, this.#holdUntil);
     if (at === this.#wakeAt && at !== undefined && at > core.now) return;
     if (at === undefined && this.#wakeAt === undefined) return;

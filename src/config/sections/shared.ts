@@ -1,6 +1,7 @@
 /** Keys and checks that many sections have in common. */
 
 import { SECOND } from "#lib/duration.ts";
+import { splitAtPort } from "#lib/host-port.ts";
 import { duration, type Field, flag, text, textMap, texts } from "../field.ts";
 import { listed, type Problem, type Problems } from "../section.ts";
 
@@ -86,9 +87,8 @@ export function addressProblem(address: string): string | undefined {
 
 /** Splits a checked `host:port`; brackets of IPv6 are taken off. */
 export function splitAddress(address: string): { readonly host: string; readonly port: number } {
-  const colon = address.lastIndexOf(":");
-  const host = address.slice(0, colon).replace(/^\[(.*)\]$/, "$1");
-  return { host, port: Number(address.slice(colon + 1)) };
+  const { host = "", port } = splitAtPort(address) ?? {};
+  return { host, port: Number(port) };
 }
 
 /** The problem when a client certificate lacks its key, or a key its certificate; else undefined. */

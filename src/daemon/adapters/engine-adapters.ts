@@ -14,7 +14,6 @@ import { FluxCsvReader } from "#clients/influx/flux-csv.ts";
 import { InfluxSink } from "#clients/influx/point-sink.ts";
 import { tokenMaker } from "#clients/influx/shared-secret.ts";
 import { streamSeries } from "#clients/influx/stream-series.ts";
-import { Pace } from "#clients/pace.ts";
 import { SideloadSources } from "#clients/sideload-sources.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -44,6 +43,7 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { Semaphore } from "#lib/semaphore.ts";
 import { formatTime } from "#lib/time.ts";
+import { Pace } from "#lib/yield.ts";
 import type { RawQueries } from "#tasks/recordings/record-query.ts";
 import type { SharedDuties } from "../cluster/open-cluster.ts";
 import { isBlocked } from "./cidrs.ts";
@@ -209,7 +209,7 @@ class Queries implements BatchSource, RawQueries {
             { script: text, org, orgId, now },
             async (piece) => {
               for (const series of reader.push(piece)) await take(series);
-              await pace.step();
+              await pace.yieldIfDue();
             },
             signal,
           );

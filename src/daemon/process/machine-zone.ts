@@ -6,10 +6,10 @@
  */
 
 import { readFileSync } from "node:fs";
+import { HOUR_MS } from "#lib/time-units.ts";
 import { offsetName, type TimeZone } from "#lib/zones/time-zone.ts";
 
 const ZONES = "/usr/share/zoneinfo";
-const HOUR_MS = 3_600_000;
 
 /** Milliseconds that local time is ahead of UTC at an instant (ms since 1970). */
 export function zoneOffsetMs(ms: number): number {

@@ -1,7 +1,7 @@
 /**
  * The line before a receiver: all notifications for it wait here, whatever event ID, handler or task they are of.
  *
- * A receiver counts the requests of an account, not of our handlers, so the pace it asks for holds for all of them (`pace.ts`).
+ * A receiver counts the requests of an account, not of our handlers, so the pace it asks for holds for all of them (`rate-limiter.ts`).
  * `priority.ts` says whose turn is next. Handlers whose receiver has no name have a line of their own.
  */
 

@@ -6,6 +6,7 @@
 
 import { parsePrometheusDuration, SECOND } from "#lib/duration.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { type HostPortText, splitAtPort } from "#lib/host-port.ts";
 import type { TemplateFunction, TemplateFunctions } from "#template/functions.ts";
 import { escapeQuery } from "#template/html/escapes.ts";
 import { ValueError } from "#template/template-error.ts";
@@ -181,15 +182,9 @@ function regexOf(pattern: unknown): ReturnType<typeof compileRegex> {
   }
 }
 
-interface HostPort {
-  readonly host: string;
-  readonly port: string;
-}
-
-function hostAndPort(text: string): HostPort | undefined {
-  const [, bracketed, plain, port] = /^(?:\[([^\]]*)\]|([^:[\]]*)):([^:]*)$/.exec(text) ?? [];
-  const host = bracketed ?? plain;
-  return host === undefined || port === undefined ? undefined : { host, port };
+function hostAndPort(text: string): HostPortText | undefined {
+  const parts = splitAtPort(text);
+  return parts?.isWellFormed ? parts : undefined;
 }
 
 /** Addresses stay. */

@@ -3,6 +3,7 @@
 import { withAckAddress } from "#alert/acks/ack-url.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { formatTime, type Time } from "#lib/time.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import ack from "../../ui/ack/ack.css" with { type: "text" };
 import { answerPage } from "../../ui/ack/answer-page.ts";
 import base from "../../ui/base.css" with { type: "text" };
@@ -62,8 +63,6 @@ export function at(time: Time, word = ""): string {
   const lead = word === "" ? "" : `at `;
   return `<time datetime="${utc}" data-word="${word}">${lead}${utc.slice(11, 16)} UTC</time>`;
 }
-
-const MINUTE_MS = 60_000;
 
 export function lengthText(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / MINUTE_MS));

@@ -5,9 +5,8 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import { WRONG_ACKS_MAX, WRONG_ACKS_PER_SOURCE_MAX } from "../limits.ts";
-
-const MINUTE_MS = 60_000;
 
 export class WrongTokens {
   readonly #clock: Clock;

@@ -1,6 +1,6 @@
 /** Statistics in the text forms of Prometheus and OpenMetrics. */
 
-import type { Pace } from "#clients/pace.ts";
+import type { Pace } from "#lib/yield.ts";
 import { LongText } from "../middleware/long-list.ts";
 import type { Statistic } from "../services.ts";
 import type { MetricFamily } from "./metric-families.ts";
@@ -24,7 +24,7 @@ export async function metricsOf(
     for (const { family, samples } of byStatistic.get(statistic.name) ?? []) {
       addSamples(samples, family, statistic);
     }
-    await pace.step();
+    await pace.yieldIfDue();
   }
   return found.map(({ family: { name, type, help }, samples }) => ({ name, type, help, samples }));
 }
@@ -80,7 +80,7 @@ export async function metricsText(
     text.add(`# HELP ${family} ${help}\n# TYPE ${family} ${type}\n`);
     for (const [labels, value] of samples) {
       text.add(`${sample}${labels} ${value}\n`);
-      await pace.step();
+      await pace.yieldIfDue();
     }
   }
   if (form === "openmetrics") text.add("# EOF\n");

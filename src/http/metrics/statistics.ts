@@ -6,7 +6,7 @@
  */
 
 import { OK } from "#alert/level.ts";
-import type { Pace } from "#clients/pace.ts";
+import type { Pace } from "#lib/yield.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { HttpServices, Statistic } from "../services.ts";
 import { httpStatistic } from "./http-counters.ts";
@@ -31,9 +31,9 @@ export async function gatherStatistics(
   for (const tasks of services.tasks.slices(ALL_TASKS)) {
     for (const task of tasks) {
       found.push(...nodeStatistics(task, services));
-      await pace.step();
+      await pace.yieldIfDue();
     }
-    await pace.step();
+    await pace.yieldIfDue();
   }
   return found.concat(otherStatistics(services, () => true));
 }

@@ -6,6 +6,7 @@
  * Source: RFC 6902, RFC 6901.
  */
 
+import { isRecord } from "#lib/is-record.ts";
 import { PATCH_OPERATIONS_MAX } from "../limits.ts";
 
 export type Patched =
@@ -48,7 +49,7 @@ export function applyPatch(document: unknown, patch: unknown): Patched {
 }
 
 function readOperation(item: unknown): Operation | string {
-  if (typeof item !== "object" || item === null || Array.isArray(item)) {
+  if (!isRecord(item)) {
     return "an operation must be an object";
   }
   const fields = new Map<string, unknown>(Object.entries(item));

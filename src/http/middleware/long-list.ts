@@ -5,9 +5,9 @@
  * it is never in memory as a whole.
  */
 
-import { Pace } from "#clients/pace.ts";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { Pace } from "#lib/yield.ts";
 import { WHOLE_LIST_LENGTH_MAX } from "../limits.ts";
 import { answerText, UNPACKED } from "../response.ts";
 
@@ -90,10 +90,10 @@ async function* partsOf<Row>(list: LongList<Row>) {
         yield text;
         text = "";
       }
-      await pace.step();
+      await pace.yieldIfDue();
     }
     yield text;
-    await pace.step();
+    await pace.yieldIfDue();
   }
   yield isEmpty ? "]" : `\n${STEP}]`;
   for (const member of Object.entries(more)) yield `,\n${STEP}${memberText(member)}`;

@@ -4,6 +4,7 @@ import { type Level, levelName } from "#alert/level.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import { firstOf, type Wake } from "#oncall/report/interruptions.ts";
 import { OFFICE_HOURS, officeHoursFor } from "#oncall/report/office-hours.ts";
 import { patienceFor } from "#oncall/report/suggested-delay.ts";
@@ -139,7 +140,6 @@ function alertOf(task: StoredTask, wakes: readonly Wake[], { language }: HttpSer
   }
 }
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** The longest past that the editor offers to try a script on. */
 const TRIED_MS = 7 * DAY_MS;
 

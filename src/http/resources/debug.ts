@@ -5,10 +5,10 @@
  * statistic has a fresh random key, as in the original.
  */
 
-import { Pace } from "#clients/pace.ts";
 import { formatGoDuration } from "#lib/duration.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { uuid4 } from "#lib/uuid.ts";
+import { Pace } from "#lib/yield.ts";
 import { goMemory } from "../metrics/go-memory.ts";
 import { gatherStatistics } from "../metrics/statistics.ts";
 import { LongText } from "../middleware/long-list.ts";
@@ -80,7 +80,7 @@ async function addStatistics(text: LongText, services: HttpServices): Promise<vo
     const entry = { name, tags: sorted({ ...tags, ...own }), values: shownValues(values) };
     text.add(`${before}"${uuid4(random)}":${encodeJson(entry)}`);
     before = ",";
-    await pace.step();
+    await pace.yieldIfDue();
   }
   text.add(before === "{" ? "{}" : "}");
 }

@@ -14,6 +14,7 @@ import { matchProblem } from "#alert/match.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime, nanosText, timeFromNanos } from "#lib/time.ts";
+import { HOUR_MS, WEEK_MS } from "#lib/time-units.ts";
 import { badRequest } from "../errors.ts";
 import { SUMMARY_NOISE_MAX, SUMMARY_STEPS_MAX } from "../limits.ts";
 import { readListParams } from "../middleware/list-params.ts";
@@ -183,9 +184,6 @@ function endJson(end: HistoryEvent["ends"][number]): unknown {
   const { handler, reason, atMs, by } = end;
   return { handler, outcome: outcomeOf(end) ?? "", reason, at: formatTime(atMs, 0), member: by };
 }
-
-const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
-const HOUR_MS = 60 * 60 * 1000;
 
 async function showSummary(call: Call, services: HttpServices): Promise<Response> {
   const query = readHistoryQuery(call, services);

@@ -1,6 +1,6 @@
 /** `/metrics`: what to watch this daemon by, for Prometheus and what reads its form. */
 
-import { Pace } from "#clients/pace.ts";
+import { Pace } from "#lib/yield.ts";
 import { METRIC_FAMILIES } from "../metrics/metric-families.ts";
 import { labelText, type Metric, metricsOf, metricsText } from "../metrics/metrics-text.ts";
 import { gatherStatistics } from "../metrics/statistics.ts";

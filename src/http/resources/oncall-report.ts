@@ -2,6 +2,7 @@
 
 import { levelName } from "#alert/level.ts";
 import { formatTime } from "#lib/time.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { nameOf, outcomeWords, type Report, reportText, wordsOf } from "#oncall/report/format.ts";
 import { firstOf, type Notice, type Wake } from "#oncall/report/interruptions.ts";
@@ -46,7 +47,6 @@ export const oncallReport = defineResource({
   ],
 });
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 const MONTH_MS = 30 * DAY_MS;
 
 async function showReport(call: Call, services: HttpServices): Promise<Response> {

@@ -5,6 +5,7 @@ import { Value } from "@sinclair/typebox/value";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { schemaError } from "#lib/formats/schema-error.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import type { DutyProblem } from "#oncall/coverage-gaps.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Span } from "#oncall/person.ts";
@@ -172,7 +173,6 @@ export function spanOf(query: URLSearchParams, nowMs: number): Span {
   throw badRequest(`until must be later than from, by at most ${ONCALL_DAYS_MAX} days`);
 }
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 const FOUR_WEEKS_MS = 28 * DAY_MS;
 
 function momentOf(key: string, given: string): number {

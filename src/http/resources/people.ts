@@ -3,6 +3,7 @@
 import type { Principal } from "#auth/permissions.ts";
 import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { isRecord } from "#lib/is-record.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
@@ -68,7 +69,7 @@ export async function definitionOf({ request, params }: Call, noun: string): Pro
   const body = await readJson(request);
   if (!body.ok) throw badRequest(`invalid ${noun} json: ${body.error}`);
   const { value } = body;
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  if (!isRecord(value)) return value;
   const given: Readonly<Record<string, unknown>> = { ...value };
   const { id = params["id"] } = given;
   if (id === params["id"]) return { ...given, id };

@@ -4,12 +4,12 @@
  * Rules are all alerts behind a queryProm, whoever wrote the task. Where another member runs it, that one is asked.
  */
 
-import { Pace } from "#clients/pace.ts";
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
 import type { ActiveAlert, Evaluation } from "#engine/prometheus/rule-report.ts";
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import { SECOND } from "#lib/duration.ts";
 import { formatTime, ZERO_TIME } from "#lib/time.ts";
+import { Pace } from "#lib/yield.ts";
 import { asksPrometheus, ruleReportOf } from "#tasks/orphans/rule-reports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { answerCompact, answerJson } from "../response.ts";
@@ -160,11 +160,11 @@ async function rulesOf(services: HttpServices): Promise<readonly Rule[]> {
         const defined = definedIn(task, services);
         known.set(task.id, defined);
         some.push(rulesIn(task, defined.rules, services));
-        await pace.step();
+        await pace.yieldIfDue();
       }
       rules.push(...(await Promise.all(some)).flat());
     }
-    await pace.step();
+    await pace.yieldIfDue();
   }
   lastDefined.set(tasks, known);
   return rules;

@@ -5,10 +5,10 @@
  * repeat the message; they do so after 5xx and 429.
  */
 
-import { Pace } from "#clients/pace.ts";
 import { WriteRequestCursor } from "#ingest/prometheus/write-request.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { unpackedSize, unpackSteps } from "#lib/formats/snappy.ts";
+import { Pace } from "#lib/yield.ts";
 import { ApiError, asText, badRequest, errorResponse, tooLarge } from "../errors.ts";
 import { WRITE_BODY_BYTES_MAX } from "../limits.ts";
 import { takeWrite } from "../middleware/write-handler.ts";
@@ -91,7 +91,7 @@ async function unpacked(sent: Uint8Array, pace: Pace): Promise<Uint8Array> {
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      await pace.step();
+      await pace.yieldIfDue();
     }
   } catch (error) {
     throw badRequest(`the message cannot be read: ${errorMessage(error)}`);

@@ -4,6 +4,7 @@ import { withKnownNames } from "#lib/case-insensitive.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes, encodeJson } from "#lib/formats/json.ts";
 import { compileGlob, type Glob } from "#lib/glob.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
 import { link } from "../response.ts";
@@ -79,7 +80,7 @@ async function runTest(call: Call, services: HttpServices): Promise<Response> {
 
 /** Defaults with what was given over them; null gives nothing, unknown members are ignored. */
 function merged(options: ServiceTest["options"], given: unknown): ServiceTest["options"] {
-  if (typeof given !== "object" || given === null || Array.isArray(given)) {
+  if (!isRecord(given)) {
     throw badRequest(`failed to decode JSON body:json: cannot unmarshal ${kindOf(given)}`);
   }
   const sent = new Map(Object.entries(withKnownNames({ ...given }, Object.keys(options))));

@@ -1,6 +1,7 @@
 /** `/silences/plans`: silences that repeat each week. Ours. */
 
 import type { SilencePlan } from "#alert/silences/recurring-silence.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { unknown } from "../errors.ts";
 import { answerJson, answerNothing } from "../response.ts";
 import { type Call, defineResource } from "../route.ts";
@@ -54,7 +55,7 @@ function planOf({ params }: Call, { plans }: HttpServices): SilencePlan {
 
 async function putPlan(call: Call, { plans, settings }: HttpServices): Promise<Response> {
   const given = await definitionOf(call, "plan");
-  const isMap = typeof given === "object" && given !== null && !Array.isArray(given);
+  const isMap = isRecord(given);
   const named: Readonly<Record<string, unknown>> = isMap ? { ...given } : {};
   // People who have signed in need not sign again.
   const author = named["author"] || (settings.authEnabled ? call.user.name : "");

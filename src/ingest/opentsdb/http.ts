@@ -4,10 +4,10 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from "node:net";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
-import { Pace } from "#clients/pace.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
+import { Pace } from "#lib/yield.ts";
 import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
 import { OPENTSDB_BODY_BYTES_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
@@ -96,7 +96,7 @@ export class OpentsdbHttp {
         errors.push({ datapoint: item, error: read.error });
       }
       await points.addAll(taken);
-      await pace.step();
+      await pace.yieldIfDue();
     }
     return errors;
   }

@@ -8,11 +8,11 @@
  * deduplicate the resulting alerts.
  */
 
-import { Pace } from "#clients/pace.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { Semaphore } from "#lib/semaphore.ts";
+import { Pace } from "#lib/yield.ts";
 import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
 import { SCRAPE_TARGETS_MAX, SCRAPES_IN_FLIGHT_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
@@ -207,7 +207,7 @@ export class Scraper {
     const isKnown = (text: string): boolean => series.has(text);
     let samples = 0;
     for (const sample of readMetrics(text, isOpenMetrics, isKnown)) {
-      if (++samples % SAMPLES_PER_YIELD === 0) await pace.step();
+      if (++samples % SAMPLES_PER_YIELD === 0) await pace.yieldIfDue();
       const { series: name, metric, value, timeMs = atMs } = sample;
       // Exporters use NaN for missing values.
       if (!Number.isNaN(value)) points.push(series.point(name, metric, value, timeMs));

@@ -1,6 +1,7 @@
 /** Target discovery for scrapers: static lists, files and DNS. */
 
 import { errorMessage } from "#lib/errors.ts";
+import { isRecord } from "#lib/is-record.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -75,7 +76,7 @@ export function readTargetFile(value: unknown): readonly TargetGroup[] {
   return value.map((group: unknown) => {
     const { targets, labels = {} } = (group ?? {}) as Partial<Record<keyof TargetGroup, unknown>>;
     const isList = Array.isArray(targets) && targets.every((target) => typeof target === "string");
-    const isTable = typeof labels === "object" && labels !== null && !Array.isArray(labels);
+    const isTable = isRecord(labels);
     if (!isList || !isTable)
       throw new Error("each element must have targets, a list, and perhaps labels");
     const texts = Object.entries(labels).map(([name, held]) => [name, String(held)] as const);

@@ -8,6 +8,7 @@
 
 import { knownName, withKnownNames } from "../case-insensitive.ts";
 import { errorMessage } from "../errors.ts";
+import { isRecord } from "../is-record.ts";
 import { parseJson } from "./json.ts";
 import { parseYaml } from "./yaml.ts";
 
@@ -180,7 +181,7 @@ function readJson(path: string, content: string): unknown {
 }
 
 function object(path: string, value: unknown): DefinitionFile {
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) {
+  if (isRecord(value)) {
     return Object.fromEntries(Object.entries(value));
   }
   throw new Error(`${path}: must be an object`);

@@ -1,5 +1,7 @@
 /** Lenient accessors for untyped JSON. A missing value or one of the wrong type reads as empty. */
 
+import { isRecord } from "../is-record.ts";
+
 /** Returns the value at a path of property names. */
 export function propertyAt(value: unknown, ...path: readonly string[]): unknown {
   let at = value;
@@ -32,6 +34,6 @@ export function textsAt(
   ...path: readonly string[]
 ): readonly (readonly [name: string, text: string])[] {
   const found = propertyAt(value, ...path);
-  if (typeof found !== "object" || found === null || Array.isArray(found)) return [];
+  if (!isRecord(found)) return [];
   return Object.keys(found).map((name) => [name, textAt(found, name)] as const);
 }

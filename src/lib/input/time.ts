@@ -6,6 +6,7 @@
 import { parseInfluxDuration } from "../duration.ts";
 import { neg } from "../int64.ts";
 import { addDuration, parseTime, type Time } from "../time.ts";
+import { DAY_MS } from "../time-units.ts";
 import { utcOffsetMs } from "../zones/utc-offset.ts";
 import { readDay, weekday } from "../zones/wall-time.ts";
 import { formatClock, parseClock, parseWeekday, plainText } from "./day-and-clock.ts";
@@ -26,7 +27,6 @@ export class TimeError extends Error {
   override name = "TimeError";
 }
 
-const DAY_MS = 24 * 3_600_000;
 const LENGTH_MAX = 100;
 
 /** The groups are the day, the time of day, a fraction of a second, and the zone. */

@@ -2,6 +2,7 @@
 
 import { nearestName } from "../did-you-mean.ts";
 import { encodeJson } from "../formats/json.ts";
+import { isRecord } from "../is-record.ts";
 
 /** The message names the key and shows the correct form. */
 export class Refusal extends Error {
@@ -33,7 +34,7 @@ export function readMap(
   known: readonly string[],
   { place, right }: { readonly place: string; readonly right: string },
 ): Given {
-  if (typeof given !== "object" || given === null || Array.isArray(given)) {
+  if (!isRecord(given)) {
     throw new Refusal(`${place === "" ? "" : `${place}: `}${shown(given)} is no map; ${right}`);
   }
   const values: Given = { ...given };

@@ -1,7 +1,6 @@
 /** UTC offsets of time zones, from `Intl` alone, because not every browser has `Temporal`. */
 
-const MINUTE = 60_000;
-const HOUR = 60 * MINUTE;
+import { HOUR_MS, MINUTE_MS } from "../time-units.ts";
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
@@ -17,6 +16,6 @@ export function utcOffsetMs(zone: string, at: number): number {
   }
   const [, sign, hours = "0", minutes = "0", seconds = "0"] =
     /GMT([+-])(\d\d):(\d\d)(?::(\d\d))?/.exec(format.format(at)) ?? [];
-  const ms = Number(hours) * HOUR + Number(minutes) * MINUTE + Number(seconds) * 1000;
+  const ms = Number(hours) * HOUR_MS + Number(minutes) * MINUTE_MS + Number(seconds) * 1000;
   return sign === "-" ? -ms : ms;
 }

@@ -6,9 +6,9 @@
  * Temporal is used rather than Intl because it handles days without a midnight and repeated hours.
  */
 
+import { DAY_MS, MINUTE_MS } from "../time-units.ts";
+
 export const DAY_MINUTES = 24 * 60;
-const MINUTE_MS = 60_000;
-const DAY_MS = DAY_MINUTES * MINUTE_MS;
 
 /** A wall-clock time. */
 export interface LocalTime {

@@ -1,11 +1,11 @@
 /** The calendar of a rota: who has it from when until when, or that nobody has. */
 
+import { WEEK_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { CalendarRecords } from "../schedule.ts";
 import { isLeftOut, turnsBetween } from "../shifts.ts";
 import type { Calendar, CalendarEvent } from "./calendar-text.ts";
 
-const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
 /** So much of what is over, and of what comes. */
 const WEEKS_BEFORE = 4;
 const WEEKS_AHEAD = 14;

@@ -12,11 +12,12 @@ import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import type { RosterService } from "../directory-service.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
 import { unhurried } from "../shifts.ts";
-import { DAY_MS, type Named, type Notice, swapNotices, turnNotices } from "./shift-notification.ts";
+import { type Named, type Notice, swapNotices, turnNotices } from "./shift-notification.ts";
 import { noticeEvent } from "./shift-notification-event.ts";
 
 /** The sender of notices; the alert service. */

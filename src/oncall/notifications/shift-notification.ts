@@ -6,6 +6,7 @@
  * Daily shifts get no reminder a day ahead, because people ignore messages that arrive every day.
  */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { Span } from "../person.ts";
 import type { Swap } from "../records.ts";
@@ -35,9 +36,6 @@ export interface Named {
   /** The zone whose clocks the person reads. */
   zoneOf(id: string): string;
 }
-
-export const HOUR_MS = 60 * 60 * 1000;
-export const DAY_MS = 24 * HOUR_MS;
 
 /** Turns of a day are the longest that are not announced a day ahead: on a day of 25 hours, too. */
 const SHORT_MS = 25 * HOUR_MS;

@@ -1,6 +1,7 @@
 /** A report in words, for a terminal and for whoever copies it into a chat. */
 
 import { levelName } from "#alert/level.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { firstOf, type Wake } from "./interruptions.ts";
 import { type People, wokenBy } from "./night-hours.ts";
@@ -118,8 +119,6 @@ export function listed(names: readonly string[]): string {
   const last = names.at(-1) ?? "";
   return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
 }
-
-const MINUTE_MS = 60_000;
 
 export function lengthText(ms: number): string {
   if (ms < MINUTE_MS) return `${Math.max(1, Math.round(ms / 1000))} s`;

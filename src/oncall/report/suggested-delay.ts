@@ -6,6 +6,7 @@
  * because the history stores only the first value of each alert.
  */
 
+import { MINUTE_MS } from "#lib/time-units.ts";
 import type { Wake } from "./interruptions.ts";
 
 export interface Patience {
@@ -14,7 +15,6 @@ export interface Patience {
   readonly leaves: number;
 }
 
-const MINUTE_MS = 60_000;
 const OFFERS = [1, 2, 5, 10, 15, 30];
 
 /** The share of alerts that a minute of waiting must spare at least: it is also lost where the alert is real. */

@@ -7,11 +7,11 @@
 
 import type { HandlerDefinitions } from "#alert/ports.ts";
 import { isOwnTopic, TROUBLE_TOPIC } from "#alert/topic-table.ts";
-import { Pace } from "#clients/pace.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayBeCalled } from "#engine/alert-node/alert-texts.ts";
 import type { ReceivedAlerts } from "#ingest/alertmanager.ts";
 import type { Clock } from "#lib/clock.ts";
+import { Pace } from "#lib/yield.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
 import { STUCK_FRESH_MS, STUCK_TASKS_MAX } from "../limits.ts";
 import type { Language } from "../ports.ts";
@@ -136,7 +136,7 @@ export class StuckAlerts {
           status === "enabled" && script === before.script && Bun.deepEquals(vars, before.vars),
       );
       if (isSo) return true;
-      await pace.step();
+      await pace.yieldIfDue();
     }
     return false;
   }

@@ -8,6 +8,7 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { parseTime, type Time } from "#lib/time.ts";
 import { Point } from "#model/point.ts";
 import { makeSeries, type Series } from "#model/series.ts";
@@ -205,8 +206,4 @@ function optional(
   if (held === undefined || held === null) return undefined;
   if (typeof held === type) return held;
   throw new RecordingError(`"${key}" must be a ${type}`);
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -6,6 +6,7 @@
 import { errorMessage } from "#lib/errors.ts";
 import { fromBigInt } from "#lib/int64.ts";
 import { type Time, timeToNanos } from "#lib/time.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import { DAY_MINUTES, isZone, localTime } from "#lib/zones/wall-time.ts";
 import { type CallContext, contextSignature, type FunctionSpec, signature } from "./spec.ts";
 
@@ -73,8 +74,6 @@ function field(
 function local({ services }: CallContext, time: Time): Date {
   return new Date(time.ms + (services.zoneOffsetMs?.(time.ms) ?? 0));
 }
-
-const MINUTE_MS = 60_000;
 
 /** Like `local`, for a named time zone and with minute resolution. */
 function inZone({ ms }: Time, zone: string): Date {

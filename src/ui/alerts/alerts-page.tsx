@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { DAY_MS } from "#lib/time-units.ts";
 import { useHolding } from "../acks/use-holding.tsx";
 import { remove } from "../api/api.ts";
 import { Problem, useAttempts } from "../components/attempt.tsx";
@@ -30,8 +31,6 @@ import { useMarks } from "./selection/use-marks.ts";
 import { Crosshair, Heads } from "./table-header.tsx";
 import { Nobody } from "./unacked-banner.tsx";
 import { useListing } from "./use-listing.ts";
-
-const DAY = 86_400_000;
 
 export function AlertsPage({ place }: { place: Place }) {
   const polled = useAlerts();
@@ -78,7 +77,7 @@ function AlertList({ alerts, now, again, place }: ListProps) {
   const isQuiet = open.length === 0;
   const all = useMemo(() => allOf(alerts), [alerts]);
   const shown = listing.groups.flatMap((group) => group.alerts);
-  const hours: Hours = { from: now - DAY, to: now };
+  const hours: Hours = { from: now - DAY_MS, to: now };
   const change = (words: Readonly<Record<string, string>>): void => changePlace(place, words);
   const parts: RowParts = {
     hours,

@@ -6,12 +6,12 @@
  */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
+import { DAY_MS } from "#lib/time-units.ts";
 import type { Change, HistoryPage } from "../api/answers.ts";
 import { get, part } from "../api/api.ts";
 import { levelBefore } from "../event/past.ts";
 import { type Alert, withChanges } from "./alert.ts";
 
-const DAY = 86_400_000;
 /** Rows of one commit come into sight together, ms. */
 const TOGETHER_MS = 30;
 /** Alerts in one request: its address stays below 64 KB. */
@@ -58,7 +58,7 @@ async function askAll(): Promise<void> {
 async function ask(alerts: readonly Alert[]): Promise<void> {
   const ids = [...new Set(alerts.map(({ id }) => id))].map((id) => `&id=${part(id)}`).join("");
   const fields = FIELDS.map((field) => `&fields=${field}`).join("");
-  const since = Date.now() - DAY;
+  const since = Date.now() - DAY_MS;
   const from = new Date(since).toISOString();
   const found: HistoryPage["events"][number][] = [];
   let after = "";

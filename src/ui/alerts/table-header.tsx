@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { HOUR_MS } from "#lib/time-units.ts";
 import { clock } from "../components/format.ts";
 import type { Hours } from "./alert-row.tsx";
 
-const HOUR = 3_600_000;
 /** Hours of the day that are named. */
 const NAMED = 6;
 
@@ -22,7 +22,7 @@ export function Heads({
   const named: Date[] = [];
   const at = new Date(to);
   at.setMinutes(0, 0, 0);
-  for (; at.getTime() > from; at.setTime(at.getTime() - HOUR)) {
+  for (; at.getTime() > from; at.setTime(at.getTime() - HOUR_MS)) {
     if (at.getHours() % NAMED === 0) named.push(new Date(at));
   }
   const time = (date: Date): string => `${String(date.getHours()).padStart(2, "0")}:00`;

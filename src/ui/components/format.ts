@@ -1,12 +1,13 @@
 /** Times, durations and counts in words. */
 
-const MINUTE = 60_000;
+import { MINUTE_MS } from "#lib/time-units.ts";
+
 const DAY_MINUTES = 1440;
 
 /** "31 min", "5 h 2 min", "2 d 4 h": two units at most. */
 export function span(ms: number): string {
-  if (ms < MINUTE) return `${Math.max(0, Math.round(ms / 1000))} s`;
-  const minutes = Math.round(ms / MINUTE);
+  if (ms < MINUTE_MS) return `${Math.max(0, Math.round(ms / 1000))} s`;
+  const minutes = Math.round(ms / MINUTE_MS);
   if (minutes < 60) return `${minutes} min`;
   if (minutes < DAY_MINUTES) return two(minutes, 60, "h", "min");
   return two(Math.floor(minutes / 60), 24, "d", "h");
@@ -57,7 +58,7 @@ export function zoneWords(at: number): string {
 
 /** A time as the browser's field for it writes it, in the viewer's zone. */
 export function fieldTime(at: number): string {
-  const zone = new Date(at).getTimezoneOffset() * MINUTE;
+  const zone = new Date(at).getTimezoneOffset() * MINUTE_MS;
   return new Date(at - zone).toISOString().slice(0, 16);
 }
 
@@ -74,13 +75,13 @@ export function coming(at: number): string {
 }
 
 /** Later the name of a day would be that of today. */
-const WEEK_LESS_MS = 6 * DAY_MINUTES * MINUTE;
+const WEEK_LESS_MS = 6 * DAY_MINUTES * MINUTE_MS;
 
 const UNITS: Readonly<Record<string, number>> = {
-  w: 7 * DAY_MINUTES * MINUTE,
-  d: DAY_MINUTES * MINUTE,
+  w: 7 * DAY_MINUTES * MINUTE_MS,
+  d: DAY_MINUTES * MINUTE_MS,
   h: 3_600_000,
-  m: MINUTE,
+  m: MINUTE_MS,
   s: 1000,
   ms: 1,
   µs: 1e-3,

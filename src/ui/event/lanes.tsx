@@ -1,6 +1,7 @@
 /** On one time, a lane for the level and one for everybody who was or was not notified. */
 
 import { receiverName } from "#alert/receiver-name.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import type { Planned } from "../api/answers.ts";
 import { clock } from "../components/format.ts";
 import { Sign, type SignName } from "../components/level-icon.tsx";
@@ -21,9 +22,8 @@ interface Props {
   readonly values?: Values | undefined;
 }
 
-const MINUTE = 60_000;
 /** Steps between named times, and how many of those there may be. */
-const STEPS = [1 / 6, 1, 5, 15, 30, 60, 180, 360, 720, 1440, 10_080].map((one) => one * MINUTE);
+const STEPS = [1 / 6, 1, 5, 15, 30, 60, 180, 360, 720, 1440, 10_080].map((one) => one * MINUTE_MS);
 const TICKS_MAX = 7;
 /** Share of the time at its end that gets no name. */
 const LAST = 0.05;
@@ -33,7 +33,7 @@ const NAME = 0.16;
 /** Round times of the viewer's clock. */
 function ticksOf(from: number, to: number): readonly number[] {
   const step = STEPS.find((one) => (to - from) / one <= TICKS_MAX) ?? (to - from) / TICKS_MAX;
-  const zone = new Date(to).getTimezoneOffset() * MINUTE;
+  const zone = new Date(to).getTimezoneOffset() * MINUTE_MS;
   const first = Math.ceil((from - zone) / step) * step + zone;
   const count = Math.max(0, Math.floor((to - first) / step) + 1);
   return Array.from({ length: count }, (_, i) => first + i * step);
@@ -51,7 +51,7 @@ export function Lanes({ runs, lines, from, to, now, next, values }: Props) {
   const named = ticks.filter(
     (at) => !hasNow || at - now > (to - from) * LAST || now - at > (to - from) * NAME,
   );
-  const isShort = to - from < TICKS_MAX * MINUTE;
+  const isShort = to - from < TICKS_MAX * MINUTE_MS;
   return (
     <figure
       class={`lanes ${planned.length > 0 ? "planned" : ""}`}

@@ -1,12 +1,12 @@
 /** The history of an event: its last 30 days, and the values of the points that made it. */
 
+import { DAY_MS } from "#lib/time-units.ts";
 import type { Cluster, HistoryEvent, HistoryPage } from "../api/answers.ts";
 import { get, part } from "../api/api.ts";
 import type { Run } from "../components/level-timeline.tsx";
 import { momentOf } from "./timeline.ts";
 
 export const DAYS = 30;
-const DAY = 86_400_000;
 
 export interface Link {
   readonly name: string;
@@ -38,7 +38,7 @@ export async function loadPast(topic: string, id: string, signal: AbortSignal): 
     get<Cluster>("/cluster", signal),
   ]);
   const to = Date.now();
-  const from = to - DAYS * DAY;
+  const from = to - DAYS * DAY_MS;
   return {
     count: events.filter((one) => one.previousLevel === "OK" && one.level !== "OK").length,
     runs: runsOf(events, from, to),

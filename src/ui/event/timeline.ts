@@ -1,5 +1,6 @@
 /** Describes what happened to an event, in order. */
 
+import { DAY_MS } from "#lib/time-units.ts";
 import type { Acknowledgement, Health, LevelName, Planned, Silence } from "../api/answers.ts";
 import { clock } from "../components/format.ts";
 import type { SignName } from "../components/level-icon.tsx";
@@ -318,11 +319,9 @@ export function toldOf(
 /** The last alert and all of its last day: what somebody who was woken wants to know first. */
 export function latest(evaluations: readonly Evaluation[], now: number): readonly Evaluation[] {
   const begun = evaluations.length - episode(evaluations).length;
-  const today = evaluations.findIndex(({ time }) => Date.parse(time) > now - DAY);
+  const today = evaluations.findIndex(({ time }) => Date.parse(time) > now - DAY_MS);
   return evaluations.slice(today < 0 ? begun : Math.min(begun, today));
 }
-
-const DAY = 86_400_000;
 
 /** Evaluations since the alert began, the last time that it did. */
 export function episode(evaluations: readonly Evaluation[]): readonly Evaluation[] {

@@ -1,5 +1,6 @@
 /** A chart with the number of alerts that began at each time, by their worst level, and with the moments that people marked. */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import type { HistorySummary, NamedMoment } from "../api/answers.ts";
 import { clock, durationMs, many } from "../components/format.ts";
 import { visible } from "../components/name.tsx";
@@ -9,9 +10,7 @@ const LEVELS = ["CRITICAL", "WARNING", "INFO"] as const;
 const HEIGHT = 100;
 /** Named times, at most. */
 const TICKS_MAX = 8;
-const HOUR = 3_600_000;
-const DAY = 24 * HOUR;
-const STEPS = [HOUR, 3 * HOUR, 6 * HOUR, DAY, 2 * DAY, 5 * DAY, 10 * DAY];
+const STEPS = [HOUR_MS, 3 * HOUR_MS, 6 * HOUR_MS, DAY_MS, 2 * DAY_MS, 5 * DAY_MS, 10 * DAY_MS];
 /** Share of the width at its end that has no room for a name. */
 const LAST = 0.94;
 /** The same on a phone. */
@@ -125,7 +124,7 @@ function ticksOf(from: number, to: number): readonly number[] {
   for (const at = first; at.getTime() < to; ) {
     if (at.getTime() >= from) ticks.push(at.getTime());
     // By the calendar: a day may have 23 hours.
-    if (step >= DAY) at.setDate(at.getDate() + step / DAY);
+    if (step >= DAY_MS) at.setDate(at.getDate() + step / DAY_MS);
     else at.setTime(at.getTime() + step);
   }
   return ticks;
@@ -133,6 +132,6 @@ function ticksOf(from: number, to: number): readonly number[] {
 
 function tick(at: number, length: number): string {
   const date = new Date(at);
-  if (length <= 2 * DAY) return `${String(date.getHours()).padStart(2, "0")}:00`;
+  if (length <= 2 * DAY_MS) return `${String(date.getHours()).padStart(2, "0")}:00`;
   return date.toLocaleDateString("en-GB", { day: "numeric", month: "short" });
 }

@@ -1,6 +1,7 @@
 /** The part of the history that is looked at: a time, and words as on *Alerts*. */
 
 import { tickString } from "#lib/formats/tick-text.ts";
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { wordsOf } from "../alerts/filter/filter.ts";
 import { part } from "../api/api.ts";
 
@@ -13,15 +14,13 @@ export interface Span {
   readonly to?: (now: number) => number;
 }
 
-const HOUR = 3_600_000;
-const DAY = 24 * HOUR;
 /** A night ends and begins at these hours of the viewer. */
 const [MORNING, EVENING] = [9, 18];
 
 const daysBack = (name: string, title: string): Span => ({
   name,
   title,
-  from: (now: number) => now - Number(name) * DAY,
+  from: (now: number) => now - Number(name) * DAY_MS,
 });
 
 /** The end of the last night, or of the one that it is. */
@@ -84,7 +83,7 @@ export function asked(span: Span, filter: string, now: number): string {
 
 /** The step in which alerts are counted. */
 export function stepOf(span: Span, now: number): string {
-  const hours = ((span.to?.(now) ?? now) - span.from(now)) / HOUR;
+  const hours = ((span.to?.(now) ?? now) - span.from(now)) / HOUR_MS;
   return STEPS.find(([, length]) => hours / length <= BARS_MAX)?.[0] ?? "7d";
 }
 

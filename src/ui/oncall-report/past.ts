@@ -1,6 +1,6 @@
 /** The times that one looks back on. */
 
-const HOUR = 3_600_000;
+import { HOUR_MS } from "#lib/time-units.ts";
 
 export const PASTS = [
   ["night", "last night"],
@@ -19,7 +19,8 @@ export const pastOf = (given: string | null): Past =>
 
 /** On the clocks of whoever looks; the end may be to come. */
 export function spanOf(past: Past, now: number): Span {
-  if (past !== "night") return { from: now - (past === "week" ? 7 : 30) * 24 * HOUR, until: now };
+  if (past !== "night")
+    return { from: now - (past === "week" ? 7 : 30) * 24 * HOUR_MS, until: now };
   const [evening, morning] = [new Date(now), new Date(now)];
   evening.setHours(-2, 0, 0, 0);
   morning.setHours(8, 0, 0, 0);

@@ -1,7 +1,8 @@
 /** Days on which somebody is away, as people write them: `2027-04-02/2027-04-09`, both included. */
 
+import { DAY_MS } from "#lib/time-units.ts";
 import type { Person } from "./answers.ts";
-import { DAY, momentOf } from "./zone.ts";
+import { momentOf } from "./zone.ts";
 
 export interface Days {
   readonly first: string;
@@ -25,6 +26,6 @@ export function isAwayIn(
   return away.map(daysOf).some(({ first, last }) => {
     const [begin, end] = [first, last].map((day) => Date.parse(`${day}T00:00:00Z`));
     if (begin === undefined || end === undefined) return false;
-    return momentOf(zone, begin) < Math.max(until, from + 1) && momentOf(zone, end + DAY) > from;
+    return momentOf(zone, begin) < Math.max(until, from + 1) && momentOf(zone, end + DAY_MS) > from;
   });
 }

@@ -1,8 +1,9 @@
 /** The weeks that are shown, and where in them something lies. */
 
+import { DAY_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 import type { Rota, Turn } from "./answers.ts";
-import { DAY, momentOf, wallAt, weekday } from "./zone.ts";
+import { momentOf, wallAt, weekday } from "./zone.ts";
 
 export const WEEKS = 4;
 
@@ -15,9 +16,11 @@ export interface Calendar {
 
 /** From Monday of this week on. */
 export function calendarOf(zone: string, now: number): Calendar {
-  const today = Math.floor(wallAt(zone, now) / DAY);
-  const monday = today - weekday(today * DAY);
-  const days = Array.from({ length: WEEKS * 7 + 1 }, (_, i) => momentOf(zone, (monday + i) * DAY));
+  const today = Math.floor(wallAt(zone, now) / DAY_MS);
+  const monday = today - weekday(today * DAY_MS);
+  const days = Array.from({ length: WEEKS * 7 + 1 }, (_, i) =>
+    momentOf(zone, (monday + i) * DAY_MS),
+  );
   return { zone, now, days };
 }
 
@@ -49,7 +52,7 @@ export interface Bar extends Turn {
 }
 
 /** Nights between days of work do not divide a bar; a weekend does. */
-const APART_MS = DAY;
+const APART_MS = DAY_MS;
 
 /** Hours that a rota does not have are nobody's on purpose; so are those before it was made. */
 export function isLeftOut(id: string, { who, rota, instead }: Turn): boolean {

@@ -1,10 +1,11 @@
 /** Counts how much each person carries: hours on call, and those of them at night or at a weekend. */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 import type { Person, Rota } from "./answers.ts";
 import type { Calendar } from "./calendar.ts";
 import { beginOf, endOf } from "./calendar.ts";
-import { DAY, weekday } from "./zone.ts";
+import { weekday } from "./zone.ts";
 
 export interface Load {
   readonly all: number;
@@ -12,7 +13,6 @@ export interface Load {
   readonly hard: number;
 }
 
-const HOUR = 3_600_000;
 const MORNING = 7;
 const NIGHT = 22;
 
@@ -38,7 +38,7 @@ export function loadsOf(
       const hard = hardIn(zone);
       const share = new Float64Array(hard.length);
       for (const { from, until } of turns.get(id) ?? []) {
-        const [first, last] = [(from - begin) / HOUR, (until - begin) / HOUR];
+        const [first, last] = [(from - begin) / HOUR_MS, (until - begin) / HOUR_MS];
         for (let at = Math.max(0, Math.floor(first)); at < Math.min(last, hard.length); at++) {
           const part = Math.min(last, at + 1) - Math.max(first, at);
           share[at] = Math.max(share[at] ?? 0, part);
@@ -53,14 +53,14 @@ export function loadsOf(
 
 function hardHoursOf(zone: string, calendar: Calendar): readonly boolean[] {
   const begin = beginOf(calendar);
-  const count = Math.ceil((endOf(calendar) - begin) / HOUR);
+  const count = Math.ceil((endOf(calendar) - begin) / HOUR_MS);
   // Clocks change at most once a day.
   let ahead = 0;
   return Array.from({ length: count }, (_, i) => {
-    const at = begin + i * HOUR;
+    const at = begin + i * HOUR_MS;
     if (i % 24 === 0) ahead = utcOffsetMs(zone, at);
     const wall = at + ahead;
-    const hour = Math.floor((((wall % DAY) + DAY) % DAY) / HOUR);
+    const hour = Math.floor((((wall % DAY_MS) + DAY_MS) % DAY_MS) / HOUR_MS);
     return weekday(wall) >= 5 || hour < MORNING || hour >= NIGHT;
   });
 }

@@ -1,16 +1,16 @@
 /** Gives a turn to another person: the parts of it to choose from, and the requests to the server. */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import type { Acknowledgement } from "../api/answers.ts";
 import { get, part, post } from "../api/api.ts";
 import type { Definition } from "../components/commands.ts";
 import type { Person, RotaDefinition, Swap } from "./answers.ts";
 import type { Bar, Calendar } from "./calendar.ts";
 import { endOf } from "./calendar.ts";
-import { clockIn, DAY, momentOf, shortTime, wallAt, weekday } from "./zone.ts";
+import { clockIn, momentOf, shortTime, wallAt, weekday } from "./zone.ts";
 
-const HOUR = 3_600_000;
-const MORNING = 9 * HOUR;
-const EVENING = 18 * HOUR;
+const MORNING = 9 * HOUR_MS;
+const EVENING = 18 * HOUR_MS;
 
 /** A part of a turn that can be given. */
 export interface Part {
@@ -29,23 +29,23 @@ export function partsOf(bar: Bar, calendar: Calendar): readonly Part[] {
   const isWhole = bar.until >= endOf(calendar);
   const end = isWhole ? {} : { until: bar.until };
   if (bar.who === "") return [{ name: "all of it", from, ...end }];
-  const midnight = Math.floor(wallAt(zone, from) / DAY) * DAY;
+  const midnight = Math.floor(wallAt(zone, from) / DAY_MS) * DAY_MS;
   if (from === now) {
     const name = isWhole ? "all of it" : `all, until ${shortTime(zone, bar.until)}`;
     const today = momentOf(zone, midnight + MORNING);
-    const morning = today > from ? today : momentOf(zone, midnight + DAY + MORNING);
+    const morning = today > from ? today : momentOf(zone, midnight + DAY_MS + MORNING);
     return [
       { name, from, ...end },
-      ...(from + 4 * HOUR < bar.until
-        ? [{ name: "for 4 h", from, until: from + 4 * HOUR, duration: "4h" }]
+      ...(from + 4 * HOUR_MS < bar.until
+        ? [{ name: "for 4 h", from, until: from + 4 * HOUR_MS, duration: "4h" }]
         : []),
       ...(morning < bar.until
         ? [{ name: `until ${clockIn(zone, morning)}`, from, until: morning }]
         : []),
     ];
   }
-  const friday = midnight + ((11 - weekday(midnight)) % 7) * DAY;
-  const [begin, monday] = [friday + EVENING, friday + 3 * DAY + MORNING];
+  const friday = midnight + ((11 - weekday(midnight)) % 7) * DAY_MS;
+  const [begin, monday] = [friday + EVENING, friday + 3 * DAY_MS + MORNING];
   const weekend = { from: momentOf(zone, begin), until: momentOf(zone, monday) };
   const hasWeekend = weekend.from > from && weekend.until <= bar.until;
   return [

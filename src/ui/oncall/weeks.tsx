@@ -1,18 +1,18 @@
 /** Four weeks of a rota. A week is a line: four stand beside each other, on a phone below each other. */
 
+import { HOUR_MS } from "#lib/time-units.ts";
 import { visible } from "../components/name.tsx";
 import { nameOf, type Person } from "./answers.ts";
 import { type Bar, type Calendar, clockChanges, placeIn, WEEKS } from "./calendar.ts";
 import { dayName, dayNumber, longTime, monthName, shortDate } from "./zone.ts";
 
-const HOUR = 3_600_000;
 /** Bars of a day have room for a short name, those of fewer hours for none. */
-const SHORT_MS = 25 * HOUR;
-const TINY_MS = 18 * HOUR;
+const SHORT_MS = 25 * HOUR_MS;
+const TINY_MS = 18 * HOUR_MS;
 /** Less of a turn in another week is not worth a bar: a turn seems to end with the week. In days. */
 const LEAST = 5 / 24;
 /** A name that would begin before now begins behind the line, if there is room, ms. */
-const ROOM_MS = 20 * HOUR;
+const ROOM_MS = 20 * HOUR_MS;
 
 const percent = (days: number): string => `${Math.round((1e4 * days) / 7) / 100}%`;
 
@@ -73,7 +73,7 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   const [left, right] = [Math.max(first, begin), Math.min(last, begin + 7)];
   const isMain = begin === mainWeek(first, last);
   if (!isMain && right - left < LEAST) return null;
-  const length = (right - left) * 24 * HOUR;
+  const length = (right - left) * 24 * HOUR_MS;
   const now = placeIn(calendar, calendar.now);
   const kind = [
     "turn",
@@ -87,7 +87,7 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
     length < SHORT_MS && "short",
     length < TINY_MS && "tiny",
   ].filter(Boolean);
-  const isBehind = left < now && (right - now) * 24 * HOUR > ROOM_MS;
+  const isBehind = left < now && (right - now) * 24 * HOUR_MS > ROOM_MS;
   const shown = isGap ? "nobody" : visible(nameOf(people, bar.who));
   const words = `${shown}${wordOf(bar)}, ${name}, ${spanWords(bar, calendar)}`;
   const look = {

@@ -1,10 +1,7 @@
 /** Days and times on the clocks of a zone, as far as browsers know them: how far it is ahead of UTC. */
 
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
-
-const MINUTE = 60_000;
-const HOUR = 60 * MINUTE;
-export const DAY = 24 * HOUR;
 
 /**
  * The moment at which clocks in a zone show a time, given as ms since 1970 on their face. When the clocks skip that time, the
@@ -12,7 +9,10 @@ export const DAY = 24 * HOUR;
  */
 export function momentOf(zone: string, wall: number): number {
   const near = wall - utcOffsetMs(zone, wall);
-  const [before, after] = [utcOffsetMs(zone, near - 3 * HOUR), utcOffsetMs(zone, near + 3 * HOUR)];
+  const [before, after] = [
+    utcOffsetMs(zone, near - 3 * HOUR_MS),
+    utcOffsetMs(zone, near + 3 * HOUR_MS),
+  ];
   const [first, second] = [wall - before, wall - after];
   if (utcOffsetMs(zone, first) === before) return first;
   return utcOffsetMs(zone, second) === after ? second : first;
@@ -22,7 +22,7 @@ export function momentOf(zone: string, wall: number): number {
 export const wallAt = (zone: string, at: number): number => at + utcOffsetMs(zone, at);
 
 /** 0 is Monday. */
-export const weekday = (wall: number): number => (((Math.floor(wall / DAY) + 3) % 7) + 7) % 7;
+export const weekday = (wall: number): number => (((Math.floor(wall / DAY_MS) + 3) % 7) + 7) % 7;
 
 const shown = (
   zone: string,

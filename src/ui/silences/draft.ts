@@ -1,6 +1,7 @@
 /** A silence before it is made: what it would match, and the command that does the same. */
 
 import { shellWord } from "#lib/formats/shell-word.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 import { type Alert, partOf } from "../alerts/alert.ts";
 import type { Matcher } from "../api/answers.ts";
 
@@ -11,8 +12,6 @@ export interface Length {
   /** As the API and the command line take it; absent where it ends at an hour. */
   readonly duration?: string;
 }
-
-const HOUR = 3_600_000;
 
 function nextMorning(now: number): number {
   const at = new Date(now);
@@ -34,10 +33,10 @@ function nextMonday(now: number): number {
 export const endingAt = (end: number): Length => ({ name: "", end: () => end });
 
 export const LENGTHS: readonly [Length, Length, ...Length[]] = [
-  { name: "30 min", duration: "30m", end: (now) => now + HOUR / 2 },
-  { name: "2 h", duration: "2h", end: (now) => now + 2 * HOUR },
+  { name: "30 min", duration: "30m", end: (now) => now + HOUR_MS / 2 },
+  { name: "2 h", duration: "2h", end: (now) => now + 2 * HOUR_MS },
   { name: "until 08:00", end: nextMorning },
-  { name: "1 day", duration: "1d", end: (now) => now + 24 * HOUR },
+  { name: "1 day", duration: "1d", end: (now) => now + 24 * HOUR_MS },
   { name: "until Mon 09:00", end: nextMonday },
 ];
 

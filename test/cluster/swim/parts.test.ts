@@ -19,8 +19,8 @@ import {
   type Snapshot,
 } from "#cluster/swim/snapshot.ts";
 import { MemberTable } from "#cluster/swim/table.ts";
-import { Timers } from "#cluster/swim/timers.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { TimerHeap } from "#lib/timer-heap.ts";
 import fc from "#test/support/fc.ts";
 import { memberA, memberB, memberC, profileA, profileB } from "./sample-records.ts";
 
@@ -39,13 +39,13 @@ describe("timers", () => {
       fc.property(
         fc.array(fc.record({ at: fc.integer({ min: 0, max: 50 }), cancel: fc.boolean() })),
         (plan) => {
-          const timers = new Timers();
+          const timers = new TimerHeap();
           const fired: number[] = [];
-          const made = plan.map(({ at }, i) => timers.add(at, () => fired.push(i)));
+          const made = plan.map(({ at }, i) => timers.set(at, () => fired.push(i)));
           plan.forEach(({ cancel }, i) => {
             if (cancel) timers.cancel(made[i]);
           });
-          for (let t = timers.takeDue(100); t !== undefined; t = timers.takeDue(100)) t.run();
+          for (let t = timers.takeDue(100); t !== undefined; t = timers.takeDue(100)) t.fire();
           const wanted = plan
             .map(({ at, cancel }, i) => ({ at, cancel, i }))
             .filter(({ cancel }) => !cancel)
@@ -59,8 +59,8 @@ describe("timers", () => {
   });
 
   test("a shift moves all of them", () => {
-    const timers = new Timers();
-    timers.add(10, () => {});
+    const timers = new TimerHeap();
+    timers.set(10, () => {});
     timers.shift(5);
     expect(timers.takeDue(14)).toBeUndefined();
     expect(timers.takeDue(15)).toBeDefined();

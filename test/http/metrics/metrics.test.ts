@@ -2,11 +2,11 @@
 
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { Pace } from "#clients/pace.ts";
 import { METRIC_FAMILIES, type MetricFamily } from "#http/metrics/metric-families.ts";
 import { type MetricsForm, metricsOf, metricsText } from "#http/metrics/metrics-text.ts";
 import type { Statistic } from "#http/services.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { Pace } from "#lib/yield.ts";
 
 const statistics: readonly Statistic[] = [
   { name: "m", tags: { task: 'a"\\\n', node: "x" }, values: { good: 2, bad: 1 } },

@@ -91,7 +91,7 @@ export class Gossip {
     if (this.#eagerArmed) return;
     this.#eagerArmed = true;
     const { timers, now, random } = this.#core;
-    timers.add(now + random.float() * EAGER_WAIT_MS, () => {
+    timers.set(now + random.float() * EAGER_WAIT_MS, () => {
       this.#eagerArmed = false;
       this.#sendEagerly();
       if (--this.#eagerRounds > 0 && this.#core.queue.size > 0) this.#armEager();
@@ -115,7 +115,7 @@ export class Gossip {
 
   #arm(delay: number): void {
     const core = this.#core;
-    core.timers.add(core.now + delay, () => {
+    core.timers.set(core.now + delay, () => {
       this.#arm(core.options.gossipIntervalMs);
       this.#tick();
     });

@@ -144,7 +144,7 @@ export class PushPull {
     const wait = this.#dialWait(entry, path.dials);
     path.dials++;
     const jitter = 0.7 + 0.6 * core.random.float();
-    path.dialTimer = core.timers.add(core.now + wait * jitter, () => {
+    path.dialTimer = core.timers.set(core.now + wait * jitter, () => {
       path.dialTimer = undefined;
       if (core.table.get(entry.id) !== entry) return;
       if (entry.rank !== DEAD && entry.rank !== LEFT) return;
@@ -272,7 +272,7 @@ export class PushPull {
     const n = core.table.members;
     const stretch = n <= STRETCH_ABOVE ? 1 : 1 + Math.ceil(Math.log2(n / STRETCH_ABOVE));
     const jitter = 0.8 + 0.4 * core.random.float();
-    core.timers.add(core.now + core.options.syncIntervalMs * stretch * jitter, () => {
+    core.timers.set(core.now + core.options.syncIntervalMs * stretch * jitter, () => {
       this.#armPeriodic();
       const target = core.table.pick(core.random, 1, (entry) => entry.rank === ALIVE)[0];
       if (target !== undefined) this.request(target, "periodic");

@@ -88,7 +88,7 @@ export class PathChecks {
     core.count("path-checks");
     for (let i = 0; i < CHECK_PINGS; i++) {
       if (i === 0) this.#sendPing(check);
-      else core.timers.add(core.now + i * PING_EVERY_MS, () => this.#sendPing(check));
+      else core.timers.set(core.now + i * PING_EVERY_MS, () => this.#sendPing(check));
     }
     check.conn = this.#connections.dial({
       purpose: "ping",
@@ -104,7 +104,7 @@ export class PathChecks {
         this.#endIfComplete(check);
       },
     });
-    core.timers.add(core.now + CHECK_MS, () => this.#end(check));
+    core.timers.set(core.now + CHECK_MS, () => this.#end(check));
   }
 
   /** True when the ack belongs to a check. */

@@ -74,7 +74,7 @@ export class PathWatch {
       padded.evaluating = true;
       // Give the padded ping one more probe interval before counting it as lost.
       const { timers, now, options } = this.#core;
-      timers.add(now + options.probeIntervalMs, () => this.#evaluatePadded(padded));
+      timers.set(now + options.probeIntervalMs, () => this.#evaluatePadded(padded));
     }
     if (how === "udp") {
       if (target.path !== undefined && !target.path.tcpOnly) target.path.tcpSuccesses = 0;

@@ -8,6 +8,7 @@
  */
 
 import { shuffle } from "#lib/random.ts";
+import type { HeapTimer } from "#lib/timer-heap.ts";
 import { RELAYS_MAX } from "../../limits.ts";
 import type { Ack } from "../../messages/ack.ts";
 import { formatHostPort } from "../../messages/ip.ts";
@@ -23,7 +24,6 @@ import type { SendFailure } from "../io.ts";
 import type { Merger } from "../merge-rules.ts";
 import type { Origin } from "../packets/origin.ts";
 import type { Entry } from "../table.ts";
-import type { Timer } from "../timers.ts";
 import { PathChecks } from "./path-checks.ts";
 import { PathWatch } from "./path-watch.ts";
 
@@ -42,7 +42,7 @@ interface Probe {
   indirect: boolean;
   answered: "no" | "udp" | "tcp";
   settled: boolean;
-  timer: Timer | undefined;
+  timer: HeapTimer | undefined;
   conn: GossipConnection | undefined;
 }
 
@@ -186,9 +186,9 @@ export class Prober {
     core.sendUdp(record.address, this.#ping(relay.seq, record.target, entry));
     this.#relayByTcp(relay, record.address, entry);
     const left = core.options.probeIntervalMs - core.options.probeTimeoutMs;
-    core.timers.add(core.now + left * NACK_SHARE, () => this.#nack(relay, "timeout"));
+    core.timers.set(core.now + left * NACK_SHARE, () => this.#nack(relay, "timeout"));
     if (core.injected("leaks-relays")) return;
-    core.timers.add(core.now + core.options.probeIntervalMs, () => {
+    core.timers.set(core.now + core.options.probeIntervalMs, () => {
       if (this.#relays.get(relay.seq) !== relay) return;
       this.#relays.delete(relay.seq);
       if (relay.conn !== undefined) this.#connections.finish(relay.conn);
@@ -213,7 +213,7 @@ export class Prober {
 
   #arm(delay: number): void {
     const core = this.#core;
-    core.timers.add(this.#aligned(core.now + delay), () => {
+    core.timers.set(this.#aligned(core.now + delay), () => {
       this.#conclude();
       this.#localErrors.clear();
       this.#arm(core.options.probeIntervalMs * (core.awareness.score + 1));
@@ -250,7 +250,7 @@ export class Prober {
     core.count("probes");
     core.send(target, this.#ping(probe.seq, target.id, target));
     this.#paths.extraPings(target, (padding) => this.#extraPing(target, padding));
-    probe.timer = core.timers.add(core.now + core.options.probeTimeoutMs, () =>
+    probe.timer = core.timers.set(core.now + core.options.probeTimeoutMs, () =>
       this.#probeIndirectly(probe),
     );
   }

@@ -7,10 +7,10 @@
  * Lifeguard (2017), with our own constants.
  */
 
+import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { Reason } from "../../messages/message.ts";
 import type { MemberId, MonoMs } from "../../ports.ts";
 import type { SwimOptions } from "../options.ts";
-import type { Timer } from "../timers.ts";
 
 /** Minimum suspicion timeout after a refused connection. */
 const REFUSED_MS_MIN = 1_000;
@@ -56,5 +56,5 @@ export interface Suspicion {
   readonly accusers: MemberId[];
   reason: Reason;
   deadline: MonoMs;
-  timer: Timer | undefined;
+  timer: HeapTimer | undefined;
 }

@@ -1,7 +1,7 @@
 /**
  * Has handlers send events: gives each event its works, and ends them by the outcomes here and at other members.
  *
- * `turns.ts` says whose turn it is; `send-queue-runner.ts` starts what is due, in order; `sends.ts` has
+ * `takeover-delay.ts` says whose turn it is; `send-queue-runner.ts` starts what is due, in order; `sends.ts` has
  * the sends that have begun, and `failures.ts` those that failed.
  */
 

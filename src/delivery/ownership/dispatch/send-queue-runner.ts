@@ -1,7 +1,7 @@
 /**
  * Keeps the order of sends: of each lane (topic, event ID, handler) only the oldest unsettled event is looked at.
  *
- * Its turn is waited for (`turns.ts`); when it has come the event is claimed, unless a completion is known or sends are
+ * Its turn is waited for (`takeover-delay.ts`); when it has come the event is claimed, unless a completion is known or sends are
  * held back. Looking again is always allowed and changes nothing that is not due.
  */
 

@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 import { get } from "../../api/api.ts";
 import { clock } from "../../components/format.ts";
 import { Command } from "../../components/level-icon.tsx";
@@ -16,7 +17,6 @@ interface Recording {
   readonly date: string;
 }
 
-const HOUR_MS = 3_600_000;
 const HOURS = [
   [6, "The last 6 hours"],
   [24, "The last 24 hours"],

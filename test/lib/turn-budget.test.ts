@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { Turns } from "#tasks/turns.ts";
+import { TurnBudget } from "#lib/yield.ts";
 
 test("who comes after a turn's share of work waits for a turn of his own, in order", async () => {
   let now = 0;
@@ -16,7 +16,7 @@ test("who comes after a turn's share of work waits for a turn of his own, in ord
       return () => {};
     },
   };
-  const turns = new Turns(clock);
+  const turns = new TurnBudget(clock);
   const done: string[] = [];
   expect([turns.take(), turns.take()]).toEqual([undefined, undefined]);
   now += 1;

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { Pace } from "#clients/pace.ts";
 import { systemClock } from "#daemon/process/system.ts";
+import { Pace } from "#lib/yield.ts";
 
 test("of many readers one goes on in each turn of the event loop, the first one first", async () => {
   let now = 0;
@@ -11,7 +11,7 @@ test("of many readers one goes on in each turn of the event loop, the first one 
     for (let i = 0; i < 3; i++) {
       now += 10;
       steps.at(-1)?.push(reader);
-      await pace.step();
+      await pace.yieldIfDue();
     }
   };
   let isOver = false;

@@ -1,0 +1,42 @@
+/** Parses `host:port`, `[IPv6]:port` and `:port`. Callers add their own defaults and restrictions. */
+
+export interface HostPortText {
+  /** The host without brackets. May be empty. */
+  readonly host: string;
+  /** Everything after the last colon, not validated. */
+  readonly port: string;
+  readonly isBracketed: boolean;
+  /** False if the host has stray brackets, or colons outside of brackets. */
+  readonly isWellFormed: boolean;
+}
+
+export interface HostPort {
+  readonly host: string;
+  readonly port: number;
+  readonly isBracketed: boolean;
+}
+
+const PORT_MAX = 65_535;
+
+/** Splits at the last colon. Returns `undefined` if there is none. */
+export function splitAtPort(text: string): HostPortText | undefined {
+  const colon = text.lastIndexOf(":");
+  if (colon < 0) return undefined;
+  const written = text.slice(0, colon);
+  const host = withoutBrackets(written);
+  const isBracketed = host !== written;
+  const isWellFormed = isBracketed ? !host.includes("]") : !/[:[\]]/.test(host);
+  return { host, port: text.slice(colon + 1), isBracketed, isWellFormed };
+}
+
+/** Returns `undefined` unless the host is well formed and the port is from 0 to 65535. */
+export function parseHostPort(text: string): HostPort | undefined {
+  const parts = splitAtPort(text);
+  if (parts === undefined || !parts.isWellFormed || !/^\d{1,5}$/.test(parts.port)) return undefined;
+  const port = Number(parts.port);
+  return port > PORT_MAX ? undefined : { host: parts.host, port, isBracketed: parts.isBracketed };
+}
+
+export function withoutBrackets(host: string): string {
+  return host.replace(/^\[(.*)\]$/, "$1");
+}
