@@ -40,7 +40,7 @@ export function templateProblem(templates: HandlerTemplates): string | undefined
 export function templateFlaws(templates: HandlerTemplates): readonly string[] {
   return Object.entries(templates).flatMap(([name, given]) => {
     const { text = "", sees = OPTION_SAMPLE, functions = {} } = otherOf(given);
-    return staticTemplateErrors(text, sees, { name, functions });
+    return staticTemplateErrors(text, sees, { name, functions }).map((error) => error.message);
   });
 }
 

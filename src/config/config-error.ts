@@ -75,9 +75,12 @@ export type ConfigPath = readonly (string | number)[];
 export class FieldError extends Error {
   override name = "FieldError";
   readonly path: ConfigPath;
+  /** `unrelated-key` is an unknown key that resembles no key of its table. */
+  readonly code: "unknown-section" | "unrelated-key" | undefined;
 
-  constructor(path: ConfigPath, message: string) {
+  constructor(path: ConfigPath, message: string, code?: FieldError["code"]) {
     super(message);
     this.path = path;
+    this.code = code;
   }
 }

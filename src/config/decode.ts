@@ -8,7 +8,7 @@
 import type { TSchema } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import { knownName } from "#lib/case-insensitive.ts";
-import { suggest } from "#lib/did-you-mean.ts";
+import { intendedName, suggest } from "#lib/did-you-mean.ts";
 import { parseGoDuration } from "#lib/duration.ts";
 import { type DurationNs, fromBigInt, INT64_MAX, INT64_MIN } from "#lib/int64.ts";
 import { isRecord } from "#lib/is-record.ts";
@@ -41,7 +41,7 @@ export function decodeTable(
     const spec = key === "" ? undefined : fields[key];
     const at = [...path, written];
     if (spec === undefined) {
-      take(new FieldError(at, `unknown key, ${suggest(written, keys)}`));
+      take(unknownKey(at, written, keys));
       continue;
     }
     try {
@@ -161,4 +161,10 @@ export function describe(value: unknown): string {
   if (value instanceof Date) return "a date";
   if (!Array.isArray(value)) return "a table";
   return value.length > 0 && value.every(isTable) ? "a list of tables" : "an array";
+}
+
+function unknownKey(path: ConfigPath, key: string, known: readonly string[]): FieldError {
+  const isUnrelated = known.length > 0 && intendedName(key, known) === undefined;
+  const message = `unknown key, ${suggest(key, known)}`;
+  return new FieldError(path, message, isUnrelated ? "unrelated-key" : undefined);
 }

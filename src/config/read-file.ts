@@ -116,7 +116,11 @@ export function readConfigText(
         const what = isTable(value) || describe(value) === "a list of tables" ? "section" : "key";
         const near = nearestName(written, names);
         const advice = near === undefined ? "kapacitord config shows all" : suggest(written, names);
-        throw new FieldError([written], `unknown ${what}, ${advice}`);
+        throw new FieldError(
+          [written],
+          `unknown ${what}, ${advice}`,
+          what === "section" ? "unknown-section" : undefined,
+        );
       }
     } catch (error) {
       if (!(error instanceof FieldError)) throw error;
@@ -257,7 +261,7 @@ function lone(section: Section): unknown {
 
 /** A key that no key of its section is like, and that stands elsewhere. */
 function misplaced(error: FieldError, { globals, sections }: DeclaredSections): FieldError {
-  if (!error.message.startsWith("unknown key, expected one of")) return error;
+  if (error.code !== "unrelated-key") return error;
   const has = ({ fields }: Section): boolean =>
     knownName(String(error.path.at(-1)), Object.keys(fields)) !== undefined;
   const owners = sections.filter(has);
@@ -293,7 +297,7 @@ function located(
 export const FILE_START: Place = { line: 1, column: 1 };
 
 function unknownSection(error: FieldError): boolean {
-  return error.message.startsWith("unknown section");
+  return error.code === "unknown-section";
 }
 
 /** `[http]`, `[[slack]]`, or `[[slack]] #2` where there are more elements. */

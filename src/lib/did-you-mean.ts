@@ -16,13 +16,15 @@ export function nearestName(wrong: string, known: Iterable<string>): string | un
   return best;
 }
 
+/** Like `nearestName`, but prefers a name that differs only in case, dashes and underscores. */
+export function intendedName(word: string, known: readonly string[]): string | undefined {
+  return known.find((name) => plain(name) === plain(word)) ?? nearestName(word, known);
+}
+
 /** Formats a "did you mean" hint, or lists all known names if any name has no close match. */
 export function suggest(wrong: string | readonly string[], known: readonly string[]): string {
   const words = typeof wrong === "string" ? [wrong] : wrong;
-  const near = words.map((word) => {
-    const same = known.find((name) => plain(name) === plain(word));
-    return same ?? nearestName(word, known);
-  });
+  const near = words.map((word) => intendedName(word, known));
   const suggestion = near.filter((name) => name !== undefined);
   if (suggestion.length === words.length) {
     return `did you mean ${[...new Set(suggestion)].map((name) => JSON.stringify(name)).join(" and ")}?`;

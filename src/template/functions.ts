@@ -229,7 +229,8 @@ function equal([first, ...others]: readonly unknown[]): boolean {
   return others.some((other) => {
     const [a, b] = [comparable(first, other), comparable(other, first)];
     if (a.kind === "nil" || b.kind === "nil") return a.kind === b.kind;
-    if (a.kind !== b.kind) throw new ValueError("incompatible types for comparison");
+    if (a.kind !== b.kind)
+      throw new ValueError("incompatible types for comparison", { code: "incomparable" });
     if (a.kind === "time" && b.kind === "time") {
       return a.value.ms === b.value.ms && a.value.ns === b.value.ns;
     }
@@ -271,7 +272,7 @@ function less(x: unknown, y: unknown): boolean {
   if (typeof a === "string" && typeof b === "string") return compareBytes(a, b) < 0;
   if (typeof a === "object" && typeof b === "object") return a.float < b.float;
   if (isInt(a) && isInt(b)) return a < b;
-  throw new ValueError("incompatible types for comparison");
+  throw new ValueError("incompatible types for comparison", { code: "incomparable" });
 }
 
 const isInt = (value: unknown): value is Int64 =>

@@ -7,6 +7,7 @@
  */
 
 import { quoteGo } from "#lib/formats/go-quote.ts";
+import type { TemplateErrorDetail } from "./template-error.ts";
 
 export type TokenKind =
   | "text"
@@ -37,6 +38,7 @@ export interface Token {
   readonly kind: TokenKind;
   /** The source text, or the message of an `error` token. */
   readonly text: string;
+  readonly detail?: TemplateErrorDetail;
   readonly at: number;
 }
 
@@ -158,6 +160,10 @@ function lexAction(
 
 const failure = (text: string, at: number): Token => ({ kind: "error", text, at });
 
+function badCharacter(char: string, at: number): Token {
+  return { ...failure(`bad character ${codePoint(char)}`, at), detail: { code: "bad-character" } };
+}
+
 const SIMPLE: readonly (readonly [string, TokenKind])[] = [
   [":=", "declare"],
   ["=", "assign"],
@@ -230,10 +236,10 @@ function lexWord(source: string, at: number, kind: "field" | "variable" | "ident
     // A lone dot must be followed by a word terminator.
     return endsWord(source, at + 1)
       ? { kind: "dot", text, at }
-      : failure(`bad character ${codePoint(pointAt(source, at + 1))}`, at);
+      : badCharacter(pointAt(source, at + 1), at);
   }
   if (next !== "" && !endsWord(source, at + text.length)) {
-    return failure(`bad character ${codePoint(pointAt(source, at + text.length))}`, at);
+    return badCharacter(pointAt(source, at + text.length), at);
   }
   if (kind !== "identifier") return { kind, text, at };
   if (KEYWORDS.has(text)) return { kind: "keyword", text, at };

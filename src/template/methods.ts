@@ -138,6 +138,8 @@ function zoneOf(name: string): TimeZone {
   if (zone !== undefined) return zone;
   throw new ValueError(
     `unknown time zone ${JSON.stringify(name)}; use a name such as Europe/Berlin`,
+    // An empty name usually comes from a tag that this event lacks.
+    name === "" ? undefined : { code: "unknown-zone" },
   );
 }
 

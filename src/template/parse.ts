@@ -10,7 +10,7 @@ import { parseInt64 } from "#lib/int64.ts";
 import type { BranchNode, Command, Operand, Pipe, TemplateNode } from "./ast.ts";
 import { lex, type Token, tokenName } from "./lex.ts";
 import { TEMPLATE_NESTING_MAX, TEMPLATE_SOURCE_MAX } from "./limits.ts";
-import { positionOf, TemplateError } from "./template-error.ts";
+import { positionOf, TemplateError, type TemplateErrorDetail } from "./template-error.ts";
 import { unquoteGo } from "./unquote.ts";
 import { GoFloat } from "./values.ts";
 
@@ -324,7 +324,11 @@ class Parser {
     const { at, text } = token;
     switch (token.kind) {
       case "identifier":
-        if (!this.#functions.has(text)) this.#fail(`function ${quoteGo(text)} not defined`);
+        if (!this.#functions.has(text))
+          this.#fail(`function ${quoteGo(text)} not defined`, {
+            code: "undefined-function",
+            name: text,
+          });
         return { kind: "function", name: text, at };
       case "dot":
         return { kind: "dot", at };
@@ -397,7 +401,7 @@ class Parser {
     if (this.#at < this.#tokens.length - 1) this.#at++;
     else this.#at = this.#tokens.length;
     this.#last = token;
-    if (token.kind === "error") this.#fail(token.text);
+    if (token.kind === "error") this.#fail(token.text, token.detail);
     return token;
   }
 
@@ -432,12 +436,13 @@ class Parser {
   }
 
   #unexpected(token: Token, context: string): never {
-    return this.#fail(`unexpected ${tokenName(token)} in ${context}`);
+    const detail = token.detail ?? { code: "unexpected-token", text: token.text };
+    return this.#fail(`unexpected ${tokenName(token)} in ${context}`, detail);
   }
 
-  #fail(text: string): never {
+  #fail(text: string, detail?: TemplateErrorDetail): never {
     const { line } = positionOf(this.#source, this.#last.at);
-    throw new TemplateError(`template: ${this.#name}:${line}: ${text}`, line, 0);
+    throw new TemplateError(`template: ${this.#name}:${line}: ${text}`, line, 0, detail);
   }
 }
 

@@ -22,7 +22,12 @@ import { display } from "./format.ts";
 import type { TemplateFunctions } from "./functions.ts";
 import { TEMPLATE_CALL_DEPTH_MAX, TEMPLATE_OUTPUT_MAX, TEMPLATE_STEPS_MAX } from "./limits.ts";
 import { methodOf } from "./methods.ts";
-import { positionOf, TemplateError, ValueError } from "./template-error.ts";
+import {
+  positionOf,
+  TemplateError,
+  type TemplateErrorDetail,
+  ValueError,
+} from "./template-error.ts";
 import { GoStringMap, GoStruct, isTrue, kindOf, mapKeys, propertyOf, typeName } from "./values.ts";
 
 /** A compiled set of templates. */
@@ -260,7 +265,7 @@ class Compiler {
     const fail = this.#failure(first.at, () => describeOperand(first));
     return (frame, dot, final) => {
       if (args.length > 0 || final !== NONE) {
-        throw fail(`can't give argument to non-function ${describeOperand(first)}`);
+        throw fail(`can't give argument to non-function ${describeOperand(first)}`, BAD_ARGUMENTS);
       }
       return evaluate(frame, dot);
     };
@@ -318,7 +323,10 @@ class Compiler {
       const given = args.map((arg) => arg(frame, dot));
       if (final !== NONE) given.push(final);
       if (names.length === 0 && given.length > 0) {
-        throw fail(`can't give argument to non-function ${describeOperand(operand)}`);
+        throw fail(
+          `can't give argument to non-function ${describeOperand(operand)}`,
+          BAD_ARGUMENTS,
+        );
       }
       names.forEach((name, i) => {
         value = field(value, name, i === names.length - 1 ? given : [], fail);
@@ -338,7 +346,8 @@ class Compiler {
     const early = name === "and" ? false : name === "or" ? true : undefined;
     return (frame, dot, final) => {
       const count = args.length + (final === NONE ? 0 : 1);
-      if (count < called.min || count > called.max) throw fail(wrongCount(name, called, count));
+      if (count < called.min || count > called.max)
+        throw fail(wrongCount(name, called, count), BAD_ARGUMENTS);
       const given: unknown[] = [];
       for (const arg of args) {
         const value = arg(frame, dot);
@@ -349,7 +358,7 @@ class Compiler {
       try {
         return early === undefined ? called.call(given) : given[given.length - 1];
       } catch (error) {
-        throw asFailure(error, (text) => fail(`error calling ${name}: ${text}`));
+        throw asFailure(error, (text, detail) => fail(`error calling ${name}: ${text}`, detail));
       }
     };
   }
@@ -357,7 +366,7 @@ class Compiler {
   #failure(at: number, describe: () => string): Fail {
     const { name, source } = this.#input;
     const executing = this.#executing;
-    return (text) => {
+    return (text, detail) => {
       const { line, column } = positionOf(source, at);
       const chars = [...describe()];
       const context = chars.length > 20 ? `${chars.slice(0, 20).join("")}...` : chars.join("");
@@ -365,15 +374,18 @@ class Compiler {
         `template: ${name}:${line}:${column}: executing ${quoteGo(executing)} at <${context}>: ${text}`,
         line,
         column,
+        detail,
       );
     };
   }
 }
 
-type Fail = (text: string) => TemplateError;
+type Fail = (text: string, detail?: TemplateErrorDetail) => TemplateError;
+
+const BAD_ARGUMENTS: TemplateErrorDetail = { code: "bad-arguments" };
 
 function asFailure(error: unknown, fail: Fail): unknown {
-  return error instanceof ValueError ? fail(error.message) : error;
+  return error instanceof ValueError ? fail(error.message, error.detail) : error;
 }
 
 /** Formats an action's value. Nil prints as `<no value>`. */
@@ -395,15 +407,19 @@ function field(of: unknown, name: string, args: readonly unknown[], fail: Fail):
   if (of instanceof GoStruct) {
     const known = Object.hasOwn(of.fields, name) ? of.fields : of.methods;
     if (!Object.hasOwn(known, name)) {
-      throw fail(`can't evaluate field ${name} in type ${of.goType}`);
+      throw unknownField(name, of.goType, fail);
     }
-    if (args.length > 0) throw fail(`${name} has arguments but cannot be invoked as function`);
+    if (args.length > 0)
+      throw fail(`${name} has arguments but cannot be invoked as function`, BAD_ARGUMENTS);
     return known[name];
   }
   const method = methodOf(of, name);
   if (method !== undefined) {
     if (args.length !== method.parameters) {
-      throw fail(`wrong number of args for ${name}: want ${method.parameters} got ${args.length}`);
+      throw fail(
+        `wrong number of args for ${name}: want ${method.parameters} got ${args.length}`,
+        BAD_ARGUMENTS,
+      );
     }
     try {
       return method.call(args);
@@ -420,7 +436,15 @@ function field(of: unknown, name: string, args: readonly unknown[], fail: Fail):
   // As in Go, a field of a missing key is `<no value>`, but a field of a stored nil is an error.
   if (of === undefined) return undefined;
   if (v.kind === "nil") throw fail(`nil pointer evaluating interface {}.${name}`);
-  throw fail(`can't evaluate field ${name} in type ${typeName(of)}`);
+  throw unknownField(name, typeName(of), fail);
+}
+
+function unknownField(name: string, goType: string, fail: Fail): TemplateError {
+  return fail(`can't evaluate field ${name} in type ${goType}`, {
+    code: "unknown-field",
+    name,
+    goType,
+  });
 }
 
 /**

@@ -1,3 +1,10 @@
+/** Identifies the errors that callers treat specially. */
+export type TemplateErrorDetail =
+  | { readonly code: "unknown-field"; readonly name: string; readonly goType: string }
+  | { readonly code: "undefined-function"; readonly name: string }
+  | { readonly code: "unexpected-token"; readonly text: string }
+  | { readonly code: "bad-character" | "bad-arguments" | "incomparable" | "unknown-zone" };
+
 /**
  * Template errors, in Go's wording: `template: name:1: unexpected EOF` for parsing, and `template:
  * name:1:3: executing "name" at <.Foo>: …` for execution.
@@ -8,11 +15,13 @@ export class TemplateError extends Error {
   readonly line: number;
   /** 0-based byte column, as in Go. It is 0 if only the line is known. */
   readonly column: number;
+  readonly detail: TemplateErrorDetail | undefined;
 
-  constructor(message: string, line: number, column: number) {
+  constructor(message: string, line: number, column: number, detail?: TemplateErrorDetail) {
     super(message);
     this.line = line;
     this.column = column;
+    this.detail = detail;
   }
 }
 
@@ -22,6 +31,12 @@ export class TemplateError extends Error {
  */
 export class ValueError extends Error {
   override name = "ValueError";
+  readonly detail: TemplateErrorDetail | undefined;
+
+  constructor(message: string, detail?: TemplateErrorDetail) {
+    super(message);
+    this.detail = detail;
+  }
 }
 
 /** Line (1-based) and byte column (0-based) of a UTF-16 offset. */

@@ -10,7 +10,7 @@ import { BUILTINS, type TemplateFunctions } from "./functions.ts";
 import { escapeTrees } from "./html/html-escape.ts";
 import { parseTrees } from "./parse.ts";
 import { compileProgram } from "./run.ts";
-import { TemplateError } from "./template-error.ts";
+import { TemplateError, type TemplateErrorDetail } from "./template-error.ts";
 
 export interface Template {
   /**
@@ -30,8 +30,12 @@ export interface TemplateOptions {
 }
 
 /** Execution errors that depend only on the template, not on the data. */
-const STATIC_ERROR =
-  /can't evaluate field|wrong number of args|incompatible types for comparison|has arguments but cannot|can't give argument|unknown time zone "[^"]/;
+const STATIC_ERRORS: ReadonlySet<TemplateErrorDetail["code"]> = new Set([
+  "unknown-field",
+  "bad-arguments",
+  "incomparable",
+  "unknown-zone",
+]);
 
 /**
  * Returns the errors that would occur for any data. `sample` must have all standard fields, but no
@@ -42,23 +46,24 @@ export function staticTemplateErrors(
   sample: unknown,
   { isHtml = false, ...options }: TemplateOptions & { readonly isHtml?: boolean } = {},
   variables: readonly unknown[] = [],
-): readonly string[] {
+): readonly TemplateError[] {
   if (!source.includes("{{")) return [];
-  const mistakes = new Set<string>();
+  const byMessage = new Map<string, TemplateError>();
   try {
     if (isHtml) parseHtmlTemplate(source, options);
     const { name = "template" } = options;
     const functions = { ...BUILTINS, ...options.functions };
     const trees = parseTrees(name, source, new Set(Object.keys(functions)), options.variables);
-    const onError = ({ message }: TemplateError): void => {
-      if (STATIC_ERROR.test(message)) mistakes.add(message);
+    const onError = (error: TemplateError): void => {
+      if (error.detail !== undefined && STATIC_ERRORS.has(error.detail.code))
+        byMessage.set(error.message, error);
     };
     compileProgram({ name, source, trees, functions, onError }).run(sample, variables);
   } catch (error) {
-    if (error instanceof TemplateError) return [error.message];
+    if (error instanceof TemplateError) return [error];
     throw error;
   }
-  return [...mistakes];
+  return [...byMessage.values()];
 }
 
 /** Parses a text template. Throws `TemplateError` with Go's message. */

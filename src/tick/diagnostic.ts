@@ -14,6 +14,16 @@ export interface TickErrorDetails {
   readonly cause?: unknown;
 }
 
+/** Thrown by a node's validation to attach a hint to the resulting `TickError`. */
+export class HintedError extends Error {
+  readonly hint: string;
+
+  constructor(message: string, hint: string) {
+    super(message);
+    this.hint = hint;
+  }
+}
+
 export class TickError extends Error {
   override name = "TickError";
   /** 1-based line, or `undefined` when the error belongs to the whole script. */

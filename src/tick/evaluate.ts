@@ -13,7 +13,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import { methodProblem } from "./arguments.ts";
 import { ChainEvaluator } from "./chain.ts";
 import { shareCalls } from "./common-calls.ts";
-import { TickError } from "./diagnostic.ts";
+import { HintedError, TickError } from "./diagnostic.ts";
 import type {
   Position,
   ScriptResult,
@@ -229,9 +229,7 @@ class Evaluator {
       } catch (cause) {
         const { position } = node;
         const message = errorMessage(cause);
-        const hint = /\.as\(\) names: got 0/.test(message)
-          ? "name each result: .as('x')"
-          : undefined;
+        const hint = cause instanceof HintedError ? cause.hint : undefined;
         faults.push(new TickError(message, { script: this.#script, position, hint, cause }));
       }
     }

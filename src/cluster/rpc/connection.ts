@@ -24,6 +24,7 @@ import { FRAME_SEAL_BYTES, type FrameSeal } from "./frame-seal.ts";
 import { CLOCK_AFTER_MS, PING_AFTER_MS, SILENCE_MAX_MS } from "./limits.ts";
 import { type OutgoingCall, PendingCalls } from "./pending-calls.ts";
 import { ServedCalls } from "./served-calls.ts";
+import type { CloseCode } from "./sockets.ts";
 import { type ByteSink, WriteQueue } from "./write-queue.ts";
 
 /** Callbacks to the owner of a connection. */
@@ -41,7 +42,7 @@ export interface ConnectionDeps {
   /** Called when a frame cannot be decrypted. */
   onBadSeal(connection: RpcConnection, reason: "unknown-key" | "bad-seal"): void;
   /** Called once, after all in-flight calls have been rejected. */
-  onClosed(connection: RpcConnection, why: string): void;
+  onClosed(connection: RpcConnection, why: string, code?: CloseCode): void;
   count(counter: string): void;
 }
 
@@ -195,7 +196,7 @@ export class RpcConnection {
   }
 
   /** Closes the connection and rejects all in-flight calls. Idempotent. */
-  close(why: string): void {
+  close(why: string, code?: CloseCode): void {
     if (this.#closed) return;
     this.#served.sendDone();
     this.#writes.end();
@@ -203,7 +204,7 @@ export class RpcConnection {
     this.#served.clear();
     this.#pending.fail(why);
     this.#sink.end();
-    this.#deps.onClosed(this, why);
+    this.#deps.onClosed(this, why, code);
   }
 
   #frame(body: Uint8Array): void {

@@ -21,7 +21,7 @@ import { type HandshakeDeps, RpcHandshake } from "./handshake.ts";
 import { ACCEPTED_MAX, HELLO_TIMEOUT_MS } from "./limits.ts";
 import type { OutgoingCall } from "./pending-calls.ts";
 import { RpcError } from "./rpc-error.ts";
-import { CLOSED_BY_PEER, type Listening, type RpcSockets } from "./sockets.ts";
+import type { CloseCode, Listening, RpcSockets } from "./sockets.ts";
 import type { ByteSink } from "./write-queue.ts";
 
 /** Dependencies and callbacks provided by the peer pool. */
@@ -158,7 +158,7 @@ export class Connections {
   #register(connection: RpcConnection, purpose: Purpose): void {
     const cancelTimer = this.#deps.clock.after(HELLO_TIMEOUT_MS, () => {
       this.#deps.count("rpc_hello_timeouts");
-      connection.close("no hello in time");
+      connection.close("no hello in time", "hello-timeout");
     });
     const dialled =
       purpose.kind === "accepted"
@@ -192,19 +192,21 @@ export class Connections {
     return this.#deps.handle(peer.memberId, call, payload);
   }
 
-  #ended(connection: RpcConnection, why: string): void {
+  #ended(connection: RpcConnection, why: string, code?: CloseCode): void {
     const state = this.#open.get(connection);
     if (state === undefined) return;
     this.#open.delete(connection);
     state.cancelTimer();
     const { purpose } = state;
-    const byPeer = why.startsWith(CLOSED_BY_PEER);
+    const byPeer = code === "peer";
     if (byPeer && purpose.kind === "accepted") {
       this.#deps.count(connection.peer === undefined ? "rpc_closed_before_greeting" : "rpc_closed");
     }
     if (purpose.kind === "join" && connection.peer === undefined) {
       const text = byPeer ? state.handshake.peerClosedMessage : why;
-      purpose.out.reject(new RpcError("unreachable", text));
+      purpose.out.reject(
+        new RpcError("unreachable", text, code === "hello-timeout" ? "no-response" : undefined),
+      );
     }
     const member = purpose.kind === "link" ? purpose.member : connection.peer?.memberId;
     if (member === undefined || connection.peer?.purpose === "join") return;
@@ -230,7 +232,7 @@ export class Connections {
         const from = connection.peer?.memberId ?? "";
         this.#handshakeDeps.warnings.dropped(reason, from, host.clock.monoMs());
       },
-      onClosed: (connection, why) => this.#ended(connection, why),
+      onClosed: (connection, why, code) => this.#ended(connection, why, code),
       count: (counter) => host.count(counter),
     };
   }

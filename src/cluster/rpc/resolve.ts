@@ -8,6 +8,7 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { parseHostPort } from "#lib/host-port.ts";
 import { type Address, WireError } from "../ports.ts";
+import { RpcError } from "./rpc-error.ts";
 
 /**
  * Parses an address to dial. An empty host means loopback. Throws `WireError` if the address is
@@ -33,5 +34,5 @@ export async function resolveAddress(text: string): Promise<readonly Address[]> 
   } catch {
     // Reported below, like an empty result.
   }
-  throw new WireError(`name ${host} does not resolve`);
+  throw new RpcError("unreachable", `name ${host} does not resolve`, "unresolved");
 }

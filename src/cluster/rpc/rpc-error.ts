@@ -25,12 +25,17 @@ export type RpcFailure =
   | "too-large"
   | "closed";
 
+/** Refines `unreachable`: the name does not resolve, or nothing responded at the address. */
+export type UnreachableCode = "unresolved" | "no-response";
+
 export class RpcError extends WireError {
   readonly reason: RpcFailure;
+  readonly code: UnreachableCode | undefined;
 
-  constructor(reason: RpcFailure, message: string) {
+  constructor(reason: RpcFailure, message: string, code?: UnreachableCode) {
     super(message);
     this.reason = reason;
+    this.code = code;
   }
 }
 

@@ -7,17 +7,20 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 import { CONNECT_TIMEOUT_MS } from "./limits.ts";
 import { parseDialAddress, resolveAddress } from "./resolve.ts";
 import { RpcError } from "./rpc-error.ts";
 import type { ByteSink } from "./write-queue.ts";
 
+/** Identifies the close reasons that need special handling. */
+export type CloseCode = "peer" | "hello-timeout";
+
 /** Receives the events of a socket. */
 export interface ByteConnection {
   received(chunk: Uint8Array): void;
   drained(): void;
-  close(why: string): void;
+  close(why: string, code?: CloseCode): void;
 }
 
 export interface Listening {
@@ -79,9 +82,9 @@ export function listen(
       },
       data: (socket, chunk) => socket.data.connection?.received(chunk),
       drain: (socket) => socket.data.connection?.drained(),
-      close: (socket) => socket.data.connection?.close(CLOSED_BY_PEER),
+      close: (socket) => socket.data.connection?.close(CLOSED_BY_PEER, "peer"),
       error: (socket, error) =>
-        socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`),
+        socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`, "peer"),
     },
   });
   return { port: server.port, stop: () => server.stop(true) };
@@ -103,7 +106,7 @@ export async function dialEach<C extends ByteConnection>(
   dialOne: DialOne,
 ): Promise<C> {
   const candidates = await resolveAddress(address).catch((error) => {
-    throw new RpcError("unreachable", errorMessage(error));
+    throw error instanceof RpcError ? error : new RpcError("unreachable", errorMessage(error));
   });
   const { host: name } = parseDialAddress(address);
   let failure = new RpcError("unreachable", `${address} has no address`);
@@ -140,7 +143,7 @@ async function dialOne<C extends ByteConnection>(
   let done = false;
   const cancelTimer = clock.after(CONNECT_TIMEOUT_MS, () => {
     done = true;
-    reject(new RpcError("unreachable", "connect timed out"));
+    reject(new RpcError("unreachable", "connect timed out", "no-response"));
   });
   const failed = (error: unknown): void => {
     done = true;
@@ -162,9 +165,9 @@ async function dialOne<C extends ByteConnection>(
       },
       data: (socket, chunk) => socket.data.connection?.received(chunk),
       drain: (socket) => socket.data.connection?.drained(),
-      close: (socket) => socket.data.connection?.close(CLOSED_BY_PEER),
+      close: (socket) => socket.data.connection?.close(CLOSED_BY_PEER, "peer"),
       error: (socket, error) =>
-        socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`),
+        socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`, "peer"),
       connectError: (_socket, error) => failed(error),
     },
   }).catch(failed);
@@ -172,12 +175,13 @@ async function dialOne<C extends ByteConnection>(
 }
 
 function asDialError(address: string, error: unknown): RpcError {
-  if (error instanceof RpcError) return new RpcError(error.reason, `${address}: ${error.message}`);
-  const code =
-    typeof error === "object" && error !== null && "code" in error ? String(error.code) : "";
-  return code === "ECONNREFUSED"
-    ? new RpcError("refused", `${address}: connection refused`)
-    : new RpcError("unreachable", `${address}: ${errorMessage(error)}`);
+  const message = `${address}: ${errorMessage(error)}`;
+  if (error instanceof RpcError) return new RpcError(error.reason, message, error.code);
+  if (errorCode(error) === "ECONNREFUSED")
+    return new RpcError("refused", `${address}: connection refused`);
+  // These are the operating system's texts for ETIMEDOUT and EHOSTUNREACH.
+  const isSilent = /timed out|no route/i.test(errorMessage(error));
+  return new RpcError("unreachable", message, isSilent ? "no-response" : undefined);
 }
 
 export const systemSockets: RpcSockets = { listen, dial };

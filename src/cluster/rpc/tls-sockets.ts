@@ -86,10 +86,10 @@ export function tlsSockets(
           drain: (socket) => socket.data.connection?.drained(),
           close(socket) {
             settled(socket);
-            socket.data.connection?.close(CLOSED_BY_PEER);
+            socket.data.connection?.close(CLOSED_BY_PEER, "peer");
           },
           error: (socket, error) =>
-            socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`),
+            socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`, "peer"),
         },
       });
       return { port: server.port, stop: () => server.stop(true) };
@@ -126,7 +126,7 @@ function connectWith(clock: Clock, tls: ClientTls): DialOne {
       if (settle()) reject(error);
     };
     const cancelTimer = clock.after(CONNECT_TIMEOUT_MS, () =>
-      failed(new RpcError("unreachable", "connect timed out")),
+      failed(new RpcError("unreachable", "connect timed out", "no-response")),
     );
     Bun.connect<Dialled>({
       hostname: to.host,
@@ -149,11 +149,11 @@ function connectWith(clock: Clock, tls: ClientTls): DialOne {
         drain: (socket) => socket.data.connection?.drained(),
         close(socket) {
           failed(new RpcError("unreachable", "TLS: closed during the handshake"));
-          socket.data.connection?.close(CLOSED_BY_PEER);
+          socket.data.connection?.close(CLOSED_BY_PEER, "peer");
         },
         error(socket, error) {
           failed(new RpcError("unreachable", `TLS: ${reasonOf(error)}`));
-          socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`);
+          socket.data.connection?.close(`${CLOSED_BY_PEER}: ${errorMessage(error)}`, "peer");
         },
         connectError: (_socket, error) => failed(error),
       },

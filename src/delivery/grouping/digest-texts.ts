@@ -124,7 +124,7 @@ function tryOut(template: Template): void {
   try {
     template.render(dataOf(SAMPLE));
   } catch (error) {
-    if (error instanceof TemplateError && error.message.includes("can't evaluate field")) {
+    if (error instanceof TemplateError && error.detail?.code === "unknown-field") {
       throw error;
     }
   }

@@ -91,17 +91,17 @@ function advised<T>(source: string, run: () => T): T {
     return run();
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
-    const { message, line, column } = error;
-    throw new TemplateError(withTemplateHint(message, source), line, column);
+    const { line, column, detail } = error;
+    throw new TemplateError(withTemplateHint(error, source), line, column, detail);
   }
 }
 
 /** Finds mistakes in a template that show with any event; such events get the default text. */
 export function textFlaws(name: TextName, source: string): readonly string[] {
-  return mistakesIn(name, source).map((message) => withTemplateHint(message, source));
+  return mistakesIn(name, source).map((error) => withTemplateHint(error, source));
 }
 
-function mistakesIn(name: TextName, source: string): readonly string[] {
+function mistakesIn(name: TextName, source: string): readonly TemplateError[] {
   const nobody = serverInfo({ hostname: "", clusterId: "", serverId: "" });
   const common = commonFields("", "", NO_GROUP, {}, nobody);
   if (name === "id") return staticTemplateErrors(source, new GoStruct(ID_TYPE, common), { name });
@@ -335,8 +335,7 @@ function refuseHopeless(source: string, render: () => string): void {
   try {
     render();
   } catch (error) {
-    if (error instanceof TemplateError && error.message.includes("can't evaluate field"))
-      throw error;
+    if (error instanceof TemplateError && error.detail?.code === "unknown-field") throw error;
   }
 }
 

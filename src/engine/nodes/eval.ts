@@ -9,6 +9,7 @@ import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape, type Shape } from "#model/shape.ts";
+import { HintedError } from "#tick/diagnostic.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { Calls, lambdas, strings } from "../calls.ts";
 import type { GroupTable } from "../groups/group-table.ts";
@@ -53,9 +54,10 @@ export const evalNode = defineNode<Options>({
     const expressions = lambdas(args);
     const as = strings(calls.last("as") ?? []);
     if (as.length !== expressions.length) {
-      throw new Error(
-        `must specify same number of expressions and .as() names: got ${as.length} as names, and ${expressions.length} expressions.`,
-      );
+      const message = `must specify same number of expressions and .as() names: got ${as.length} as names, and ${expressions.length} expressions.`;
+      throw as.length === 0
+        ? new HintedError(message, "name each result: .as('x')")
+        : new Error(message);
     }
     const tags = strings(calls.last("tags") ?? []);
     for (const tag of tags) {

@@ -274,7 +274,9 @@ class HttpPost extends Collecting {
 /** Finds mistakes in an endpoint's `row-template` that show with any data. */
 export function rowTemplateFlaws(name: string, source: string): readonly string[] {
   const sample = templateData({ row: {}, name: "", tags: {}, points: [] });
-  return staticTemplateErrors(source, sample, { name, functions: JSON_FUNCTIONS });
+  return staticTemplateErrors(source, sample, { name, functions: JSON_FUNCTIONS }).map(
+    (error) => error.message,
+  );
 }
 
 /** `.Name`, `.Tags` and `.Values`: one map per point, with `time`, fields, and tags that are not the group's. */

@@ -45,7 +45,7 @@ export function textMistake(text: string): string | undefined {
     return undefined;
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
-    const name = /function "(\w+)" not defined/.exec(error.message)?.[1] ?? "";
+    const name = error.detail?.code === "undefined-function" ? error.detail.name : "";
     const why = REFUSED_FUNCTIONS.get(name);
     return why === undefined ? error.message : `${name} cannot be used here: ${why}`;
   }

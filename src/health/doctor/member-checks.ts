@@ -228,13 +228,13 @@ function rpcFault(error: unknown): Pick<PathCheck, "fault" | "detail"> {
     case "timeout":
       return { fault: "silent", detail };
     default:
-      return { fault: unreachableFault(detail), detail };
+      return { fault: unreachableFault(error), detail };
   }
 }
 
-function unreachableFault(detail: string): Fault {
-  if (detail.includes("does not resolve")) return "unresolved";
-  return /timed out|no hello|no route/i.test(detail) ? "silent" : "closed";
+function unreachableFault({ code }: RpcError): Fault {
+  if (code === "unresolved") return "unresolved";
+  return code === "no-response" ? "silent" : "closed";
 }
 
 async function checkApi(

@@ -284,6 +284,7 @@ test("an address where nothing listens is refused, a name that is none does not 
   expect((await failure(a.links.callAddress(address, "join", 1, HANG_MS))).reason).toBe("refused");
   const unknown = await failure(a.links.callAddress("no-such-host.invalid:1", "join", 1, HANG_MS));
   expect(unknown.message).toContain("does not resolve");
+  expect(unknown.code).toBe("unresolved");
   const bad = await failure(a.links.callAddress("nonsense", "join", 1, HANG_MS));
   expect(bad.message).toContain("is not host:port");
 });

@@ -101,7 +101,7 @@ export class RpcWires implements Host, RpcSockets {
     const to = splitHostPort(address);
     if (to === undefined) return Promise.reject(new RpcError("unreachable", address));
     if (this.#world.network.sendErrors.get(this.index) === "no-route") {
-      return Promise.reject(new RpcError("unreachable", "no route"));
+      return Promise.reject(new RpcError("unreachable", "no route", "no-response"));
     }
     const key = {};
     let connection: C | undefined;
@@ -109,7 +109,7 @@ export class RpcWires implements Host, RpcSockets {
     const cancel = clock.after(CONNECT_TIMEOUT_MS, () => {
       given = true;
       this.#close(key, "reset");
-      reject(new RpcError("unreachable", `${address}: connect timed out`));
+      reject(new RpcError("unreachable", `${address}: connect timed out`, "no-response"));
     });
     const end = this.#end(key, () => connection, {
       opened: () => {
@@ -143,8 +143,9 @@ export class RpcWires implements Host, RpcSockets {
         this.#open.delete(key);
         this.#member.run(() => {
           const known = connection();
-          if (known !== undefined) known.close(why === "reset" ? "reset" : "closed by the peer");
-          else dialled?.failed(why);
+          if (known === undefined) dialled?.failed(why);
+          else if (why === "reset") known.close("reset");
+          else known.close("closed by the peer", "peer");
         });
       },
     };
