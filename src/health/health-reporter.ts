@@ -9,7 +9,7 @@ import { reportTroubles } from "#cluster/calls/report-troubles.ts";
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
-import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { type BoardChange, type RaisedTrouble, TroubleBoard } from "./health-aggregator.ts";
 import { TROUBLES_MAX, type Trouble } from "./health-issue.ts";
 
@@ -69,7 +69,7 @@ export class ClusterTroubles {
   }
 
   start(watch: TroubleWatch): void {
-    this.#cancel = everyInStep(this.#parts.clock, LOOK_MS, () => this.#beat(watch));
+    this.#cancel = everyAligned(this.#parts.clock, LOOK_MS, () => this.#beat(watch));
   }
 
   close(): void {

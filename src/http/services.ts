@@ -197,7 +197,7 @@ export interface HttpServices {
   readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end">;
   readonly stuck: Pick<StuckAlerts, "why" | "learn">;
   /** Takes alerts that other programs judge. */
-  readonly receivedAlerts: Pick<ReceivedAlerts, "hasRoom" | "take">;
+  readonly receivedAlerts: Pick<ReceivedAlerts, "hasCapacity" | "take">;
   readonly oncall: OncallService;
   /** Reads what opens an alert's answer page without a login. */
   readonly ackLinks: Pick<AckLinks, "open" | "urlOf">;

@@ -86,7 +86,7 @@ export class ReceivedAlerts {
   }
 
   /** False if too many requests are queued. */
-  hasRoom(): boolean {
+  hasCapacity(): boolean {
     return this.#waiting < RECEIVED_WAITING_MAX;
   }
 

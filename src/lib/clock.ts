@@ -39,12 +39,12 @@ export function every(clock: Clock, intervalMs: number, run: () => void): Cancel
  * Like `every`, but aligned to multiples of the interval. Timers with the same interval then share
  * a wake-up, which is the main cost of an idle process.
  */
-export function everyInStep(clock: Clock, intervalMs: number, run: () => void): Cancel {
-  return everyFrom(clock, clock.monoMs() + untilStep(clock, intervalMs), intervalMs, run);
+export function everyAligned(clock: Clock, intervalMs: number, run: () => void): Cancel {
+  return everyFrom(clock, clock.monoMs() + untilBoundary(clock, intervalMs), intervalMs, run);
 }
 
-/** Returns the milliseconds until the next aligned tick of `everyInStep`. */
-export function untilStep(clock: Clock, intervalMs: number): number {
+/** Returns the milliseconds until the next aligned tick of `everyAligned`. */
+export function untilBoundary(clock: Clock, intervalMs: number): number {
   return intervalMs - (clock.monoMs() % intervalMs);
 }
 

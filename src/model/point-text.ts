@@ -2,13 +2,13 @@
 
 import { encodeJson } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
-import { unwritable, unwritableFields } from "./line-protocol/exact.ts";
+import { unwritableFields, unwritableReason } from "./line-protocol/exact.ts";
 import { formatPoint } from "./line-protocol/format.ts";
 import type { Point } from "./point.ts";
 
 export function pointText(point: Point): string {
   const { series, shape, timeMs, timeNs } = point;
-  const problem = unwritable(series) ?? unwritableFields(shape);
+  const problem = unwritableReason(series) ?? unwritableFields(shape);
   const line = problem === undefined ? formatPoint(point) : undefined;
   if (line !== undefined) return line;
   const time = formatTime(timeMs, timeNs);

@@ -1,7 +1,7 @@
 /** `turn` of a rota: how long somebody has it, and when the next one takes over. */
 
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { Refusal, shown, textOf } from "#lib/input/validation.ts";
+import { quoteValue, textOf, ValidationError } from "#lib/input/validation.ts";
 import { type LocalTime, localTime, momentOf, remainder, weekday } from "#lib/zones/wall-time.ts";
 
 export interface TurnRule {
@@ -28,21 +28,26 @@ const RIGHT =
   'write turn: weekly, monday 09:00, or "daily 09:00", or "every 2 weeks, monday 09:00"';
 
 export function readTurn(given: unknown): TurnRule {
-  if (given == null) throw new Refusal(`turn: is missing; ${RIGHT}`);
+  if (given == null) throw new ValidationError(`turn: is missing; ${RIGHT}`);
   const match = FORM.exec(textOf(given).trim().toLowerCase().replaceAll(/\s+/g, " "));
-  if (match === null) throw new Refusal(`turn: ${shown(given)} is no turn; ${RIGHT}`);
+  if (match === null) throw new ValidationError(`turn: ${quoteValue(given)} is no turn; ${RIGHT}`);
   const [, daily, weekly, weeks, day, hour = "9", minute = "0"] = match;
   const length = daily === undefined ? (weekly === undefined ? Number(weeks) : 1) * 7 : 1;
   if (length < 1 || length > WEEKS_MAX * 7) {
-    throw new Refusal(`turn: ${shown(given)} is not between 1 and ${WEEKS_MAX} weeks; ${RIGHT}`);
+    throw new ValidationError(
+      `turn: ${quoteValue(given)} is not between 1 and ${WEEKS_MAX} weeks; ${RIGHT}`,
+    );
   }
   if (daily !== undefined && day !== undefined) {
-    throw new Refusal(`turn: ${shown(given)} names a day, and begins on each; ${RIGHT}`);
+    throw new ValidationError(
+      `turn: ${quoteValue(given)} names a day, and begins on each; ${RIGHT}`,
+    );
   }
   const at = day === undefined ? 0 : readWeekday(day);
-  if (at === undefined) throw new Refusal(`turn: ${shown(day)} is no day of a week; ${RIGHT}`);
+  if (at === undefined)
+    throw new ValidationError(`turn: ${quoteValue(day)} is no day of a week; ${RIGHT}`);
   if (Number(hour) > 23 || Number(minute) > 59) {
-    throw new Refusal(`turn: ${hour}:${minute} is no time of a day; ${RIGHT}`);
+    throw new ValidationError(`turn: ${hour}:${minute} is no time of a day; ${RIGHT}`);
   }
   return { days: length, weekday: at, minute: Number(hour) * 60 + Number(minute) };
 }

@@ -3,13 +3,13 @@
 import { AWAY_MAX, PERSON_NAME_MAX, WAY_AFTER_MAX_MS, WAYS_MAX } from "#alert/limits.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import {
+  quoteValue,
   type Read,
-  Refusal,
   readId,
-  reading,
   readList,
   readMap,
-  shown,
+  ValidationError,
+  validating,
 } from "#lib/input/validation.ts";
 import { readZone } from "#lib/input/zone.ts";
 import { momentOf, readDay } from "#lib/zones/wall-time.ts";
@@ -45,7 +45,7 @@ const EXAMPLE =
   "write {id: anna, zone: Europe/Berlin, ways: [{kind: ntfy, options: {topic: anna}}]}";
 
 export function readPerson(given: unknown): Read<PersonDefinition> {
-  return reading(() => {
+  return validating(() => {
     const { id, name, zone, ways, away } = readMap(given, KEYS, { place: "", right: EXAMPLE });
     const known = readId("id", id, "anna");
     return {
@@ -74,8 +74,8 @@ export function wayOf({ kind, after, options }: WayDefinition): Way {
 function readName(given: unknown): string {
   const name = typeof given === "string" ? given.trim() : "";
   if (name !== "" && name.length <= PERSON_NAME_MAX) return name;
-  throw new Refusal(
-    `name: ${shown(given)} is no name of 1 to ${PERSON_NAME_MAX} characters; write name: Anna`,
+  throw new ValidationError(
+    `name: ${quoteValue(given)} is no name of 1 to ${PERSON_NAME_MAX} characters; write name: Anna`,
   );
 }
 
@@ -85,11 +85,11 @@ function readWays(given: unknown): readonly WayDefinition[] {
     const place = `ways[${i}]`;
     const { kind, after, options } = readMap(one, ["kind", "after", "options"], { place, right });
     if (typeof kind !== "string" || kind === "") {
-      const why = kind == null ? "is missing" : `${shown(kind)} is no kind of handler`;
-      throw new Refusal(`${place}.kind: ${why}; write kind: ntfy`);
+      const why = kind == null ? "is missing" : `${quoteValue(kind)} is no kind of handler`;
+      throw new ValidationError(`${place}.kind: ${why}; write kind: ntfy`);
     }
     if (options != null && (typeof options !== "object" || Array.isArray(options))) {
-      throw new Refusal(`${place}.options: ${shown(options)} is no map; ${right}`);
+      throw new ValidationError(`${place}.options: ${quoteValue(options)} is no map; ${right}`);
     }
     return {
       kind,
@@ -104,13 +104,13 @@ function readAfter(key: string, given: unknown): string {
   const ms = duration === undefined ? Number.NaN : Number(duration) / 1e6;
   if (typeof given === "string" && ms >= 0 && ms <= WAY_AFTER_MAX_MS) return given;
   const why = Number.isNaN(ms) ? "is no duration" : "is not between 0s and 1d";
-  throw new Refusal(`${key}: ${shown(given)} ${why}; write after: 3m`);
+  throw new ValidationError(`${key}: ${quoteValue(given)} ${why}; write after: 3m`);
 }
 
 function readAway(given: unknown): readonly string[] {
   const right = "write away: [2027-04-02/2027-04-09], both days included";
   return readList("away", given, { max: AWAY_MAX, right }).map((one, i) => {
-    const text = typeof one === "string" ? one.trim() : shown(one);
+    const text = typeof one === "string" ? one.trim() : quoteValue(one);
     readDays(text, i);
     return text;
   });
@@ -121,8 +121,8 @@ function readDays(text: string, i: number): { readonly first: number; readonly l
   const [first, last] = [readDay(from), readDay(until)];
   const right = "write 2027-04-02/2027-04-09, both days included";
   if (first === undefined || last === undefined || more.length > 0) {
-    throw new Refusal(`away[${i}]: ${shown(text)} are no days; ${right}`);
+    throw new ValidationError(`away[${i}]: ${quoteValue(text)} are no days; ${right}`);
   }
   if (first <= last) return { first, last };
-  throw new Refusal(`away[${i}]: ${shown(text)} ends before it begins; ${right}`);
+  throw new ValidationError(`away[${i}]: ${quoteValue(text)} ends before it begins; ${right}`);
 }

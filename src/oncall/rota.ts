@@ -2,14 +2,14 @@
 
 import { ROTA_PEOPLE_MAX } from "#alert/limits.ts";
 import {
+  quoteValue,
   type Read,
-  Refusal,
   readId,
-  reading,
   readList,
   readMap,
-  shown,
   textOf,
+  ValidationError,
+  validating,
 } from "#lib/input/validation.ts";
 import { normalizeHours, parseWeeklyHours, type WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
@@ -45,7 +45,7 @@ const EXAMPLE =
   "write {id: storage, zone: Europe/Berlin, people: [anna, ben], turn: weekly, monday 09:00}";
 
 export function readRota(given: unknown): Read<Rota> {
-  return reading(() => {
+  return validating(() => {
     const { id, zone, people, turn, hours, rest } = readMap(given, KEYS, {
       place: "",
       right: EXAMPLE,
@@ -61,14 +61,16 @@ export function readRota(given: unknown): Read<Rota> {
     readTurn(turn);
     if (rest == null) return rota;
     if (hours == null) {
-      throw new Refusal("rest: there are no other hours; write hours: mon-fri 08:00-18:00, too");
+      throw new ValidationError(
+        "rest: there are no other hours; write hours: mon-fri 08:00-18:00, too",
+      );
     }
-    if (rest === id) throw new Refusal("rest: it is the rota itself; name another one");
+    if (rest === id) throw new ValidationError("rest: it is the rota itself; name another one");
     return rota;
   });
 }
 
-/** Throws `Refusal`. */
+/** Throws `ValidationError`. */
 export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
   const turn = readTurn(rota.turn);
   const hours = rota.hours === undefined ? undefined : parseWeeklyHours(rota.hours);
@@ -80,10 +82,10 @@ export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
 function readPeople(given: unknown): readonly string[] {
   const right = "write people: [anna, ben], in the order of their turns";
   const people = readList("people", given, { max: ROTA_PEOPLE_MAX, right });
-  if (people.length === 0) throw new Refusal(`people: the list is empty; ${right}`);
+  if (people.length === 0) throw new ValidationError(`people: the list is empty; ${right}`);
   return people.map((one, i) => {
     const id = readId(`people[${i}]`, one, "anna");
     if (people.indexOf(one) === i) return id;
-    throw new Refusal(`people[${i}]: ${shown(id)} is there twice; ${right}`);
+    throw new ValidationError(`people[${i}]: ${quoteValue(id)} is there twice; ${right}`);
   });
 }

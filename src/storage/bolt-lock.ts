@@ -56,7 +56,7 @@ function target(link: string): string {
 }
 
 /** Hard-links the file to a second name. Throws if a different file has that name. */
-export function keepUnder(path: string, kept: string): void {
+export function linkAs(path: string, kept: string): void {
   try {
     linkSync(path, kept);
   } catch (error) {

@@ -23,7 +23,7 @@ import {
 import { dirname } from "node:path";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { BOLT_MAGIC, BOLT_MAGIC_AT } from "./bolt-file.ts";
-import { keepUnder, lockHolder } from "./bolt-lock.ts";
+import { linkAs, lockHolder } from "./bolt-lock.ts";
 import { HOW_TO_RESTORE, restoreHintFor } from "./damage.ts";
 import { syncDirectory } from "./durable-file.ts";
 import { encodeWrites } from "./encode.ts";
@@ -64,13 +64,13 @@ export function openDatabaseFile(
   checkKindNames(kinds);
   const state = recognise(path);
   if (state === "absent") {
-    refuseLogAlone(path);
+    rejectOrphanedWal(path);
     createFile(path, kinds, { nowText, writes: [] });
   } else if (state === "ours") {
-    refuseTruncated(path);
-    refuseNewerLog(path);
+    rejectTruncated(path);
+    rejectNewerWal(path);
   } else if (state === "empty") {
-    refuseLogAlone(path);
+    rejectOrphanedWal(path);
     throw damaged(path, "is empty, so it was truncated");
   } else if (state === "unknown")
     throw damaged(path, "is damaged or is not a database of this program");
@@ -138,7 +138,7 @@ function checkKindNames(kinds: readonly AnyTableCodec[]): void {
 /**
  * Returns false if the file is missing or empty. Throws `StorageError` for a foreign or newer file.
  */
-export function isDatabaseOfOurs(path: string): boolean {
+export function isOurDatabase(path: string): boolean {
   const found = recognise(path);
   if (found === "bolt") throw cannotOpen(path, "is a Bolt database of another Kapacitor");
   if (found === "unknown") {
@@ -158,7 +158,7 @@ function recognise(path: string): "absent" | "empty" | "unknown" | "ours" | "bol
   }
   if (header.readUInt32BE(68) !== APPLICATION_ID)
     throw cannotOpen(path, "is an SQLite database of another program");
-  refuseNewer(path, header.readUInt32BE(60));
+  rejectNewer(path, header.readUInt32BE(60));
   return "ours";
 }
 
@@ -167,18 +167,18 @@ function damaged(path: string, what: string): StorageError {
 }
 
 /** SQLite reads missing bytes as zeros, and may notice them only much later. */
-function refuseTruncated(path: string): void {
+function rejectTruncated(path: string): void {
   const header = readHeader(path);
   if (header === undefined) return;
   const pageBytes = header.readUInt16BE(16) === 1 ? 65_536 : header.readUInt16BE(16);
   const expected = pageBytes * header.readUInt32BE(28);
   const { size } = statSync(path);
   // A crash during a checkpoint leaves a short file whose missing pages are still in the log.
-  if (size >= expected || (hasLog(path) && isIntact(path))) return;
+  if (size >= expected || (hasWal(path) && isIntact(path))) return;
   throw damaged(path, `is truncated: it has ${size} of ${expected} bytes`);
 }
 
-function hasLog(path: string): boolean {
+function hasWal(path: string): boolean {
   return (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0;
 }
 
@@ -194,7 +194,7 @@ function isIntact(path: string): boolean {
   }
 }
 
-function refuseNewer(path: string, version: number): void {
+function rejectNewer(path: string, version: number): void {
   if (version > SCHEMA_VERSION)
     throw cannotOpen(
       path,
@@ -232,8 +232,8 @@ function readHeader(path: string): Buffer | undefined {
  * After a crash, the latest schema version may be only in the WAL. Opening read-only finds it
  * without a checkpoint.
  */
-function refuseNewerLog(path: string): void {
-  if (!hasLog(path)) return;
+function rejectNewerWal(path: string): void {
+  if (!hasWal(path)) return;
   let version: number;
   try {
     const database = new Database(path, { readonly: true });
@@ -245,7 +245,7 @@ function refuseNewerLog(path: string): void {
   } catch (cause) {
     throw new StorageError(explain(path, cause), { cause });
   }
-  refuseNewer(path, version);
+  rejectNewer(path, version);
 }
 
 function readVersion(database: Database): number {
@@ -261,8 +261,8 @@ function readVersion(database: Database): number {
  * Rejects a WAL without its database, because creating a new database would discard the most recent
  * data.
  */
-function refuseLogAlone(path: string): void {
-  if (!hasLog(path)) return;
+function rejectOrphanedWal(path: string): void {
+  if (!hasWal(path)) return;
   throw new StorageError(
     `database ${path} is missing or empty, but its log ${path}-wal is there and holds what was stored last; nothing was ` +
       `touched. Put the database back beside it if you have it. ${HOW_TO_RESTORE}`,
@@ -288,7 +288,7 @@ function importBoltFile(
   let writes: readonly Write[];
   try {
     writes = how.importBolt(readFileSync(path));
-    keepUnder(path, kept);
+    linkAs(path, kept);
   } catch (cause) {
     const why = `cannot be taken over and kept as ${kept}: ${errorMessage(cause)}`;
     throw new StorageError(cannotOpen(path, why).message, { cause });

@@ -9,7 +9,7 @@ import { KEY_BYTES_MAX, VALUE_LENGTH_MAX } from "./limits.ts";
 import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
 
 /** A key of this many UTF-16 units cannot exceed `KEY_BYTES_MAX`. */
-const KEY_BYTES_SURE = KEY_BYTES_MAX / 3;
+const KEY_LENGTH_SAFE = KEY_BYTES_MAX / 3;
 
 /** A write with an encoded value. `text` is `undefined` for a deletion. */
 export interface EncodedWrite {
@@ -24,7 +24,7 @@ export function isStorableKey(key: string): boolean {
 }
 
 const isTooLong = (key: string): boolean =>
-  key.length > KEY_BYTES_SURE && Buffer.byteLength(key) > KEY_BYTES_MAX;
+  key.length > KEY_LENGTH_SAFE && Buffer.byteLength(key) > KEY_BYTES_MAX;
 
 /** Encodes all writes of a commit. Throws `StorageError` if one is invalid. */
 export function encodeWrites(

@@ -9,7 +9,7 @@
 
 import type { EventState } from "#alert/event.ts";
 import type { TopicStore } from "#alert/ports.ts";
-import { type Cancel, type Clock, untilStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, untilBoundary } from "#lib/clock.ts";
 import { isStorableKey } from "./encode.ts";
 import { topicEventKey, topicEvents, topicPrefix } from "./kinds/topic-events.ts";
 import {
@@ -132,7 +132,7 @@ export class StoredTopics implements TopicStore {
       if (this.#groups[scope] === group) this.#write(scope);
     };
     if (scope === "shared") {
-      this.#clock.after(untilStep(this.#clock, SHARED_STATES_STEP_MS), write);
+      this.#clock.after(untilBoundary(this.#clock, SHARED_STATES_STEP_MS), write);
     } else {
       // Defer by two microtasks, so that notifications are started before the state is written.
       queueMicrotask(() => queueMicrotask(write));
@@ -220,7 +220,7 @@ function removalsOf(keys: readonly string[]): ReadonlyMap<string, Write> {
 }
 
 /** A store that persists nothing. */
-export const FORGETTING_TOPICS: TopicStore = {
+export const NULL_TOPIC_STORE: TopicStore = {
   load: () => [],
   put: () => Promise.resolve(),
   deleteTopic: () => Promise.resolve(),

@@ -15,7 +15,7 @@ import { ValueError } from "./template-error.ts";
 import {
   GoFloat,
   isTrue,
-  type Kinded,
+  type KindedValue,
   kindOf,
   mapKeys,
   propertyOf,
@@ -238,7 +238,7 @@ function equal([first, ...others]: readonly unknown[]): boolean {
   });
 }
 
-function sameBasic(a: Kinded, b: Kinded): boolean {
+function sameBasic(a: KindedValue, b: KindedValue): boolean {
   if (a.kind === "int" && b.kind === "int") return BigInt(a.value) === BigInt(b.value);
   return "value" in a && "value" in b && a.value === b.value;
 }
@@ -247,7 +247,7 @@ function sameBasic(a: Kinded, b: Kinded): boolean {
  * Converts a value for comparison. Durations and levels compare as integers. Unlike in Go, a level
  * compared with a string uses its name, so that the common `eq .Level "OK"` works.
  */
-function comparable(value: unknown, beside?: unknown): Kinded {
+function comparable(value: unknown, beside?: unknown): KindedValue {
   const v = kindOf(value);
   if (v.kind === "duration") return { kind: "int", value: v.value.ns };
   if (v.kind === "named") {
@@ -262,7 +262,7 @@ function comparable(value: unknown, beside?: unknown): Kinded {
   return v;
 }
 
-function display(v: Kinded): string {
+function display(v: KindedValue): string {
   return "value" in v ? sprint([v.value]) : "<nil>";
 }
 

@@ -140,7 +140,7 @@ export class SafeJs {
 }
 
 /** A value tagged with its Go kind. */
-export type Kinded =
+export type KindedValue =
   | { readonly kind: "nil" }
   | { readonly kind: "bool"; readonly value: boolean }
   | { readonly kind: "int"; readonly value: Int64 }
@@ -157,9 +157,9 @@ export type Kinded =
   | { readonly kind: "duration"; readonly value: GoDuration }
   | { readonly kind: "named"; readonly value: GoNamedInt };
 
-const NIL: Kinded = { kind: "nil" };
+const NIL: KindedValue = { kind: "nil" };
 
-export function kindOf(value: unknown): Kinded {
+export function kindOf(value: unknown): KindedValue {
   switch (typeof value) {
     case "string":
       return { kind: "string", value };
@@ -178,7 +178,7 @@ export function kindOf(value: unknown): Kinded {
   }
 }
 
-function kindOfObject(value: object): Kinded {
+function kindOfObject(value: object): KindedValue {
   if (Array.isArray(value)) return { kind: "slice", value };
   if (value instanceof GoFloat) return { kind: "float", value: value.value };
   if (value instanceof GoTime) return { kind: "time", value };

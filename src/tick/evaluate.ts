@@ -3,7 +3,7 @@
  *
  * Every call is checked against the `TickEnvironment`, with upstream's exact error messages.
  * Statements run in order and vars are immutable. `evaluateScript` stops at the first error, while
- * `vetScript` continues and collects as many as it can.
+ * `validateScript` continues and collects as many as it can.
  */
 
 import { nearestName } from "#lib/did-you-mean.ts";
@@ -129,7 +129,7 @@ export function validateScript(script: string, options: EvaluateOptions): readon
   if (parsed.ast === undefined) return parsed.errors;
   const type = options.type ?? inferTypeOf(parsed.ast);
   if (type === undefined) return [noTaskType(script)];
-  return new Evaluator(script, type, options).vet(parsed.ast);
+  return new Evaluator(script, type, options).validate(parsed.ast);
 }
 
 function noTaskType(script: string): TickError {
@@ -198,7 +198,7 @@ class Evaluator {
     }
   }
 
-  vet(program: Program): readonly TickError[] {
+  validate(program: Program): readonly TickError[] {
     const errors: TickError[] = [];
     this.#found = errors;
     for (const statement of program.statements) {

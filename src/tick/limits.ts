@@ -23,7 +23,7 @@ export const LISTED_LEVELS_MAX = 100;
 /** Maximum syntax nodes that inlining lambda vars may add to one script. */
 export const INLINED_NODES_MAX = 100_000;
 
-/** Maximum errors that `parseAll` and `vetScript` collect. */
+/** Maximum errors that `parseAll` and `validateScript` collect. */
 export const ERRORS_MAX = 50;
 
 /** Maximum lambdas per generation of the lambda cache. */

@@ -126,29 +126,29 @@ function parseValue(name: string, type: VarType, value: unknown): TickValue {
   }
 }
 
-type Bad = (expected: string) => VarError;
+type MakeVarError = (expected: string) => VarError;
 
-function integer(value: Int64, bad: Bad): Int64 {
+function integer(value: Int64, bad: MakeVarError): Int64 {
   if (typeof value === "number") return value + 0;
   if (value < INT64_MIN || value > INT64_MAX) throw bad("an integer of 64 bits");
   return fromBigInt(value);
 }
 
-function pattern(value: unknown, bad: Bad): string {
+function pattern(value: unknown, bad: MakeVarError): string {
   if (typeof value !== "string") throw bad("a string");
   const problem = regexError(value);
   if (problem !== undefined) throw bad(`a regular expression: ${problem}`);
   return value;
 }
 
-function duration(value: unknown, bad: Bad): Int64 {
+function duration(value: unknown, bad: MakeVarError): Int64 {
   if (isInt64(value)) return integer(value, bad);
   const parsed = typeof value === "string" ? parseInfluxDuration(value) : undefined;
   if (parsed === undefined) throw bad("nanoseconds or a duration such as 1h30m");
   return parsed;
 }
 
-function lambda(name: string, value: unknown, bad: Bad): TickValue {
+function lambda(name: string, value: unknown, bad: MakeVarError): TickValue {
   if (typeof value !== "string") throw bad("the source of an expression");
   const source = value.replace(/^\s*lambda:/, "");
   try {

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { LineProtocolReader, type ReadOptions } from "#model/line-protocol/line-protocol.ts";
-import { OTHERS_LATER } from "#model/line-protocol/point-cursor.ts";
+import { DEFER_OTHERS } from "#model/line-protocol/point-cursor.ts";
 import { sameBytes } from "#model/line-protocol/words.ts";
 import type { Point } from "#model/point.ts";
 import { SeriesTable } from "#model/series-table.ts";
@@ -16,7 +16,7 @@ const OPTIONS: ReadOptions = {
   now: { ms: 5, ns: 6 },
   keepsGood: true,
 };
-const ONLY_CHECKED = [OTHERS_LATER];
+const ONLY_CHECKED = [DEFER_OTHERS];
 
 const shown = ({ series, shape, values, timeMs, timeNs }: Point): unknown => [
   [series.name, series.tagKeys, series.tagValues],

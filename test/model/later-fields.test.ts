@@ -2,14 +2,14 @@
 
 import { expect, test } from "bun:test";
 import { LineProtocolReader, type ReadOptions } from "#model/line-protocol/line-protocol.ts";
-import { OTHERS_LATER } from "#model/line-protocol/point-cursor.ts";
+import { DEFER_OTHERS } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";
 
 const OPTIONS: ReadOptions = { db: "d", rp: "r", precision: "ns", now: { ms: 5, ns: 6 } };
-const SOME = ["f", "s", OTHERS_LATER];
+const SOME = ["f", "s", DEFER_OTHERS];
 const encoder = new TextEncoder();
 
 function shown({ series, shape, values, timeMs, timeNs }: Point): unknown {

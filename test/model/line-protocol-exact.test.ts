@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { ZERO_TIME } from "#lib/time.ts";
-import { unwritable, unwritableFields } from "#model/line-protocol/exact.ts";
+import { unwritableFields, unwritableReason } from "#model/line-protocol/exact.ts";
 import { formatPoint } from "#model/line-protocol/format.ts";
 import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { Point } from "#model/point.ts";
@@ -42,7 +42,7 @@ test("a point is read back as it was, or there is a reason", () => {
   fc.assert(
     fc.property(text, fc.dictionary(text, text, { maxKeys: 3 }), text, (name, tags, field) => {
       const point = pointOf(name, tags, field, SAID);
-      if ((unwritable(point.series) ?? unwritableFields(point.shape)) !== undefined) return;
+      if ((unwritableReason(point.series) ?? unwritableFields(point.shape)) !== undefined) return;
       held++;
       const line = formatPoint(point);
       const [first, second] = readBack(`${line}\nm v=1\n`);

@@ -7,7 +7,7 @@
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { validateScript } from "#tick/evaluate.ts";
-import { scriptFlaws } from "#tick/lint/errors.ts";
+import { lintScript } from "#tick/lint/errors.ts";
 
 const environment = offlineEnvironment();
 
@@ -94,7 +94,7 @@ test.each<readonly [string, string]>([
   ...WHOLE,
 ])("%s leads to %s", (script, advice) => {
   const faults = validateScript(script, { environment });
-  const [first] = faults.length > 0 ? faults : scriptFlaws(script, { environment });
+  const [first] = faults.length > 0 ? faults : lintScript(script, { environment });
   expect(`${first?.message}\n${first?.hint}`).toContain(advice);
 });
 

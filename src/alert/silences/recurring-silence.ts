@@ -8,12 +8,12 @@
 import { encodeJson } from "#lib/formats/json.ts";
 import {
   type Read,
-  Refusal,
   readId,
-  reading,
   readList,
   readMap,
   textOf,
+  ValidationError,
+  validating,
 } from "#lib/input/validation.ts";
 import { normalizeHours, parseWeeklyHours, upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
@@ -41,7 +41,7 @@ const EXAMPLE =
 const ONE = "write [{name: topic, value: disk}]";
 
 export function readPlan(given: unknown): Read<SilencePlan> {
-  return reading(() => {
+  return validating(() => {
     const { id, matchers, zone, hours, author, comment } = readMap(given, KEYS, {
       place: "",
       right: EXAMPLE,
@@ -60,7 +60,7 @@ export function readPlan(given: unknown): Read<SilencePlan> {
       Silence["ends"],
     ];
     const wrong = checkSilence({ ...plan, starts, ends }, starts);
-    if (wrong !== undefined) throw new Refusal(wrong);
+    if (wrong !== undefined) throw new ValidationError(wrong);
     return plan;
   });
 }
@@ -68,7 +68,7 @@ export function readPlan(given: unknown): Read<SilencePlan> {
 function readMatcher(given: unknown, place: string): SilenceMatcher {
   const { name, value, isRegex, isEqual } = readMap(given, MATCHER_KEYS, { place, right: ONE });
   if (typeof name !== "string" || typeof value !== "string") {
-    throw new Refusal(`${place}: name and value must be texts; ${ONE}`);
+    throw new ValidationError(`${place}: name and value must be texts; ${ONE}`);
   }
   return { name, value, isRegex: isRegex === true, isEqual: isEqual !== false };
 }

@@ -6,7 +6,7 @@
  */
 
 import { ClockJumpDetector } from "#delivery/escalation/clock-jump.ts";
-import { type Cancel, type Clock, every, everyInStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, every, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -65,7 +65,7 @@ export class SilenceService implements SilenceDefinitions {
     const { clock } = this.#parts;
     this.#cancelSweep = every(clock, SILENCES_SWEEP_MS, sweep);
     this.#clockSteps.backMs();
-    this.#cancelClock = everyInStep(clock, SILENCES_CLOCK_MS, () => this.#followClock());
+    this.#cancelClock = everyAligned(clock, SILENCES_CLOCK_MS, () => this.#followClock());
     sweep();
   }
 

@@ -5,7 +5,7 @@ import { Value } from "@sinclair/typebox/value";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
-import { scriptFlaws } from "#tick/lint/errors.ts";
+import { lintScript } from "#tick/lint/errors.ts";
 import { scriptWarnings } from "#tick/lint/warnings.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type CommandContext, FaultsFound, UsageError } from "../command.ts";
@@ -86,6 +86,6 @@ function vetOne(file: ScriptFile, environment: TickEnvironment): readonly Script
   const template = hasOpenVars(file.text);
   const options = { environment, template };
   const faults = validateScript(file.text, options);
-  const all = faults.length > 0 ? faults : scriptFlaws(file.text, options);
+  const all = faults.length > 0 ? faults : lintScript(file.text, options);
   return all.map((fault) => scriptFault(file.name, fault));
 }

@@ -11,7 +11,7 @@
  */
 
 import { bindError } from "#lib/bind-error.ts";
-import { type Clock, everyInStep } from "#lib/clock.ts";
+import { type Clock, everyAligned } from "#lib/clock.ts";
 import { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -119,7 +119,7 @@ export class PeerPool implements Rpc {
     this.#closers.push(() => this.#listening?.stop());
     let last = this.#clock.monoMs();
     this.#closers.push(
-      everyInStep(this.#clock, TICK_MS, () => {
+      everyAligned(this.#clock, TICK_MS, () => {
         const now = this.#clock.monoMs();
         const slept = now - last > 2 * TICK_MS;
         last = now;

@@ -15,7 +15,7 @@ import { SectionReader } from "#handlers/options/section-reader.ts";
 import { tlsFiles } from "#handlers/options/tls-file-names.ts";
 import type { Statistic } from "#http/services.ts";
 import { type PartitionProgress, PartitionReader } from "#ingest/kafka/partition-reader.ts";
-import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { type InputProblem, InputProblems } from "./input-problems.ts";
@@ -87,7 +87,7 @@ export class KafkaInput {
   async open(): Promise<number> {
     const { clock } = this.#parts;
     await kafkaOptions(this.#cluster, clock);
-    this.#cancelLooks = everyInStep(clock, LOOK_MS, () => this.#look());
+    this.#cancelLooks = everyAligned(clock, LOOK_MS, () => this.#look());
     return 0;
   }
 

@@ -19,7 +19,7 @@ import { taskDefinitions } from "#cluster/replication/tables.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
 import { findCorruption } from "#storage/copy/integrity-check.ts";
-import { isDatabaseOfOurs } from "#storage/database-file.ts";
+import { isOurDatabase } from "#storage/database-file.ts";
 import { syncDirectory } from "#storage/durable-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
@@ -72,7 +72,7 @@ export function checkBackup(backup: string, database: string): void {
 
 /** Throws `Error` for what is no backup, or a damaged one. */
 export function checkReadable(backup: string): void {
-  if (!isDatabaseOfOurs(backup)) throw new Error(`${backup} is no backup: it is empty or missing`);
+  if (!isOurDatabase(backup)) throw new Error(`${backup} is no backup: it is empty or missing`);
   const damage = findCorruption(backup);
   if (damage === undefined) return;
   throw new Error(`${backup} is damaged; take another backup: ${damage}`);

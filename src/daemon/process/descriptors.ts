@@ -5,7 +5,7 @@
  */
 
 import { readdirSync, readFileSync } from "node:fs";
-import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorCode } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
@@ -28,7 +28,7 @@ export function watchDescriptors(
   const limit = descriptors.limit();
   if (limit === undefined) return () => {};
   let isHigh = false;
-  return everyInStep(clock, LOOK_MS, () => {
+  return everyAligned(clock, LOOK_MS, () => {
     const used = descriptors.used();
     if (!isHigh && used >= HIGH * limit) {
       log.error("hardly any file descriptors are left: connections and files will be refused", {

@@ -20,7 +20,7 @@ import { marks as markKind } from "#storage/kinds/marks.ts";
 import { silences as silenceKind } from "#storage/kinds/silences.ts";
 import { StoredHistory } from "#storage/stored-history.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
-import { FORGETTING_TOPICS, StoredTopics } from "#storage/topic-states.ts";
+import { NULL_TOPIC_STORE, StoredTopics } from "#storage/topic-states.ts";
 import { isBlocked } from "../adapters/cidrs.ts";
 import type { Base } from "./base.ts";
 
@@ -108,7 +108,7 @@ function openAlerts(
     kinds: HANDLER_KINDS,
     disabled: disabledHandlers,
     services,
-    store: config.alert["persist-topics"] ? new StoredTopics(store, clock) : FORGETTING_TOPICS,
+    store: config.alert["persist-topics"] ? new StoredTopics(store, clock) : NULL_TOPIC_STORE,
     owed: new StoredDeferredEvents(store),
     reminders: new StoredDeferredEvents(store, reminders),
     gathered: new StoredDeferredEvents(store, gatheredEvents),

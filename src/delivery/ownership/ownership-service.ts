@@ -19,7 +19,7 @@ import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import { DELAYED_ACK, EncodedPayload } from "#cluster/rpc/codec.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
-import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -166,7 +166,7 @@ export class OwnershipService implements Ownership {
     );
     membership.onChange((view) => this.#input(({ topology }) => topology.setView(view)));
     this.#beatAt = clock.monoMs();
-    this.#cancelBeat = everyInStep(clock, SHARED_TICK_MS, () => this.#beat());
+    this.#cancelBeat = everyAligned(clock, SHARED_TICK_MS, () => this.#beat());
     this.#input(({ topology }) => topology.setView(membership.view()));
   }
 

@@ -5,7 +5,7 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { DeferredEvent, DeferredStore } from "#alert/ports.ts";
-import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { FORGETTING, keyOf, RowWriter } from "./retry-store.ts";
 
@@ -133,7 +133,7 @@ export class PersistentEventTable<Entry extends DeferredEvent> {
   #begin(): void {
     if (!this.#isOpen || this.#cancelLooks !== undefined || !this.#isNeeded()) return;
     const { clock, lookEveryMs } = this.#parts;
-    this.#cancelLooks = everyInStep(clock, lookEveryMs, () => {
+    this.#cancelLooks = everyAligned(clock, lookEveryMs, () => {
       this.#parts.look();
       this.#rows.writeAgain();
       if (!this.#isNeeded()) this.#end();

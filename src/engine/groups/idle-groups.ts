@@ -10,7 +10,7 @@
  * - under memory pressure, the longest-idle half in each sweep. Lost state is reported.
  */
 
-import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Group } from "#model/group.ts";
 import {
   EXPIRY_SLICE_GROUPS,
@@ -73,7 +73,7 @@ export class IdleGroups<T extends AgingTask> {
 
   constructor(deps: IdleGroupsDeps<T>) {
     this.#deps = deps;
-    this.#stop = everyInStep(deps.clock, LOOK_MS, () => this.#start());
+    this.#stop = everyAligned(deps.clock, LOOK_MS, () => this.#start());
   }
 
   close(): void {

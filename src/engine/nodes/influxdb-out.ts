@@ -9,7 +9,7 @@
 
 import type { DurationNs } from "#lib/int64.ts";
 import type { Group } from "#model/group.ts";
-import { unwritable, unwritableFields } from "#model/line-protocol/exact.ts";
+import { unwritableFields, unwritableReason } from "#model/line-protocol/exact.ts";
 import { formatKey, formatLine, type LinePrecision } from "#model/line-protocol/format.ts";
 import type { Point } from "#model/point.ts";
 import { makeSeries, type Series } from "#model/series.ts";
@@ -182,7 +182,7 @@ class InfluxOut extends Ending {
     const rp = retentionPolicy === "" ? (own?.rp ?? "") : retentionPolicy;
     const { tagKeys, tagValues } = makeSeries("", "", "", { ...series.tags(), ...tags });
     const key = formatKey(name, tagKeys, tagValues);
-    const problem = unwritable({ name, tagKeys, tagValues });
+    const problem = unwritableReason({ name, tagKeys, tagValues });
     return { name, target: this.#target(db, rp), key, problem };
   }
 

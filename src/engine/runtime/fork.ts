@@ -61,7 +61,7 @@ interface Route {
   readonly tagged: TagIndex | undefined;
   /** Nothing, everything, or the fields that some task looks at. */
   readonly wants: boolean | readonly string[];
-  /** The same where the others can be asked for while the points are pushed (`OTHERS_LATER`). */
+  /** The same where the others can be asked for while the points are pushed (`DEFER_OTHERS`). */
   readonly wantsFirst: boolean | readonly string[];
 }
 
@@ -195,7 +195,7 @@ export class Fork {
     return this.#routeOf(series).wants;
   }
 
-  /** The same of points whose other fields `PointRun` can get later; then `OTHERS_LATER` may be among the names. */
+  /** The same of points whose other fields `PointRun` can get later; then `DEFER_OTHERS` may be among the names. */
   wantsFirst(series: Series): boolean | readonly string[] {
     return this.#routeOf(series).wantsFirst;
   }

@@ -7,7 +7,7 @@
  * points that were read, it asks for their other fields when it raises an event.
  */
 
-import { OTHERS_LATER } from "#model/line-protocol/point-cursor.ts";
+import { DEFER_OTHERS } from "#model/line-protocol/point-cursor.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { referencesOf } from "#tick/syntax/inspect.ts";
@@ -17,12 +17,12 @@ import type { AnyNodeSpec } from "../node.ts";
 import type { EngineServices } from "../ports.ts";
 import { SharedValues } from "../shared-values.ts";
 
-/** Among the names may be `OTHERS_LATER`. */
+/** Among the names may be `DEFER_OTHERS`. */
 export type FieldNeeds = "all" | ReadonlySet<string>;
 
 export const NO_FIELDS: FieldNeeds = new Set<string>();
 /** Of a node that asks its context for the whole point when it needs it. */
-export const ALL_LATER: FieldNeeds = new Set([OTHERS_LATER]);
+export const ALL_LATER: FieldNeeds = new Set([DEFER_OTHERS]);
 
 /** The fields that one `from` directly below the source needs. */
 export interface SourceNeeds {
@@ -80,7 +80,7 @@ export function sourceNeeds(
 
 /** The same where nobody can ask later. */
 export function atOnce(needs: FieldNeeds): FieldNeeds {
-  return needs !== "all" && needs.has(OTHERS_LATER) ? "all" : needs;
+  return needs !== "all" && needs.has(DEFER_OTHERS) ? "all" : needs;
 }
 
 const shared = new SharedValues<SourceNeeds>(SHARED_VALUES_MAX);

@@ -45,7 +45,7 @@ export const alertmanager = defineResource({
 
 async function takeAlerts(call: Call, { receivedAlerts }: HttpServices): Promise<Response> {
   authorizeWrite(call.user, "prometheus");
-  if (!receivedAlerts.hasRoom()) throw overloaded("too many alerts are waiting");
+  if (!receivedAlerts.hasCapacity()) throw overloaded("too many alerts are waiting");
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid alerts json: ${body.error}`);
   if (!Value.Check(AlertsBody, body.value)) {

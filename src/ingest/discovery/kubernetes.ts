@@ -11,7 +11,7 @@ import { hostIn, type TargetGroup } from "../prometheus/targets.ts";
 
 /** Node address types, in order of preference. */
 const NODE_ADDRESSES = ["InternalIP", "ExternalIP", "InternalDNS", "ExternalDNS", "Hostname"];
-const OVER: readonly string[] = ["Succeeded", "Failed"];
+const TERMINAL_PHASES: readonly string[] = ["Succeeded", "Failed"];
 
 /** `resource` is `node`, `pod`, `service` or `endpoint`. An empty `namespace` means all. */
 export async function kubernetesTargets(
@@ -68,7 +68,7 @@ function nodeTargets(node: unknown): readonly TargetGroup[] {
 
 function podTargets(pod: unknown): readonly TargetGroup[] {
   const host = textAt(pod, "status", "podIP");
-  if (host === "" || OVER.includes(textAt(pod, "status", "phase"))) return [];
+  if (host === "" || TERMINAL_PHASES.includes(textAt(pod, "status", "phase"))) return [];
   const { namespace, name } = locationOf(pod);
   const targets = listAt(pod, "spec", "containers")
     .flatMap((container) => listAt(container, "ports"))

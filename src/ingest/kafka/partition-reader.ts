@@ -89,7 +89,7 @@ export class PartitionReader {
     // start.
     const goOn = committed !== undefined && committed > end ? start : committed;
     const repeatedTo = Math.max(start, goOn ?? first);
-    const next = Math.min(repeatedTo, Math.max(start, readNote(note) ?? repeatedTo));
+    const next = Math.min(repeatedTo, Math.max(start, decodeMetadata(note) ?? repeatedTo));
     this.lost({ topic, partition });
     this.#partitions.set(keyOf({ topic, partition }), {
       part: ++PartitionReader.#parts,
@@ -179,7 +179,7 @@ export class PartitionReader {
       topic,
       partition,
       offset: next,
-      note: noteOf(marks.at(lastMs - memoryMs) ?? next),
+      note: encodeMetadata(marks.at(lastMs - memoryMs) ?? next),
     }));
     if (commits.length === 0) return;
     await this.#options.commit(commits);
@@ -204,11 +204,11 @@ export class PartitionReader {
         this.counters.points_tx += outcome.points;
         const { refused } = outcome;
         if (refused === undefined) return;
-        this.#refuse(batch, refused.count, run[refused.first]?.offset, refused.errors[0]);
+        this.#reject(batch, refused.count, run[refused.first]?.offset, refused.errors[0]);
         return;
       }
       if (outcome.kind === "malformed") {
-        this.#refuse(batch, run.length, run[0]?.offset, outcome.errors[0]);
+        this.#reject(batch, run.length, run[0]?.offset, outcome.errors[0]);
         return;
       }
       await new Promise<void>((resolve) => void clock.after(OVERLOAD_PAUSE_MS, resolve));
@@ -217,7 +217,7 @@ export class PartitionReader {
   }
 
   /** Counts all rejected messages but logs only the first, because senders repeat their errors. */
-  #refuse({ topic, partition }: TopicPartition, count: number, offset = 0, err = ""): void {
+  #reject({ topic, partition }: TopicPartition, count: number, offset = 0, err = ""): void {
     const isFirst = this.counters.messages_refused === 0;
     this.counters.messages_refused += count;
     if (!isFirst) return;
@@ -227,9 +227,9 @@ export class PartitionReader {
 }
 
 /** Encodes the rewind offset as commit metadata. */
-const noteOf = (offset: number): string => JSON.stringify({ from: offset });
+const encodeMetadata = (offset: number): string => JSON.stringify({ from: offset });
 
-function readNote(note: string): number | undefined {
+function decodeMetadata(note: string): number | undefined {
   const [, from] = /^\{"from":(\d{1,15})\}$/.exec(note) ?? [];
   return from === undefined ? undefined : Number(from);
 }

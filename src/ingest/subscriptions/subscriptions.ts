@@ -79,7 +79,7 @@ const CONTESTED =
   "gone; take the key out, and each member has its own";
 
 /** A link and its scheduling state. */
-interface Managed {
+interface ManagedLink {
   readonly link: SubscriptionLink;
   readonly stop: AbortController;
   cancelTick: Cancel;
@@ -102,7 +102,7 @@ export class Subscriptions {
   /** Deduplicates writes while a subscription is being replaced. */
   readonly dedup: WriteDedup;
   readonly #options: SubscriptionsOptions;
-  #links: Managed[] = [];
+  #links: ManagedLink[] = [];
   #linkedClusterId: string;
   #abandoned: string[] = [];
   #closed = false;
@@ -240,7 +240,7 @@ export class Subscriptions {
     return Object.fromEntries(entries);
   }
 
-  #manage(section: InfluxdbSection): Managed[] {
+  #manage(section: InfluxdbSection): ManagedLink[] {
     if (!section.enabled || section["disable-subscriptions"]) return [];
     const { hostname, httpPort, tokens, random, clock, write } = this.#options;
     const { dedup } = this;
@@ -253,26 +253,26 @@ export class Subscriptions {
     return [{ link, stop, ...life, departed: new Map(), named: "", isWarned: false }];
   }
 
-  #tick(managed: Managed): void {
+  #tick(managed: ManagedLink): void {
     const interval = toMs(managed.link.section["subscriptions-sync-interval"]) || 60_000;
     managed.cancelTick = every(this.#options.clock, interval, () => {
       if (managed.pending === 0) void this.#tryPass(managed);
     });
   }
 
-  async #stop(managed: Managed): Promise<void> {
+  async #stop(managed: ManagedLink): Promise<void> {
     managed.cancelTick();
     managed.stop.abort(new Error("stopped"));
     await managed.turn;
   }
 
   /** Never rejects. */
-  #tryPass(managed: Managed): Promise<void> {
+  #tryPass(managed: ManagedLink): Promise<void> {
     return this.#pass(managed).catch((error) => this.#failed(managed.link, error));
   }
 
   /** Queues a pass behind earlier ones. */
-  #pass(managed: Managed): Promise<void> {
+  #pass(managed: ManagedLink): Promise<void> {
     const { link, stop } = managed;
     const run = async (): Promise<void> => {
       if (this.#closed || stop.signal.aborted) return;
@@ -295,7 +295,7 @@ export class Subscriptions {
     return pass;
   }
 
-  async #dropDeparted({ link, departed }: Managed, signal: AbortSignal): Promise<void> {
+  async #dropDeparted({ link, departed }: ManagedLink, signal: AbortSignal): Promise<void> {
     const { identity } = this.#options;
     const others = this.#others();
     for (const [id, addresses] of departed) {
@@ -332,7 +332,7 @@ export class Subscriptions {
     }
   }
 
-  async #linkFirst(managed: Managed): Promise<void> {
+  async #linkFirst(managed: ManagedLink): Promise<void> {
     const { clock, random, log } = this.#options;
     const { signal } = managed.stop;
     const deadline = clock.monoMs() + toMs(managed.link.section["startup-timeout"]);
@@ -373,7 +373,7 @@ export class Subscriptions {
     return this.#others().some((member) => this.#isAt(address, member) === false);
   }
 
-  #warnContested(managed: Managed): void {
+  #warnContested(managed: ManagedLink): void {
     const { section } = managed.link;
     const isContested = this.#isContested(section);
     if (isContested && !managed.isWarned) {

@@ -93,7 +93,7 @@ function escaped(text: string): string {
 }
 
 /**
- * The state of a task in its settings file. Files with a `link` are saved answers of the API, whose
+ * The state of a task in its settings file. Files with a `link` are saved API responses, whose
  * state is ignored.
  */
 export function taskState({ link, status, cluster }: DefinitionFile): {

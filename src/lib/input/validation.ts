@@ -5,8 +5,8 @@ import { encodeJson } from "../formats/json.ts";
 import { isRecord } from "../is-record.ts";
 
 /** The message names the key and shows the correct form. */
-export class Refusal extends Error {
-  override name = "Refusal";
+export class ValidationError extends Error {
+  override name = "ValidationError";
 }
 
 export type Read<T> =
@@ -14,16 +14,16 @@ export type Read<T> =
   | { readonly ok: false; readonly error: string };
 
 /** Runs `read` and converts a validation error to a result. */
-export function reading<T>(read: () => T): Read<T> {
+export function validating<T>(read: () => T): Read<T> {
   try {
     return { ok: true, value: read() };
   } catch (error) {
-    if (error instanceof Refusal) return { ok: false, error: error.message };
+    if (error instanceof ValidationError) return { ok: false, error: error.message };
     throw error;
   }
 }
 
-export type Given = Readonly<Record<string, unknown>>;
+export type RawObject = Readonly<Record<string, unknown>>;
 
 /**
  * Validates an object and rejects keys that are not `known`. `place` is the path prefix for error
@@ -33,16 +33,20 @@ export function readMap(
   given: unknown,
   known: readonly string[],
   { place, right }: { readonly place: string; readonly right: string },
-): Given {
+): RawObject {
   if (!isRecord(given)) {
-    throw new Refusal(`${place === "" ? "" : `${place}: `}${shown(given)} is no map; ${right}`);
+    throw new ValidationError(
+      `${place === "" ? "" : `${place}: `}${quoteValue(given)} is no map; ${right}`,
+    );
   }
-  const values: Given = { ...given };
+  const values: RawObject = { ...given };
   const wrong = Object.keys(values).find((key) => !known.includes(key));
   if (wrong === undefined) return values;
   const suggestion = nearestName(wrong, known);
   const hint = suggestion === undefined ? `there are ${known.join(", ")}` : `write ${suggestion}`;
-  throw new Refusal(`${place === "" ? "" : `${place}.`}${wrong}: there is no such key; ${hint}`);
+  throw new ValidationError(
+    `${place === "" ? "" : `${place}.`}${wrong}: there is no such key; ${hint}`,
+  );
 }
 
 /**
@@ -53,9 +57,9 @@ const ID = /^[-._\p{L}\p{N}]{1,100}$/u;
 
 export function readId(key: string, given: unknown, example: string): string {
   if (typeof given === "string" && ID.test(given) && !/^\.+$/.test(given)) return given;
-  const why = given == null ? "is missing" : `${shown(given)} is no ID`;
+  const why = given == null ? "is missing" : `${quoteValue(given)} is no ID`;
   const right = `write ${key}: ${example}, of letters, digits, "-", "." and "_", at most 100`;
-  throw new Refusal(`${key}: ${why}; ${right}`);
+  throw new ValidationError(`${key}: ${why}; ${right}`);
 }
 
 export function readList(
@@ -64,14 +68,14 @@ export function readList(
   { max, right }: { readonly max: number; readonly right: string },
 ): readonly unknown[] {
   if (!Array.isArray(given)) {
-    const why = given == null ? "is missing" : `${shown(given)} is no list`;
-    throw new Refusal(`${key}: ${why}; ${right}`);
+    const why = given == null ? "is missing" : `${quoteValue(given)} is no list`;
+    throw new ValidationError(`${key}: ${why}; ${right}`);
   }
   if (given.length <= max) return given;
-  throw new Refusal(`${key}: ${given.length} are too many; at most ${max}`);
+  throw new ValidationError(`${key}: ${given.length} are too many; at most ${max}`);
 }
 
-export function shown(value: unknown): string {
+export function quoteValue(value: unknown): string {
   const text = encodeJson(value);
   return text.length > 100 ? `${text.slice(0, 100)}…` : text;
 }

@@ -10,7 +10,7 @@
 
 import { DAY_MINUTES, remainder } from "../zones/wall-time.ts";
 import { formatClock, parseClock, parseWeekday, plainText, WEEKDAYS } from "./day-and-clock.ts";
-import { Refusal, shown } from "./validation.ts";
+import { quoteValue, ValidationError } from "./validation.ts";
 
 export type WeeklyHours = readonly HourRange[];
 
@@ -26,9 +26,9 @@ const RANGES_MAX = 20;
 const LENGTH_MAX = 2_000;
 const EVERY_DAY: readonly boolean[] = WEEKDAYS.map(() => true);
 
-/** Throws `Refusal` with the cause. */
+/** Throws `ValidationError` with the cause. */
 export function parseWeeklyHours(given: unknown): WeeklyHours {
-  if (typeof given !== "string") throw invalid(`${shown(given)} is not a string`);
+  if (typeof given !== "string") throw invalid(`${quoteValue(given)} is not a string`);
   if (given.length > LENGTH_MAX) throw invalid(`the text is longer than ${LENGTH_MAX} characters`);
   const ranges: HourRange[] = [];
   let days = EVERY_DAY;
@@ -42,12 +42,12 @@ export function parseWeeklyHours(given: unknown): WeeklyHours {
       listed = parseDays(item).map((isOn, day) => isOn || listed?.[day] === true);
     }
   }
-  if (ranges.length === 0) throw invalid(`${shown(given)} has no range of hours`);
-  if (listed !== undefined) throw invalid(`${shown(given)} ends with days that have no hours`);
+  if (ranges.length === 0) throw invalid(`${quoteValue(given)} has no range of hours`);
+  if (listed !== undefined) throw invalid(`${quoteValue(given)} ends with days that have no hours`);
   return ranges;
 }
 
-/** Returns the text to store: unchanged if earlier releases read it alike. Throws `Refusal`. */
+/** Returns the text to store: unchanged if earlier releases read it alike. Throws `ValidationError`. */
 export function normalizeHours(given: unknown): string {
   const hours = parseWeeklyHours(given);
   const text = String(given).trim();
@@ -55,7 +55,7 @@ export function normalizeHours(given: unknown): string {
   const stored = isPortable ? text : formatWeeklyHours(hours);
   const count = stored.split(",").length;
   if (count <= RANGES_MAX) return stored;
-  throw new Refusal(`hours: ${count} ranges are too many; at most ${RANGES_MAX}`);
+  throw new ValidationError(`hours: ${count} ranges are too many; at most ${RANGES_MAX}`);
 }
 
 /** Rewrites hours that an earlier release stored, so that they keep the meaning they had there. */
@@ -125,7 +125,7 @@ function parseDays(item: string): readonly boolean[] {
   const [first = "", last = first, ...more] = item.split("-");
   const [a, b] = [parseWeekday(first), parseWeekday(last)];
   if (a === undefined || b === undefined || more.length > 0) {
-    throw invalid(`${shown(item)} is not a weekday or a range of weekdays`);
+    throw invalid(`${quoteValue(item)} is not a weekday or a range of weekdays`);
   }
   return WEEKDAYS.map((_, day) => remainder(day - a, 7) <= remainder(b - a, 7));
 }
@@ -134,10 +134,12 @@ function parseRange(item: string): Pick<HourRange, "from" | "until"> {
   const [first = "", last = "", ...more] = item.split("-");
   const [from, until] = [minuteOf(first), minuteOf(last)];
   if (from === undefined || until === undefined || from === DAY_MINUTES || more.length > 0) {
-    throw invalid(`${shown(item)} is not a range of hours`);
+    throw invalid(`${quoteValue(item)} is not a range of hours`);
   }
   if (mayBeAfternoon(first, last) || first.endsWith("m") !== last.endsWith("m")) {
-    throw invalid(`${shown(item)} is ambiguous: use two-digit 24-hour times, or am and pm on both`);
+    throw invalid(
+      `${quoteValue(item)} is ambiguous: use two-digit 24-hour times, or am and pm on both`,
+    );
   }
   return { from, until: until > from ? until : until + DAY_MINUTES };
 }
@@ -155,8 +157,8 @@ function mayBeAfternoon(from: string, until: string): boolean {
   return start < 13 * 60 && end <= start;
 }
 
-function invalid(cause: string): Refusal {
-  return new Refusal(
+function invalid(cause: string): ValidationError {
+  return new ValidationError(
     `hours: ${cause}; write hours: mon-fri 08:00-18:00, or several, as "mon-fri 08:00-18:00, sat 10:00-14:00"`,
   );
 }

@@ -20,16 +20,17 @@ const encoder = new TextEncoder();
 const MEASUREMENT = makeSeries("", "", "m", {});
 
 /** Returns why line protocol cannot represent the measurement or tags, or `undefined` if it can. */
-export function unwritable({ name, tagKeys, tagValues }: Names): string | undefined {
-  if (![name, ...tagKeys, ...tagValues].some(isOdd)) return undefined;
-  if (!isReadBack({ name, tagKeys: [], tagValues: [] })) return because("measurement", name);
+export function unwritableReason({ name, tagKeys, tagValues }: Names): string | undefined {
+  if (![name, ...tagKeys, ...tagValues].some(needsRoundTripCheck)) return undefined;
+  if (!isReadBack({ name, tagKeys: [], tagValues: [] }))
+    return describeProblem("measurement", name);
   for (const [i, key] of tagKeys.entries()) {
     const value = tagValues[i] ?? "";
     if (isReadBack({ name: "m", tagKeys: [key], tagValues: [value] })) continue;
-    return because("tag", `${key}=${value}`);
+    return describeProblem("tag", `${key}=${value}`);
   }
   const text = formatKey(name, tagKeys, tagValues);
-  return endsThere(`${text} `) ? undefined : because("series", text);
+  return endsThere(`${text} `) ? undefined : describeProblem("series", text);
 }
 
 const fieldProblems = new WeakMap<Shape, string>();
@@ -41,15 +42,15 @@ const fieldProblems = new WeakMap<Shape, string>();
 export function unwritableFields(shape: Shape): string | undefined {
   let problem = fieldProblems.get(shape);
   if (problem === undefined) {
-    const odd = shape.names.find((key) => isOdd(key) && !isFieldReadBack(key));
-    problem = odd === undefined ? "" : because("field", odd);
+    const odd = shape.names.find((key) => needsRoundTripCheck(key) && !isFieldReadBack(key));
+    problem = odd === undefined ? "" : describeProblem("field", odd);
     fieldProblems.set(shape, problem);
   }
   return problem === "" ? undefined : problem;
 }
 
 /** True if the text needs a round-trip check. All other text is safe. */
-const isOdd = (text: string): boolean => /[\\\n\r]|^[#\t\0]/.test(text);
+const needsRoundTripCheck = (text: string): boolean => /[\\\n\r]|^[#\t\0]/.test(text);
 
 function isReadBack({ name, tagKeys, tagValues }: Names): boolean {
   const text = formatKey(name, tagKeys, tagValues);
@@ -78,6 +79,6 @@ function endsThere(begun: string): boolean {
   });
 }
 
-function because(what: string, text: string): string {
+function describeProblem(what: string, text: string): string {
   return `line protocol cannot hold the ${what} ${JSON.stringify(text)}`;
 }

@@ -8,7 +8,7 @@
 
 import type { FieldValue } from "../shape.ts";
 import { ascii, isDigit, NO_VALUES, UNKNOWN } from "./bytes.ts";
-import { longDecimal, MANTISSA_ROOM, POWERS } from "./number.ts";
+import { longDecimal, MANTISSA_LIMIT, POWERS } from "./number.ts";
 import { digitsBefore, nonDigits } from "./words.ts";
 
 const PLUS = 43;
@@ -93,7 +93,7 @@ function readAnyFloat(body: Uint8Array, at: number, values: FieldValue[], slot: 
     const byte = body[i] as number;
     const d = byte - ZERO;
     if (d >= 0 && d <= 9) {
-      if (extra === 0 && high < MANTISSA_ROOM) high = high * 10 + d;
+      if (extra === 0 && high < MANTISSA_LIMIT) high = high * 10 + d;
       else {
         low = low * 10 + d;
         extra += 1;

@@ -7,7 +7,7 @@
  */
 
 import { type FieldType, internShape, type Shape } from "../shape.ts";
-import { OTHERS_LATER } from "./point-cursor.ts";
+import { DEFER_OTHERS } from "./point-cursor.ts";
 import { isExactWord, WORD_BYTES } from "./words.ts";
 
 /** Type codes, most common first. */
@@ -30,7 +30,7 @@ const UNWANTED = -1;
 /**
  * Slot value for a field that may be converted lazily, so its string content must be validated too.
  */
-export const LATER = -2;
+export const DEFERRED = -2;
 
 /**
  * The fields to convert and their resulting shape. `slots[i]` is negative for a field that is only
@@ -146,11 +146,11 @@ function wordsOf(
 export function selectFields(shape: Shape, wanted: readonly string[]): Selection {
   const names: string[] = [];
   const types: FieldType[] = [];
-  const other = wanted.includes(OTHERS_LATER) ? LATER : UNWANTED;
+  const other = wanted.includes(DEFER_OTHERS) ? DEFERRED : UNWANTED;
   const slots = Int32Array.from(shape.names, (name, i) => {
     if (!wanted.includes(name)) return other;
     types.push(shape.types[i] as FieldType);
     return names.push(name) - 1;
   });
-  return { shape: internShape(names, types), slots, leaves: slots.includes(LATER) };
+  return { shape: internShape(names, types), slots, leaves: slots.includes(DEFERRED) };
 }

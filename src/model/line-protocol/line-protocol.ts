@@ -28,7 +28,7 @@ import { FieldLayout, selectFields } from "./layout.ts";
 import { LazyFields } from "./lazy-fields.ts";
 import { lineEnd, type ParsedLine, parseLine, parsePlainKey, skipBlank } from "./line.ts";
 import { POWERS } from "./number.ts";
-import { OTHERS_LATER, type PointCursor, type Wants } from "./point-cursor.ts";
+import { DEFER_OTHERS, type FieldFilter, type PointCursor } from "./point-cursor.ts";
 import { readFields, scanKey } from "./scan.ts";
 import { sameBytes } from "./words.ts";
 
@@ -40,7 +40,7 @@ export interface ReadOptions {
   readonly now: Time;
   /** Default timestamps for individual parts of the body. Overrides `now`. */
   readonly times?: PartTimes | undefined;
-  readonly wants?: Wants;
+  readonly wants?: FieldFilter;
   /** Skip and report invalid lines instead of rejecting the body, for senders that cannot retry. */
   readonly keepsGood?: boolean | undefined;
 }
@@ -133,7 +133,7 @@ export class LineProtocolCursor implements PointCursor {
   #now: Time;
   readonly #times: PartTimes | undefined;
   #part = -1;
-  readonly #wants: Wants | undefined;
+  readonly #wants: FieldFilter | undefined;
   readonly #keepsGood: boolean;
   /** Offset after the last newline. Scanners need no bounds checks before it. */
   readonly #fastEnd: number;
@@ -513,7 +513,7 @@ export class LineProtocolCursor implements PointCursor {
     const wanted = this.#wants === undefined ? true : this.#wants(entry.series);
     if (wanted === false) return;
     const { ms, ns } = parsed.time ?? this.#now;
-    if (wanted === true || wanted.includes(OTHERS_LATER)) {
+    if (wanted === true || wanted.includes(DEFER_OTHERS)) {
       this.points.push(new Point(entry.series, shape, parsed.values, ms, ns));
       return;
     }

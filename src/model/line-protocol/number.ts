@@ -8,7 +8,7 @@
  */
 
 /** A mantissa below this can take another digit without exceeding 2^53. */
-export const MANTISSA_ROOM = 900_719_925_474_099;
+export const MANTISSA_LIMIT = 900_719_925_474_099;
 
 /** Powers of ten that are exact float64 values. */
 export const POWERS: readonly number[] = Array.from({ length: 23 }, (_, i) => Number(`1e${i}`));

@@ -13,13 +13,13 @@ import type { SeriesSpace } from "../series-table.ts";
  * count the line, or a list of names. It is called for every line, so it must be cheap and should
  * return the same array while the list is unchanged.
  */
-export type Wants = (series: Series) => boolean | readonly string[];
+export type FieldFilter = (series: Series) => boolean | readonly string[];
 
 /**
  * Include this in a list of wanted fields to make the other fields available later through `whole`.
  * Only line protocol converts fields lazily.
  */
-export const OTHERS_LATER = "\0later";
+export const DEFER_OTHERS = "\0later";
 
 export interface PointCursor {
   /** The wanted points so far, in order. */
@@ -43,13 +43,13 @@ export interface PointCursor {
    * unusable.
    */
   next(linesMax: number): boolean;
-  /** Returns `points[index]` with all fields of its line, if `OTHERS_LATER` was requested. */
+  /** Returns `points[index]` with all fields of its line, if `DEFER_OTHERS` was requested. */
   whole?(index: number): Point;
 }
 
 /** The context that a cursor needs to create points. */
 export interface PointReading {
   readonly space: SeriesSpace;
-  readonly wants: Wants;
+  readonly wants: FieldFilter;
   readonly now: Time;
 }

@@ -10,7 +10,15 @@ import { fromBigInt, INT64_MAX, INT64_MIN } from "#lib/int64.ts";
 import type { FieldValue } from "../shape.ts";
 import { ascii, isDigit, NO_VALUES, UNKNOWN, utf8 } from "./bytes.ts";
 import { checkFloat, readFloat } from "./float.ts";
-import { BOOLEAN, type FieldLayout, FLOAT, INT, LATER, type Selection, STRING } from "./layout.ts";
+import {
+  BOOLEAN,
+  DEFERRED,
+  type FieldLayout,
+  FLOAT,
+  INT,
+  type Selection,
+  STRING,
+} from "./layout.ts";
 import { toUnsigned } from "./line.ts";
 
 const NEWLINE = 10;
@@ -25,7 +33,7 @@ const LOWER_I = 105;
 const LOWER_U = 117;
 const MAX = Number.MAX_SAFE_INTEGER;
 /** A number with up to this many digits always fits in int64. */
-const INT_DIGITS_SURE = 18;
+const INT_DIGITS_SAFE = 18;
 
 /** Returns the offset of the first unescaped space, or `UNKNOWN` if the line ends first. */
 export function scanKey(body: Uint8Array, at: number, end: number): number {
@@ -101,7 +109,7 @@ export function readFields(
 function checkInt(body: Uint8Array, at: number): number {
   let i = at;
   while (isDigit(body[i])) i += 1;
-  const isInRange = i > at && i - at <= INT_DIGITS_SURE;
+  const isInRange = i > at && i - at <= INT_DIGITS_SAFE;
   return isInRange && body[i] === LOWER_I ? i + 1 : readInt(body, at, NO_VALUES, -1);
 }
 
@@ -163,7 +171,7 @@ function readString(
     const text = bits < 128 ? ascii(body, at + 1, i) : utf8(body, at + 1, i);
     if (text === undefined) return UNKNOWN;
     values[slot] = plain ? text : text.replace(/\\(["\\])/g, "$1");
-  } else if (slot === LATER && bits >= 128 && utf8(body, at + 1, i) === undefined) {
+  } else if (slot === DEFERRED && bits >= 128 && utf8(body, at + 1, i) === undefined) {
     return UNKNOWN;
   }
   return i + 1;

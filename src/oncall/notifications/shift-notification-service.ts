@@ -8,7 +8,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { INFO } from "#alert/level.ts";
 import { NOTICES_LOOK_MS, NOTICES_PLAN_MS, SWAP_NOTICE_MS } from "#alert/limits.ts";
-import { type Cancel, type Clock, everyInStep } from "#lib/clock.ts";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";
@@ -57,7 +57,7 @@ export class NoticeService {
   }
 
   open(): void {
-    this.#cancel = everyInStep(this.#parts.clock, NOTICES_LOOK_MS, () => void this.look());
+    this.#cancel = everyAligned(this.#parts.clock, NOTICES_LOOK_MS, () => void this.look());
   }
 
   close(): void {

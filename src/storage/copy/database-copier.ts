@@ -129,7 +129,7 @@ export class DatabaseCopier {
 
   async #copyTo(folder: string, commit: () => void): Promise<Blob> {
     this.#checkOpen();
-    const copy = openNameless(join(folder, `${basename(this.#path)}.copy`));
+    const copy = openUnlinked(join(folder, `${basename(this.#path)}.copy`));
     try {
       commit();
       const files = this.#open();
@@ -233,7 +233,7 @@ function bytesAt(file: number, at: number, length: number): Buffer {
   return bytes;
 }
 
-function openNameless(path: string): number {
+function openUnlinked(path: string): number {
   rmSync(path, { force: true });
   const file = openSync(path, "wx+", 0o600);
   unlinkSync(path);

@@ -8,7 +8,7 @@ import type { PostEndpoint } from "#engine/io-ports.ts";
 import { rowTemplateFlaws } from "#engine/nodes/http-post.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
-import { flawsIn } from "#tick/lint/errors.ts";
+import { lintNodes } from "#tick/lint/errors.ts";
 import { parseVars, varValues } from "#tick/vars.ts";
 import type { StoredTask } from "../task-store.ts";
 
@@ -32,7 +32,7 @@ export function flawAdvice(
       const row = name === "" ? "" : (endpoint(name)?.rowTemplate ?? "");
       return rowTemplateFlaws(`[[httppost]] ${name} row-template`, row);
     });
-    const own = flawsIn(script, nodes).map(
+    const own = lintNodes(script, nodes).map(
       ({ line, message, hint }) =>
         `task ${id}, line ${line}: ${message}${hint === undefined ? "" : `; ${hint}`}`,
     );

@@ -9,7 +9,7 @@
 
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
-import { unwritable, unwritableFields } from "#model/line-protocol/exact.ts";
+import { unwritableFields, unwritableReason } from "#model/line-protocol/exact.ts";
 import { formatKey, formatLine } from "#model/line-protocol/format.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
@@ -94,7 +94,7 @@ export class StreamRecordingWriter {
     if (head === undefined) {
       const { db, rp, name, tagKeys, tagValues } = series;
       const isNamed = fitsOneLine(db) && fitsOneLine(rp);
-      const problem = isNamed ? unwritable(series) : "the database's name has a line break";
+      const problem = isNamed ? unwritableReason(series) : "the database's name has a line break";
       head = { dbrp: `${db}\n${rp}\n`, key: formatKey(name, tagKeys, tagValues), problem };
       this.#heads.set(series, head);
     }

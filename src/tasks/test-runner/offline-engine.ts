@@ -22,7 +22,7 @@ import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
 import { SeriesTable } from "#model/series-table.ts";
-import { FORGETTING_TOPICS } from "#storage/topic-states.ts";
+import { NULL_TOPIC_STORE } from "#storage/topic-states.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { OfflineOutside } from "./offline-outside.ts";
 
@@ -97,7 +97,7 @@ export class OfflineEngine {
     this.alerts = new AlertService({
       kinds: kinds.map(muted),
       services: { clock, log, server, section: () => undefined },
-      store: FORGETTING_TOPICS,
+      store: NULL_TOPIC_STORE,
       clock,
       random,
       log,

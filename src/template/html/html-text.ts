@@ -232,7 +232,7 @@ function readValue(context: HtmlContext, source: string, at: number): Step {
   }
   if (end === undefined) return { context: inner, at: source.length };
   const after = context.delimiter === "space" ? end : end + 1;
-  const element = holdsOther(context, value) ? "" : context.element;
+  const element = isNonJsScriptType(context, value) ? "" : context.element;
   return { context: { ...HTML_TEXT, state: "tag", element }, at: after };
 }
 
@@ -243,7 +243,7 @@ const SCRIPT_TYPE =
  * True for a script `type` that is not JavaScript, such as a client-side template. Its content is
  * treated as HTML.
  */
-function holdsOther({ element, attribute }: HtmlContext, value: string): boolean {
+function isNonJsScriptType({ element, attribute }: HtmlContext, value: string): boolean {
   if (element !== "script" || attribute !== "type") return false;
   const [type = ""] = value.split(";");
   return !SCRIPT_TYPE.test(type.trim().toLowerCase());

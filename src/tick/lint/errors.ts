@@ -15,26 +15,26 @@ import { children } from "../syntax/inspect.ts";
 /**
  * Returns each error with the position of its call. Throws `TickError` if the script is invalid.
  */
-export function scriptFlaws(script: string, options: EvaluateOptions): readonly TickError[] {
-  return flawsIn(script, evaluateScript(script, options).nodes);
+export function lintScript(script: string, options: EvaluateOptions): readonly TickError[] {
+  return lintNodes(script, evaluateScript(script, options).nodes);
 }
 
-export function flawsIn(script: string, nodes: readonly NodeDefinition[]): readonly TickError[] {
+export function lintNodes(script: string, nodes: readonly NodeDefinition[]): readonly TickError[] {
   return nodes.flatMap(({ args, calls, type }) => [
-    ...patternFlaws(script, args),
-    ...flawsOf(script, calls, type.properties),
+    ...lintPatterns(script, args),
+    ...lintCalls(script, calls, type.properties),
   ]);
 }
 
-function* patternFlaws(script: string, values: readonly TickValue[]): Iterable<TickError> {
+function* lintPatterns(script: string, values: readonly TickValue[]): Iterable<TickError> {
   for (const value of values) {
-    if (value.kind === "lambda") yield* patternFlawsIn(script, value.value);
+    if (value.kind === "lambda") yield* lintPatternsIn(script, value.value);
   }
 }
 
 /** Finds a string used as a regex, as in `=~ 'web'`, which fails for every point. */
-function* patternFlawsIn(script: string, node: Expression): Iterable<TickError> {
-  for (const child of children(node)) yield* patternFlawsIn(script, child);
+function* lintPatternsIn(script: string, node: Expression): Iterable<TickError> {
+  for (const child of children(node)) yield* lintPatternsIn(script, child);
   if (node.kind !== "binary" || (node.operator !== "=~" && node.operator !== "!~")) return;
   const { operator, position, right } = node;
   if (right.kind !== "string") return;
@@ -42,7 +42,7 @@ function* patternFlawsIn(script: string, node: Expression): Iterable<TickError> 
   yield new TickError(binaryProblem(operator, "string", "string"), { script, position, hint });
 }
 
-function* flawsOf(
+function* lintCalls(
   script: string,
   calls: readonly PropertyCall[],
   specs: readonly PropertySpec[],
@@ -50,8 +50,8 @@ function* flawsOf(
   for (const call of calls) {
     const spec = specs.find(({ name }) => name === call.name);
     const { position } = call;
-    yield* patternFlaws(script, call.args);
+    yield* lintPatterns(script, call.args);
     for (const flaw of spec?.flaws?.(call) ?? []) yield new TickError(flaw, { script, position });
-    if (spec?.opens !== undefined) yield* flawsOf(script, call.calls, spec.opens.properties);
+    if (spec?.opens !== undefined) yield* lintCalls(script, call.calls, spec.opens.properties);
   }
 }

@@ -58,7 +58,7 @@ function readTree(script: string): ScriptTree {
   if (split === undefined) return { program: parseScript(script), literals: [], isExact: true };
   const { form, constants } = split;
   const known = forms.get(form);
-  const tree = known === undefined ? firstOf(script, constants) : likeKnown(known, constants);
+  const tree = known === undefined ? firstOf(script, constants) : reuseTree(known, constants);
   if (tree === undefined) return { program: parseScript(script), literals: [], isExact: true };
   if (known === undefined) evict(form.length);
   forms.set(form, tree);
@@ -90,7 +90,7 @@ function firstOf(script: string, constants: readonly string[]): Known | undefine
  * Derives a tree by replacing literals. Returns `undefined` if one is invalid, so that the parser
  * reports the error.
  */
-function likeKnown(known: Known, constants: readonly string[]): Known | undefined {
+function reuseTree(known: Known, constants: readonly string[]): Known | undefined {
   const changed = new Map<Expression, Expression>();
   const literals = known.literals.slice();
   for (const [i, constant] of constants.entries()) {

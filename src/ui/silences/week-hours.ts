@@ -1,7 +1,7 @@
 /** Hours of a week as plans have them, for people who choose days and two times. */
 
 import { formatClock, parseClock, WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { reading } from "#lib/input/validation.ts";
+import { validating } from "#lib/input/validation.ts";
 import { formatWeeklyHours, parseWeeklyHours } from "#lib/input/weekly-hours.ts";
 import { DAY_MINUTES } from "#lib/zones/wall-time.ts";
 
@@ -25,7 +25,7 @@ export function hoursText({ days, from, until }: WeekHours): string {
 
 /** Returns undefined unless all days have the same two times. Other hours are edited as text. */
 export function readWeekHours(text: string): WeekHours | undefined {
-  const read = reading(() => parseWeeklyHours(text));
+  const read = validating(() => parseWeeklyHours(text));
   const ranges = read.ok ? read.value : [];
   const [first] = ranges;
   if (first === undefined) return undefined;

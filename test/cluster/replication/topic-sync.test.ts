@@ -13,7 +13,7 @@ import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { MemoryStore } from "#storage/memory.ts";
-import { FORGETTING_TOPICS } from "#storage/topic-states.ts";
+import { NULL_TOPIC_STORE } from "#storage/topic-states.ts";
 import { FakeNetwork, memberId, promises } from "#test/cluster/rpc/fake-network.ts";
 import fc from "#test/support/fc.ts";
 
@@ -24,7 +24,7 @@ function state(id: string, seconds: number, level: Level = 2, message = "m"): Ev
 }
 
 function table(clock?: VirtualClock, closed: ReadonlySet<string> = new Set()): TopicStates {
-  const topics = new TopicTable(FORGETTING_TOPICS, LOG, () => clock?.monoMs() ?? 0);
+  const topics = new TopicTable(NULL_TOPIC_STORE, LOG, () => clock?.monoMs() ?? 0);
   return {
     list: (pattern, minLevel) => topics.list(pattern, minLevel),
     get: (topic) => topics.get(topic),
@@ -350,7 +350,7 @@ describe("an event that is over for days", () => {
 
 describe("an event whose state came first", () => {
   test("still counts as a change of the level before", () => {
-    const topics = new TopicTable(FORGETTING_TOPICS, LOG);
+    const topics = new TopicTable(NULL_TOPIC_STORE, LOG);
     topics.merge("t", state("i", 1, 1));
     topics.merge("t", state("i", 2, 3));
     const event = {

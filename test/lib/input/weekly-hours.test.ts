@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { silencePlans } from "#alert/silences/recurring-silence.ts";
 import { formatClock, WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { reading } from "#lib/input/validation.ts";
+import { validating } from "#lib/input/validation.ts";
 import { normalizeHours, parseWeeklyHours, upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { rotas } from "#oncall/records.ts";
 import fc from "#test/support/fc.ts";
@@ -89,7 +89,7 @@ test("any text is rejected with a cause, or stored with the meaning it was read 
   const unit = fc.constantFrom("mon", "fri", "-", " ", ",", "9", "17", ":00", "pm", "8:00-9:00");
   fc.assert(
     fc.property(fc.string({ unit, maxLength: 8 }), (text) => {
-      const read = reading(() => normalizeHours(text));
+      const read = validating(() => normalizeHours(text));
       if (read.ok) expect(slotsOf(read.value)).toEqual(slotsOf(text));
       else expect(read.error).toStartWith("hours: ");
     }),

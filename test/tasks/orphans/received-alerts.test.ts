@@ -238,11 +238,11 @@ test("posts that wait for a disk are so many at most", async () => {
     settled: () => disk.promise,
   });
   const posts: Promise<void>[] = [];
-  while (alerts.hasRoom()) posts.push(alerts.take([]));
+  while (alerts.hasCapacity()) posts.push(alerts.take([]));
   expect(posts).toHaveLength(RECEIVED_WAITING_MAX);
   disk.resolve();
   await Promise.all(posts);
-  expect(alerts.hasRoom()).toBe(true);
+  expect(alerts.hasCapacity()).toBe(true);
 });
 
 test("the description is told where the summary does not say what it is about", async () => {
