@@ -115,9 +115,9 @@ function pageOf(place: Place, user: Session | undefined) {
     default:
       return (
         <p class="none page">
-          There is no such page.{" "}
+          Page not found.{" "}
           <a class="link" href="#alerts">
-            To the alerts
+            Go to Alerts
           </a>
         </p>
       );

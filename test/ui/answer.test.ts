@@ -42,7 +42,9 @@ test("a receiver that refuses again and again is one line", () => {
   const lines = linesOf(known({ evaluations: [evaluation(0, steps)] }));
   const refused = lines.filter(({ handler }) => handler === "phone");
   expect(refused).toHaveLength(1);
-  expect(refused[0]?.more).toMatch(/receiver takes it\. 3 times, last at \d\d:02:00\.$/);
+  expect(refused[0]?.more).toMatch(
+    /receiver accepts the notification\. 3 times, last at \d\d:02:00\.$/,
+  );
   expect(lines.map(({ handler }) => handler)).toContain("ops");
 });
 
@@ -58,24 +60,28 @@ describe("the answer", () => {
     } = answer({
       evaluations: [evaluation(0, steps)],
     });
-    expect(question).toBe("Why was I not paged?");
-    expect([said, quote, more]).toEqual(["phone refused it:", "status 400", "ops was notified."]);
+    expect(question).toBe("Notification problem");
+    expect([said, quote, more]).toEqual([
+      "Notification to phone failed:",
+      "status 400",
+      "ops was notified.",
+    ]);
     expect(mend?.link).toBe("#handlers?topic=disk&id=phone");
   });
 
   test("says that nobody listens; and that nobody was notified when a handler came later", () => {
     const evaluations = [evaluation(0, [])];
-    expect(answer({ evaluations }).answer).toBe("This topic has no handler");
+    expect(answer({ evaluations }).answer).toBe("This topic has no handlers");
     const later = answer({ evaluations, defined: [{ id: "ops", kind: "post", match: "" }] });
-    expect([later.question, later.answer]).toEqual(["Why was I not paged?", "Nobody was notified"]);
-    expect(later.more).toContain("ops came later");
+    expect([later.question, later.answer]).toEqual(["Notification problem", "Nobody was notified"]);
+    expect(later.more).toContain("ops was added after this alert fired");
   });
 
   test("is who was told, when all went well", () => {
     const found = answer({
       evaluations: [evaluation(0, [step("ops", "sent"), step("b", "sent")])],
     });
-    expect([found.question, found.answer]).toEqual(["Who was notified?", "ops and b"]);
+    expect([found.question, found.answer]).toEqual(["Notifications", "Sent to ops and b"]);
   });
 
   test("is the silence that held it back", () => {
@@ -90,8 +96,8 @@ describe("the answer", () => {
     };
     const steps = [step("ops", "stopped", "silence s1", "silence")];
     const found = answer({ evaluations: [evaluation(0, steps)], silences: [silence] });
-    expect(found.answer).toBe("A silence held it back");
-    expect(found.more).toContain("ann, “new disk”, covers it until");
+    expect(found.answer).toBe("Muted by a silence");
+    expect(found.more).toContain("Silenced by ann (“new disk”) until");
   });
 });
 

@@ -21,7 +21,7 @@ test("options come as they are taken; empty ones and those of another kind do no
     options: { to: ["a@x", "b@x"], port: 25 },
   });
   expect(definitionOf(words, kind, { port: "many" })).toEqual({
-    problem: "port wants a number, as JSON",
+    problem: "port must be a JSON number",
   });
 });
 
@@ -45,9 +45,9 @@ test("an empty time is none; the list says when a handler notifies", () => {
   };
   expect([steps(" ", ""), steps("15m", ""), steps("", "1h"), steps("15m ", "1h")]).toEqual([
     "",
-    "after 15m unless somebody has the alert",
-    "every 1h until somebody has the alert",
-    "after 15m unless somebody has the alert, then every 1h",
+    "after 15m if unacknowledged",
+    "every 1h until acknowledged",
+    "after 15m if unacknowledged, then every 1h",
   ]);
 });
 

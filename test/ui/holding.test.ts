@@ -58,11 +58,11 @@ describe("a row says of people", () => {
 
   test("who could not be notified, who is next, and who was notified, while nobody has it", () => {
     expect(linesOf(alert("a", { handlers, next }))).toEqual([
-      "refused: phone refused",
+      "refused: phone failed",
       "waiting: ben in 6 min",
       "told: ops, anna",
     ]);
-    expect(linesOf(alert("a"))).toEqual(["refused:  nobody"]);
+    expect(linesOf(alert("a"))).toEqual(["refused:  no handler"]);
   });
 
   test("who has it alone, and whom that one has asked", () => {
@@ -76,7 +76,7 @@ describe("a row says of people", () => {
 
   test("how many of several somebody has", () => {
     const both = [alert("a", { acknowledged: ackOf("Emil") }), alert("b", { next })];
-    expect(linesOf(...both)).toEqual(["has: Emil has 1 of 2", "waiting: ben in 6 min"]);
+    expect(linesOf(...both)).toEqual(["has: Emil acknowledged 1 of 2", "waiting: ben in 6 min"]);
   });
 });
 

@@ -93,9 +93,9 @@ describe("parts of a turn", () => {
 
   test("of one that runs: all that is left comes first", () => {
     expect(partsOf(bar, calendar)).toEqual([
-      { name: "all, until Mon 09:00", from: calendar.now, until: bar.until },
+      { name: "rest of shift (until Mon 09:00)", from: calendar.now, until: bar.until },
       {
-        name: "for 4 h",
+        name: "next 4 h",
         from: calendar.now,
         until: at("2026-12-22T07:12:00Z"),
         duration: "4h",
@@ -107,9 +107,9 @@ describe("parts of a turn", () => {
   test("of one to come: its weekend", () => {
     const later = { ...bar, from: bar.until, until: at("2027-01-04T09:00:00Z") };
     expect(partsOf(later, calendar)).toEqual([
-      { name: "all of it", from: later.from, until: later.until },
+      { name: "whole shift", from: later.from, until: later.until },
       {
-        name: "the weekend",
+        name: "weekend",
         from: at("2027-01-01T18:00:00Z"),
         until: at("2027-01-04T09:00:00Z"),
       },
@@ -118,6 +118,6 @@ describe("parts of a turn", () => {
 
   test("one that goes on beyond the weeks shown has no end of theirs", () => {
     const [all] = partsOf({ ...bar, until: endOf(calendar) }, calendar);
-    expect(all).toEqual({ name: "all of it", from: calendar.now });
+    expect(all).toEqual({ name: "rest of shift", from: calendar.now });
   });
 });

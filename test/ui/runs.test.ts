@@ -70,10 +70,10 @@ test("a task that fails on one member does not just run", () => {
     member("b", [run("cpu", { executing: false, error: "no such file" })]),
   ];
   const all = everywhere("cpu", members);
-  expect(stateEverywhere(task, all)).toEqual({ sign: "refused", word: "fails on 1" });
+  expect(stateEverywhere(task, all)).toEqual({ sign: "refused", word: "failing on 1" });
   const alone = (points: number) => everywhere("cpu", [member("a", [run("cpu", { points })])]);
-  expect(stateEverywhere(task, alone(1)).word).toBe("runs");
-  expect(stateEverywhere(task, alone(0)).word).toBe("no points yet");
+  expect(stateEverywhere(task, alone(1)).word).toBe("running");
+  expect(stateEverywhere(task, alone(0)).word).toBe("no data yet");
   expect(
     stateEverywhere({ ...task, executing: false }, everywhere("cpu", [member("a", [])])).sign,
   ).toBe("refused");

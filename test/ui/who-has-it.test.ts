@@ -73,23 +73,25 @@ function said(ack: Partial<Acknowledgement> | null, level: LevelName = "CRITICAL
 
 describe("the answer to who has it", () => {
   test("is nobody, and who comes next", () => {
-    expect(said(null).words).toBe("waiting: Nobody. ben is notified in 6 min. ops was notified.");
+    expect(said(null).words).toBe(
+      "waiting: Unacknowledged. ben will be notified in 6 min. ops was notified.",
+    );
   });
 
   test("is you, somebody else, or whom you have asked", () => {
     expect(said({}).words).toMatch(
-      /^mine: You have it since .*\. ben and chris will not be notified, unless it gets worse\.$/,
+      /^mine: Acknowledged by you at .*\. ben and chris will not be notified unless the level increases\.$/,
     );
-    expect(said({ user: "Emil" }).words).toStartWith("others: Emil has it since ");
+    expect(said({ user: "Emil" }).words).toStartWith("others: Acknowledged by Emil at ");
     const asked = { handler: "ben", since: at(0) };
     expect(said({ asked }).words).toMatch(
-      /^asked: ben was asked at .*\. You have it until somebody takes it\.$/,
+      /^asked: Reassigned to ben at .*\. The alert stays assigned to you until someone else acknowledges it\.$/,
     );
   });
 
   test("is who took it, when it is over; and none when nobody had", () => {
     expect(said({}, "OK").words).toBe(
-      "over: Anna took it after 9 min. ben and chris did not have to be notified.",
+      "over: Acknowledged by Anna after 9 min. The alert did not escalate to ben and chris.",
     );
     expect(said(null, "OK").held).toBeUndefined();
     expect(said({ ended: "given back" }, "OK").held).toBeUndefined();
@@ -99,9 +101,9 @@ describe("the answer to who has it", () => {
 test("what happened names who took it, with all notes, and nobody who only waits", () => {
   const { lines } = said({ comment: "on it\nEmil: a disk is on its way" });
   expect(lines.map(({ handler, what, more }) => `${handler} ${what} ${more}`.trim())).toEqual([
-    "Raised. It is critical.",
+    "Firing. Level: critical.",
     "ops notified.",
-    "Anna took it.",
+    "Acknowledged by Anna.",
     "on it",
     "Emil: a disk is on its way",
   ]);
@@ -110,7 +112,7 @@ test("what happened names who took it, with all notes, and nobody who only waits
 describe("what comes", () => {
   test("says when, and how often again", () => {
     expect(stepsToCome(next, defined, NOW).map(({ when, more }) => [when, more])).toEqual([
-      ["in 6 min", "then every 1 d until somebody has it."],
+      ["in 6 min", "then every 1 d until acknowledged."],
       ["in 21 min", ""],
     ]);
   });

@@ -56,7 +56,7 @@ export function answerPage(): void {
       let left = RETRY_S;
       const next = document.querySelector("[data-next]");
       const tick = (): void => {
-        if (next !== null) next.textContent = left > 0 ? `The next attempt is in ${left} s.` : "";
+        if (next !== null) next.textContent = left > 0 ? `Retrying in ${left} s.` : "";
         if (left-- > 0) return;
         clearInterval(timer);
         done();

@@ -38,14 +38,14 @@ export function HandOver({ alerts, health, now, hand }: Props) {
         aria-controls={id}
         onClick={() => setOpen(!isOpen)}
       >
-        Hand to …
+        Reassign…
       </button>
       <fieldset
         class="go people"
         id={id}
         ref={list}
         hidden={!isOpen}
-        aria-label="Hand to"
+        aria-label="Reassign to"
         onKeyDown={({ key }) => key === "Escape" && close()}
       >
         {receivers.map(({ handler, hint }: Receiver) => (
@@ -64,8 +64,8 @@ export function HandOver({ alerts, health, now, hand }: Props) {
         {isOpen && receivers.length === 0 && (
           <p class="aside">
             {alerts.length === 1
-              ? "The topic has no handler that could notify somebody."
-              : "No handler belongs to the topics of all these alerts."}
+              ? "This topic has no handler to reassign the alert to."
+              : "The topics of these alerts have no handler in common."}
           </p>
         )}
       </fieldset>

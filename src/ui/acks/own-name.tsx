@@ -54,8 +54,10 @@ function NameQuestion({ onAnswer, onCancel }: Props) {
   };
   return (
     <dialog ref={dialog} aria-labelledby="name-title" onClose={onCancel}>
-      <h2 id="name-title">Who are you?</h2>
-      <p class="aside">The others see who has an alert. This browser remembers your name.</p>
+      <h2 id="name-title">Enter your name</h2>
+      <p class="aside">
+        Your name is shown on the alerts that you acknowledge. It is saved in this browser.
+      </p>
       <form onSubmit={submit}>
         <label>
           Your name
@@ -71,7 +73,7 @@ function NameQuestion({ onAnswer, onCancel }: Props) {
         </label>
         <p class="go">
           <button type="submit" class="primary">
-            Go on
+            Continue
           </button>
           <button type="button" class="link" onClick={onCancel}>
             Cancel

@@ -36,7 +36,7 @@ function hintOf(
   now: number,
 ): { readonly rank: number; readonly hint: string } {
   if (health.some((one) => one.health === "failing" || one.health === "broken")) {
-    return { rank: Number.POSITIVE_INFINITY, hint: "cannot be reached" };
+    return { rank: Number.POSITIVE_INFINITY, hint: "unreachable" };
   }
   const [alert] = alerts;
   if (alert === undefined || alerts.length > 1) return { rank: 0, hint: "" };

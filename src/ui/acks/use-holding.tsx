@@ -57,14 +57,17 @@ export function useHolding(again: () => void): Holding {
   return {
     name,
     take: (alerts) =>
-      run((user) => change(`You do not have ${all(alerts)}`, alerts, { action: "take", user })),
-    giveBack: (alerts) => change(`Not given back: ${all(alerts)}`, alerts, { action: "give back" }),
+      run((user) =>
+        change(`Could not acknowledge ${all(alerts)}`, alerts, { action: "take", user }),
+      ),
+    giveBack: (alerts) =>
+      change(`Could not unacknowledge ${all(alerts)}`, alerts, { action: "give back" }),
     hand: (alerts, handler) =>
       run((user) =>
-        change(`${handler} does not notify`, alerts, { action: "hand", user, handler }),
+        change(`Could not reassign to ${handler}`, alerts, { action: "hand", user, handler }),
       ),
     note: (alert, comment) =>
-      run((user) => change("The note was not added", [alert], { action: "note", user, comment })),
+      run((user) => change("Could not add the note", [alert], { action: "note", user, comment })),
     said: (
       <>
         <Problem text={problem} />
@@ -82,9 +85,9 @@ function Unreached({ addresses }: { addresses: readonly string[] }) {
     <p class="fault" role="status">
       <Sign name="waiting" />
       <span>
-        <strong>{listed(addresses)} may still notify.</strong>{" "}
-        {isOne ? "This member" : "These members"} cannot be reached, and {isOne ? "does" : "do"} not
-        know yet who has the alert.
+        <strong>{listed(addresses)} may still send notifications.</strong>{" "}
+        {isOne ? "This member is" : "These members are"} unreachable and {isOne ? "does" : "do"} not
+        know about this change yet.
       </span>
     </p>
   );

@@ -20,14 +20,14 @@ export interface WhoLine {
 
 const SHOWN: Readonly<Record<Told["outcome"], readonly [sign: SignName, word: string]>> = {
   told: ["told", ""],
-  elsewhere: ["moved", "by another member"],
-  waiting: ["waiting", "waits"],
-  failing: ["refused", "refused, tried again"],
-  failed: ["refused", "refused"],
+  elsewhere: ["moved", "sent by another member"],
+  waiting: ["waiting", "queued"],
+  failing: ["refused", "failed, retrying"],
+  failed: ["refused", "failed"],
   silenced: ["held", "silenced"],
   inhibited: ["held", "inhibited"],
-  unwanted: ["held", "not wanted"],
-  overtaken: ["held", "sent a newer one"],
+  unwanted: ["held", "not matched"],
+  overtaken: ["held", "superseded"],
 };
 const ORDER = Object.keys(SHOWN);
 
@@ -48,7 +48,12 @@ export function whoLines(alerts: readonly Alert[], now: number): readonly WhoLin
     ...(next === undefined
       ? []
       : [
-          line("waiting", receiverName(next.handler), dueIn(next, now), "Unless somebody takes it"),
+          line(
+            "waiting",
+            receiverName(next.handler),
+            dueIn(next, now),
+            "Unless the alert is acknowledged",
+          ),
         ]),
     ...ends.filter(({ sign }) => sign !== "refused"),
   ];
@@ -73,7 +78,7 @@ function heldLine(alerts: readonly Alert[]): WhoLine | undefined {
   const names = [...new Set(acks.map(({ user }) => user))];
   const isAll = acks.length === alerts.length;
   const word = !isAll
-    ? `${names.length === 1 ? "has" : "have"} ${acks.length} of ${alerts.length}`
+    ? `acknowledged ${acks.length} of ${alerts.length}`
     : names.length === 1
       ? heldWhen(first)
       : "";
@@ -117,8 +122,8 @@ const isBad = ({ outcome }: Told): boolean => SHOWN[outcome][0] === "refused";
 
 function nobody(alerts: readonly Alert[]): WhoLine {
   if (alerts.some(({ handlers }) => handlers.length > 0))
-    return line("refused", "", "nobody wants it");
+    return line("refused", "", "no matching handler");
   return alerts.some(({ hasNobody }) => hasNobody)
-    ? line("refused", "", "nobody")
-    : line("held", "", "not known");
+    ? line("refused", "", "no handler")
+    : line("held", "", "unknown");
 }

@@ -58,7 +58,7 @@ export function AlertRow({ fold, hours, marks, refine, unfold, ...parts }: RowPr
             <input
               type="checkbox"
               checked={pick.isPicked}
-              aria-label={`Mark: ${visible(first.title)}`}
+              aria-label={`Select: ${visible(first.title)}`}
               onChange={pick.toggle}
             />
             <Mark level={first.level} />
@@ -73,7 +73,7 @@ export function AlertRow({ fold, hours, marks, refine, unfold, ...parts }: RowPr
           ) : (
             <span class="tags">
               <button type="button" class="link" onClick={() => unfold(fold.key)}>
-                and {many(all.length - 1, "more like it", "more like it")}
+                and {many(all.length - 1, "similar alert")}
               </button>
               {shared(all).map((word) => (
                 <Name key={word}>{word}</Name>
@@ -102,7 +102,7 @@ function Tags({ alert, refine }: { alert: Alert; refine: (word: string) => void 
       {names.map((name) => {
         const word = wordFor(name, partOf(alert, name));
         return (
-          <button key={name} type="button" title={`Only ${word}`} onClick={() => refine(word)}>
+          <button key={name} type="button" title={`Filter by ${word}`} onClick={() => refine(word)}>
             <Name>{name === "topic" ? shortTopic(alert.topic) : word}</Name>
           </button>
         );

@@ -80,7 +80,7 @@ function Take({ alerts, holding }: { alerts: readonly Alert[]; holding: Holding 
   if (free.length > 0) {
     return (
       <button type="button" class="act" onClick={() => holding.take(free)}>
-        {free.length === 1 ? "I have it" : "I have them"}
+        {free.length === 1 ? "Acknowledge" : "Acknowledge all"}
       </button>
     );
   }
@@ -88,7 +88,7 @@ function Take({ alerts, holding }: { alerts: readonly Alert[]; holding: Holding 
   if (!isMine) return null;
   return (
     <button type="button" class="act" onClick={() => holding.giveBack(alerts)}>
-      Give back
+      Unacknowledge
     </button>
   );
 }
@@ -122,9 +122,9 @@ export function SilencedRow({ alert, silence, covered, end, ...parts }: Silenced
       action={
         <span class="acts">
           <Sure
-            does="End"
-            what={`the silence of ${alert.title}`}
-            asks={`It covers ${many(covered, "alert")}.`}
+            does="Expire"
+            what={`silence for ${alert.title}`}
+            asks={`This silence matches ${many(covered, "alert")}.`}
             isSmall={covered < 2}
             onSure={() => end(alert.silence)}
           />

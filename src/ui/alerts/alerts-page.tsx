@@ -36,7 +36,7 @@ export function AlertsPage({ place }: { place: Place }) {
   const polled = useAlerts();
   const { data, at, again } = polled;
   useEffect(() => {
-    setTitle(data?.open.length === 0 ? "All is quiet" : "Alerts");
+    setTitle(data?.open.length === 0 ? "No firing alerts" : "Alerts");
   }, [data]);
   if (data === undefined) return <Asking what="alerts" refusal={polled.refusal} />;
   const isQuiet = data.open.length === 0;
@@ -115,11 +115,11 @@ function AlertList({ alerts, now, again, place }: ListProps) {
       </p>
       <section
         class={`events ${isMarking ? "marking" : ""}`}
-        aria-label="Alerts, worst and newest first"
+        aria-label="Alerts, most severe and newest first"
         ref={list}
       >
         {hasRows && (
-          <Heads name={isQuiet ? "" : "Open alerts"} hours={hours}>
+          <Heads name={isQuiet ? "" : "Firing alerts"} hours={hours}>
             <OpenCount runs={(isQuiet ? all : shown).flatMap(({ runs }) => runs)} {...hours} />
           </Heads>
         )}
@@ -132,9 +132,9 @@ function AlertList({ alerts, now, again, place }: ListProps) {
         )}
         {!isQuiet && shown.length === 0 && (
           <p class="none">
-            No open alert matches.{" "}
+            No firing alerts match this filter.{" "}
             <button type="button" class="link" onClick={() => change({ q: "" })}>
-              Show all
+              Clear filter
             </button>
           </p>
         )}
@@ -163,11 +163,13 @@ function AlertList({ alerts, now, again, place }: ListProps) {
               {...{ alert, ...parts }}
               silence={alerts.silences.get(alert.silence)}
               covered={alerts.silenced.filter(({ silence }) => silence === alert.silence).length}
-              end={(id) => attempt("The silence goes on", () => remove(`/alerts/silences/${id}`))}
+              end={(id) =>
+                attempt("Could not expire the silence", () => remove(`/alerts/silences/${id}`))
+              }
             />
           )}
         </Pale>
-        <Pale name="Recovered" items={listing.recovered}>
+        <Pale name="Resolved" items={listing.recovered}>
           {(alert) => <RecoveredRow key={alert.key} {...{ alert, ...parts }} />}
         </Pale>
         <Crosshair hours={hours} />
@@ -192,7 +194,7 @@ function Now({ alerts, now, take }: NowProps) {
       <Nobody {...{ open: alerts.open, now, take }} />
       {alerts.isHealthKnown && <Faults health={alerts.health} open={alerts.open} />}
       {alerts.unlisted > 0 && (
-        <p class="aside">{many(alerts.unlisted, "more alert")} of lower levels are not listed.</p>
+        <p class="aside">{many(alerts.unlisted, "lower-level alert")} not shown.</p>
       )}
     </section>
   );
@@ -200,7 +202,7 @@ function Now({ alerts, now, take }: NowProps) {
 
 function groupName(name: string, by: string): string {
   if (by === "topic") return shortTopic(name);
-  return name || (by === "who" ? "Nobody has them" : `without ${by}`);
+  return name || (by === "who" ? "Unacknowledged" : `No ${by} tag`);
 }
 
 function GroupHead({ group, by, hours }: { group: Group; by: string; hours: Hours }) {

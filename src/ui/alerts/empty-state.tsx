@@ -12,13 +12,14 @@ kapacitor enable hosts`;
 export function FirstUse() {
   return (
     <section class="now well">
-      <h1>Nothing is watched yet</h1>
+      <h1>No tasks yet</h1>
       <p class="lead">
-        This rule notifies you when a host stops sending data. Run it where kapacitor runs:
+        This task raises an alert when a host stops sending data. Run these commands on the
+        Kapacitor server:
       </p>
       <Command text={FIRST} />
       <p class="aside">
-        Its alerts appear here by themselves. More of them are in the{" "}
+        Alerts appear here automatically. For more examples, see the{" "}
         <a class="link" href="docs/README.md">
           manual
         </a>
@@ -34,15 +35,15 @@ export function Quiet({ alerts, now }: { alerts: Alerts; now: number }) {
   const [latest] = recovered;
   const last =
     latest === undefined
-      ? "No alert in the last 24 hours."
-      : `No alert for ${span(now - latest.endedMs)}.`;
+      ? "No alerts in the last 24 hours."
+      : `The last alert was resolved ${span(now - latest.endedMs)} ago.`;
   const quiet = silenced.length > 0 ? ` ${many(silenced.length, "alert")} silenced.` : "";
   if (tasks === undefined || !isHealthKnown) {
     return (
       <section class="now well">
-        <h1 class="tally">No alerts</h1>
+        <h1 class="tally">No firing alerts</h1>
         <p class="lead">{last + quiet}</p>
-        <p class="none">Asking whether data comes, rules run and receivers answer…</p>
+        <p class="none">Checking data, tasks and handlers…</p>
       </section>
     );
   }
@@ -55,22 +56,22 @@ export function Quiet({ alerts, now }: { alerts: Alerts; now: number }) {
     <section class="now well">
       <h1 class="tally">
         {isWell && <Mark level="OK" isNamed />}
-        {isWell ? "All is well" : "No alerts"}
+        {isWell ? "All clear" : "No firing alerts"}
       </h1>
       <p class="lead">{last + quiet}</p>
       <dl class="proofs">
-        <Proof isGood={points > 0} name={points > 0 ? "Data comes" : "No data comes"}>
+        <Proof isGood={points > 0} name={points > 0 ? "Receiving data" : "No data received"}>
           {points > 0
-            ? `${tasks.hasMore ? "more than " : ""}${many(points, "point")} since the tasks were started`
-            : "No task has seen a point since it was started: does InfluxDB write to this server?"}
+            ? `${tasks.hasMore ? "More than " : ""}${many(points, "point")} since the tasks started`
+            : "No task has received a point since it started. Check that your data sources write to this server."}
         </Proof>
         <Proof isGood={stopped.length === 0 && enabled > 0} name={rules(tasks)}>
           {enabled === 0
-            ? "All tasks are disabled: nobody would be notified. kapacitor enable TASK starts one."
+            ? "All tasks are disabled, so no alerts can fire. To start a task, run: kapacitor enable TASK"
             : stopped.length === 0
               ? `${enabled.toLocaleString("en")} of ${many(tasks.tasks, "task")}`
               : stopped
-                  .map(({ id, error }) => `${id}: ${brief(error || "is not running")}`)
+                  .map(({ id, error }) => `${id}: ${brief(error || "not running")}`)
                   .join("; ")}
         </Proof>
         <Proof
@@ -78,14 +79,14 @@ export function Quiet({ alerts, now }: { alerts: Alerts; now: number }) {
           name={receivers(health.length, bad.length)}
         >
           {health.length === 0
-            ? "Alerts are only shown here. A handler notifies people: see Handlers"
+            ? "Alerts appear only in the web UI. To send notifications, add a handler on the Handlers page."
             : bad.length === 0
-              ? `${many(health.length, "handler")}, none has a failure`
+              ? `${many(health.length, "handler")}, none failing`
               : bad.map(({ handler, reason }) => `${handler}: ${brief(reason)}`).join("; ")}
         </Proof>
         {gone.length > 0 && (
-          <Proof isGood={false} name={`${many(gone.length, "member")} gone`}>
-            {`${gone.map((member) => member["api-address"]).join(", ")}: see Cluster for what to do`}
+          <Proof isGood={false} name={`${many(gone.length, "member")} down`}>
+            {`${gone.map((member) => member["api-address"]).join(", ")}. See the Cluster page for details.`}
           </Proof>
         )}
       </dl>
@@ -94,14 +95,14 @@ export function Quiet({ alerts, now }: { alerts: Alerts; now: number }) {
 }
 
 function rules({ enabled, failed, stopped }: Watch): string {
-  if (enabled === 0) return "No rule runs";
+  if (enabled === 0) return "No tasks running";
   const not = Math.max(failed, stopped.length);
-  return not === 0 ? "Rules run" : `${many(not, "rule")} not running`;
+  return not === 0 ? "Tasks running" : `${many(not, "task")} not running`;
 }
 
 function receivers(all: number, bad: number): string {
-  if (all === 0) return "Nobody would be notified";
-  return bad === 0 ? "Receivers answer" : `${many(bad, "receiver")} cannot be reached`;
+  if (all === 0) return "No handlers";
+  return bad === 0 ? "Handlers healthy" : `${many(bad, "handler")} failing`;
 }
 
 function Proof({ isGood, name, children }: { isGood: boolean; name: string; children: string }) {

@@ -33,22 +33,21 @@ export function Faults({ health, open }: { health: readonly Health[]; open: read
             <span>
               <strong>
                 <Name>{short(receiverName(one.handler))}</Name>
-                {one.health === "broken" ? " is broken" : " accepts no alerts"}
-                {` of ${topicsIn(one)}.`}
+                {one.health === "broken" ? " is misconfigured" : " is failing"}
+                {` for ${topicsIn(one)}.`}
               </strong>{" "}
               {one.reason === SWITCHED_OFF ? (
-                "Its service is switched off. "
+                "Its service is disabled. "
               ) : (
                 <>
-                  {one.health === "broken" ? "The reason: " : "It answers "}
-                  <q>{brief(one.reason)}</q>.{" "}
+                  Error: <q>{brief(one.reason)}</q>.{" "}
                 </>
               )}
               {missed.length > 0 &&
                 `Nobody was notified of ${many(missed.length, "critical alert")}. `}
               {first !== undefined && (
                 <a class="link" href={linkTo("event", { topic: first.topic, id: first.id })}>
-                  See what happened
+                  View timeline
                 </a>
               )}
             </span>
@@ -58,7 +57,9 @@ export function Faults({ health, open }: { health: readonly Health[]; open: read
       {bad.length > FAULTS_SHOWN && (
         <p class="fault">
           <Sign name="refused" />
-          <strong>{many(bad.length - FAULTS_SHOWN, "more handler")} cannot notify anybody.</strong>
+          <strong>
+            {many(bad.length - FAULTS_SHOWN, "more handler")} cannot send notifications.
+          </strong>
         </p>
       )}
       {alone[0] !== undefined && (
@@ -71,7 +72,7 @@ export function Faults({ health, open }: { health: readonly Health[]; open: read
             </strong>{" "}
             Nobody was notified.{" "}
             <a class="link" href={mendLink(alone[0].topic)}>
-              Add a handler
+              Add handler
             </a>
           </span>
         </p>
@@ -80,10 +81,11 @@ export function Faults({ health, open }: { health: readonly Health[]; open: read
         <p class="fault">
           <Sign name="refused" />
           <span>
-            <strong>Nobody was notified of {many(early.length, "critical alert")}</strong> that came
-            before {early.length === 1 ? "its" : "their"} handler. The next change is sent.{" "}
+            <strong>Nobody was notified of {many(early.length, "critical alert")}</strong> that
+            fired before {early.length === 1 ? "its" : "their"} handler was added. The handler will
+            send the next level change.{" "}
             <a class="link" href={linkTo("event", { topic: early[0].topic, id: early[0].id })}>
-              See what happened
+              View timeline
             </a>
           </span>
         </p>

@@ -14,7 +14,7 @@ export function OwnTroubles({ alerts }: { alerts: Alerts }) {
   const own = isHealthKnown && open.length > 0 ? withoutFaults(alerts.own, health) : alerts.own;
   if (own.length === 0 && !hasOneReceiver) return null;
   return (
-    <section class="own page" aria-label="kapacitor itself">
+    <section class="own page" aria-label="Health alerts">
       {own.length > 0 && (
         <ul>
           {own.map(({ key, topic, id, level, title, beganMs }) => (

@@ -42,8 +42,8 @@ export function Heads({
           );
         })}
       </span>
-      <span>For</span>
-      <span>Who</span>
+      <span>Duration</span>
+      <span>Notifications</span>
       <span />
     </div>
   );

@@ -24,16 +24,16 @@ export function Nobody({ open, now, take }: Props) {
       <Sign name="waiting" />
       <span>
         <b>
-          Nobody has taken{" "}
-          {isOne ? <q>{brief(first.title)}</q> : many(calling.length, "critical alert")} yet.
+          {isOne ? <q>{brief(first.title)}</q> : many(calling.length, "critical alert")}{" "}
+          {isOne ? "is" : "are"} unacknowledged.
         </b>{" "}
         {next !== undefined && (
           <>
-            <Name>{receiverName(next.handler)}</Name> is notified {dueIn(next, now)}.{" "}
+            <Name>{receiverName(next.handler)}</Name> will be notified {dueIn(next, now)}.{" "}
           </>
         )}
         <button type="button" class="link" onClick={() => take(calling)}>
-          {isOne ? "I have it" : "I have them"}
+          {isOne ? "Acknowledge" : "Acknowledge all"}
         </button>
       </span>
     </p>

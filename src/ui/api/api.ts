@@ -73,7 +73,7 @@ function parsed(text: string): unknown {
     return JSON.parse(text);
   } catch {
     heard("away");
-    throw new Refusal(0, "kapacitor does not answer");
+    throw new Refusal(0, "Kapacitor is not responding");
   }
 }
 
@@ -107,14 +107,14 @@ async function send<T>(
     // An answer may break off.
     text = await response.text();
   } catch {
-    if (signal?.aborted === true) throw new Refusal(0, "given up");
+    if (signal?.aborted === true) throw new Refusal(0, "request canceled");
     heard("away");
-    throw new Refusal(0, "kapacitor does not answer");
+    throw new Refusal(0, "Kapacitor is not responding");
   }
   if (!isQuestion) changedAt = performance.now();
   if (GATEWAY.has(response.status)) {
     heard("away");
-    throw new Refusal(0, "kapacitor does not answer");
+    throw new Refusal(0, "Kapacitor is not responding");
   }
   const isLocked = response.status === 401;
   // A wrong password at the door changes nothing.
@@ -156,7 +156,7 @@ export async function follow(
   } catch (error) {
     if (error instanceof Refusal) throw error;
   }
-  throw new Refusal(0, signal.aborted ? "given up" : "kapacitor does not answer");
+  throw new Refusal(0, signal.aborted ? "request canceled" : "Kapacitor is not responding");
 }
 
 function reasonIn(text: string): string | undefined {

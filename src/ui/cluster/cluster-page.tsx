@@ -29,19 +29,19 @@ export function ClusterPage() {
   const [report, setReport] = useState<Report>();
   const [said, setSaid] = useState("");
   const examine = useCallback(async (): Promise<void> => {
-    setSaid("The members examine each other. This takes some seconds.");
+    setSaid("Running health checks. This takes a few seconds.");
     try {
       setReport(await get<Report>("/cluster/doctor"));
       setSaid("");
     } catch (error) {
-      setSaid(`They could not be examined: ${(error as Refusal).message}.`);
+      setSaid(`Could not run the health checks: ${(error as Refusal).message}.`);
     }
   }, []);
   useEffect(() => {
     setTitle("Cluster");
     void examine();
   }, [examine]);
-  if (data === undefined) return <Asking what="the members" refusal={refusal} />;
+  if (data === undefined) return <Asking what="cluster members" refusal={refusal} />;
   const { members } = data;
   const versions = new Map(report?.members.map(({ id, version }) => [id, version]));
   const alive = members.filter(({ status }) => status === "alive").length;
@@ -52,11 +52,11 @@ export function ClusterPage() {
         <p class="aside">
           {alive === members.length
             ? many(alive, "member")
-            : `${alive} of ${members.length} members are there`}
+            : `${alive} of ${members.length} members are up`}
         </p>
         <p class="go">
-          <button type="button" class="act" disabled={said.startsWith("The")} onClick={examine}>
-            Examine again
+          <button type="button" class="act" disabled={said.startsWith("Running")} onClick={examine}>
+            Run checks again
           </button>
         </p>
       </div>
@@ -64,7 +64,7 @@ export function ClusterPage() {
         {said !== "" && <p class="aside">{visible(said)}</p>}
         {said === "" && report?.ok === true && (
           <p class="state-word">
-            <Sign name="told" /> No problem found in {many(report.checks.length, "check")}.
+            <Sign name="told" /> No problems found in {many(report.checks.length, "check")}.
           </p>
         )}
         {report?.problems.map((one) => (
@@ -72,7 +72,7 @@ export function ClusterPage() {
             <Sign name="refused" />
             <span>
               <strong>{problemText(one)}</strong> {adviceText(one)}
-              {noticedBy(one) !== "" && <span class="faint"> {noticedBy(one)} noticed it.</span>}
+              {noticedBy(one) !== "" && <span class="faint"> Reported by {noticedBy(one)}.</span>}
             </span>
           </p>
         ))}
@@ -86,7 +86,7 @@ export function ClusterPage() {
             </span>
             <div>
               <b>{member["api-address"]}</b>
-              {id === data["local-member-id"] && <span class="aside"> shows this page</span>}
+              {id === data["local-member-id"] && <span class="aside"> (this member)</span>}
               <small>{id}</small>
             </div>
             <span class="counts">
@@ -100,7 +100,8 @@ export function ClusterPage() {
       {members.length === 1 && (
         <>
           <p class="lead">
-            When this member is gone, nobody sends alerts. A second member takes over by itself:
+            If this member goes down, no notifications are sent. Add a second member for automatic
+            failover:
           </p>
           <Command text={`kapacitorctl member add -url ${location.origin} OTHER-HOST:9091`} />
         </>

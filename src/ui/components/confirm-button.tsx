@@ -55,10 +55,10 @@ export function Sure({ does, what, asks = "", isSmall = false, onSure }: Props) 
     >
       {asks !== "" && <span>{visible(asks)}</span>}
       <button type="button" class="act danger" onClick={answer(true)}>
-        {does} it
+        Yes, {does.toLowerCase()}
       </button>
       <button type="button" class="link" ref={no} onClick={answer(false)}>
-        Keep
+        Cancel
       </button>
     </span>
   );

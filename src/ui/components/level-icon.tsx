@@ -62,7 +62,7 @@ export function Command({ text }: { text: string }) {
       () => true,
       () => false,
     );
-    setWord(isDone === true ? "Copied" : "Select it and copy");
+    setWord(isDone === true ? "Copied" : "Copy manually");
     setTimeout(() => setWord("Copy"), SAID_MS);
   };
   return (

@@ -26,9 +26,9 @@ export function Loaded({ load, place }: Props) {
   if (!isMissing) return null;
   return (
     <p class="none page" role="alert">
-      The page could not be loaded: kapacitor does not answer, or is another version now.{" "}
+      Could not load this page. Kapacitor is not responding, or it has been upgraded.{" "}
       <button type="button" class="link" onClick={() => location.reload()}>
-        Load it again
+        Reload
       </button>
     </p>
   );

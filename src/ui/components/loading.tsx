@@ -14,20 +14,23 @@ interface AskingProps {
 
 export function Asking({ what, refusal, right = "read" }: AskingProps) {
   if (refusal === undefined || refusal.status === 0)
-    return <p class="none page">Asking for {what}…</p>;
+    return <p class="none page">Loading {what}…</p>;
   return (
     <div class="page none" role="alert">
       <h1 class="unseen">{what}</h1>
       <p class="fault">
         <Sign name="refused" />
         <strong>
-          {refusal.status === 403 ? `You may not see ${what}.` : `kapacitor cannot show ${what}.`}
+          {refusal.status === 403
+            ? `You do not have permission to view ${what}.`
+            : `Could not load ${what}.`}
         </strong>
       </p>
       <p>{visible(refusal.message)}</p>
       {refusal.status === 403 && (
         <p>
-          An administrator can change that: <code>kapacitor user grant NAME {right}</code>
+          An administrator can grant the permission with:{" "}
+          <code>kapacitor user grant NAME {right}</code>
         </p>
       )}
     </div>
@@ -43,9 +46,9 @@ export function Stale({ polled }: { polled: Pick<Polled<unknown>, "refusal" | "a
       <Sign name="refused" />
       <span>
         <strong>
-          This is from <Time at={at} />.
+          Last updated at <Time at={at} />.
         </strong>{" "}
-        Since then kapacitor answers: {visible(refusal.message)}
+        Refresh failed: {visible(refusal.message)}
       </span>
     </p>
   );

@@ -34,10 +34,10 @@ export function ConfigPage({ place }: { place: Place }) {
       (wanted !== "" && Object.keys(options).some((option) => option.includes(wanted))),
   );
   const takeBack = (what: string, one: Reset): void =>
-    void attempt(`${what} stays as it is`, () => reset(one));
+    void attempt(`Could not reset ${what}`, () => reset(one));
   const parts = [
-    ["In use", found.filter(({ isOn }) => isOn)],
-    ["Off", found.filter(({ isOn }) => !isOn)],
+    ["Enabled", found.filter(({ isOn }) => isOn)],
+    ["Disabled", found.filter(({ isOn }) => !isOn)],
   ] as const;
   return (
     <section class="now">
@@ -46,8 +46,8 @@ export function ConfigPage({ place }: { place: Place }) {
         <h1>Configuration</h1>
         <p class="aside">
           {changed.length === 0
-            ? "as the file says"
-            : `${many(changed.length, "section")} changed by the API`}
+            ? "No overrides"
+            : `${many(changed.length, "section")} overridden through the API`}
         </p>
       </div>
       <Problem text={problem} />
@@ -58,25 +58,25 @@ export function ConfigPage({ place }: { place: Place }) {
               <Changes key={titleOf(one)} one={one} onReset={takeBack} />
             ))}
           </ol>
-          <p class="aside settings-search">In a shell, this takes back the first of them:</p>
+          <p class="aside settings-search">To reset the first override with the CLI:</p>
           <FirstCommand one={changed[0]} />
         </>
       )}
       <label class="search settings-search">
-        <span class="unseen">Find a section or option</span>
+        <span class="unseen">Search sections and options</span>
         <input
           class="field"
           value={filter}
-          placeholder="Find a section or option"
+          placeholder="Search sections and options"
           spellcheck={false}
           onInput={({ currentTarget }) => changePlace(place, { q: currentTarget.value })}
         />
       </label>
-      {found.length === 0 && <p class="none">No section or option has this in its name.</p>}
+      {found.length === 0 && <p class="none">No sections or options match your search.</p>}
       {parts.map(
         ([title, elements]) =>
           elements.length > 0 && (
-            <section key={title} class={title === "Off" ? "pale" : ""}>
+            <section key={title} class={title === "Disabled" ? "pale" : ""}>
               <h2 class="part">
                 {title} <span class="faint">{elements.length}</span>
               </h2>
@@ -87,8 +87,9 @@ export function ConfigPage({ place }: { place: Place }) {
           ),
       )}
       <p class="aside in-shell">
-        In a shell: <code>kapacitor config</code>. These sections can change while kapacitor runs;
-        all others are as at its start: <code>kapacitord config</code>
+        CLI: <code>kapacitor config</code>. You can override these sections while Kapacitor is
+        running. Other sections are read only at startup. To see them, run{" "}
+        <code>kapacitord config</code>
       </p>
     </section>
   );
@@ -110,7 +111,7 @@ function Changes({ one, onReset }: ChangesProps) {
         <b>
           <Name>{title}</Name>
         </b>
-        <span class="aside">was added, the file does not have it</span>
+        <span class="aside">Added through the API</span>
         <Sure does="Remove" what={title} onSure={() => onReset(title, resetOf(one, ""))} />
       </li>
     );
@@ -128,7 +129,7 @@ function Changes({ one, onReset }: ChangesProps) {
             <div>
               <Name>{shown(one.options[option], isSecret)}</Name>
               <small>
-                in the file: <Name>{shown(before, isSecret)}</Name>
+                File value: <Name>{shown(before, isSecret)}</Name>
               </small>
             </div>
             <Sure does="Reset" what={what} onSure={() => onReset(what, resetOf(one, option))} />
@@ -153,7 +154,7 @@ function Table({ one }: { one: Element }) {
     <details class="settings">
       <summary>
         <Name>{titleOf(one)}</Name>
-        {isChanged(one) && <span class="faint"> changed</span>}
+        {isChanged(one) && <span class="faint"> overridden</span>}
       </summary>
       <dl class="facts">
         {Object.entries(one.options).map(([option, value]) => (
@@ -161,7 +162,7 @@ function Table({ one }: { one: Element }) {
             <dt>{visible(option)}</dt>
             <dd class={Object.hasOwn(one.file, option) ? "overridden" : ""}>
               <Name>{shown(value, one.redacted.includes(option))}</Name>
-              {Object.hasOwn(one.file, option) && <span class="faint"> changed by the API</span>}
+              {Object.hasOwn(one.file, option) && <span class="faint"> (overridden)</span>}
             </dd>
           </>
         ))}

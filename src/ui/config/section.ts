@@ -69,7 +69,7 @@ export const reset = ({ path, body }: Reset): Promise<unknown> => post(path, bod
 
 /** An option's value in words; of secrets only whether there is one. */
 export function shown(value: unknown, isSecret: boolean): string {
-  if (isSecret) return value === true ? "is set" : "not set";
+  if (isSecret) return value === true ? "configured" : "not set";
   if (value === null || value === "") return "–";
   return typeof value === "string" ? value : JSON.stringify(value);
 }

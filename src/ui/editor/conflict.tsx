@@ -7,19 +7,19 @@ import type { Editing } from "./use-editing.ts";
 
 export function Conflict({ theirs, editing }: { theirs: SavedTask; editing: Editing }) {
   return (
-    <section class="conflict" role="status" aria-label="Another version">
+    <section class="conflict" role="status" aria-label="Edit conflict">
       <p>
-        <strong>Somebody else has saved this task</strong> at{" "}
-        <Time at={Date.parse(theirs.modified)} seconds />, while you were writing. From theirs to
-        yours:
+        <strong>Someone else saved this task</strong> at{" "}
+        <Time at={Date.parse(theirs.modified)} seconds /> while you were editing. Your version
+        differs from theirs as follows:
       </p>
       <Changes lines={differences(theirs, editing)} />
       <p class="go">
         <button type="button" class="act" onClick={editing.takeTheirs}>
-          Take theirs and lose yours
+          Discard my changes
         </button>
         <button type="button" class="act" onClick={editing.keepMine}>
-          Keep yours, to be saved over theirs
+          Keep my changes
         </button>
       </p>
     </section>

@@ -126,13 +126,11 @@ export function statusOf(
   isRunning: boolean,
   alert: TriedAlert | undefined,
 ): string {
-  if (fault !== undefined) return `Line ${fault.line} has a fault: this is as it was before`;
+  if (fault !== undefined) return `Line ${fault.line} has an error. Showing the previous result.`;
   if (!isRunning) return "";
-  if (alert?.simple !== true) return "Being tried…";
+  if (alert?.simple !== true) return "Running…";
   const more = alert["series-left-out"];
-  return more === 0
-    ? "The engine counts again…"
-    : `${more.toLocaleString("en")} more series to count…`;
+  return more === 0 ? "Recalculating…" : `Evaluating ${more.toLocaleString("en")} more series…`;
 }
 
 /** The part of `telegraf.autogen.cpu` before the measurement. */

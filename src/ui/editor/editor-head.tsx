@@ -29,9 +29,9 @@ export function EditorHead(props: Props) {
         <h1>{opened === undefined ? "New task" : <Name>{opened.id}</Name>}</h1>
         {opened !== undefined && (
           <p class="aside">
-            {opened.status === "enabled" ? "Runs" : "Does not run"}, saved{" "}
+            {opened.status === "enabled" ? "Enabled" : "Disabled"}, saved{" "}
             <Time at={Date.parse(opened.modified)} />
-            {hasChanged && ", changed here"}
+            {hasChanged && ", unsaved changes"}
           </p>
         )}
         <p class="go">
@@ -51,14 +51,13 @@ export function EditorHead(props: Props) {
             disabled={isEmpty || isSaving}
             onClick={save}
           >
-            {faults.length === 0 ? "Save" : many(faults.length, "fault")}
+            {faults.length === 0 ? "Save" : many(faults.length, "error")}
           </button>
         </p>
       </div>
       {template !== "" && (
         <p class="aside">
-          The script is that of the template <Name>{template}</Name>; the task has values of its
-          own.
+          This task uses the template <Name>{template}</Name>. You can edit only its variables.
         </p>
       )}
     </>

@@ -46,9 +46,7 @@ export function EditorPage({ place }: { place: Place }) {
   if (task === undefined) {
     return (
       <p class="none page">
-        {refusal === undefined
-          ? "Asking for the task…"
-          : `The task cannot be shown: ${refusal.message}. `}
+        {refusal === undefined ? "Loading task…" : `Could not load the task: ${refusal.message}. `}
         <a class="link" href="#tasks">
           All tasks
         </a>
@@ -110,8 +108,8 @@ function Editor({ task, again }: { task: RunningTask | undefined; again: () => v
           source={sourceOf(tried.report)}
           verdict={
             exact === undefined || choice === undefined
-              ? "The engine has not tried this script yet."
-              : `${choice.words} it would have alerted ${many(exact, "time")}.`
+              ? "This script has not been backtested yet."
+              : `${choice.words} this rule would have fired ${many(exact, "time")}.`
           }
           onClose={() => setSaving(false)}
           onConflict={again}

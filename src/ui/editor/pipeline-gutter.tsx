@@ -36,7 +36,7 @@ export function Rail({ nodes, lines, stats, faulty }: Props) {
   return (
     <figure
       class="flow rail-of"
-      aria-label={`The way of the points: ${placed.map(({ name }) => name).join(", ")}`}
+      aria-label={`Pipeline: ${placed.map(({ name }) => name).join(", ")}`}
     >
       <svg width="100%" height={lines * ROW} aria-hidden="true">
         {placed.flatMap((node) =>

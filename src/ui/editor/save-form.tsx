@@ -56,7 +56,9 @@ export function SaveForm(props: Props) {
       const { status, message } = error as Refusal;
       if (status === 409) onConflict();
       setProblem(
-        status === 409 ? "Nothing was saved: a colleague was faster. See above." : message,
+        status === 409
+          ? "Not saved: someone else changed this task. See the conflict above."
+          : message,
       );
     }
   };
@@ -70,7 +72,7 @@ export function SaveForm(props: Props) {
     >
       {saved === undefined ? (
         <label>
-          <span>Name of the task</span>
+          <span>Task ID</span>
           <input
             class="field"
             required
@@ -84,7 +86,7 @@ export function SaveForm(props: Props) {
       )}
       {saved === undefined && !isPlaced && (
         <label>
-          <span>Database and retention policy that it listens to</span>
+          <span>Database and retention policy</span>
           <input
             class="field"
             required
@@ -102,13 +104,13 @@ export function SaveForm(props: Props) {
       <div class="go">
         <label class="check">
           <input type="checkbox" checked={runs} onChange={() => setRuns(!runs)} />
-          Runs at once
+          Enabled
         </label>
         <button type="submit" class="primary">
-          {saved === undefined ? "Save the task" : "Save the changes"}
+          {saved === undefined ? "Create task" : "Save changes"}
         </button>
         <button type="button" class="act" onClick={onClose}>
-          Go on writing
+          Cancel
         </button>
       </div>
     </form>
@@ -116,15 +118,15 @@ export function SaveForm(props: Props) {
 }
 
 const MEMBERS = [
-  [true, "the cluster", "Other members take it over when one dies."],
-  [false, "this member alone", "It dies with this member."],
+  [true, "Cluster", "Other members take over if one goes down."],
+  [false, "This member only", "The task stops if this member goes down."],
 ] as const;
 
 /** A task of one member alone is not raised when that one is gone. */
 function Members(props: { isShared: boolean; onChange: (isShared: boolean) => void }) {
   return (
     <fieldset class="choice">
-      <legend>A task of</legend>
+      <legend>Run on</legend>
       {MEMBERS.map(([value, name]) => (
         <label key={name}>
           <input

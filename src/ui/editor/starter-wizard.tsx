@@ -143,10 +143,10 @@ export function FirstWords({ onWrite }: Props) {
   const number = { type: "number", step: "any", required: true };
   return (
     <form class="first-words" onSubmit={write}>
-      <h2>What do you want to be notified of?</h2>
-      <p class="aside">Say it here and get a script to go on with, or write one below.</p>
+      <h2>Create a threshold rule</h2>
+      <p class="aside">Fill in this form to generate a script, or write your own below.</p>
       <fieldset class="choice">
-        <legend>Look at</legend>
+        <legend>Data source</legend>
         {[false, true].map((one) => (
           <label key={String(one)}>
             <input
@@ -161,7 +161,7 @@ export function FirstWords({ onWrite }: Props) {
                 if (!one && first !== undefined) choose(first.measurement, known);
               }}
             />
-            <span>{one ? "metrics in Prometheus" : "points that come in"}</span>
+            <span>{one ? "Prometheus metrics" : "Incoming points"}</span>
           </label>
         ))}
       </fieldset>
@@ -171,20 +171,20 @@ export function FirstWords({ onWrite }: Props) {
         </p>
       )}
       <div class="sentence">
-        {field("measurement", isProm ? "When the metric" : "When in", {
+        {field("measurement", isProm ? "Metric" : "Measurement", {
           required: true,
           list: "measurements",
           ...(isProm ? { pattern: "[a-zA-Z_:][a-zA-Z0-9_:]*", title: "node_load1" } : {}),
         })}
         {!isProm &&
-          field("field", "the field", {
+          field("field", "Field", {
             required: true,
             list: "fields",
             pattern: NAMED,
-            title: "TICKscript cannot name a field that ends with a backslash.",
+            title: "In TICKscript, a field name cannot end with a backslash.",
           })}
         <fieldset class="choice">
-          <legend>is</legend>
+          <legend>Condition</legend>
           {["above", "below"].map((way) => (
             <label key={way}>
               <input
@@ -197,17 +197,17 @@ export function FirstWords({ onWrite }: Props) {
             </label>
           ))}
         </fieldset>
-        {field("limit", "the value", number)}
-        {field("minutes", "for minutes", { ...number, min: 0 })}
-        {field("tag", "for each", { placeholder: "all together", list: "tags" })}
-        {field("tell", "send alerts to", {
+        {field("limit", "Threshold", number)}
+        {field("minutes", "For (minutes)", { ...number, min: 0 })}
+        {field("tag", "Group by", { placeholder: "no grouping", list: "tags" })}
+        {field("tell", "Send alerts to", {
           placeholder: words.measurement,
           title:
-            "A topic, a web or a mail address: cpu, https://example.com/alerts, me@example.com",
+            "A topic, URL or email address, such as cpu, https://example.com/alerts or me@example.com",
           list: "topics",
         })}
         <button type="submit" class="primary">
-          Write the script
+          Generate script
         </button>
       </div>
       <Offers

@@ -38,12 +38,12 @@ export function Who({ held, data, now, holding, children }: Props) {
         <div class="go">
           {state === "waiting" && (
             <button type="button" class="primary" onClick={take}>
-              I have it
+              Acknowledge
             </button>
           )}
           {(state === "others" || state === "asked") && (
             <button type="button" class="act" onClick={take}>
-              {isMine ? "Keep it" : "Take over"}
+              {isMine ? "Keep assigned to me" : "Assign to me"}
             </button>
           )}
           <HandOver
@@ -53,7 +53,7 @@ export function Who({ held, data, now, holding, children }: Props) {
           {children}
           {isMine && (
             <button type="button" class="link" onClick={() => holding.giveBack([alert])}>
-              Give it back
+              Unacknowledge
             </button>
           )}
         </div>

@@ -22,40 +22,42 @@ export function whoHasIt(
   known: Known,
   { name, now }: { readonly name: string; readonly now: number },
 ): Held | undefined {
-  const question = "Who has it?";
+  const question = "Acknowledgement";
   const { acknowledged: ack } = alert;
   const quiet = quietHandlers(known);
   if (alert.level === "OK") return over(alert, known.ack, quiet);
   if (ack === null) {
     const [next] = known.next;
     const coming =
-      next === undefined ? "" : ` ${receiverName(next.handler)} is notified ${dueIn(next, now)}.`;
+      next === undefined
+        ? ""
+        : ` ${receiverName(next.handler)} will be notified ${dueIn(next, now)}.`;
     return {
       state: "waiting",
       question,
-      answer: `Nobody.${coming}`,
+      answer: `Unacknowledged.${coming}`,
       more: notified(receiversOf(known)),
     };
   }
   const isMine = name !== "" && ack.user === name;
-  const who = isMine ? "You have" : `${ack.user} has`;
+  const who = isMine ? "you" : ack.user;
   if (ack.asked !== null) {
     const { handler, since } = ack.asked;
     return {
       state: "asked",
       question,
-      answer: `${receiverName(handler)} was asked at ${clock(Date.parse(since))}.`,
-      more: `${who} it until somebody takes it.`,
+      answer: `Reassigned to ${receiverName(handler)} at ${clock(Date.parse(since))}.`,
+      more: `The alert stays assigned to ${who} until someone else acknowledges it.`,
     };
   }
   return {
     state: isMine ? "mine" : "others",
     question,
-    answer: `${who} it ${heldWhen(ack)}.`,
+    answer: `Acknowledged by ${who} ${ack.until === null ? `at ${clock(Date.parse(ack.since))}` : heldWhen(ack)}.`,
     more:
       quiet.length === 0
         ? ""
-        : `${listed(receiverNames(quiet))} will not be notified, unless it gets worse.`,
+        : `${listed(receiverNames(quiet))} will not be notified unless the level increases.`,
   };
 }
 
@@ -68,9 +70,10 @@ function over(
   const after = span(Math.max(0, Date.parse(ack.since) - beganMs));
   return {
     state: "over",
-    question: "Who had it?",
-    answer: `${ack.user} took it after ${after}.`,
-    more: quiet.length === 0 ? "" : `${listed(receiverNames(quiet))} did not have to be notified.`,
+    question: "Acknowledgement",
+    answer: `Acknowledged by ${ack.user} after ${after}.`,
+    more:
+      quiet.length === 0 ? "" : `The alert did not escalate to ${listed(receiverNames(quiet))}.`,
   };
 }
 

@@ -41,7 +41,7 @@ export function receiversOf(known: Known): readonly Receiver[] {
     if (told !== undefined || last === undefined) {
       const word = told === undefined ? "" : `notified at ${clock(Date.parse(told.at))}`;
       const isWorse = last !== undefined && last.verdict === "failed";
-      const more = isWorse ? `Later it ${refusal(last.reason).join(" ")}` : "";
+      const more = isWorse ? `A later notification: ${refusal(last.reason).join(" ")}` : "";
       return { handler, sign: "told", word, more };
     }
     const { sign, what, more } = lineOf(last, known);
@@ -67,7 +67,7 @@ const ORDER: readonly SignName[] = ["refused", "held", "waiting", "moved", "told
 
 /** The one thing to know, for somebody who has just been woken, or has not. */
 export function answerOf(topic: string, known: Known, quote: (word: string) => string): Answer {
-  const why = "Why was I not paged?";
+  const why = "Notification problem";
   const receivers = receiversOf(known);
   const of = (sign: SignName): readonly Receiver[] => receivers.filter((one) => one.sign === sign);
   const [refused] = of("refused");
@@ -83,9 +83,9 @@ export function answerOf(topic: string, known: Known, quote: (word: string) => s
   };
   if (known.evaluations.length === 0) {
     return answer({
-      question: "Who was notified?",
-      answer: "This member does not remember",
-      more: "Its history is over, or another member sends the alerts of this topic. The log knows more.",
+      question: "Notifications",
+      answer: "No record on this member",
+      more: "The history has expired, or another member sends the notifications for this topic. Check the logs of the topic's owners.",
       command: `kapacitorctl topic owners ${quote(topic)}`,
     });
   }
@@ -93,18 +93,18 @@ export function answerOf(topic: string, known: Known, quote: (word: string) => s
     const refusing = receiverName(refused.handler);
     const words = /“(.*)”/s.exec(refused.more)?.[1] ?? "";
     return answer({
-      answer: words === "" ? `${refusing} was not notified` : `${refusing} refused it:`,
+      answer: words === "" ? `${refusing} was not notified` : `Notification to ${refusing} failed:`,
       quote: words,
       more: words === "" ? `${refused.more} ${toldWords}` : toldWords,
-      mend: { does: `Mend ${short(refusing)}`, link: mendLink(topic, refused.handler) },
+      mend: { does: `Edit ${short(refusing)}`, link: mendLink(topic, refused.handler) },
     });
   }
   const steps = known.evaluations.at(-1)?.steps ?? [];
   const inhibited = steps.find(({ stage }) => stage === "inhibit");
   if (inhibited !== undefined)
-    return answer({ answer: "Another alert inhibits it", more: `${capital(inhibited.reason)}.` });
+    return answer({ answer: "Inhibited by another alert", more: `${capital(inhibited.reason)}.` });
   if (receivers.length === 0 && laterHandlers(steps).size > 0)
-    return answer({ question: "Who was notified?", answer: "Nobody yet" });
+    return answer({ question: "Notifications", answer: "None sent yet" });
   if (receivers.length === 0 && known.defined.length + known.health.length > 0) {
     const names = [
       ...new Set(
@@ -113,21 +113,21 @@ export function answerOf(topic: string, known: Known, quote: (word: string) => s
     ];
     return answer({
       answer: "Nobody was notified",
-      more: `${listed(names)} came later, and ${names.length === 1 ? "gets" : "get"} the next change.`,
+      more: `${listed(names)} ${names.length === 1 ? "was" : "were"} added after this alert fired, and will be notified of the next level change.`,
     });
   }
   if (receivers.length === 0) {
     return answer({
-      answer: "This topic has no handler",
-      more: "Its alerts are only shown here. A handler sends them to people.",
-      mend: { does: "Add a handler", link: mendLink(topic) },
+      answer: "This topic has no handlers",
+      more: "Its alerts appear only in the web UI. Add a handler to send notifications.",
+      mend: { does: "Add handler", link: mendLink(topic) },
     });
   }
   const next = [...receivers].sort((a, b) => ORDER.indexOf(a.sign) - ORDER.indexOf(b.sign))[0];
   if (told.length > 0 || next === undefined) {
     return answer({
-      question: "Who was notified?",
-      answer: listed(names),
+      question: "Notifications",
+      answer: `Sent to ${listed(names)}`,
       more: told
         .map(({ word }) => capital(word))
         .join(", ")
@@ -138,17 +138,18 @@ export function answerOf(topic: string, known: Known, quote: (word: string) => s
   if (silenced !== undefined) {
     return answer({
       answer: silenced.reason.startsWith("silence ")
-        ? "A silence held it back"
-        : "This member sends no alerts",
+        ? "Muted by a silence"
+        : "This member does not send notifications",
       more: silenceWords(silenced.reason, known),
     });
   }
-  if (next.sign === "held") return answer({ answer: "No handler wanted it", more: next.more });
+  if (next.sign === "held")
+    return answer({ answer: "No handler matched this alert", more: next.more });
   if (next.sign === "waiting")
-    return answer({ answer: `It waits for ${receiverName(next.handler)}`, more: next.more });
+    return answer({ answer: `Queued for ${receiverName(next.handler)}`, more: next.more });
   return answer({
-    answer: "Another member of the cluster sends it",
-    more: "Its own pages know what the receiver said.",
+    answer: "Sent by another member",
+    more: "See that member's web UI for the receiver's response.",
     command: `kapacitorctl topic owners ${quote(topic)}`,
   });
 }

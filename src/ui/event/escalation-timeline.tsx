@@ -32,7 +32,7 @@ export function Happened({ alert, told, now, next, task, showAll, children }: Pr
   const [values, setValues] = useState<Values>();
   return (
     <div>
-      <h2 class="caption">What happened{next.length > 0 && ", and what comes"}</h2>
+      <h2 class="caption">Timeline</h2>
       {lines.length > 0 && (
         <Lanes
           {...{ runs: alert.runs, lines, values, now, next, ...hoursWith(next, hours, now) }}
@@ -41,14 +41,14 @@ export function Happened({ alert, told, now, next, task, showAll, children }: Pr
       {values === undefined && task !== "" && lines.length > 0 && (
         <AskValues ask={() => loadValues(task, alert, hours)} onFound={setValues} />
       )}
-      <ol class="steps" aria-label="What happened">
+      <ol class="steps" aria-label="Timeline">
         {hasMore && (
           <li>
             <span />
             <span />
             <p>
               <button type="button" class="link" onClick={showAll}>
-                Show what was before
+                Show earlier events
               </button>
             </p>
           </li>
@@ -57,7 +57,7 @@ export function Happened({ alert, told, now, next, task, showAll, children }: Pr
           <li>
             <span />
             <Sign name="held" />
-            <p class="faint">What was before is no longer remembered.</p>
+            <p class="faint">Earlier events are no longer in the history.</p>
           </li>
         )}
         {lines.map((line, index) => (
@@ -78,8 +78,8 @@ export function Happened({ alert, told, now, next, task, showAll, children }: Pr
         ))}
         {lines.length === 0 && (
           <li class="none">
-            Nothing is remembered of it: it is older than the history, which{" "}
-            <code>history-retention</code> bounds.
+            No events are recorded. This alert is older than the <code>history-retention</code>{" "}
+            period.
           </li>
         )}
       </ol>
@@ -100,20 +100,20 @@ function AskValues({ ask, onFound }: AskProps) {
     setAsking(true);
     try {
       const found = await ask();
-      if (found === undefined) setProblem("InfluxDB has none of this time.");
+      if (found === undefined) setProblem("InfluxDB has no data for this period.");
       else onFound(found);
     } catch (error) {
-      setProblem(`There are none: ${(error as Refusal).message}.`);
+      setProblem(`Could not load the data: ${(error as Refusal).message}.`);
     }
     setAsking(false);
   };
   return (
     <p class="ask-values">
       {isAsking ? (
-        "Asking InfluxDB for its values…"
+        "Querying InfluxDB…"
       ) : (
         <button type="button" class="link" onClick={run}>
-          Show its values
+          Show chart
         </button>
       )}{" "}
       <span role="status">{visible(problem)}</span>

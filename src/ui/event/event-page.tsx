@@ -47,9 +47,7 @@ export function EventPage({ place }: { place: Place }) {
     );
   }
   return (
-    <p class="none page">
-      {refusal === undefined ? "Asking for the event…" : <Gone refusal={refusal} />}
-    </p>
+    <p class="none page">{refusal === undefined ? "Loading alert…" : <Gone refusal={refusal} />}</p>
   );
 }
 
@@ -57,10 +55,10 @@ function Gone({ refusal }: { refusal: Refusal }) {
   return (
     <>
       {refusal.status === 404
-        ? "No member that answers knows this alert: its topic was deleted, or it was raised by a member that is gone. "
-        : `The event cannot be shown: ${refusal.message}. `}
+        ? "Alert not found. Its topic was deleted, or the member that raised it is down. "
+        : `Could not load the alert: ${refusal.message}. `}
       <a class="link" href="#alerts">
-        To the alerts
+        All alerts
       </a>
     </>
   );

@@ -77,7 +77,7 @@ export function Lanes({ runs, lines, from, to, now, next, values }: Props) {
           <ValueLane {...{ values, from, to }} />
         </>
       )}
-      <span>level</span>
+      <span>Level</span>
       <div class="lane">
         <Strip
           runs={runs.map((run) => ({ ...run, to: Math.min(run.to, now) }))}

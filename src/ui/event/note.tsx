@@ -17,7 +17,7 @@ export function Note({ add }: { add: (text: string) => void }) {
       <input
         class="field"
         aria-label="Note"
-        placeholder="Note for the others"
+        placeholder="Add a note"
         value={text}
         maxLength={LENGTH_MAX}
         onInput={({ currentTarget }) => setText(currentTarget.value)}

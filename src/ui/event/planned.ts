@@ -19,7 +19,7 @@ export function stepsToCome(
   return next.map((one) => {
     const repeat = defined.find(({ id }) => id === one.handler)?.repeat;
     const more =
-      repeat === undefined ? "" : `then every ${span(durationMs(repeat))} until somebody has it.`;
+      repeat === undefined ? "" : `then every ${span(durationMs(repeat))} until acknowledged.`;
     return { ...one, when: dueIn(one, now), more };
   });
 }

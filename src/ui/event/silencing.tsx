@@ -28,13 +28,15 @@ export function Silencing({ data, again }: { data: Loaded; again: () => void }) 
           Silenced by <Name>{silence.author}</Name> until <Time at={Date.parse(silence.ends)} />
         </span>
         <Sure
-          does="End"
-          what="the silence"
-          asks={`It covers ${many(covered, "alert")}.`}
+          does="Expire"
+          what="silence"
+          asks={`This silence matches ${many(covered, "alert")}.`}
           isSmall={covered < 2}
           onSure={() => end(silence.id)}
         />
-        {problem !== "" && <span class="refused">It goes on: {visible(problem)}</span>}
+        {problem !== "" && (
+          <span class="refused">Could not expire the silence: {visible(problem)}</span>
+        )}
       </p>
     );
   }

@@ -18,18 +18,18 @@ export function Stuck({ alert, user, again }: Props) {
   if (stuck === "") return null;
   const end = (): void => {
     const alerts = [{ topic, event: id }];
-    void attempt("The alert stays open", () => post("/alerts/ends", { alerts, user }));
+    void attempt("Could not resolve the alert", () => post("/alerts/ends", { alerts, user }));
   };
   return (
     <section class="answer second" aria-labelledby="stuck-title">
-      <h2 id="stuck-title">What ends it?</h2>
+      <h2 id="stuck-title">Orphaned alert</h2>
       <p>
-        <strong>Nothing does: {visible(stuck)}.</strong> People who were notified of the alert are
-        notified of its end.
+        <strong>No task will resolve this alert: {visible(stuck)}.</strong> If you resolve it, the
+        handlers that sent the alert will send a recovery.
       </p>
       <div class="go">
         <button type="button" class="act" onClick={end}>
-          End it
+          Resolve
         </button>
       </div>
       <Problem text={problem} />

@@ -28,7 +28,7 @@ export function State({ alert, now }: { alert: Alert; now: number }) {
       <Mark level={level} isNamed />
       {level === "OK" ? (
         <span>
-          Recovered at <Time at={endedMs} />, after {span(endedMs - beganMs)}
+          Resolved at <Time at={endedMs} />, after {span(endedMs - beganMs)}
         </span>
       ) : (
         <span>
@@ -50,7 +50,7 @@ export function Title({ text }: { text: string }) {
       </h1>
       {!isOpen && (
         <button type="button" class="link" onClick={() => setOpen(true)}>
-          Read all
+          Show full message
         </button>
       )}
     </>
@@ -88,7 +88,7 @@ interface ReceiversProps {
 export function Receivers({ receivers, next, now }: ReceiversProps) {
   if (receivers.length + next.length === 0) return null;
   return (
-    <ul class="receivers" aria-label="Who is notified">
+    <ul class="receivers" aria-label="Recipients">
       {receivers.map(({ handler, sign, word, more }) => (
         <li key={handler}>
           <Sign name={sign} />
@@ -122,7 +122,7 @@ export function Facts({ alert, details, past }: FactsProps) {
   const { id, topic, message, level } = alert;
   return (
     <dl class="facts">
-      <dt>Event</dt>
+      <dt>Alert ID</dt>
       <dd>
         <Name>{id}</Name>
       </dd>
@@ -139,7 +139,7 @@ export function Facts({ alert, details, past }: FactsProps) {
           <dt>Details</dt>
           <dd>
             <details>
-              <summary>As handlers got them</summary>
+              <summary>Payload</summary>
               <pre class="details">{visible(details)}</pre>
             </details>
           </dd>
@@ -165,21 +165,21 @@ export function Facts({ alert, details, past }: FactsProps) {
               <Name>{past.task}</Name>
             </a>{" "}
             <a class="link" href={linkTo("editor", { id: past.task })}>
-              Change the rule
+              Edit rule
             </a>
           </dd>
         </>
       )}
       {past !== undefined && past.runs.length > 0 && (
         <>
-          <dt>{DAYS} days</dt>
+          <dt>Last {DAYS} days</dt>
           <dd>
-            {past.count === 0 ? "Since before" : many(past.count, "time")}
+            {past.count === 0 ? "Fired before this period" : many(past.count, "time")}
             <Strip {...past} />
           </dd>
         </>
       )}
-      <dt>The same</dt>
+      <dt>CLI</dt>
       <dd>
         {(level === "OK" ? ["trace"] : ["ack", "trace"]).map((verb) => (
           <code key={verb}>

@@ -111,15 +111,15 @@ function ackLines(ack: Acknowledgement | undefined): readonly Line[] {
   const at = Date.parse(since);
   const more =
     ended === "given back"
-      ? "It was given back."
+      ? "Later unacknowledged."
       : ended === "worse"
-        ? "That ended when it got worse."
+        ? "The acknowledgement ended when the level increased."
         : until === null
           ? ""
           : `Until ${clock(Date.parse(until))}.`;
   const notes = comment.split("\n").filter((one) => one !== "");
   return [
-    { at, sign: "has", handler: "", what: `${user} took it.`, more },
+    { at, sign: "has", handler: "", what: `Acknowledged by ${user}.`, more },
     ...notes.map((note): Line => ({ at, sign: "note", handler: "", what: "", more: note })),
     ...(asked === null
       ? []
@@ -129,7 +129,7 @@ function ackLines(ack: Acknowledgement | undefined): readonly Line[] {
             sign: "moved" as const,
             handler: asked.handler,
             what: "was asked to take over.",
-            more: `By ${user}.`,
+            more: `Reassigned by ${user}.`,
           },
         ]),
   ];
@@ -172,7 +172,7 @@ function raisedLine(
 ): Line {
   const [now, before] = [RANK.indexOf(level), RANK.indexOf(previousLevel)];
   const word = level.toLowerCase();
-  const late = at - dataAt > LATE_MS ? `Its data is of ${clock(dataAt)}.` : "";
+  const late = at - dataAt > LATE_MS ? `Data timestamp: ${clock(dataAt)}.` : "";
   const line = (what: string, more: string): Line => ({
     at,
     sign: level,
@@ -180,10 +180,10 @@ function raisedLine(
     what,
     more: [more, values, late].filter((one) => one !== "").join(" "),
   });
-  if (now === 0) return line("Recovered.", "");
-  if (before === 0) return line("Raised.", `It is ${level === "WARNING" ? "a warning" : word}.`);
+  if (now === 0) return line("Resolved.", "");
+  if (before === 0) return line("Firing.", `Level: ${word}.`);
   if (now === before) return line(`Still ${word}.`, "");
-  return line(now > before ? "Worse." : "Better.", `Now ${word}.`);
+  return line(now > before ? "Level increased." : "Level decreased.", `Now ${word}.`);
 }
 
 export function lineOf(step: TraceStep, known: Known): StepLine {
@@ -197,23 +197,22 @@ export function lineOf(step: TraceStep, known: Known): StepLine {
     more,
   });
   const by = step.member === undefined ? "" : (known.members.get(step.member) ?? "another member");
-  if (verdict === "sent") return line("told", "notified.", by === "" ? "" : `By ${by}.`);
+  if (verdict === "sent") return line("told", "notified.", by === "" ? "" : `Sent by ${by}.`);
   if (verdict === "failed") {
     const [what, more] = refusal(reason);
     // A notification that a newer event made needless was no refusal.
     const sign = reason.startsWith("superseded") ? "held" : "refused";
-    return line(sign, what, by === "" ? more : `${more} By ${by}.`);
+    return line(sign, what, by === "" ? more : `${more} Attempted by ${by}.`);
   }
   if (verdict === "passed" && handler === "") return line("moved", "Note.", reason);
-  if (verdict === "passed") return line("waiting", "waits.", waitingFor(handler, known));
+  if (verdict === "passed") return line("waiting", "queued.", waitingFor(handler, known));
   if (stage === "silence") return line("held", "not notified.", silenceWords(reason, known));
-  if (stage === "match")
-    return line("held", "did not want it.", matchWords(handler, reason, known));
+  if (stage === "match") return line("held", "did not match.", matchWords(handler, reason, known));
   if (stage === "inhibit") return line("held", "Inhibited.", `${capital(reason)}.`);
   if (isElsewhere(step) && reason.endsWith("has sent it"))
-    return line("told", "notified.", "By another member.");
+    return line("told", "notified.", "Sent by another member.");
   return isElsewhere(step)
-    ? line("moved", "left to another member.", `${capital(reason)}.`)
+    ? line("moved", "handled by another member.", `${capital(reason)}.`)
     : line("held", handler === "" ? "Not notified." : "not notified.", `${capital(reason)}.`);
 }
 
@@ -223,23 +222,26 @@ export const SWITCHED_OFF = "service is not enabled";
 /** `failed: …` is what the receiver said; others end a wait. */
 export function refusal(reason: string): readonly [what: string, more: string] {
   const [, why = "", words = ""] = /^(\w+)(?:: (.*))?$/s.exec(reason) ?? [];
-  const said = words === "" ? "" : `The last answer was “${words}”.`;
+  const said = words === "" ? "" : `Last error: “${words}”.`;
   switch (why) {
     case "failed":
       if (words === SWITCHED_OFF)
-        return ["not notified.", "Its service is switched off. It is notified once that is on."];
+        return [
+          "not notified.",
+          "The service is disabled. The notification will be sent when it is enabled.",
+        ];
       return [
-        "refused it.",
-        words === "" ? "" : `“${words}”. It is sent again until the receiver takes it.`,
+        "failed.",
+        words === "" ? "" : `“${words}”. Retrying until the receiver accepts the notification.`,
       ];
     case "expired":
-      return ["given up.", `It could not be sent for too long. ${said}`.trim()];
+      return ["expired.", `The notification could not be sent in time. ${said}`.trim()];
     case "superseded":
-      return ["not notified.", "A newer event of this alert went out instead."];
+      return ["not notified.", "Superseded by a newer event."];
     case "dropped":
-      return ["given up.", `Too many events wait for this handler. ${said}`.trim()];
+      return ["dropped.", `The handler's queue is full. ${said}`.trim()];
     case "passedOn":
-      return ["left to another member.", ""];
+      return ["handled by another member.", ""];
     default:
       return ["not notified.", `${capital(reason)}.`];
   }
@@ -247,9 +249,9 @@ export function refusal(reason: string): readonly [what: string, more: string] {
 
 function waitingFor(handler: string, { health }: Known): string {
   const one = health.find((each) => each.handler === handler);
-  if (one?.health === "failing") return `It is tried again; the last answer was “${one.reason}”.`;
-  if (one?.health === "slow") return "The receiver takes fewer messages than there are.";
-  if (one?.health === "broken") return `The handler is broken: ${one.reason}.`;
+  if (one?.health === "failing") return `Retrying. Last error: “${one.reason}”.`;
+  if (one?.health === "slow") return "The receiver is rate limiting notifications.";
+  if (one?.health === "broken") return `The handler is misconfigured: ${one.reason}.`;
   return "";
 }
 
@@ -257,17 +259,19 @@ export function silenceWords(reason: string, { silences }: Known): string {
   if (!reason.startsWith("silence ")) return `${capital(reason)}.`;
   const id = reason.replace(/^silence /, "");
   const silence = silences.find((one) => one.id === id);
-  if (silence === undefined) return "A silence covered it.";
-  const { author, comment, ends, status } = silence;
-  const isOver = status === "expired";
-  const why = comment === "" ? "" : `, “${comment}”,`;
-  return `A silence of ${author}${why} ${isOver ? "covered" : "covers"} it until ${clock(Date.parse(ends))}.`;
+  if (silence === undefined) return "A silence matched this alert.";
+  const { author, comment, ends } = silence;
+
+  const why = comment === "" ? "" : ` (“${comment}”)`;
+  return `Silenced by ${author}${why} until ${clock(Date.parse(ends))}.`;
 }
 
 function matchWords(handler: string, reason: string, { defined }: Known): string {
   const match = defined.find(({ id }) => id === handler)?.match ?? "";
-  if (reason !== "the match expression is false") return `Its match fails: ${reason}.`;
-  return match === "" ? "Its match is false." : `Its match is false: ${match}`;
+  if (reason !== "the match expression is false") return `The match expression failed: ${reason}.`;
+  return match === ""
+    ? "The match expression is false."
+    : `The match expression is false: ${match}`;
 }
 
 export function capital(text: string): string {

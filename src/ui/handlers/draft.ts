@@ -2,7 +2,7 @@
 
 import { redactValue } from "#lib/http/redact-url.ts";
 import type { Definition } from "../components/commands.ts";
-import { type Kind, optionText, readOption } from "./kinds.ts";
+import { type Kind, optionText, readOption, typeLabel } from "./kinds.ts";
 
 /** The texts in the fields of its options, by name. */
 export type Typed = Readonly<Record<string, string>>;
@@ -25,7 +25,7 @@ export function definitionOf(
       const value = readOption(takes, typed[name] ?? "");
       if (value !== undefined) options[name] = value;
     } catch {
-      return { problem: `${name} wants a ${takes}, as JSON` };
+      return { problem: `${name} must be a JSON ${typeLabel(takes)}` };
     }
   }
   const { topic, id, match = "", group, keep } = words;
@@ -51,10 +51,10 @@ export function receiverWords({ kind, options, match = "" }: Definition): string
 
 /** "after 15m unless somebody has the alert, then every 1h"; empty for a handler that notifies at once and once. */
 export function stepWords({ after, repeat }: Pick<Definition, "after" | "repeat">): string {
-  const first = after === undefined ? "" : `after ${after} unless somebody has the alert`;
+  const first = after === undefined ? "" : `after ${after} if unacknowledged`;
   const then =
     repeat === undefined
       ? ""
-      : `every ${repeat}${after === undefined ? " until somebody has the alert" : ""}`;
+      : `every ${repeat}${after === undefined ? " until acknowledged" : ""}`;
   return [first, then].filter((one) => one !== "").join(", then ");
 }

@@ -7,7 +7,7 @@ import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
 import { visible } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { definitionOf, type Typed, typedOf } from "./draft.ts";
-import { type Kind, loadKinds, type Option } from "./kinds.ts";
+import { type Kind, loadKinds, type Option, typeLabel } from "./kinds.ts";
 
 interface Props {
   /** The definition that is changed; without an ID it is a new one. */
@@ -66,15 +66,15 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
       )}
       {problem !== "" && (
         <p class="covers refused" role="alert">
-          Nothing is changed: {visible(problem)}
+          Could not save the handler: {visible(problem)}
         </p>
       )}
       <div class="go">
         <button type="submit" class="primary" disabled={isOpen}>
-          {isNew ? "Add the handler" : "Save"}
+          {isNew ? "Create handler" : "Save"}
         </button>
         <button type="submit" class="act" name="test" disabled={isOpen}>
-          {isNew ? "Add it and send a test" : "Save and send a test"}
+          {isNew ? "Create and test" : "Save and test"}
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel
@@ -89,11 +89,11 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
 
 /** Common conditions, for people who do not know the expression language. */
 const MATCHES = [
-  ["level() == CRITICAL", "critical alerts alone"],
-  ["hour(now()) >= 22 OR hour(now()) < 7", "at night"],
-  ["weekday(now()) == 0 OR weekday(now()) == 6", "at weekends"],
-  ["\"host\" == 'web1'", "one host"],
-  ["level() != OK", "no recoveries"],
+  ["level() == CRITICAL", "Critical alerts only"],
+  ["hour(now()) >= 22 OR hour(now()) < 7", "At night"],
+  ["weekday(now()) == 0 OR weekday(now()) == 6", "On weekends"],
+  ["\"host\" == 'web1'", "One host"],
+  ["level() != OK", "No recoveries"],
 ] as const;
 
 interface WhomProps {
@@ -109,16 +109,16 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
   return (
     <>
       <label class="why by">
-        Notify
+        Kind
         <select
           class="field"
           value={words.kind}
           onChange={({ currentTarget }) => change({ kind: currentTarget.value })}
         >
-          <option value="">whom?</option>
+          <option value="">Select…</option>
           {kinds.map(({ name, isOff }) => (
             <option key={name} value={name}>
-              {isOff ? `${name} (off)` : name}
+              {isOff ? `${name} (disabled)` : name}
             </option>
           ))}
         </select>
@@ -126,7 +126,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
       {isNew && (
         <>
           <label class="why by">
-            of
+            Topic
             <input
               class="field"
               value={words.topic}
@@ -142,7 +142,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
             ))}
           </datalist>
           <label class="why by">
-            as
+            Handler ID
             <input
               class="field"
               value={words.id}
@@ -154,11 +154,11 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
         </>
       )}
       <label class="why">
-        when
+        Match
         <input
           class="field"
           value={words.match ?? ""}
-          placeholder="always; or: changed() AND level() >= WARNING"
+          placeholder="Optional, such as level() >= WARNING"
           list="usual-matches"
           spellcheck={false}
           onInput={({ currentTarget }) => change({ match: currentTarget.value })}
@@ -170,9 +170,9 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
         ))}
       </datalist>
       <fieldset class="waits">
-        <legend>While nobody has the alert</legend>
+        <legend>Escalation</legend>
         <label>
-          notify after
+          Delay
           <input
             class="field"
             value={words.after ?? ""}
@@ -182,7 +182,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
           />
         </label>
         <label>
-          and again every
+          Repeat interval
           <input
             class="field"
             value={words.repeat ?? ""}
@@ -192,7 +192,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
           />
         </label>
         <small>
-          such as 15m, 1h. Empty fields: the handler notifies at once, whoever has the alert.
+          Durations such as 15m or 1h. Both apply only while the alert is unacknowledged.
         </small>
       </fieldset>
     </>
@@ -209,13 +209,13 @@ export function Options({ kind, typed, onType }: OptionsProps) {
   return (
     <>
       <p class="covers">
-        {plain(kind.doc)} <a href={`docs/handlers.md#${kind.name}`}>More</a>
+        {plain(kind.doc)} <a href={`docs/handlers.md#${kind.name}`}>Documentation</a>
         {kind.isOff && (
           <strong>
             {" "}
-            It is switched off, alerts wait until it is on.{" "}
+            This service is disabled. Notifications are queued until you enable it.{" "}
             <a class="link" href={linkTo("handlers", { service: kind.name })}>
-              Set it up
+              Configure service
             </a>
           </strong>
         )}
@@ -248,7 +248,7 @@ function OptionField({ option: { name, takes, doc }, typed, onType }: FieldProps
   return (
     <div>
       <label for={field}>
-        <code>{name}</code> {takes !== "text" && <small>{takes}</small>}
+        <code>{name}</code> {takes !== "text" && <small>{typeLabel(takes)}</small>}
       </label>
       {takes === "true or false" ? (
         <select
@@ -257,9 +257,9 @@ function OptionField({ option: { name, takes, doc }, typed, onType }: FieldProps
           value={typed}
           onChange={({ currentTarget }) => onType(currentTarget.value)}
         >
-          <option value="">not said</option>
-          <option value="true">yes</option>
-          <option value="false">no</option>
+          <option value="">default</option>
+          <option value="true">true</option>
+          <option value="false">false</option>
         </select>
       ) : (
         <input

@@ -25,10 +25,10 @@ const EVERY_MS = 5000;
 
 const SHOWN: Readonly<Record<Health["health"], readonly [sign: SignName, word: string]>> = {
   failing: ["refused", "failing"],
-  broken: ["refused", "broken"],
-  slow: ["waiting", "slow"],
-  ok: ["told", "works"],
-  unused: ["held", "not used yet"],
+  broken: ["refused", "misconfigured"],
+  slow: ["waiting", "rate limited"],
+  ok: ["told", "healthy"],
+  unused: ["held", "nothing sent"],
 };
 
 const ORDER = Object.keys(SHOWN);
@@ -115,7 +115,8 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
       )}
       {handlers.length === 0 && opened === undefined && (
         <p class="lead">
-          Nobody is notified of alerts yet. A handler sends the alerts of a topic to people.
+          No handlers yet. A handler sends the alerts of a topic to a receiver, such as Slack or
+          PagerDuty.
         </p>
       )}
       <ol class="lines handlers">
@@ -126,7 +127,9 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
             isTested={tested === keyOf(one.topic, one.handler)}
             defined={defined.get(keyOf(one.topic, one.handler))}
             onDelete={() =>
-              attempt(`${one.handler} stays`, () => remove(pathOf(one.topic, one.handler)))
+              attempt(`Could not delete ${one.handler}`, () =>
+                remove(pathOf(one.topic, one.handler)),
+              )
             }
           />
         ))}
@@ -134,10 +137,10 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
       {lonely.length > 0 && (
         <>
           <h2 class="part">
-            Topics without a handler <span class="faint">{lonely.length}</span>
+            Topics without handlers <span class="faint">{lonely.length}</span>
           </h2>
           <p class="aside lonely">
-            Their alerts are only shown here:{" "}
+            Alerts in these topics appear only in the web UI:{" "}
             {lonely.slice(0, 50).map((one) => (
               <span key={one}>
                 <a class="link word" href={mendLink(one)}>
@@ -177,7 +180,7 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
   const [isOpen, setOpen] = useState(false);
   const [said, setSaid] = useState<{ readonly sign: SignName; readonly text: string }>();
   const test = async (): Promise<void> => {
-    setSaid({ sign: "waiting", text: "A test is on its way…" });
+    setSaid({ sign: "waiting", text: "Sending test…" });
     try {
       const body = { topic, handler };
       const { success, message } = await post<{ success: boolean; message: string }>(
@@ -186,11 +189,11 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
       );
       setSaid(
         success
-          ? { sign: "told", text: "The receiver accepted the test." }
-          : { sign: "refused", text: `The test did not arrive: ${message}` },
+          ? { sign: "told", text: "Test notification sent." }
+          : { sign: "refused", text: `Test failed: ${message}` },
       );
     } catch (error) {
-      setSaid({ sign: "refused", text: `No test was sent: ${(error as Refusal).message}` });
+      setSaid({ sign: "refused", text: `Could not send the test: ${(error as Refusal).message}` });
     }
   };
   useEffect(() => {
@@ -207,11 +210,11 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
           <Name>{handler}</Name>
         </b>{" "}
         <span class="aside">
-          of <Name>{shortTopic(topic)}</Name>
+          Topic <Name>{shortTopic(topic)}</Name>
           {defined !== undefined && (
             <>
               {" "}
-              by <Name>{receiverWords(defined)}</Name>
+              → <Name>{receiverWords(defined)}</Name>
             </>
           )}
           {steps !== "" && `, ${steps}`}
@@ -229,22 +232,22 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
           </>
         )}
       </div>
-      <span class="counts">{waiting > 0 && `${many(waiting, "event")} waiting`}</span>
+      <span class="counts">{waiting > 0 && `${many(waiting, "notification")} queued`}</span>
       <span class="go">
         <button
           type="button"
           class="link"
           aria-expanded={isOpen}
-          aria-label={`More of ${visible(handler)}`}
+          aria-label={`Details of ${visible(handler)}`}
           onClick={() => setOpen(!isOpen)}
         >
-          {isOpen ? "Less" : "More"}
+          {isOpen ? "Hide" : "Details"}
         </button>
         <a class="link" href={mendLink(topic, handler)} aria-label={`Edit ${visible(handler)}`}>
           Edit
         </a>
         <button type="button" class="act" onClick={test}>
-          Send a test
+          Send test
         </button>
       </span>
     </li>
@@ -276,18 +279,20 @@ function Queue({ topic, handler, defined }: QueueProps) {
     EVERY_MS,
   );
   if (queue === undefined)
-    return <small>{refusal === undefined ? "Asking…" : visible(refusal.message)}</small>;
+    return <small>{refusal === undefined ? "Loading…" : visible(refusal.message)}</small>;
   const facts: readonly (readonly [name: string, value: string])[] = [
     ["Kind", queue.kind],
     ["Sent", String(queue.sent)],
-    ["Given up", String(queue.failed + queue.expired + queue.dropped)],
+    ["Failed or dropped", String(queue.failed + queue.expired + queue.dropped)],
     ["Silenced", String(queue.stopped.silenced)],
-    ["Not wanted", String(queue.stopped.matchFalse)],
-    ["Takes", queue.perSecond === null ? "" : `${queue.perSecond} a second`],
+    ["Not matched", String(queue.stopped.matchFalse)],
+    ["Rate limit", queue.perSecond === null ? "" : `${queue.perSecond} per second`],
     ["Match", defined?.match ?? ""],
     [
       "Options",
-      defined === undefined ? "in the task’s script" : JSON.stringify(redactValue(defined.options)),
+      defined === undefined
+        ? "Defined in the task’s script"
+        : JSON.stringify(redactValue(defined.options)),
     ],
   ];
   return (

@@ -10,6 +10,16 @@ export interface Option {
   readonly doc: string;
 }
 
+const TYPE_LABELS: Readonly<Record<string, string>> = {
+  text: "string",
+  "true or false": "boolean",
+  "whole number": "integer",
+  "list of texts": "list of strings",
+  "map of texts": "map of strings",
+};
+
+export const typeLabel = (takes: string): string => TYPE_LABELS[takes] ?? takes;
+
 export interface Kind {
   readonly name: string;
   readonly doc: string;

@@ -7,7 +7,7 @@ import { Sign } from "../components/level-icon.tsx";
 import { visible } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import type { Element } from "../config/section.ts";
-import { optionText } from "./kinds.ts";
+import { optionText, typeLabel } from "./kinds.ts";
 import {
   isRare,
   loadService,
@@ -75,25 +75,25 @@ export function ServiceForm({ name, onClose }: Props) {
       onKeyDown={({ key }) => key === "Escape" && onClose()}
     >
       <p class="covers">
-        <b>{visible(name)}</b> is set up once for all handlers, on all members.{" "}
-        <a href={`docs/configuration.md#${encodeURIComponent(name)}`}>What its options mean</a>
+        <b>{visible(name)}</b> settings apply to all handlers of this kind, on all members.{" "}
+        <a href={`docs/configuration.md#${encodeURIComponent(name)}`}>Documentation</a>
       </p>
       {fields(settings.filter((one) => !isRare(one)))}
       {settings.some(isRare) && (
         <details class="covers">
-          <summary>More options</summary>
+          <summary>Advanced options</summary>
           {fields(settings.filter(isRare))}
         </details>
       )}
       {problem !== "" && (
         <p class="covers refused" role="alert">
-          Nothing is changed: {visible(problem)}
+          Could not save the settings: {visible(problem)}
         </p>
       )}
       {saved !== undefined && <Outcome name={name} {...saved} />}
       <div class="go">
         <button type="submit" class="primary" disabled={element === undefined}>
-          Save and send a test
+          Save and test
         </button>
         <button type="button" class="link" onClick={onClose}>
           Close
@@ -115,23 +115,23 @@ function Outcome({ name, failed, test }: Saved & { readonly name: string }) {
     <div class="covers" role="status">
       {failed.length === 0 && (
         <p class="state-word told">
-          <Sign name="told" /> All members have it.
+          <Sign name="told" /> Saved on all members.
         </p>
       )}
       {failed.map(({ member, error }) => (
         <p key={member} class="fault">
           <Sign name="refused" />
           <span>
-            <strong>{visible(member)} did not take it:</strong> {visible(error)}
+            <strong>Not saved on {visible(member)}:</strong> {visible(error)}
           </span>
         </p>
       ))}
-      {test === undefined && <p class="aside">A test is on its way…</p>}
+      {test === undefined && <p class="aside">Sending test…</p>}
       {test === "" && (
         <p class="state-word told">
-          <Sign name="told" /> The test has arrived.{" "}
+          <Sign name="told" /> Test notification sent.{" "}
           <a class="link" href={linkTo("handlers", { topic: "" })}>
-            Add a handler
+            Add handler
           </a>
         </p>
       )}
@@ -139,7 +139,7 @@ function Outcome({ name, failed, test }: Saved & { readonly name: string }) {
         <p class="fault">
           <Sign name="refused" />
           <span>
-            <strong>The test of {visible(name)} did not arrive:</strong> {visible(test)}
+            <strong>Test of {visible(name)} failed:</strong> {visible(test)}
           </span>
         </p>
       )}
@@ -161,7 +161,7 @@ function SettingField({ setting, typed, onType }: FieldProps) {
   return (
     <div>
       <label for={id}>
-        <code>{name}</code> {takes !== "text" && <small>{takes}</small>}
+        <code>{name}</code> {takes !== "text" && <small>{typeLabel(takes)}</small>}
       </label>
       {takes === "true or false" ? (
         <select
@@ -170,8 +170,8 @@ function SettingField({ setting, typed, onType }: FieldProps) {
           value={typed ?? now}
           onChange={({ currentTarget }) => onType(currentTarget.value)}
         >
-          <option value="true">yes</option>
-          <option value="false">no</option>
+          <option value="true">true</option>
+          <option value="false">false</option>
         </select>
       ) : (
         <input
@@ -179,7 +179,7 @@ function SettingField({ setting, typed, onType }: FieldProps) {
           class="field"
           {...(isSecret ? { type: "password" as const } : {})}
           value={typed ?? now}
-          placeholder={isSecret ? (value === true ? "is set" : "not set") : ""}
+          placeholder={isSecret ? (value === true ? "configured" : "not set") : ""}
           autoComplete={isSecret ? "new-password" : "off"}
           spellcheck={false}
           onInput={({ currentTarget }) => onType(currentTarget.value)}

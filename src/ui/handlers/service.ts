@@ -22,7 +22,8 @@ export const isRare = ({ name }: Setting): boolean => RARE.test(name);
 export async function loadService(name: string): Promise<Element> {
   const found = (await load()).filter(({ section }) => section === name);
   const [first] = found;
-  if (first === undefined) throw new Error(`${name} has no options that can change here`);
+  if (first === undefined)
+    throw new Error(`${name} has no settings that can be changed in the web UI`);
   return found.find(({ isOn }) => isOn) ?? first;
 }
 
@@ -69,5 +70,5 @@ export async function tryService(name: string): Promise<string> {
     `/service-tests/${part(name)}`,
     {},
   );
-  return success ? "" : message || "it gives no reason";
+  return success ? "" : message || "no error message";
 }

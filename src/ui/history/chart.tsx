@@ -46,8 +46,8 @@ export function Chart({ summary, marks }: Props) {
       .join("");
   const label =
     peak === undefined
-      ? "No alert began."
-      : `${many(summary.alerts, "alert")} began, most after ${clock(Date.parse(peak.time))}: ${largest}.`;
+      ? "No alerts fired."
+      : `${many(summary.alerts, "alert")} fired, with a peak of ${largest} at ${clock(Date.parse(peak.time))}.`;
   return (
     <figure class="over-time">
       <span class="most">{peak === undefined ? "" : most.toLocaleString("en")}</span>

@@ -61,7 +61,7 @@ export function Happened({ asked, marks, round }: Props) {
   ].sort((a, b) => b.at - a.at);
   return (
     <section>
-      <h2 class="part">What happened</h2>
+      <h2 class="part">Events</h2>
       {problem !== "" && (
         <p class="fault" role="alert">
           <Sign name="refused" />
@@ -115,7 +115,7 @@ function Line({ event }: { event: HistoryEvent }) {
       </div>
       <span class="counts">
         {told !== "" && <Name>{told}</Name>}
-        {failed !== "" && <small class="refused">{visible(failed)} refused</small>}
+        {failed !== "" && <small class="refused">{visible(failed)} failed</small>}
       </span>
     </>
   );

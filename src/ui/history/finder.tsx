@@ -20,7 +20,7 @@ export function HistoryFinder({ place, span, now }: Props) {
   const isOther = span.name === "other";
   const moment = (name: "from" | "to", at: number) => (
     <label>
-      {name}
+      {name === "from" ? "From" : "To"}
       <input
         class="field"
         type="datetime-local"
@@ -44,7 +44,7 @@ export function HistoryFinder({ place, span, now }: Props) {
           class="field"
           type="search"
           aria-label="Filter"
-          placeholder="topic:disk host=db1 critical text"
+          placeholder="topic=disk host=db1 critical"
           autoComplete="off"
           spellcheck={false}
           value={typed}
@@ -53,7 +53,7 @@ export function HistoryFinder({ place, span, now }: Props) {
         />
       </form>
       <fieldset class="choice">
-        <legend>Look at</legend>
+        <legend>Time range</legend>
         {[...SPANS, undefined].map((one) => (
           <label key={one?.name}>
             <input
@@ -72,7 +72,7 @@ export function HistoryFinder({ place, span, now }: Props) {
                 )
               }
             />
-            <span>{one?.title ?? "other"}</span>
+            <span>{one?.title ?? "custom"}</span>
           </label>
         ))}
       </fieldset>

@@ -66,7 +66,7 @@ export function HistoryPage({ place }: { place: Place }) {
           <h1>History</h1>
         </div>
         {finder}
-        <Asking what="the history" refusal={polled.refusal} />
+        <Asking what="alert history" refusal={polled.refusal} />
       </section>
     );
   }
@@ -113,7 +113,7 @@ export function HistoryPage({ place }: { place: Place }) {
         <Happened asked={words} marks={hasFilter ? [] : marks} round={at} />
       ) : (
         <>
-          <p class="lead">Every change of a level will be kept here. The same in a shell:</p>
+          <p class="lead">Every level change is recorded here. To see the history with the CLI:</p>
           <Command text="kapacitor alert history -since 24h" />
         </>
       )}
@@ -122,18 +122,17 @@ export function HistoryPage({ place }: { place: Place }) {
 }
 
 function inSpan({ name, title }: Span): string {
-  if (name === "other") return "in this time";
+  if (name === "other") return "in this period";
   return name === "night" ? title : `in ${many(Number(name), "day")}`;
 }
 
 function recoveryWords({ alerts, recoveries, meanTimeToRecovery }: HistorySummary): string {
-  if (alerts === 0) return "Nobody was woken.";
+  if (alerts === 0) return "No alerts fired in this period.";
   const open = alerts - recoveries;
-  const isOpen =
-    open === 0 ? "" : ` ${open.toLocaleString("en")} ${open === 1 ? "is" : "are"} open.`;
-  if (recoveries === 0) return `None has recovered yet.${isOpen}`;
+  const isOpen = open === 0 ? "" : ` ${open.toLocaleString("en")} still firing.`;
+  if (recoveries === 0) return `None resolved yet.${isOpen}`;
   const mean = span(durationMs(meanTimeToRecovery));
-  return `${recoveries === alerts ? "All" : recoveries.toLocaleString("en")} recovered, after ${mean} on average.${isOpen}`;
+  return `${recoveries === alerts ? "All" : recoveries.toLocaleString("en")} resolved, after ${mean} on average.${isOpen}`;
 }
 
 interface NoisiestProps<T extends Noise> {
@@ -152,8 +151,8 @@ function Noisiest<T extends Noise>({ title, all, children }: NoisiestProps<T>) {
             <Mark level={one.level} />
             <div>{children(one)}</div>
             <span class="counts">
-              {one.alerts === 0 ? "since before" : many(one.alerts, "time")}
-              <small>{span(durationMs(one.trouble))} in all</small>
+              {one.alerts === 0 ? "fired earlier" : many(one.alerts, "time")}
+              <small>{span(durationMs(one.trouble))} in total</small>
             </span>
           </li>
         ))}

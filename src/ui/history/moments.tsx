@@ -28,7 +28,7 @@ export function Moments({ marks, isKnown, again }: Props) {
       await remove(`/alerts/marks/${id}`);
       setProblem("");
     } catch (error) {
-      setProblem(`The mark stays: ${(error as Refusal).message}`);
+      setProblem(`Could not remove the mark: ${(error as Refusal).message}`);
     }
     again();
   };
@@ -38,7 +38,7 @@ export function Moments({ marks, isKnown, again }: Props) {
         <h2>Marks</h2>
         {!isMaking && (
           <button type="button" class="act" onClick={() => setMaking(true)}>
-            Mark a moment
+            New mark
           </button>
         )}
       </div>
@@ -60,8 +60,8 @@ export function Moments({ marks, isKnown, again }: Props) {
       )}
       {marks.length === 0 && !isMaking && (
         <p class="none">
-          Mark when something really happened, an outage or a deployment: it stands beside the
-          alerts, and the editor says whether a rule would have found it.
+          Marks annotate the history with events such as outages and deployments. Backtests show
+          whether a rule would have detected them.
         </p>
       )}
       <ol class="lines moments">
@@ -120,7 +120,7 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
       onKeyDown={(event) => event.key === "Escape" && onCancel()}
     >
       <label class="why">
-        What happened
+        Description
         <input
           class="field"
           value={text}
@@ -130,7 +130,7 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
         />
       </label>
       <label class="why by">
-        at
+        Time
         <input
           class="field"
           type="datetime-local"
@@ -143,7 +143,7 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
       </label>
       {!isKnown && (
         <label class="why by">
-          by
+          Author
           <input
             class="field"
             value={author}
@@ -155,12 +155,12 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
       )}
       {problem !== "" && (
         <p class="covers refused" role="alert">
-          Nothing is marked: {problem}
+          Could not create the mark: {problem}
         </p>
       )}
       <div class="go">
         <button type="submit" class="primary" disabled={isEmpty}>
-          Mark it
+          Create mark
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel

@@ -55,19 +55,19 @@ const IN_MANUAL: Readonly<Record<string, readonly [page: string, title: string]>
 const KEYS: Readonly<Record<string, readonly (readonly [keys: string, does: string])[]>> = {
   alerts: [
     ["/", "Filter"],
-    ["j k", "Next, previous alert"],
-    ["Enter", "Open its story"],
-    ["x", "Mark it, to do something with several"],
-    ["s", "Silence it"],
+    ["j k", "Next or previous alert"],
+    ["Enter", "Open the alert"],
+    ["x", "Select the alert"],
+    ["s", "Silence the alert"],
   ],
   log: [
     ["/", "Filter"],
-    ["p", "Pause, go on"],
+    ["p", "Pause or resume"],
   ],
   editor: [
-    ["↑ ↓", "Move the threshold, with Shift by ten"],
-    ["Ctrl Space", "Complete"],
-    ["Ctrl .", "Mend the fault"],
+    ["↑ ↓", "Move the threshold (hold Shift for larger steps)"],
+    ["Ctrl Space", "Show completions"],
+    ["Ctrl .", "Apply the suggested fix"],
     ["Ctrl S", "Save"],
   ],
 };
@@ -103,7 +103,7 @@ export function Opening({ page }: { page: string }) {
         <Navigation page={page} />
       </header>
       <main id="main">
-        <p class="none page">Waiting for kapacitor…</p>
+        <p class="none page">Connecting to Kapacitor…</p>
       </main>
     </>
   );
@@ -117,11 +117,11 @@ export function Frame({ page, user, onLeave, children }: Props) {
   const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), EVERY_MS);
   useKeys({ "?": () => help.current?.showModal() });
   const [manual, title] = IN_MANUAL[page] ?? ["web-ui.md", "Web UI"];
-  const keys = [...(KEYS[page] ?? []), ["?", "This list"] as const];
+  const keys = [...(KEYS[page] ?? []), ["?", "Show this help"] as const];
   return (
     <>
       <button type="button" class="skip act" onClick={() => main.current?.focus()}>
-        To the content
+        Skip to content
       </button>
       <header class="frame">
         <Brand />
@@ -139,8 +139,8 @@ export function Frame({ page, user, onLeave, children }: Props) {
       </header>
       {reach === "away" ? (
         <p class="away" role="alert">
-          <strong>kapacitor does not answer.</strong> What you see may be old. It is asked again by
-          itself.
+          <strong>Kapacitor is not responding.</strong> This page may be out of date. Retrying
+          automatically.
         </p>
       ) : (
         <Late />
@@ -164,28 +164,22 @@ export function Frame({ page, user, onLeave, children }: Props) {
         <p class="aside in-shell page">
           {IN_SHELL[page] !== undefined && (
             <>
-              In a shell: <code>{IN_SHELL[page]}</code>.{" "}
+              CLI: <code>{IN_SHELL[page]}</code>.{" "}
             </>
           )}
-          In the manual:{" "}
+          Documentation:{" "}
           <a class="link" href={`docs/${manual}`}>
             {title}
           </a>
-          .{!HAS_ZONES.has(page) && ` Times are those of ${zoneWords(Date.now())}.`}
+          .{!HAS_ZONES.has(page) && ` Times are shown in ${zoneWords(Date.now())}.`}
         </p>
       </main>
       <dialog ref={help} aria-labelledby="help-title">
         <h2 id="help-title">Help</h2>
         <form action="docs/search">
           <label>
-            Ask the manual
-            <input
-              class="field"
-              type="search"
-              name="q"
-              required
-              placeholder="why was I not notified"
-            />
+            Search the manual
+            <input class="field" type="search" name="q" required placeholder="troubleshooting" />
           </label>
           <p class="go">
             <button type="submit" class="act">
@@ -195,7 +189,7 @@ export function Frame({ page, user, onLeave, children }: Props) {
               {title}
             </a>
             <a class="link" href="docs/README.md">
-              All pages
+              Contents
             </a>
           </p>
         </form>
@@ -243,7 +237,7 @@ function Members({ cluster }: { cluster: Cluster }) {
         <b>
           {gone.length === 1
             ? `${first["api-address"]} ${first.status}`
-            : `${gone.length} of ${members.length} gone`}
+            : `${gone.length} of ${members.length} down`}
         </b>
       )}
     </a>
@@ -258,15 +252,15 @@ function Who({ user, onLeave }: { user: Session; onLeave: () => void }) {
   };
   const rights =
     user.type === "admin"
-      ? "may do everything"
-      : `may use: ${user.permissions.join(", ") || "nothing"}`;
+      ? "administrator"
+      : `permissions: ${user.permissions.join(", ") || "none"}`;
   return (
     <details class="who">
       <summary>{user.name}</summary>
       <div>
-        Signed in as {user.name}, {rights}.<br />
+        Signed in as {user.name} ({rights})<br />
         <a class="link" href={linkTo("person", { id: user.name })}>
-          How you are reached
+          Your contact methods
         </a>
         <br />
         <button type="button" class="link" onClick={leave}>

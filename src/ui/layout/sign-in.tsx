@@ -32,16 +32,16 @@ export function SignIn({ isAgain, onDone }: Props) {
   };
   return (
     <main class="door">
-      <h1>Sign in to kapacitor</h1>
+      <h1>Sign in to Kapacitor</h1>
       {isAgain && (
         <p role="status">
-          Your session has ended, as it does when kapacitor starts anew. You come back to where you
-          were.
+          Your session has expired, for example because Kapacitor restarted. Sign in again to
+          continue where you left off.
         </p>
       )}
       <form onSubmit={submit}>
         <label>
-          Name
+          Username
           <input
             class="field"
             ref={field}
@@ -72,7 +72,7 @@ export function SignIn({ isAgain, onDone }: Props) {
         </button>
       </form>
       <p class="aside">
-        Users are those of the API. An administrator makes one on the command line:{" "}
+        Use your API username and password. An administrator can create a user with{" "}
         <code>kapacitor user add NAME</code>
       </p>
     </main>
@@ -80,7 +80,8 @@ export function SignIn({ isAgain, onDone }: Props) {
 }
 
 function wordsFor({ status, message }: Refusal): string {
-  if (status === 401) return "Name and password do not belong together.";
-  if (status === 501) return "This server has no users. Set [auth] enabled = true and add one.";
-  return `Nobody was signed in: ${message}.`;
+  if (status === 401) return "Incorrect username or password.";
+  if (status === 501)
+    return "Authentication is not set up. Set enabled = true in [auth], and create a user.";
+  return `Could not sign in: ${message}.`;
 }

@@ -77,7 +77,7 @@ export function NotifySwitch() {
   return (
     <label class="check">
       <input type="checkbox" checked={isOn} onChange={change} />
-      This browser notifies you of new critical alerts while the page is open in the background
+      Show browser notifications for new critical alerts while this tab is in the background
     </label>
   );
 }
@@ -92,8 +92,8 @@ export function Late() {
   if (late === 0) return null;
   return (
     <p class="away" role="status">
-      <strong>What you see is {span(late)} old.</strong> kapacitor answers late, and is asked again
-      by itself.
+      <strong>This data is {span(late)} old.</strong> Kapacitor is responding slowly. Retrying
+      automatically.
     </p>
   );
 }
@@ -110,7 +110,7 @@ export function Warned() {
   if (text === "") return null;
   return (
     <p class="away" role="status">
-      <strong>Saved, but look at this:</strong> {visible(text)}{" "}
+      <strong>Saved with a warning:</strong> {visible(text)}{" "}
       <button type="button" class="link" onClick={() => warn("")}>
         Close
       </button>

@@ -13,7 +13,7 @@ import { LINES_MAX, type LogLevel, type LogLine, matching, type Wanted } from ".
 import { useLog } from "./use-log.ts";
 
 const CHOICES: readonly (readonly [level: LogLevel, name: string])[] = [
-  ["debug", "everything"],
+  ["debug", "debug"],
   ["info", "info"],
   ["warn", "warnings"],
   ["error", "errors"],
@@ -42,7 +42,7 @@ export function LogPage({ place }: { place: Place }) {
             ? `Paused${more > 0 ? `, ${many(more, "new line")}` : ""}`
             : refusal === undefined
               ? "Live"
-              : "No new lines"}
+              : "Disconnected"}
         </p>
         <p class="go">
           <button type="button" class="act" onClick={clear}>
@@ -53,7 +53,7 @@ export function LogPage({ place }: { place: Place }) {
             class={isPaused ? "primary" : "act"}
             onClick={() => setPaused(!isPaused)}
           >
-            {isPaused ? "Go on" : "Pause"}
+            {isPaused ? "Resume" : "Pause"}
           </button>
         </p>
       </div>
@@ -62,15 +62,15 @@ export function LogPage({ place }: { place: Place }) {
         <p class="fault" role="alert">
           <Sign name="refused" />
           <span>
-            <strong>No new lines come.</strong> kapacitor answers: {visible(refusal.message)}
+            <strong>Could not stream the log:</strong> {visible(refusal.message)}
           </span>
         </p>
       )}
       {shown.length === 0 && (
         <p class="none">
           {lines.length === 0
-            ? "Nothing is logged. Lines appear as they are written."
-            : `None of the last ${many(lines.length, "line")} fits.`}
+            ? "No log entries yet. New entries appear as they are written."
+            : `None of the last ${many(lines.length, "line")} match the filter.`}
         </p>
       )}
       <ol class="log">
@@ -80,7 +80,8 @@ export function LogPage({ place }: { place: Place }) {
       </ol>
       {shown.length >= LINES_MAX && (
         <p class="none">
-          Older lines are in the server’s log file: {many(LINES_MAX, "line")} are kept here.
+          This page shows the last {many(LINES_MAX, "line")} only. Older lines are in the server’s
+          log file.
         </p>
       )}
     </section>
@@ -99,12 +100,12 @@ function Finder({ place, field, wanted }: FinderProps) {
   return (
     <div class="log-finder">
       <label>
-        <span class="unseen">Find in the log</span>
+        <span class="unseen">Search the log</span>
         <input
           class="field"
           ref={field}
           value={text}
-          placeholder="Find in the log"
+          placeholder="Search the log"
           spellcheck={false}
           onInput={({ currentTarget }) => changePlace(place, { q: currentTarget.value })}
           onKeyDown={({ key, currentTarget }) =>
@@ -113,7 +114,7 @@ function Finder({ place, field, wanted }: FinderProps) {
         />
       </label>
       <fieldset class="choice">
-        <legend>Show</legend>
+        <legend>Level</legend>
         {CHOICES.map(([one, name]) => (
           <label key={one}>
             <input
@@ -132,7 +133,7 @@ function Finder({ place, field, wanted }: FinderProps) {
           checked={withRequests}
           onChange={() => changePlace(place, { requests: withRequests ? "" : "yes" })}
         />{" "}
-        answered requests, too
+        Include successful HTTP requests
       </label>
       <code class="faint">kapacitor logs last=100 lvl={level}+</code>
     </div>

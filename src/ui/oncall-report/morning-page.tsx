@@ -26,10 +26,10 @@ export function MorningPage({ place }: { place: Place }) {
   const polled = usePolled(`morning ${past} ${rota}`, load, EVERY_MS);
   const { data, at } = polled;
   useEffect(() => {
-    setTitle("The morning after");
+    setTitle("On-call report");
   }, []);
   const rules = useTried(data?.rules, rota);
-  if (data === undefined) return <Asking what="what woke people" refusal={polled.refusal} />;
+  if (data === undefined) return <Asking what="the on-call report" refusal={polled.refusal} />;
   const { alerts, lead, text, title } = data;
   const isQuiet = alerts.every(({ woke }) => woke.length === 0);
   return (
@@ -49,7 +49,7 @@ export function MorningPage({ place }: { place: Place }) {
             )}
           </h1>
           <fieldset class="choice">
-            <legend>Look at</legend>
+            <legend>Time range</legend>
             {PASTS.map(([name, words]) => (
               <label key={name}>
                 <input
@@ -125,7 +125,7 @@ function CopyText({ text }: { text: string }) {
       () => true,
       () => false,
     );
-    setWord(isDone === true ? "Copied" : "This browser copies nothing");
+    setWord(isDone === true ? "Copied" : "Clipboard unavailable");
     setTimeout(() => setWord("Copy as text"), SAID_MS);
   };
   return (
@@ -139,7 +139,7 @@ function CopyText({ text }: { text: string }) {
 function Happened({ alerts }: { alerts: readonly NightAlert[] }) {
   return (
     <>
-      <h2 class="part">What happened</h2>
+      <h2 class="part">Alerts</h2>
       <ul class="lines night">
         {alerts.toReversed().map((alert) => (
           <li key={`${alert.topic}\n${alert.id}\n${alert.time}`}>
@@ -173,7 +173,7 @@ function waysOf({ notified }: NightAlert): string {
   const people = Map.groupBy(notified, ({ name }) => name);
   return [...people]
     .map(
-      ([name, ways]) => `${name} by ${[...new Set(ways.map(({ kind }) => kind))].join(", then ")}`,
+      ([name, ways]) => `${name} via ${[...new Set(ways.map(({ kind }) => kind))].join(", then ")}`,
     )
     .join("; ");
 }

@@ -17,7 +17,7 @@ export function NoisyRules({ rules, again }: { rules: readonly NoisyRule[]; agai
   if (rules.length === 0) return null;
   return (
     <>
-      <h2 class="part">What would let people sleep</h2>
+      <h2 class="part">Noisy rules</h2>
       <Problem text={problem} />
       <ul class="lines cause">
         {rules.map(({ task, woke, last, change, why }) => (
@@ -27,7 +27,7 @@ export function NoisyRules({ rules, again }: { rules: readonly NoisyRule[]; agai
                 {visible(task)}
               </a>
               <small>
-                woke people {many(woke, "time")} in 30 days, last at {clock(Date.parse(last))}
+                paged at night {many(woke, "time")} in 30 days, last at {clock(Date.parse(last))}
               </small>
             </span>
             {change === null ? (
@@ -42,10 +42,10 @@ export function NoisyRules({ rules, again }: { rules: readonly NoisyRule[]; agai
                 type="button"
                 class="act"
                 onClick={() =>
-                  attempt(`${task} cannot be changed here`, () => openWith(task, change.edit))
+                  attempt(`Could not open ${task} in the editor`, () => openWith(task, change.edit))
                 }
               >
-                Try it
+                Open in editor
               </button>
             )}
           </li>
@@ -66,7 +66,7 @@ function Spared({ change: { leaves, of, words }, why }: { change: RuleChange; wh
           <i key={String(i)} class={i < stays ? "stays" : ""} />
         ))}
       </span>
-      <b>{words}</b> leaves {leaves === 0 ? "none" : leaves} of {of}
+      <b>{words}</b> would leave {leaves === 0 ? "none" : leaves} of {of}
       {why !== "" && <small>{visible(why)}</small>}
     </span>
   );

@@ -38,9 +38,9 @@ export function Asked({ rotas, people, self, calendar, attempt }: Props) {
           <span>
             <strong>
               <Name>
-                {nameOf(people, personCalled(people, swap.by)?.id ?? (swap.by || "somebody"))}
+                {nameOf(people, personCalled(people, swap.by)?.id ?? (swap.by || "Someone"))}
               </Name>{" "}
-              asks you to take <Name>{swap.rota}</Name>
+              asks you to cover <Name>{swap.rota}</Name>
             </strong>{" "}
             until {longTime(calendar.zone, Date.parse(swap.until))}.
           </span>
@@ -48,16 +48,20 @@ export function Asked({ rotas, people, self, calendar, attempt }: Props) {
             <button
               type="button"
               class="primary"
-              onClick={() => attempt("You do not have it", () => take(swap, now.who))}
+              onClick={() => attempt("Could not accept the swap", () => take(swap, now.who))}
             >
-              I take it
+              Accept
             </button>
             <button
               type="button"
               class="link"
-              onClick={() => attempt("It goes on", () => remove(`/oncall/swaps/${part(swap.id)}`))}
+              onClick={() =>
+                attempt("Could not decline the swap", () =>
+                  remove(`/oncall/swaps/${part(swap.id)}`),
+                )
+              }
             >
-              I cannot
+              Decline
             </button>
           </span>
         </div>

@@ -93,5 +93,5 @@ function joined(turns: readonly Turn[], word: string): readonly Bar[] {
 /** "08–18" where all days have the same full hours. */
 function hoursWord(hours: string): string {
   const [, from, until] = /^[^,]*\b(\d\d?):00 ?- ?(\d\d?):00$/.exec(hours) ?? [];
-  return from === undefined ? "in its hours" : `${from}–${until}`;
+  return from === undefined ? "active hours" : `${from}–${until}`;
 }

@@ -25,7 +25,8 @@ export function People({ data: { rotas, people, problems }, calendar, mayChange 
       <h2 class="part">
         People{" "}
         <span class="pale">
-          and their hours in these four weeks: nights and weekends, where they live, are dark
+          On-call hours in these four weeks. The dark part is nights and weekends in each person’s
+          time zone.
         </span>
       </h2>
       <ul class="lines load">
@@ -41,7 +42,7 @@ export function People({ data: { rotas, people, problems }, calendar, mayChange 
                 <i style={share(all - hard)} />
                 <i style={share(hard)} />
               </span>
-              <span class="pale">{all === 0 ? "no turns" : `${hard} of ${all} h`}</span>
+              <span class="pale">{all === 0 ? "no shifts" : `${all} h (${hard} h)`}</span>
               <Reach person={person} problem={problem?.says} />
             </li>
           );

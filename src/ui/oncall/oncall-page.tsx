@@ -36,7 +36,7 @@ export function OnCallPage({ place }: { place: Place }) {
     setTitle("On call");
   }, []);
   const calendar = useMemo(() => calendarOf(zone, at), [zone, at]);
-  if (data === undefined) return <Asking what="who is on call" refusal={polled.refusal} />;
+  if (data === undefined) return <Asking what="on-call schedules" refusal={polled.refusal} />;
   return (
     <>
       <Stale polled={polled} />
@@ -85,7 +85,7 @@ function Rotas({ data, calendar, place, again }: Props) {
   const fill = ({ rota, from }: Problem): void => open(turnAt(rotas, rota, from));
   const undo = (id: string): void => {
     setMade(undefined);
-    void attempt("The turn stays as it is", () => remove(`/oncall/swaps/${part(id)}`));
+    void attempt("Could not cancel the swap", () => remove(`/oncall/swaps/${part(id)}`));
   };
   return (
     <>
@@ -96,7 +96,7 @@ function Rotas({ data, calendar, place, again }: Props) {
           <div class="go">
             <Zones {...{ rotas, place }} zone={calendar.zone} />
             <a class="act" href="#morning">
-              Last night
+              On-call report
             </a>
             {mayChange && (
               <a class="act" href="#rota">
@@ -109,7 +109,7 @@ function Rotas({ data, calendar, place, again }: Props) {
         <Asked {...{ rotas, people, self, calendar, again, attempt }} />
         <Problems {...{ problems }} zone={calendar.zone} fill={mayChange ? fill : undefined} />
       </section>
-      <section class="rotas" aria-label="Who is on call, by rota">
+      <section class="rotas" aria-label="On-call schedules">
         <div class="day-heads" aria-hidden="true">
           <span />
           <DayHeads calendar={calendar} />
@@ -164,10 +164,10 @@ function Own({ self, data, calendar, mayChange }: OwnProps) {
   if (person === undefined) {
     return self.say === undefined ? (
       <p class="aside">
-        You are not among these people.{" "}
+        You have no on-call profile.{" "}
         {mayChange && (
           <a class="link" href={linkTo("person", { id: self.name })}>
-            How are you reached?
+            Add your contact methods
           </a>
         )}
       </p>
@@ -182,10 +182,10 @@ function Own({ self, data, calendar, mayChange }: OwnProps) {
     .toSorted((a, b) => a.from - b.from)[0];
   const words =
     now.length > 0
-      ? `You have ${now.map(({ id, now: { until } }) => `${id}${untilWords(until, calendar)}`).join(", ")}.`
+      ? `You are on call for ${now.map(({ id, now: { until } }) => `${id}${untilWords(until, calendar)}`).join(", ")}.`
       : soon === undefined
-        ? "You have no turn in these four weeks."
-        : `You have ${soon.in} next: ${longTime(calendar.zone, soon.from)}.`;
+        ? "You have no shifts in these four weeks."
+        : `Your next shift: ${soon.in}, ${longTime(calendar.zone, soon.from)}.`;
   return (
     <p class="aside">
       {visible(words)}{" "}
@@ -207,7 +207,7 @@ function Zones(props: { rotas: readonly Rota[]; place: Place; zone: string }) {
   const zones = [...new Set([ownZone(), ...rotas.map((rota) => rota.zone), "UTC", zone])];
   return (
     <label class="zone">
-      <span>Times of</span>
+      <span>Time zone</span>
       <select
         class="field"
         value={zone}
@@ -231,11 +231,11 @@ function Clocks({ calendar }: { calendar: Calendar }) {
   if (first === undefined) return null;
   const [day, hours] = first;
   const at = days[day] ?? 0;
-  const more = hours > 0 ? "less" : "more";
+  const more = hours > 0 ? "shorter" : "longer";
   return (
     <p class="aside known-days">
       Clocks in {placeName(zone)} go {hours > 0 ? "forward" : "back"} on {dayName(zone, at)}{" "}
-      {dateIn(zone, at)}: that day has {Math.abs(hours)} h {more}.
+      {dateIn(zone, at)}, so that day is {Math.abs(hours)} h {more}.
     </p>
   );
 }
@@ -245,10 +245,10 @@ function Nobody({ data, calendar }: { data: OnCall; calendar: Calendar }) {
   return (
     <>
       <section class="now">
-        <h1>Nobody is on call yet</h1>
+        <h1>No on-call schedules yet</h1>
         <p class="lead">
-          In a rota people take turns, and a handler notifies whoever has the turn. Begin with the
-          people here, or with files:
+          A rota is an on-call schedule: people take shifts, and a handler notifies whoever is on
+          call. Start by adding people here, or define them in files:
         </p>
         <Command text="kapacitor help on-call" />
         {mayChange && (

@@ -32,12 +32,12 @@ export function Problems({ problems: all, zone, fill }: Props) {
         {problem.kind !== "no-way" && `, ${timesOf(problem, zone)}`}.{" "}
         {fill !== undefined && problem.kind === "no-way" && (
           <a class="link" href={linkTo("person", { id: problem.who ?? "" })}>
-            Add a way
+            Add contact method
           </a>
         )}
         {fill !== undefined && problem.kind !== "no-way" && (
           <button type="button" class="link" onClick={() => fill(problem)}>
-            {problem.kind === "gap" ? "Fill the gap" : "Find somebody"}
+            {problem.kind === "gap" ? "Fill gap" : "Find cover"}
           </button>
         )}
       </span>
@@ -49,7 +49,7 @@ export function Problems({ problems: all, zone, fill }: Props) {
       {problems.slice(0, SHOWN_MAX).map(line)}
       {more.length > 0 && (
         <details class="more-problems">
-          <summary class="link">{many(more.length, "further problem")}</summary>
+          <summary class="link">{many(more.length, "more problem")}</summary>
           {more.map(line)}
         </details>
       )}
@@ -59,5 +59,5 @@ export function Problems({ problems: all, zone, fill }: Props) {
 
 function timesOf({ from, until }: Problem, zone: string): string {
   const begin = `from ${longTime(zone, Date.parse(from))}`;
-  return until === null ? begin : `${begin}, to ${longTime(zone, Date.parse(until))}`;
+  return until === null ? begin : `${begin} to ${longTime(zone, Date.parse(until))}`;
 }

@@ -76,7 +76,7 @@ export function RotaRow(props: Props) {
           aria-expanded={isOpen(current)}
           onClick={() => press(current)}
         >
-          {isMine ? "Give away" : "Take over"}
+          {isMine ? "Find cover" : "Take over"}
           <span class="unseen"> {visible(id)}</span>
         </button>
       )}
@@ -103,8 +103,8 @@ export function RotaRow(props: Props) {
           <span>
             <b>
               {made.who === self.person?.id
-                ? "You have"
-                : `${visible(nameOf(people, made.who))} has`}{" "}
+                ? "You are on call for"
+                : `${visible(nameOf(people, made.who))} is on call for`}{" "}
               <Name>{made.rota}</Name>
             </b>{" "}
             {Date.parse(made.from) > calendar.now &&
@@ -123,15 +123,15 @@ export function RotaRow(props: Props) {
             <Sign name="waiting" />
             <span>
               <b>
-                <Name>{nameOf(people, swap.who)}</Name> is asked
+                <Name>{nameOf(people, swap.who)}</Name> has been asked
               </b>{" "}
-              to take over until {longTime(zone, Date.parse(swap.until))}.{" "}
-              {isMine ? "You keep" : `${visible(nameOrNobody(people, now.who))} keeps`} it until
-              then, or until <Name>{nameOf(people, swap.who)}</Name> accepts.
+              to cover until {longTime(zone, Date.parse(swap.until))}.{" "}
+              {isMine ? "You stay" : `${visible(nameOrNobody(people, now.who))} stays`} on call
+              until <Name>{nameOf(people, swap.who)}</Name> accepts.
             </span>
             {mayChange && (
               <button type="button" class="link" onClick={() => props.onUndo(swap.id)}>
-                Withdraw
+                Cancel request
               </button>
             )}
           </p>

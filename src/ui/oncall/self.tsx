@@ -30,9 +30,9 @@ export function WhoAmI({ self, people }: { self: Self; people: readonly Person[]
   };
   return (
     <label class="who-am-i">
-      You are{" "}
+      Your name{" "}
       <select class="field" value="" onChange={({ currentTarget }) => choose(currentTarget.value)}>
-        <option value="">who?</option>
+        <option value="">Select…</option>
         {people.map(({ id, name }) => (
           <option key={id} value={id}>
             {visible(name)}

@@ -63,7 +63,7 @@ export function SwapForm(props: Props) {
     : (parts[at] ?? { from: bar.from });
   const isWrong = Number.isNaN(chosen.from) || Number.isNaN(chosen.until);
   const give = async (who: string): Promise<void> => {
-    if (isWrong) return setProblem("say when it begins and ends");
+    if (isWrong) return setProblem("enter a start and an end time");
     setSending(true);
     setProblem("");
     const begins = chosen.from <= Date.now();
@@ -98,7 +98,7 @@ export function SwapForm(props: Props) {
       onClick={() => give(id)}
     >
       <span class="cut">{visible(words)}</span>
-      {isAway(id) && <small>away then</small>}
+      {isAway(id) && <small>time off</small>}
     </button>
   );
   return (
@@ -110,14 +110,14 @@ export function SwapForm(props: Props) {
     >
       <p>
         <b>{isMine ? "You" : bar.who === "" ? "Nobody" : <Name>{nameOf(people, bar.who)}</Name>}</b>{" "}
-        {isMine ? "have" : "has"} <Name>{rota.id}</Name>{" "}
+        {isMine ? "are" : "is"} on call for <Name>{rota.id}</Name>{" "}
         {isNow ? "now" : `from ${longTime(zone, bar.from)}`}
         {bar.until < (calendar.days.at(-1) ?? 0) && `, until ${longTime(zone, bar.until)}`}.{" "}
         {bar.gap !== "" && visible(`${bar.gap}.`)}
       </p>
       <fieldset class="choice">
-        <legend>Which part</legend>
-        {[...parts.map(({ name }) => name), "other times …"].map((name, i) => (
+        <legend>Period</legend>
+        {[...parts.map(({ name }) => name), "custom"].map((name, i) => (
           <label key={name}>
             <input type="radio" name="part" checked={i === at} onChange={() => setAt(i)} />
             <span>{name}</span>
@@ -128,7 +128,7 @@ export function SwapForm(props: Props) {
         <span class="times">
           {(["from", "until"] as const).map((name) => (
             <label key={name}>
-              {name}{" "}
+              {name === "from" ? "Start" : "End"}{" "}
               <input
                 class="field"
                 type="datetime-local"
@@ -149,28 +149,28 @@ export function SwapForm(props: Props) {
             checked={along.isOn}
             onChange={({ currentTarget }) => along.set(currentTarget.checked)}
           />{" "}
-          I also take {alertWords(along.alerts)}, which <Name>{nameOf(people, bar.who)}</Name> has
+          Also assign {alertWords(along.alerts)} from <Name>{nameOf(people, bar.who)}</Name> to me
         </label>
       )}
       {problem !== "" && (
         <p class="covers refused" role="alert">
-          Nothing is changed: {visible(problem)}
+          Could not create the swap: {visible(problem)}
         </p>
       )}
       <div class="go">
-        {me !== undefined && !isMine && button(me.id, "I take it", true)}
+        {me !== undefined && !isMine && button(me.id, "Assign to me", true)}
         {me === undefined && <WhoAmI self={self} people={people} />}
         {others
           .slice(0, BUTTONS_MAX)
-          .map((id, i) => button(id, `${nameOf(people, id)} takes it`, isMine && i === 0))}
+          .map((id, i) => button(id, `Assign to ${nameOf(people, id)}`, isMine && i === 0))}
         {rest.length > 0 && (
           <select
             class="field"
-            aria-label="Somebody else takes it"
+            aria-label="Assign to someone else"
             value={other}
             onChange={({ currentTarget }) => setOther(currentTarget.value)}
           >
-            <option value="">somebody else …</option>
+            <option value="">Someone else…</option>
             {rest.map(({ id, name }) => (
               <option key={id} value={id}>
                 {visible(name)}
@@ -178,10 +178,10 @@ export function SwapForm(props: Props) {
             ))}
           </select>
         )}
-        {other !== "" && button(other, `${nameOf(people, other)} takes it`, false)}
+        {other !== "" && button(other, `Assign to ${nameOf(people, other)}`, false)}
         {bar.swap !== "" && bar.instead !== "" && (
           <button type="button" class="link" onClick={() => onUndo(bar.swap)}>
-            Back to {visible(nameOf(people, bar.instead))}
+            Return to {visible(nameOf(people, bar.instead))}
           </button>
         )}
         <button type="button" class="link" onClick={onCancel}>

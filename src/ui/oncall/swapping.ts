@@ -28,16 +28,16 @@ export function partsOf(bar: Bar, calendar: Calendar): readonly Part[] {
   const from = Math.max(bar.from, now);
   const isWhole = bar.until >= endOf(calendar);
   const end = isWhole ? {} : { until: bar.until };
-  if (bar.who === "") return [{ name: "all of it", from, ...end }];
+  if (bar.who === "") return [{ name: "whole gap", from, ...end }];
   const midnight = Math.floor(wallAt(zone, from) / DAY_MS) * DAY_MS;
   if (from === now) {
-    const name = isWhole ? "all of it" : `all, until ${shortTime(zone, bar.until)}`;
+    const name = isWhole ? "rest of shift" : `rest of shift (until ${shortTime(zone, bar.until)})`;
     const today = momentOf(zone, midnight + MORNING);
     const morning = today > from ? today : momentOf(zone, midnight + DAY_MS + MORNING);
     return [
       { name, from, ...end },
       ...(from + 4 * HOUR_MS < bar.until
-        ? [{ name: "for 4 h", from, until: from + 4 * HOUR_MS, duration: "4h" }]
+        ? [{ name: "next 4 h", from, until: from + 4 * HOUR_MS, duration: "4h" }]
         : []),
       ...(morning < bar.until
         ? [{ name: `until ${clockIn(zone, morning)}`, from, until: morning }]
@@ -49,8 +49,8 @@ export function partsOf(bar: Bar, calendar: Calendar): readonly Part[] {
   const weekend = { from: momentOf(zone, begin), until: momentOf(zone, monday) };
   const hasWeekend = weekend.from > from && weekend.until <= bar.until;
   return [
-    { name: "all of it", from, ...end },
-    ...(hasWeekend ? [{ name: "the weekend", ...weekend }] : []),
+    { name: "whole shift", from, ...end },
+    ...(hasWeekend ? [{ name: "weekend", ...weekend }] : []),
   ];
 }
 

@@ -6,7 +6,7 @@ const WORDS: Readonly<Record<string, string>> = {
   ntfy: "push",
   pushover: "push",
   gotify: "push",
-  smtp: "mail",
+  smtp: "email",
   slack: "Slack",
   discord: "Discord",
   telegram: "Telegram",
@@ -15,7 +15,7 @@ const WORDS: Readonly<Record<string, string>> = {
 
 /** "push", "mail"; of kinds that have no other name their own. A phone is called, or gets a text message. */
 export function wayWord({ kind, options = {} }: Way): string {
-  if (kind === "twilio") return "call" in options ? "call" : "text message";
+  if (kind === "twilio") return "call" in options ? "call" : "SMS";
   return WORDS[kind] ?? kind;
 }
 

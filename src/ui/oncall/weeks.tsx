@@ -133,11 +133,11 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
 }
 
 function wordOf({ word, instead }: Bar): string {
-  return `${word === "" ? "" : ` ${visible(word)}`}${instead === "" ? "" : ` instead of ${visible(instead)}`}`;
+  return `${word === "" ? "" : ` ${visible(word)}`}${instead === "" ? "" : ` covering for ${visible(instead)}`}`;
 }
 
 export function spanWords({ from, until }: Bar, { zone }: Calendar): string {
-  return `${longTime(zone, from)} to ${Number.isFinite(until) ? longTime(zone, until) : "no end"}`;
+  return `${longTime(zone, from)} to ${Number.isFinite(until) ? longTime(zone, until) : "further notice"}`;
 }
 
 /** The week that shows most of it has its name. */

@@ -31,7 +31,7 @@ export function Absences(props: Props) {
             <li key={at}>
               <span class="go">
                 <label>
-                  from{" "}
+                  First day{" "}
                   <input
                     class="field"
                     type="date"
@@ -40,7 +40,7 @@ export function Absences(props: Props) {
                   />
                 </label>
                 <label>
-                  to{" "}
+                  Last day{" "}
                   <input
                     class="field"
                     type="date"
@@ -52,10 +52,10 @@ export function Absences(props: Props) {
               </span>
               <span class="pale">
                 {hit !== undefined &&
-                  `has ${visible(hit.in)} from ${longTime(shownIn, hit.from)}: the next person stands in, unless somebody takes it`}
+                  `Overlaps the ${visible(hit.in)} shift that starts ${longTime(shownIn, hit.from)}. The next person covers it unless you arrange a swap.`}
               </span>
               <button type="button" class="link" onClick={() => change(away.toSpliced(at, 1))}>
-                Remove<span class="unseen"> the days {daysText(days)}</span>
+                Remove<span class="unseen"> time off {daysText(days)}</span>
               </button>
               <FieldFault refused={refused} of={["away"]} at={at} />
             </li>
@@ -63,7 +63,7 @@ export function Absences(props: Props) {
         })}
       </ul>
       <FieldFault refused={refused} of={["away"]} />
-      {!mayChange && away.length === 0 && <p class="aside lonely">No days are named.</p>}
+      {!mayChange && away.length === 0 && <p class="aside lonely">No time off.</p>}
       {mayChange && (
         <p class="go lonely">
           <button
@@ -71,9 +71,9 @@ export function Absences(props: Props) {
             class="act"
             onClick={() => change([...away, { first: "", last: "" }])}
           >
-            Add days
+            Add time off
           </button>
-          {away.length > 0 && <span class="pale">Both days are included.</span>}
+          {away.length > 0 && <span class="pale">The first and last day are included.</span>}
         </p>
       )}
     </>

@@ -87,7 +87,7 @@ function WayLine(props: LineProps) {
   return (
     <li onKeyDown={({ key }) => key === "Escape" && isOpen && open()}>
       <label>
-        <span class="unseen">{visible(word)}, when</span>
+        <span class="unseen">{visible(word)}, delay</span>
         <select
           class="field"
           value={after}
@@ -113,9 +113,9 @@ function WayLine(props: LineProps) {
           )}
           {kind?.isOff === true && !isOpen && (
             <>
-              {". "}The service is switched off: nothing arrives.{" "}
+              {". "}This service is disabled, so notifications are not sent.{" "}
               <a class="link" href={linkTo("handlers", { service: way.kind })}>
-                Set it up
+                Configure service
               </a>
             </>
           )}
@@ -146,7 +146,7 @@ function WayLine(props: LineProps) {
           title={whyNoTest}
           onClick={() => test(way)}
         >
-          {word === "call" ? "Call now" : "Send a test"}
+          {word === "call" ? "Test call" : "Send test"}
         </button>
       </span>
       <FieldFault refused={refused} of={["ways"]} at={at} />
@@ -175,7 +175,7 @@ function Add({ kinds, hasWays, add }: AddProps) {
   const first = hasWays ? { after: "3m" } : {};
   return (
     <p class="go lonely">
-      <span class="faint">Add</span>
+      <span class="faint">Add contact method</span>
       {offered.map((way) => (
         <button
           key={wayWord(way) + way.kind}
@@ -189,14 +189,14 @@ function Add({ kinds, hasWays, add }: AddProps) {
       ))}
       <select
         class="field"
-        aria-label="Another way"
+        aria-label="Contact method kind"
         value=""
         onChange={({ currentTarget: { value } }) => value !== "" && add({ kind: value, ...first })}
       >
-        <option value="">another way …</option>
+        <option value="">Select…</option>
         {others.map(({ name, isOff }) => (
           <option key={name} value={name}>
-            {isOff ? `${name} (off)` : name}
+            {isOff ? `${name} (disabled)` : name}
           </option>
         ))}
       </select>

@@ -43,7 +43,7 @@ export function idFor(name: string): string {
 
 /** "at once", "after 3 min"; what the server takes beside it. */
 export const AFTERS = [
-  ["", "at once"],
+  ["", "immediately"],
   ["1m", "after 1 min"],
   ["3m", "after 3 min"],
   ["5m", "after 5 min"],

@@ -11,17 +11,17 @@ const SHOWN_MAX = 6;
 interface Props {
   readonly turns: readonly OwnTurn[];
   readonly people: readonly Person[];
-  readonly name: string;
+
   readonly now: number;
   readonly mayChange: boolean;
 }
 
-export function NextTurns({ turns, people, name, now, mayChange }: Props) {
+export function NextTurns({ turns, people, now, mayChange }: Props) {
   const zone = ownZone();
   return (
     <div class="narrow">
-      <h2 class="part">{name}’s next turns</h2>
-      {turns.length === 0 && <p class="aside lonely">There is none in the next four weeks.</p>}
+      <h2 class="part">Upcoming shifts</h2>
+      {turns.length === 0 && <p class="aside lonely">No shifts in these four weeks.</p>}
       <ul class="lines own-turns">
         {turns.slice(0, SHOWN_MAX).map((turn) => (
           <li key={`${turn.in} ${turn.from}`}>
@@ -31,7 +31,7 @@ export function NextTurns({ turns, people, name, now, mayChange }: Props) {
               {longTime(zone, turn.until)}
             </span>
             <span class="pale">
-              {turn.instead !== "" && `instead of ${visible(nameOf(people, turn.instead))}`}
+              {turn.instead !== "" && `covering for ${visible(nameOf(people, turn.instead))}`}
               {turn.instead !== "" && turn.follower !== "" && ", "}
               {turn.follower !== "" && `then ${visible(nameOf(people, turn.follower))}`}
             </span>
@@ -43,7 +43,7 @@ export function NextTurns({ turns, people, name, now, mayChange }: Props) {
                   from: new Date(Math.max(now, turn.from)).toISOString(),
                 })}
               >
-                Give it<span class="unseen"> away, {visible(turn.in)}</span>
+                Find cover<span class="unseen"> for {visible(turn.in)}</span>
               </a>
             )}
           </li>

@@ -38,16 +38,18 @@ export function Ladder({ ways, tests, nextMs }: Props) {
         sign: signs.includes("refused") ? "refused" : sign,
       };
     })
-    .concat(nextMs === undefined ? [] : [{ at: nextMs, word: "The next person", sign: "moved" }])
+    .concat(
+      nextMs === undefined ? [] : [{ at: nextMs, word: "Escalate to next person", sign: "moved" }],
+    )
     .toSorted((a, b) => a.at - b.at);
   if (steps.length === 0) return null;
   return (
-    <ol class="ladder" aria-label="The first minutes of an alert">
+    <ol class="ladder" aria-label="Notification order">
       {steps.map(({ at, word, sign }, i) => {
         const minutes = ((steps[i + 1]?.at ?? at) - at) / 60_000;
         return (
           <li key={`${at} ${word}`} style={{ flexGrow: Math.max(LEAST, minutes) }}>
-            <time>{at === 0 ? "at once" : span(at)}</time>
+            <time>{at === 0 ? "immediately" : span(at)}</time>
             <Sign name={sign} />
             <span class={sign === "refused" ? "refused" : sign === "moved" ? "faint" : ""}>
               {visible(word)}

@@ -49,14 +49,14 @@ export function PersonPage({ place }: { place: Place }) {
   useEffect(() => {
     setTitle(title);
   }, [title]);
-  if (data === undefined) return <Asking what="the person" refusal={polled.refusal} />;
+  if (data === undefined) return <Asking what="person" refusal={polled.refusal} />;
   return (
     <section class="now">
       <Stale polled={polled} />
       <WayBack page="oncall">On call</WayBack>
       {saved === undefined && !mayChange ? (
         <p class="none">
-          There is no person <Name>{id}</Name>.
+          Person not found: <Name>{id}</Name>.
         </p>
       ) : (
         <PersonForm key={id} {...{ id, saved, data, at, again }} onMade={setMade} />
@@ -109,8 +109,8 @@ function PersonForm({ id: wanted, saved, onMade, data, at, again }: Props) {
   const id = base?.id ?? "";
   const tests = useTests(id);
   const turns = turnsOf(data.rotas, id, at);
-  const whyNoTest = id === "" || isChanged ? "Save first: a test takes what is saved" : "";
-  const who = visible(draft.name || "this person");
+  const whyNoTest = id === "" || isChanged ? "Save your changes before you send a test" : "";
+
   return (
     <form
       onSubmit={(event) => {
@@ -131,7 +131,7 @@ function PersonForm({ id: wanted, saved, onMade, data, at, again }: Props) {
                 does="Delete"
                 what={draft.name}
                 onSure={() =>
-                  attempt(`${draft.name} stays`, async () => {
+                  attempt(`Could not delete ${draft.name}`, async () => {
                     await remove(path);
                     location.hash = "#oncall";
                   })
@@ -192,11 +192,11 @@ function PersonForm({ id: wanted, saved, onMade, data, at, again }: Props) {
             near={data.people.map(({ zone }) => zone)}
             choose={(zone) => change({ zone })}
           >
-            lives in{" "}
+            Time zone{" "}
           </ZoneField>
         </p>
         <FieldFault refused={refused} of={["name", "zone"]} />
-        <h2 class="part">How {who} is reached</h2>
+        <h2 class="part">Contact methods</h2>
         <Ways
           {...{ refused, whyNoTest, mayChange }}
           ways={draft.ways}
@@ -204,7 +204,7 @@ function PersonForm({ id: wanted, saved, onMade, data, at, again }: Props) {
           tests={tests.of}
           test={(way) => tests.send(way, draft.ways.indexOf(way))}
         />
-        <h2 class="part">When {who} is away</h2>
+        <h2 class="part">Time off</h2>
         <Absences
           {...{ turns, refused, mayChange }}
           away={draft.away}
@@ -213,15 +213,13 @@ function PersonForm({ id: wanted, saved, onMade, data, at, again }: Props) {
           change={(away) => change({ away })}
         />
       </fieldset>
-      {id !== "" && (
-        <NextTurns {...{ turns, mayChange }} people={data.people} name={who} now={at} />
-      )}
+      {id !== "" && <NextTurns {...{ turns, mayChange }} people={data.people} now={at} />}
     </form>
   );
 }
 
 function whereWords({ zone }: Person, turn: OwnTurn | undefined, now: number): string {
-  const there = `${placeName(zone)}, ${clockIn(zone, now)} there.`;
+  const there = `Local time: ${clockIn(zone, now)} (${placeName(zone)}).`;
   if (turn === undefined || turn.from > now) return there;
   return `${there} On call for ${visible(turn.in)} until ${longTime(ownZone(), turn.until)}.`;
 }

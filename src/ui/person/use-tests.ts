@@ -19,17 +19,17 @@ export function useTests(person: string) {
   const send = async (way: Way, at: number): Promise<void> => {
     const say = (sign: Tested["sign"], text: string): void =>
       setAll((all) => new Map(all).set(way, { sign, text }));
-    say("waiting", "A test is on its way …");
+    say("waiting", "Sending test…");
     const begun = performance.now();
     try {
       const { success, message } = await post<{
         readonly success: boolean;
         readonly message: string;
       }>("/alerts/tests", { topic: TOPIC, handler: at === 0 ? person : `${person}:${at + 1}` });
-      if (success) say("told", `accepted in ${span(performance.now() - begun)}`);
-      else say("refused", `refused: ${message}`);
+      if (success) say("told", `Sent in ${span(performance.now() - begun)}`);
+      else say("refused", `Failed: ${message}`);
     } catch (error) {
-      say("refused", `no test was sent: ${(error as Refusal).message}`);
+      say("refused", `Could not send the test: ${(error as Refusal).message}`);
     }
   };
   return { of, send };

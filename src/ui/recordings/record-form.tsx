@@ -79,7 +79,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
   return (
     <form class="silence" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onCancel()}>
       <label class="why">
-        Record
+        Source
         <select
           class="field"
           ref={first}
@@ -88,12 +88,11 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
         >
           {tasks.map(({ id, type: kind }) => (
             <option key={id} value={id}>
-              {kind === "stream" ? "what " : "the queries of "}
+              {kind === "stream" ? "Input of " : "Queries of "}
               {visible(id)}
-              {kind === "stream" && " gets"}
             </option>
           ))}
-          <option value="">the answer to a query</option>
+          <option value="">Custom query</option>
         </select>
       </label>
       {task === undefined ? (
@@ -109,7 +108,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
             />
           </label>
           <Words
-            legend="for tasks of type"
+            legend="Task type"
             all={[["stream", "stream"] as const, ["batch", "batch"] as const]}
             value={type}
             onChoose={setType}
@@ -117,23 +116,23 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
         </>
       ) : (
         <Words
-          legend={task.type === "stream" ? "for the next" : "over the last"}
+          legend={task.type === "stream" ? "Duration" : "Time range (past)"}
           all={LENGTHS}
           value={length}
           onChoose={setLength}
         />
       )}
       {task?.type === "stream" && (
-        <p class="covers">It ends with the first point after that time.</p>
+        <p class="covers">The recording stops at the first point after this duration.</p>
       )}
       {problem !== "" && (
         <p class="covers refused" role="alert">
-          Nothing is recorded: {visible(problem)}
+          Could not start the recording: {visible(problem)}
         </p>
       )}
       <div class="go">
         <button type="submit" class="primary" disabled={isEmpty}>
-          Record it
+          Start recording
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel

@@ -73,8 +73,8 @@ export function RecordingsPage() {
       {recordings.length === 0 && !isMaking && (
         <>
           <p class="lead">
-            Nothing is recorded. A recording keeps data, so that a rule can be tried on it in the
-            editor, or a task be fed with it again:
+            No recordings yet. A recording saves the input of a task, so that you can backtest a
+            rule against it or replay it:
           </p>
           <Command text="kapacitor record stream -task cpu -duration 10m" />
         </>
@@ -85,7 +85,7 @@ export function RecordingsPage() {
             key={one.id}
             {...{ one, tasks, again, now: at }}
             onDelete={() =>
-              attempt(`${one.id} is not deleted`, () => remove(`/recordings/${part(one.id)}`))
+              attempt(`Could not delete ${one.id}`, () => remove(`/recordings/${part(one.id)}`))
             }
           />
         )}
@@ -101,7 +101,7 @@ export function RecordingsPage() {
                 key={one.id}
                 {...{ one, now: at }}
                 onForget={() =>
-                  attempt(`${one.id} stays`, () => remove(`/replays/${part(one.id)}`))
+                  attempt(`Could not delete ${one.id}`, () => remove(`/replays/${part(one.id)}`))
                 }
               />
             )}
@@ -110,8 +110,7 @@ export function RecordingsPage() {
       )}
       {recordings.length > 0 && (
         <p class="aside in-shell">
-          In a shell: <code>kapacitor list recordings</code>,{" "}
-          <code>kapacitor delete recordings ID</code>
+          CLI: <code>kapacitor list recordings</code>, <code>kapacitor delete recordings ID</code>
         </p>
       )}
     </section>
@@ -197,7 +196,7 @@ function ReplayLine({ one, now, onForget }: ReplayProps) {
       <div>
         <TaskLink id={one.task} />
         <small>
-          {one.recording === "" ? "with a query’s answer" : "with "}
+          {one.recording === "" ? "Query result" : "Recording "}
           <Name>{one.recording}</Name>
         </small>
         {one.error !== "" && <small class="refused">{visible(one.error)}</small>}
@@ -209,7 +208,7 @@ function ReplayLine({ one, now, onForget }: ReplayProps) {
         <Time at={Date.parse(one.date)} />
       </span>
       <span class="go">
-        <Sure does="Forget" what={one.id} onSure={onForget} />
+        <Sure does="Delete" what={one.id} onSure={onForget} />
       </span>
     </li>
   );

@@ -36,7 +36,7 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
   return (
     <form class="silence" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onCancel()}>
       <label class="why">
-        Replay to
+        Task
         <select
           class="field"
           ref={first}
@@ -56,23 +56,23 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
           checked={isOld}
           onChange={({ currentTarget }) => setOld(currentTarget.checked)}
         />{" "}
-        with the recorded times
+        Use the recorded timestamps
       </label>
       <p class={problem === "" ? "covers" : "covers refused"} role="status">
         {problem !== "" ? (
-          `Nothing is replayed: ${visible(problem)}`
+          `Could not start the replay: ${visible(problem)}`
         ) : fitting.length === 0 ? (
-          `There is no ${recording.type} task that could take it.`
+          `There is no ${recording.type} task to replay this recording to.`
         ) : (
           <>
-            <b>Its handlers are the real ones:</b> they notify people. To try a rule without that,
-            open it in the editor.
+            <b>A replay sends real notifications.</b> To test a rule without notifying anyone,
+            backtest it in the editor.
           </>
         )}
       </p>
       <div class="go">
         <button type="submit" class="primary" disabled={task === ""}>
-          Replay it
+          Start replay
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel

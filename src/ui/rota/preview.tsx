@@ -40,7 +40,7 @@ export function Meaning({ definition, turns, saved, people, calendar, mayChange,
   const next = turns.find(({ from, who }) => from > now && who !== current?.who);
   const name = (who: string): string => (who === "" ? "nobody" : nameOf(people, who));
   return (
-    <section class={isOld ? "meaning stale" : "meaning"} aria-label="The next four weeks">
+    <section class={isOld ? "meaning stale" : "meaning"} aria-label="Schedule preview">
       <div class="rotas">
         <div class="day-heads" aria-hidden="true">
           <span />
@@ -92,8 +92,8 @@ function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
         <p class="fault" role="status">
           <Sign name="held" />
           <span>
-            <strong>Outside these hours nobody is on call.</strong> A handler can name another one
-            for them, as in <code>otherwise: ops</code>.
+            <strong>Nobody is on call outside these hours.</strong> Choose an off-hours rota, or
+            give the handler a fallback such as <code>otherwise: ops</code>.
           </span>
         </p>
       )}
@@ -102,9 +102,9 @@ function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
           <Sign name="refused" />
           <span>
             <strong class="refused">
-              Nobody is on call from {longTime(zone, Math.max(first.from, now))}, to{" "}
+              Nobody is on call from {longTime(zone, Math.max(first.from, now))} to{" "}
               {longTime(zone, first.until)}
-              {gaps.length > 1 && `, and ${many(gaps.length - 1, "more time")}`}:
+              {gaps.length > 1 && `, and ${many(gaps.length - 1, "more gap")}`}:
             </strong>{" "}
             {visible(first.gap)}.
           </span>
@@ -121,7 +121,7 @@ function Difference(props: Pick<Props, "turns" | "saved" | "people" | "calendar"
   if (difference === undefined) {
     return (
       <p class="rota-changes" role="status">
-        Every turn stays as it is.
+        No shifts change.
       </p>
     );
   }
@@ -129,10 +129,10 @@ function Difference(props: Pick<Props, "turns" | "saved" | "people" | "calendar"
   const names = who.slice(0, NAMES_MAX).map((id) => nameOf(people, id));
   const more = who.length - names.length;
   const all = more === 0 ? names : [...names, many(more, "other person", "other people")];
-  const since = from <= calendar.now ? "at once" : `from ${longTime(calendar.zone, from)} on`;
+  const since = from <= calendar.now ? "immediately" : `from ${longTime(calendar.zone, from)}`;
   return (
     <p class="rota-changes" role="status">
-      <b>Turns change {since}</b>, for {visible(listed(all))}.
+      <b>Shifts change {since}</b> for {visible(listed(all))}.
     </p>
   );
 }

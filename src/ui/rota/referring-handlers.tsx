@@ -29,10 +29,11 @@ export function Callers({ rota, mayChange }: { rota: string; mayChange: boolean 
   const own = all.filter((one) => optionOf(one, "rota") === rota);
   return (
     <>
-      <h2 class="part">Who is notified when</h2>
+      <h2 class="part">Handlers</h2>
       {own.length === 0 && (
         <p class="aside lonely">
-          No handler notifies this rota yet. A handler of kind <code>oncall</code> does.{" "}
+          No handler uses this rota yet. Create a handler of kind <code>oncall</code> to notify the
+          person on call.{" "}
           {mayChange && (
             <a class="link" href={`#handlers?topic=&rota=${encodeURIComponent(rota)}`}>
               New handler
@@ -63,8 +64,8 @@ function wordsOf(one: Definition): string {
   const [next, otherwise] = [optionOf(one, "next"), optionOf(one, "otherwise")];
   const steps = stepWords(one);
   return [
-    `Whoever is on call ${steps === "" ? "at once" : steps}`,
-    next === "" ? "nobody else" : `the next person ${next} later, and so on`,
-    ...(otherwise === "" ? [] : [`${otherwise} when nobody is left`]),
+    `Notifies the person on call ${steps === "" ? "immediately" : steps}`,
+    next === "" ? "no escalation" : `escalates to the next person every ${next}`,
+    ...(otherwise === "" ? [] : [`falls back to ${otherwise}`]),
   ].join("; ");
 }

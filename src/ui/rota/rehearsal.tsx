@@ -44,7 +44,7 @@ export function Rehearsal({ rota, line, people, close }: Props) {
       setSent(answer.sent);
       setProblem("");
     } catch (error) {
-      setProblem(`No test was sent: ${(error as Refusal).message}`);
+      setProblem(`Could not send the tests: ${(error as Refusal).message}`);
     }
     setBusy(false);
   };
@@ -52,21 +52,21 @@ export function Rehearsal({ rota, line, people, close }: Props) {
   return (
     <section
       class="rehearsal"
-      aria-label="Rehearse a night"
+      aria-label="Test notifications"
       onKeyDown={({ key }) => key === "Escape" && close()}
     >
       <p role="status">
         {isBusy ? (
-          "The tests are on their way …"
+          "Sending tests…"
         ) : sent === undefined ? (
           <>
-            A message, marked as a test, goes to {many(line.length, "person", "people")} now, in all
-            their ways. Phones ring.
+            This sends a test notification to {many(line.length, "person", "people")} through every
+            contact method, including phone calls.
           </>
         ) : failed.length === 0 ? (
-          <b>All receivers have accepted their test.</b>
+          <b>All test notifications were sent.</b>
         ) : (
-          <b class="refused">{many(failed.length, "test")} did not arrive.</b>
+          <b class="refused">{many(failed.length, "test")} failed.</b>
         )}
       </p>
       <Problem text={problem} />
@@ -79,10 +79,12 @@ export function Rehearsal({ rota, line, people, close }: Props) {
                 <a class="plain" href={linkTo("person", { id: who })}>
                   <Name>{nameOf(people, who)}</Name>
                 </a>
-                <span>{way === 0 ? "No way" : visible(wayTitle(known ?? { kind }))}</span>
+                <span>
+                  {way === 0 ? "No contact method" : visible(wayTitle(known ?? { kind }))}
+                </span>
                 <span class={`state-word ${error === undefined ? "told" : "refused"}`}>
                   <Sign name={error === undefined ? "told" : "refused"} />
-                  <span>{visible(error ?? "accepted")}</span>
+                  <span>{visible(error ?? "sent")}</span>
                 </span>
               </li>
             );
@@ -92,7 +94,7 @@ export function Rehearsal({ rota, line, people, close }: Props) {
       <p class="go">
         {sent === undefined && (
           <button type="button" class="act" ref={first} disabled={isBusy} onClick={send}>
-            Send the tests
+            Send now
           </button>
         )}
         <button type="button" class="link" onClick={close}>

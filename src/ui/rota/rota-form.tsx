@@ -24,9 +24,9 @@ export function Sentence(props: Props) {
       <Order {...props} />
       <Turns {...props} />
       <div>
-        <Choice name="hours" legend="Hours">
+        <Choice name="hours" legend="Active hours">
           {[
-            ["", "day and night"],
+            ["", "24/7"],
             [WORK_HOURS, "Monday to Friday, 08:00 to 18:00"],
           ].map(([hours = "", words]) => (
             <Option
@@ -43,12 +43,12 @@ export function Sentence(props: Props) {
             isChosen={draft.hours !== "" && draft.hours !== WORK_HOURS}
             choose={() => change({ hours: "mon-fri 09:00-17:00, sat 10:00-14:00" })}
           >
-            other hours
+            custom
           </Option>
         </Choice>
         {draft.hours !== "" && draft.hours !== WORK_HOURS && (
           <label>
-            <span class="unseen">Hours</span>
+            <span class="unseen">Custom hours</span>
             <input
               class="field other-hours"
               value={draft.hours}
@@ -59,16 +59,16 @@ export function Sentence(props: Props) {
         )}
         {draft.hours !== "" && (
           <label>
-            and at other times it is{" "}
+            Off-hours rota{" "}
             <select
               class="field"
               value={draft.rest}
               onChange={({ currentTarget }) => change({ rest: currentTarget.value })}
             >
-              <option value="">nobody</option>
+              <option value="">none</option>
               {others.map(({ id }) => (
                 <option key={id} value={id}>
-                  the rota {visible(id)}
+                  {visible(id)}
                 </option>
               ))}
             </select>
@@ -88,7 +88,8 @@ function Order({ draft, change, people, refused }: Props) {
     chosen.toSpliced(at - 1, 2, chosen[at] ?? "", chosen[at - 1] ?? "");
   return (
     <div>
-      <ol class="order" aria-label="People in their order">
+      <span>Participants</span>
+      <ol class="order" aria-label="Rotation order">
         {chosen.map((id, at) => {
           const name = visible(nameOf(people, id));
           return (
@@ -97,7 +98,7 @@ function Order({ draft, change, people, refused }: Props) {
               {at > 0 && (
                 <button
                   type="button"
-                  aria-label={`${name} earlier`}
+                  aria-label={`Move ${name} earlier`}
                   onClick={() => change({ people: swapped(at) })}
                 >
                   ←
@@ -105,7 +106,7 @@ function Order({ draft, change, people, refused }: Props) {
               )}
               <button
                 type="button"
-                aria-label={`Without ${name}`}
+                aria-label={`Remove ${name}`}
                 onClick={() => change({ people: chosen.toSpliced(at, 1) })}
               >
                 ×
@@ -116,7 +117,7 @@ function Order({ draft, change, people, refused }: Props) {
       </ol>
       {others.length > 0 && (
         <label>
-          <span class="unseen">Add somebody</span>
+          <span class="unseen">Add person</span>
           <select
             class="field"
             value=""
@@ -124,7 +125,7 @@ function Order({ draft, change, people, refused }: Props) {
               value !== "" && change({ people: [...chosen, value] })
             }
           >
-            <option value="">{chosen.length === 0 ? "Who takes turns?" : "Add …"}</option>
+            <option value="">Add person…</option>
             {others.map(({ id, name }) => (
               <option key={id} value={id}>
                 {visible(name)}
@@ -144,9 +145,9 @@ function Order({ draft, change, people, refused }: Props) {
 }
 
 const LENGTHS = [
-  [0, "a day"],
-  [1, "a week"],
-  [2, "two weeks"],
+  [0, "1 day"],
+  [1, "1 week"],
+  [2, "2 weeks"],
 ] as const;
 
 function Turns({ draft, change, rotas, refused }: Props) {
@@ -154,8 +155,7 @@ function Turns({ draft, change, rotas, refused }: Props) {
   const lengths = known ? LENGTHS : [...LENGTHS, [draft.weeks, `${draft.weeks} weeks`] as const];
   return (
     <div>
-      {draft.people.length === 1 ? "takes" : "take"} turns of
-      <Choice name="length" legend="Length">
+      <Choice name="length" legend="Shift length">
         {lengths.map(([weeks, words]) => (
           <Option
             key={weeks}
@@ -169,7 +169,7 @@ function Turns({ draft, change, rotas, refused }: Props) {
       </Choice>
       {draft.weeks > 0 && (
         <label>
-          from{" "}
+          Handoff day{" "}
           <select
             class="field"
             value={draft.weekday}
@@ -185,7 +185,7 @@ function Turns({ draft, change, rotas, refused }: Props) {
         </label>
       )}
       <label>
-        at{" "}
+        Handoff time{" "}
         <input
           class="field"
           type="time"
@@ -199,7 +199,7 @@ function Turns({ draft, change, rotas, refused }: Props) {
         near={rotas.map(({ zone }) => zone)}
         choose={(zone) => change({ zone })}
       >
-        in{" "}
+        Time zone{" "}
       </ZoneField>
       <FieldFault refused={refused} of={["turn", "zone"]} />
     </div>
@@ -241,7 +241,7 @@ export function ZoneField({ zone, near, choose, children }: ZoneProps) {
 function Choice(props: { name: string; legend: string; children: ComponentChildren }) {
   return (
     <fieldset class="choice">
-      <legend class="unseen">{props.legend}</legend>
+      <legend>{props.legend}</legend>
       {props.children}
     </fieldset>
   );

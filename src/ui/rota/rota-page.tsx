@@ -44,7 +44,7 @@ export function RotaPage({ place }: { place: Place }) {
   useEffect(() => {
     setTitle(id === "" ? "New rota" : id);
   }, [id]);
-  if (data === undefined) return <Asking what="the rota" refusal={polled.refusal} />;
+  if (data === undefined) return <Asking what="rota" refusal={polled.refusal} />;
   const saved = data.rotas.find((one) => one.id === id);
   const known = plain(saved) ?? (made?.id === id ? made : undefined);
   return (
@@ -53,7 +53,7 @@ export function RotaPage({ place }: { place: Place }) {
       <WayBack page="oncall">On call</WayBack>
       {id !== "" && known === undefined ? (
         <p class="none">
-          There is no rota <Name>{id}</Name>.{" "}
+          Rota not found: <Name>{id}</Name>.{" "}
           <a class="link" href="#rota">
             New rota
           </a>
@@ -130,7 +130,7 @@ function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: 
           <>
             <h1>New rota</h1>
             <label class="id-field">
-              called{" "}
+              ID{" "}
               <input
                 class="field"
                 value={draft.id}
@@ -159,7 +159,7 @@ function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: 
                 aria-expanded={isRehearsing}
                 onClick={() => setRehearsing(!isRehearsing)}
               >
-                Rehearse a night
+                Send test notifications
               </button>
             )}
             {id !== "" && (
@@ -167,7 +167,7 @@ function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: 
                 does="Delete"
                 what={id}
                 onSure={() =>
-                  attempt(`${id} stays`, async () => {
+                  attempt(`Could not delete ${id}`, async () => {
                     await remove(path);
                     location.hash = "#oncall";
                   })
@@ -215,10 +215,11 @@ function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: 
       {id !== "" && mayChange && <Subscription rota={id} />}
       {!isOpen && (
         <>
-          <h2 class="part">The same as a file</h2>
+          <h2 class="part">YAML</h2>
           <Command text={yamlText(definition)} />
           <p class="aside lonely">
-            <code>kapacitor apply</code> reads it as <code>rotas/{definition.id}.yaml</code>
+            Save this as <code>rotas/{definition.id}.yaml</code> and load it with{" "}
+            <code>kapacitor apply</code>.
           </p>
         </>
       )}

@@ -18,16 +18,17 @@ export function Subscription({ rota }: { rota: string }) {
   const { data, again } = usePolled(path, (signal) => get<Calendar>(path, signal), EVERY_MS);
   const { problem, attempt } = useAttempts(again);
   if (data === undefined) return null;
-  const renew = (): void => void attempt("There is no other address", () => post(path, {}));
+  const renew = (): void =>
+    void attempt("Could not create the calendar link", () => post(path, {}));
   return (
     <>
-      <h2 class="part">In a calendar</h2>
+      <h2 class="part">Calendar subscription</h2>
       <Problem text={problem} />
       {data.path === null ? (
         <p class="go lonely">
-          <span class="pale">Calendar programs can follow these turns.</span>
+          <span class="pale">Subscribe to these shifts in your calendar app.</span>
           <button type="button" class="act" onClick={renew}>
-            Make an address
+            Create link
           </button>
         </p>
       ) : (
@@ -35,19 +36,19 @@ export function Subscription({ rota }: { rota: string }) {
           <Command text={data.url ?? addressOf(data.path)} />
           <p class="go lonely">
             <span class="pale">
-              Whoever has this address sees names and times, without a login.
+              Anyone with this link can see names and shift times without signing in.
             </span>
             <Sure
               does="Replace"
-              what="the address"
-              asks="Calendars that follow the old address lose the turns."
+              what="calendar link"
+              asks="Calendars that use the old link will stop updating."
               onSure={renew}
             />
             <Sure
-              does="End"
-              what="the address"
-              asks="Calendars that follow it lose the turns."
-              onSure={() => attempt("The address stays", () => remove(path))}
+              does="Revoke"
+              what="calendar link"
+              asks="Calendars that use this link will stop updating."
+              onSure={() => attempt("Could not revoke the calendar link", () => remove(path))}
             />
           </p>
         </>

@@ -20,8 +20,8 @@ export function AlertSilence({ alert, chosen, covered, choose, ...rest }: Props)
   const matchers = matchersOf(alert, chosen);
   const covers =
     covered <= 1
-      ? "Covers this alone."
-      : `Covers this and ${many(covered - 1, "other alert")}, marked here.`;
+      ? "Matches only this alert."
+      : `Matches this alert and ${many(covered - 1, "other alert")}.`;
   const toggle = (name: string): void => {
     const next = new Set(chosen);
     if (!next.delete(name)) next.add(name);
@@ -34,7 +34,7 @@ export function AlertSilence({ alert, chosen, covered, choose, ...rest }: Props)
       isOfAlert
     >
       <fieldset class="choice">
-        <legend>Silence all with</legend>
+        <legend>Matchers</legend>
         {matcherNames(alert).map((name) => {
           const value = matcherValue(alert, name);
           const shown = name === "topic" ? shortTopic(value) : value;

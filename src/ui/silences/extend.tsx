@@ -52,10 +52,10 @@ export function Extend({ silence, isSending, onSend, onDone, onCancel }: Props) 
       onSubmit={submit}
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
-      <Lengths legend="longer by" begin={ends} chosen={length} choose={setLength} />
+      <Lengths legend="Extend by" begin={ends} chosen={length} choose={setLength} />
       {problem !== "" && (
         <p class="covers refused" role="alert">
-          Not extended: {visible(problem)}
+          Could not extend the silence: {visible(problem)}
         </p>
       )}
       <div class="go">

@@ -36,12 +36,12 @@ export function Lengths({ legend, begin, chosen, choose }: Props) {
             checked={isOther}
             onChange={() => choose(endingAt(chosen.end(begin)))}
           />
-          <span>other end</span>
+          <span>custom</span>
         </label>
       </fieldset>
       {isOther && (
         <label class="why by">
-          until
+          End
           <input
             class="field"
             type="datetime-local"

@@ -37,7 +37,7 @@ export function TypedSilence({ open, plan, close, again }: Props) {
   const what = (
     <>
       <label class="why what-for">
-        Silence all with
+        Matchers
         <input
           class="field"
           value={text}
@@ -53,7 +53,7 @@ export function TypedSilence({ open, plan, close, again }: Props) {
       </p>
       {plan === undefined && (
         <fieldset class="choice">
-          <legend>Silence</legend>
+          <legend>Repeat</legend>
           {[false, true].map((weekly) => (
             <label key={String(weekly)}>
               <input
@@ -62,7 +62,7 @@ export function TypedSilence({ open, plan, close, again }: Props) {
                 checked={isWeekly === weekly}
                 onChange={() => setWeekly(weekly)}
               />
-              <span>{weekly ? "every week" : "once"}</span>
+              <span>{weekly ? "weekly" : "never"}</span>
             </label>
           ))}
         </fieldset>
@@ -81,9 +81,7 @@ export function TypedSilence({ open, plan, close, again }: Props) {
       silences={matchers.length === 0 ? [] : [matchers]}
       covered={covered}
       covers={
-        covered === 0
-          ? "Covers no alert that is open now."
-          : `Covers ${many(covered, "open alert")}.`
+        covered === 0 ? "Matches no firing alerts." : `Matches ${many(covered, "firing alert")}.`
       }
       isOfAlert={false}
       onCancel={close}

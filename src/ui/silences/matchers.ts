@@ -16,8 +16,8 @@ export function readMatchers(text: string): Read {
   for (const word of wordsOf(text)) {
     const match = /^(topic|id|level|tag:[^=!~]+)(=~|!~|!=|=)(.*)$/s.exec(word.replaceAll('"', ""));
     if (match === null) {
-      const advice = "write topic, id, level or tag:KEY, then =, !=, =~ or !~ and a value";
-      return { matchers: [], problem: `${word} says nothing: ${advice}` };
+      const advice = "Use topic, id, level or tag:KEY, followed by =, !=, =~ or !~ and a value.";
+      return { matchers: [], problem: `Invalid matcher: ${word}. ${advice}` };
     }
     const [, name = "", how = "", value = ""] = match;
     matchers.push({ name, value, isRegex: how.endsWith("~"), isEqual: how.startsWith("=") });

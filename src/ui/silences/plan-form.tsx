@@ -50,11 +50,11 @@ export function PlanForm({ plan, matchers, onDone, onCancel, children }: Props) 
   };
   const lacks =
     matchers.length === 0
-      ? "A silence needs to know what it covers."
+      ? "Add at least one matcher."
       : id === ""
-        ? "A name is missing: what is the plan called?"
+        ? "Enter a name for the maintenance window."
         : hours === ""
-          ? "Choose a day and both times."
+          ? "Select at least one day, a start time and an end time."
           : "";
   const flags = ["-hours", hours, "-zone", zone, ...(comment === "" ? [] : ["-comment", comment])];
   const words = ["kapacitor", "silence", "plan", id, ...flags, ...matchers.map(matcherWord)];
@@ -68,7 +68,7 @@ export function PlanForm({ plan, matchers, onDone, onCancel, children }: Props) 
       {children}
       {plan === undefined && (
         <label class="why by">
-          called
+          Name
           <input
             class="field"
             value={called}
@@ -79,21 +79,18 @@ export function PlanForm({ plan, matchers, onDone, onCancel, children }: Props) 
         </label>
       )}
       <HoursField {...{ hours, setHours, zone }} />
-      <WhyFields
-        {...{ comment, setComment, user, typed, setTyped }}
-        example="backups fill the disks"
-      />
+      <WhyFields {...{ comment, setComment, user, typed, setTyped }} example="Weekly backup" />
       <p class="covers" role="status">
         {problem === "" ? (
           lacks ||
-          "The plan makes each silence a day ahead. It can be ended or extended like any other."
+          "Each silence is created a day in advance. You can expire or extend it like any other silence."
         ) : (
-          <span class="refused">Nothing is planned: {visible(problem)}</span>
+          <span class="refused">Could not save the maintenance window: {visible(problem)}</span>
         )}
       </p>
       <div class="go">
         <button type="submit" class="primary" disabled={lacks !== ""}>
-          {plan === undefined ? "Repeat it every week" : "Save"}
+          {plan === undefined ? "Create maintenance window" : "Save"}
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel
@@ -116,7 +113,7 @@ function HoursField({ hours, setHours, zone }: HoursProps) {
   if (simple === undefined) {
     return (
       <label class="why">
-        on
+        Hours
         <input
           class="field"
           value={hours}
@@ -134,7 +131,7 @@ function HoursField({ hours, setHours, zone }: HoursProps) {
   };
   const time = (which: "from" | "until", value: string) => (
     <label class="why time">
-      {which}
+      {which === "from" ? "Start" : "End"}
       <input
         class="field"
         type="time"
@@ -147,7 +144,7 @@ function HoursField({ hours, setHours, zone }: HoursProps) {
   return (
     <>
       <fieldset class="choice">
-        <legend>every</legend>
+        <legend>Days</legend>
         {DAYS.map((name, day) => (
           <label key={name}>
             <input

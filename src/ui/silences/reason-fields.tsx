@@ -14,7 +14,7 @@ export function WhyFields({ comment, setComment, example, user, typed, setTyped 
   return (
     <>
       <label class="why">
-        because
+        Comment
         <input
           class="field"
           value={comment}
@@ -24,7 +24,7 @@ export function WhyFields({ comment, setComment, example, user, typed, setTyped 
       </label>
       {user === "" && (
         <label class="why by">
-          by
+          Author
           <input
             class="field"
             value={typed}

@@ -22,7 +22,7 @@ export function Plans({ plans, open, again }: Props) {
   return (
     <section>
       <h2 class="part">
-        Every week <span class="faint">{plans.length}</span>
+        Maintenance windows <span class="faint">{plans.length}</span>
       </h2>
       <Problem text={problem} />
       <ol class="lines silences">
@@ -31,7 +31,9 @@ export function Plans({ plans, open, again }: Props) {
             key={plan.id}
             {...{ plan, open, again }}
             onDelete={() =>
-              attempt(`${plan.id} stays`, () => remove(`/silences/plans/${part(plan.id)}`))
+              attempt(`Could not delete ${plan.id}`, () =>
+                remove(`/silences/plans/${part(plan.id)}`),
+              )
             }
           />
         ))}
@@ -66,7 +68,7 @@ function PlanLine({ plan, open, again, onDelete }: LineProps) {
         <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           Edit<span class="unseen"> {id}</span>
         </button>
-        <Sure does="Delete" what={id} asks="Its silences end, too." onSure={onDelete} />
+        <Sure does="Delete" what={id} asks="Its silences will also expire." onSure={onDelete} />
       </span>
       {isOpen && <TypedSilence {...{ open, plan, again }} close={() => setOpen(false)} />}
     </li>

@@ -77,7 +77,7 @@ export function SilenceForm(props: Props) {
       {children}
       {!isOfAlert && (
         <label class="why by">
-          from
+          Start
           <input
             class="field"
             type="datetime-local"
@@ -89,11 +89,8 @@ export function SilenceForm(props: Props) {
           />
         </label>
       )}
-      <Lengths legend="for" {...{ begin }} chosen={length} choose={setLength} />
-      <WhyFields
-        {...{ comment, setComment, user, typed, setTyped }}
-        example="new disk is ordered"
-      />
+      <Lengths legend="Duration" {...{ begin }} chosen={length} choose={setLength} />
+      <WhyFields {...{ comment, setComment, user, typed, setTyped }} example="Replacing the disk" />
       <Covers {...{ problem, isEmpty, covers }} />
       <div class="go">
         <button
@@ -127,12 +124,12 @@ function Covers({ problem, isEmpty, covers }: CoversProps) {
   return (
     <p class="covers" role="status">
       {problem !== "" ? (
-        <span class="refused">Nothing is silenced: {problem}</span>
+        <span class="refused">Could not create the silence: {problem}</span>
       ) : isEmpty ? (
-        "A silence needs to know what it covers."
+        "Add at least one matcher."
       ) : (
         <>
-          <b>{covers}</b> Alerts go on being judged and shown, but nobody is notified.
+          <b>{covers}</b> Silenced alerts are still evaluated and shown, but send no notifications.
         </>
       )}
     </p>

@@ -20,9 +20,9 @@ import { Plans } from "./recurring-silences.tsx";
 const EVERY_MS = 5000;
 
 const PARTS = [
-  ["active", "In force"],
-  ["pending", "To come"],
-  ["expired", "Over"],
+  ["active", "Active"],
+  ["pending", "Pending"],
+  ["expired", "Expired"],
 ] as const;
 
 interface Loaded {
@@ -55,7 +55,7 @@ export function SilencesPage() {
       await remove(`/alerts/silences/${id}`);
       setProblem("");
     } catch (error) {
-      setProblem(`The silence goes on: ${(error as Refusal).message}`);
+      setProblem(`Could not expire the silence: ${(error as Refusal).message}`);
     }
     again();
   };
@@ -80,8 +80,8 @@ export function SilencesPage() {
       {silences.length + plans.length === 0 && !isMaking && (
         <>
           <p class="lead">
-            Nothing is silenced. A silence holds notifications back for a time; the alerts are still
-            shown. Start from an alert, or from a shell:
+            No silences. A silence mutes the notifications of matching alerts for a period of time.
+            Create one here, from an alert, or with the CLI:
           </p>
           <Command text={'kapacitor silence add -for 2h -comment "new disk" tag:host=db1'} />
         </>
@@ -145,7 +145,7 @@ function SilenceLine({ silence, open, now, again, end }: LineProps) {
         </b>
         <p class="aside">
           <Name>{comment === "" ? author : `${comment}, ${author}`}</Name>
-          {covered > 0 && ` · ${many(covered, "open alert")}`}
+          {covered > 0 && ` · ${many(covered, "firing alert")}`}
         </p>
       </div>
       <span>
@@ -165,9 +165,9 @@ function SilenceLine({ silence, open, now, again, end }: LineProps) {
             Extend<span class="unseen"> {visible(name)}</span>
           </button>
           <Sure
-            does="End"
+            does="Expire"
             what={name}
-            asks={`Handlers are notified of ${many(covered, "open alert")}.`}
+            asks={`Notifications will be sent for ${many(covered, "firing alert")}.`}
             isSmall={covered < 2}
             onSure={end}
           />

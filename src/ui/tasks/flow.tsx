@@ -60,5 +60,5 @@ export function Flow({ dot }: { dot: string }) {
 }
 
 function said(nodes: readonly GraphNode[]): string {
-  return `The way of the points: ${nodes.map(({ name }) => name).join(", ")}`;
+  return `Pipeline: ${nodes.map(({ name }) => name).join(", ")}`;
 }

@@ -32,8 +32,10 @@ export function Results({ task, endpoint }: { task: string; endpoint: string }) 
       <h2 class="part">
         <Name>{endpoint}</Name> <span class="faint">{many(series.length, "group")}</span>
       </h2>
-      {refusal !== undefined && <p class="none">No result: {visible(refusal.message)}</p>}
-      {data !== undefined && series.length === 0 && <p class="none">No data has come yet.</p>}
+      {refusal !== undefined && (
+        <p class="none">Could not load the result: {visible(refusal.message)}</p>
+      )}
+      {data !== undefined && series.length === 0 && <p class="none">No data yet.</p>}
       {series.length > 0 && <Table series={series} />}
     </section>
   );

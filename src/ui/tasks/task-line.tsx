@@ -23,7 +23,7 @@ export function TaskLine({ task, all }: { task: Task; all: Everywhere }) {
         </a>
         {problem === "" ? (
           <small>
-            {task.type} of <Name>{sources}</Name>
+            {task.type} task on <Name>{sources}</Name>
           </small>
         ) : (
           <small class="refused">{visible(problem)}</small>
@@ -41,11 +41,13 @@ export function TaskLine({ task, all }: { task: Task; all: Everywhere }) {
 
 /** Said where it is a question: of several members, and of one that others could not replace. */
 export function Where({ all: { on, onlyOn, silent } }: { all: Everywhere }) {
-  const unknown = silent.length === 0 ? "" : `${silent.join(", ")} did not say`;
+  const unknown = silent.length === 0 ? "" : `no response from ${silent.join(", ")}`;
   if (onlyOn !== undefined)
-    return <small class="refused">Only on {onlyOn}: no other member takes over</small>;
+    return <small class="refused">Runs only on {onlyOn}, without failover</small>;
   if (on.length < 2 && unknown === "") return null;
   return (
-    <small>{[on.length > 0 && `on ${on.join(", ")}`, unknown].filter(Boolean).join("; ")}</small>
+    <small>
+      {[on.length > 0 && `Runs on ${on.join(", ")}`, unknown].filter(Boolean).join("; ")}
+    </small>
   );
 }

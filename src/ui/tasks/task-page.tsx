@@ -84,10 +84,10 @@ function Missing({ refusal }: { refusal: Refusal | undefined }) {
   return (
     <p class="none page">
       {refusal === undefined
-        ? "Asking for the task…"
+        ? "Loading task…"
         : refusal.status === 404
-          ? "This member has no such task. It may be one of another member alone: see all tasks. "
-          : `The task cannot be shown: ${refusal.message}. `}
+          ? "Task not found on this member. It may exist only on another member. "
+          : `Could not load the task: ${refusal.message}. `}
       <a class="link" href="#tasks">
         All tasks
       </a>
@@ -107,7 +107,7 @@ function Head({ task, all, again }: HeadProps) {
   const isEnabled = task.status === "enabled";
   const toggle = (): void => {
     const status = isEnabled ? "disabled" : "enabled";
-    void attempt(`${task.id} stays ${task.status}`, () =>
+    void attempt(`Could not ${isEnabled ? "disable" : "enable"} ${task.id}`, () =>
       patch(`/tasks/${part(task.id)}`, { status }),
     );
   };
@@ -122,8 +122,8 @@ function Head({ task, all, again }: HeadProps) {
           {word}
         </p>
         <p class="aside">
-          {task.type} of{" "}
-          <Name>{(task.dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ")}</Name>, changed{" "}
+          {task.type} task on{" "}
+          <Name>{(task.dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ")}</Name>, modified{" "}
           <Time at={Date.parse(task.modified)} />
         </p>
         <p class="go">
@@ -134,7 +134,7 @@ function Head({ task, all, again }: HeadProps) {
             <Sure
               does="Disable"
               what={task.id}
-              asks="Nobody is notified of what it watches."
+              asks="A disabled task raises no alerts."
               onSure={toggle}
             />
           ) : (
@@ -165,7 +165,7 @@ function OnMembers({ id, members }: { id: string; members: readonly MemberRuns[]
           <dt>{member}</dt>
           <dd>
             {run === undefined
-              ? "did not say"
+              ? "no response"
               : run.executing
                 ? [
                     many(run.points, "point"),
@@ -175,8 +175,8 @@ function OnMembers({ id, members }: { id: string; members: readonly MemberRuns[]
                     .filter(Boolean)
                     .join(", ")
                 : run.cluster && run.status === "enabled"
-                  ? "takes over when one of the others is gone"
-                  : "does not run"}
+                  ? "standby"
+                  : "not running"}
           </dd>
         </>
       ))}
@@ -189,7 +189,7 @@ function Vars({ vars }: Pick<WholeTask, "vars">) {
   if (all.length === 0) return null;
   return (
     <>
-      <h2 class="part">Vars</h2>
+      <h2 class="part">Variables</h2>
       <dl class="facts">
         {all.map(([name, { value }]) => (
           <>
@@ -210,7 +210,7 @@ function InShell({ task }: { task: WholeTask }) {
   const results = ["", ...endpointsOf(task.script).map((name) => `-result ${shellWord(name)} `)];
   return (
     <p class="aside in-shell">
-      In a shell:{" "}
+      CLI:{" "}
       {results.map((result, i) => (
         <span key={result}>
           {i > 0 && ", "}
@@ -232,7 +232,9 @@ function Emptiness({ id }: { id: string }) {
   const path = `/task-errors/${part(id)}`;
   const ask = (signal: AbortSignal) => get<{ readonly empty?: string }>(path, signal);
   const { data } = usePolled(path, ask, EVERY_MS);
-  return <Problem text={data?.empty === undefined ? "" : `It gets nothing: ${data.empty}`} />;
+  return (
+    <Problem text={data?.empty === undefined ? "" : `This task receives no data: ${data.empty}`} />
+  );
 }
 
 function LastErrors({ id, count }: { id: string; count: number }) {
@@ -244,7 +246,7 @@ function LastErrors({ id, count }: { id: string; count: number }) {
       <p class="fault">
         <Sign name="refused" />
         <span>
-          <strong>{many(count, "point")} could not be worked on.</strong> The last reasons:
+          <strong>{many(count, "point")} could not be processed.</strong> Most recent errors:
         </span>
       </p>
       <ul class="last-errors">

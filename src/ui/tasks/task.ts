@@ -48,12 +48,12 @@ export interface State {
   readonly word: string;
 }
 
-const NOT_RUNNING = "does not run";
+const NOT_RUNNING = "not running";
 
 export function stateOf({ status, executing, error }: Task): State {
   if (error !== "") return { sign: "refused", word: "failed" };
   if (status === "disabled") return { sign: "held", word: "disabled" };
-  return executing ? { sign: "told", word: "runs" } : { sign: "refused", word: NOT_RUNNING };
+  return executing ? { sign: "told", word: "running" } : { sign: "refused", word: NOT_RUNNING };
 }
 
 /** As all members see it: one may fail at what another can do. */
@@ -62,13 +62,13 @@ export function stateEverywhere(
   { on, failed, isKnown, points, silent }: Everywhere,
 ): State {
   const state = stateOf({ ...task, executing: task.executing || on.length > 0 });
-  if (state.word === NOT_RUNNING && !isKnown) return { sign: "waiting", word: "asking" };
+  if (state.word === NOT_RUNNING && !isKnown) return { sign: "waiting", word: "loading" };
   // It looks as healthy as the others, and watches nothing.
   const isEmpty = on.length > 0 && points === 0 && silent.length === 0;
   if (state.sign === "told" && failed.length === 0 && isEmpty)
-    return { sign: "waiting", word: "no points yet" };
+    return { sign: "waiting", word: "no data yet" };
   if (state.sign !== "told" || failed.length === 0) return state;
-  return { sign: "refused", word: `fails on ${failed.length}` };
+  return { sign: "refused", word: `failing on ${failed.length}` };
 }
 
 export interface Counts {

@@ -52,8 +52,7 @@ export function TasksPage({ place }: { place: Place }) {
         <h1>Tasks</h1>
         {counts !== undefined && counts.tasks > 0 && (
           <p class="aside">
-            {running.toLocaleString("en")} of {many(counts.tasks, "task")}{" "}
-            {running === 1 ? "runs" : "run"}
+            {running.toLocaleString("en")} of {many(counts.tasks, "task")} running
           </p>
         )}
         <p class="go">
@@ -65,8 +64,8 @@ export function TasksPage({ place }: { place: Place }) {
       {counts?.tasks === 0 ? (
         <>
           <p class="lead">
-            There are no tasks. A task is a script that watches data and raises alerts. Write one
-            here, or define a file:
+            No tasks yet. A task runs a TICKscript that evaluates data and raises alerts. Create one
+            here, or define one from a file:
           </p>
           <Command
             text={
@@ -77,11 +76,11 @@ export function TasksPage({ place }: { place: Place }) {
       ) : (
         <>
           <label class="search">
-            <span class="unseen">Find a task</span>
+            <span class="unseen">Search tasks</span>
             <input
               class="field"
               value={filter}
-              placeholder="Find a task"
+              placeholder="Search tasks"
               spellcheck={false}
               onInput={({ currentTarget }) => changePlace(place, { q: currentTarget.value })}
             />
@@ -92,7 +91,7 @@ export function TasksPage({ place }: { place: Place }) {
           <TaskPages
             key={query}
             query={query}
-            nothing={counts && <p class="none">No task has this in its name.</p>}
+            nothing={counts && <p class="none">No tasks match your search.</p>}
           >
             {(task, all) => task.error === "" && <TaskLine key={task.id} {...{ task, all }} />}
           </TaskPages>
@@ -112,22 +111,20 @@ function Elsewhere({ filter }: { filter: string }) {
   return (
     <>
       <h2 class="part">
-        Only on other members <span class="faint">{found.length}</span>
+        Tasks on other members <span class="faint">{found.length}</span>
       </h2>
       <ol class="lines tasks">
         {found.map(({ id, members, run }) => (
           <li key={id}>
             <span class={`state-word ${run.executing ? "told" : "held"}`}>
               <Sign name={run.executing ? "told" : "held"} />
-              {run.executing ? "runs" : run.status}
+              {run.executing ? "running" : run.status}
             </span>
             <div>
               <b>
                 <Name>{id}</Name>
               </b>
-              <small class="refused">
-                Only on {members.join(", ")}: no other member takes over
-              </small>
+              <small class="refused">Runs only on {members.join(", ")}, without failover</small>
               <small>
                 <code>
                   kapacitor -url http://{members[0]} show {shellWord(id)}

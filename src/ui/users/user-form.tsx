@@ -48,7 +48,7 @@ export function UserForm({ user, onDone, onCancel }: Props) {
     >
       {user === undefined && (
         <label class="why by">
-          Name
+          Username
           <input
             class="field"
             value={name}
@@ -64,7 +64,7 @@ export function UserForm({ user, onDone, onCancel }: Props) {
           class="field"
           type="password"
           value={password}
-          placeholder={user === undefined ? "" : "stays as it is"}
+          placeholder={user === undefined ? "" : "unchanged"}
           autoComplete="new-password"
           onInput={({ currentTarget }) => setPassword(currentTarget.value)}
         />
@@ -72,12 +72,12 @@ export function UserForm({ user, onDone, onCancel }: Props) {
       <Rights {...{ draft, setDraft }} />
       {problem !== "" && (
         <p class="covers refused" role="alert">
-          Nothing is changed: {visible(problem)}
+          Could not save the user: {visible(problem)}
         </p>
       )}
       <div class="go">
         <button type="submit" class="primary" disabled={isEmpty}>
-          {user === undefined ? "Add the user" : "Save"}
+          {user === undefined ? "Create user" : "Save"}
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel
@@ -99,9 +99,9 @@ function Rights({ draft, setDraft }: RightsProps) {
   return (
     <>
       <fieldset class="choice rights">
-        <legend>may</legend>
+        <legend>Permissions</legend>
         <Right
-          name="do everything, also change users"
+          name="administrator (full access, including users)"
           isOn={draft.isAdmin}
           onChange={(isAdmin) => setDraft({ ...draft, isAdmin })}
         />
@@ -120,7 +120,7 @@ function Rights({ draft, setDraft }: RightsProps) {
       </fieldset>
       {!draft.isAdmin && !draft.parts.includes("write_points") && (
         <label class="why">
-          write to these databases only
+          Writable databases
           <input
             class="field"
             value={draft.databases}

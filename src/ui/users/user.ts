@@ -8,9 +8,9 @@ export interface ApiUser {
 
 /** Permissions for whole parts of the API, and what they are for. */
 export const PARTS = [
-  ["read", "see tasks and alerts"],
-  ["api", "see and change tasks and alerts, and so run programs"],
-  ["config_api", "change the configuration"],
+  ["read", "view tasks and alerts"],
+  ["api", "edit tasks and alerts (can run programs)"],
+  ["config_api", "edit the configuration"],
   ["write_points", "write points"],
 ] as const;
 
@@ -52,12 +52,12 @@ export function permissionsOf({ parts, databases }: Draft): readonly string[] {
 
 /** The rights of a user, in words. */
 export function rightsOf({ type, permissions }: ApiUser): string {
-  if (type === "admin") return "may do everything";
+  if (type === "admin") return "Administrator";
   const words = permissions.map((permission) => {
-    if (permission === "all") return "do everything but change users";
+    if (permission === "all") return "do everything except manage users";
     if (permission.startsWith(ONE)) return `write to ${permission.slice(ONE.length)}`;
     return PARTS.find(([known]) => known === permission)?.[1] ?? "";
   });
   const known = words.filter((word) => word !== "");
-  return known.length === 0 ? "may do nothing" : `may ${known.join(", ")}`;
+  return known.length === 0 ? "No permissions" : `Can ${known.join(", ")}`;
 }

@@ -27,7 +27,7 @@ export function UsersPage({ self }: { self: string }) {
   useEffect(() => {
     setTitle("Users");
   }, []);
-  if (users === undefined) return <Asking what="the users" refusal={polled.refusal} right="api" />;
+  if (users === undefined) return <Asking what="users" refusal={polled.refusal} right="api" />;
   return (
     <section class="now">
       <Stale polled={polled} />
@@ -56,13 +56,13 @@ export function UsersPage({ self }: { self: string }) {
             key={user.name}
             {...{ user, again, isSelf: user.name === self }}
             onRemove={() =>
-              attempt(`${user.name} stays`, () => remove(`/users/${part(user.name)}`))
+              attempt(`Could not remove ${user.name}`, () => remove(`/users/${part(user.name)}`))
             }
           />
         )}
       </Windowed>
       <p class="aside in-shell">
-        In a shell: <code>kapacitor user list</code>, <code>kapacitor user remove NAME</code>
+        CLI: <code>kapacitor user list</code>, <code>kapacitor user remove NAME</code>
       </p>
     </section>
   );
@@ -83,12 +83,12 @@ function UserLine({ user, isSelf, again, onRemove }: LineProps) {
         <b>
           <Name>{user.name}</Name>
         </b>
-        {isSelf && <span class="aside"> that is you</span>}
+        {isSelf && <span class="aside"> (you)</span>}
       </div>
       <span class="aside">{visible(rightsOf(user))}</span>
       <span class="go">
         <button type="button" class="act" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          Change<span class="unseen"> {visible(user.name)}</span>
+          Edit<span class="unseen"> {visible(user.name)}</span>
         </button>
         {!isSelf && <Sure does="Remove" what={user.name} onSure={onRemove} />}
       </span>

@@ -52,16 +52,16 @@ async function held(page: Page): Promise<(part: string) => void> {
 const event = `event?topic=${long("topic")}&id=${long("host")}`;
 const PLACES: Readonly<Record<string, string>> = {
   alerts: "is wrong",
-  [event]: "Who has it?",
+  [event]: "Acknowledgement",
   history: "Noisiest alerts",
-  silences: "Nothing is silenced",
+  silences: "No silences",
   tasks: "task-task",
   [`task?id=${long("task")}`]: "stream",
   handlers: "handler-handler",
   cluster: "alive",
-  morning: "slept",
+  morning: "Time range",
   log: "Live",
-  config: "In use",
+  config: "Enabled",
 };
 
 async function tooWide(page: Page): Promise<readonly string[]> {
@@ -116,21 +116,21 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
     const letThrough = await held(page);
     await page.goto(`${daemon.url}/`);
     await page.getByRole("navigation", { name: "Pages" }).getByText("Silences").waitFor();
-    await page.getByText("Waiting for kapacitor").waitFor();
+    await page.getByText("Connecting to Kapacitor").waitFor();
     letThrough("/sessions");
-    await page.getByText("Asking for alerts").waitFor();
+    await page.getByText("Loading alerts").waitFor();
     letThrough("/alerts/events");
     await page.getByRole("link", { name: "db1 is full" }).waitFor();
     // Nothing is said of handlers that are not known yet.
-    expect(await page.getByText("no handler").count()).toBe(0);
+    expect(await page.getByText("has no handler").count()).toBe(0);
     letThrough("/alerts/health");
-    await page.getByText("no handler").waitFor();
+    await page.getByText("has no handler").waitFor();
 
     // After a reload, the page does not wait for the answer about the session again.
     await page.unroute(API);
     const letAgain = await held(page);
     await page.reload();
-    await page.getByText("Asking for alerts").waitFor();
+    await page.getByText("Loading alerts").waitFor();
     letAgain("/alerts/events");
     await page.getByRole("link", { name: "db1 is full" }).waitFor();
     expect(faults).toEqual([]);
@@ -153,7 +153,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
     for (const [place, opener] of [
       ["silences", "New silence"],
       ["handlers", "New handler"],
-      ["history", "Mark a moment"],
+      ["history", "New mark"],
       ["recordings", "New recording"],
     ] as const) {
       await page.goto(`${daemon.url}/#${place}`);
@@ -207,7 +207,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
       await page.getByRole("link", { name: "New handler" }).waitFor();
       const before = await place();
       await page.goto(`${daemon.url}/#editor`);
-      await page.getByRole("button", { name: "Write the script" }).waitFor();
+      await page.getByRole("button", { name: "Generate script" }).waitFor();
       await page.goto(`${daemon.url}/#handlers`);
       await page.getByRole("link", { name: "New handler" }).waitFor();
       expect(await place()).toEqual(before);

@@ -10,7 +10,7 @@ import { FULL } from "#test/support/full.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
 const missing = browserMissing();
-const AWAY = "kapacitor does not answer";
+const AWAY = "Kapacitor is not responding";
 const RULE = "stream|from().measurement('disk')|alert().crit(lambda: \"used\" > 95.0)";
 
 let daemon: LoneDaemon;
@@ -55,10 +55,10 @@ const PAGES: readonly Opened[] = [
     at: "history",
     shows: 'h1:has-text("1 alert in")',
     prepare: async (page) => {
-      await button(page, "Mark a moment");
-      await page.getByLabel("What happened").fill("the server died");
+      await button(page, "New mark");
+      await page.getByLabel("Description").fill("the server died");
     },
-    act: (page) => button(page, "Mark it"),
+    act: (page) => button(page, "Create mark"),
     done: '.moment:has-text("the server died")',
   },
   {
@@ -68,17 +68,17 @@ const PAGES: readonly Opened[] = [
       await page.getByRole("textbox", { name: "Script" }).click();
       await page.keyboard.insertText(RULE);
       await button(page, "Save");
-      await page.getByLabel("Name of the task").fill("written_meanwhile");
+      await page.getByLabel("Task ID").fill("written_meanwhile");
       await page.getByLabel("Database and retention policy").fill("t.a");
     },
-    act: (page) => button(page, "Save the task"),
+    act: (page) => button(page, "Create task"),
     done: 'h1:has-text("written_meanwhile")',
   },
   {
     at: "recordings",
     shows: 'h1:has-text("Recordings")',
     prepare: (page) => button(page, "New recording"),
-    act: (page) => button(page, "Record it"),
+    act: (page) => button(page, "Start recording"),
     done: ".recordings li",
   },
   {
@@ -86,10 +86,10 @@ const PAGES: readonly Opened[] = [
     shows: '.overrides li:has-text("discord")',
     act: async (page) => {
       await button(page, "Reset discord embed-title");
-      if (await page.getByRole("button", { name: "Reset it" }).isVisible())
-        await button(page, "Reset it");
+      if (await page.getByRole("button", { name: "Yes, reset" }).isVisible())
+        await button(page, "Yes, reset");
     },
-    done: 'p:has-text("as the file says")',
+    done: 'p:has-text("No overrides")',
   },
   { at: "log", shows: '[role=status]:has-text("Live")' },
 ];
@@ -132,7 +132,7 @@ describe.skipIf(missing !== undefined)(`the server dies ${missing ?? ""}`, () =>
         if (act !== undefined) await problem.first().waitFor();
         await page.locator(".away").waitFor();
         if (at !== "log") expect([at, await page.locator(shows).count()]).not.toEqual([at, 0]);
-        else await page.getByText("No new lines").waitFor();
+        else await page.getByText("Disconnected").waitFor();
       }),
     );
 

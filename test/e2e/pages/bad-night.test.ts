@@ -92,8 +92,8 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     await page.goto(way.url);
     await row(page, "db0").waitFor();
     const troubles: readonly (readonly [Trouble, says: RegExp])[] = [
-      ["hangs", /What you see is \d+ s old|kapacitor does not answer/],
-      ["breaks off", /kapacitor does not answer/],
+      ["hangs", /This data is \d+ s old|Kapacitor is not responding/],
+      ["breaks off", /Kapacitor is not responding/],
     ];
     for (const [trouble, says] of troubles) {
       way.trouble = trouble;
@@ -129,17 +129,17 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     await write(`// mine\n${script}`);
     await api(0, "PATCH", "/tasks/both", { script: `// theirs\n${script}` });
     await page.getByRole("button", { name: "Save", exact: true }).click();
-    await page.getByRole("button", { name: "Save the changes" }).click();
-    await page.getByText("Nothing was saved: a colleague was faster").waitFor();
+    await page.getByRole("button", { name: "Save changes" }).click();
+    await page.getByText("Not saved: someone else changed this task").waitFor();
     [way.trouble, way.where] = [undefined, ""];
-    const other = page.getByRole("status", { name: "Another version" });
+    const other = page.getByRole("status", { name: "Edit conflict" });
     await other.getByText("- // theirs").waitFor();
     await other.getByText("+ // mine").waitFor();
     const stored = async () =>
       ((await getJson(cluster.at(0).process, "tasks/both")) as { readonly script: string }).script;
     expect(await stored()).toContain("theirs");
-    await page.getByRole("button", { name: "Keep yours" }).click();
-    await page.getByRole("button", { name: "Save the changes" }).click();
+    await page.getByRole("button", { name: "Keep my changes" }).click();
+    await page.getByRole("button", { name: "Save changes" }).click();
     await until("it is saved", async () => (await stored()).includes("mine"));
     await page.close();
   });
@@ -166,7 +166,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     });
     await hide(false);
     await row(page, "night2").waitFor();
-    await page.getByRole("heading", { name: /^Recovered/ }).waitFor();
+    await page.getByRole("heading", { name: /^Resolved/ }).waitFor();
     await page.close();
   });
 
@@ -175,13 +175,13 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     await page.goto(`${way.url}/#alerts?q=night1`);
     await row(page, "night1").waitFor();
     await cluster.at(0).process.kill("SIGKILL");
-    await page.getByText("kapacitor does not answer").waitFor();
+    await page.getByText("Kapacitor is not responding").waitFor();
     expect(await row(page, "night1").count()).toBe(1);
     way.target = cluster.at(1).process.url;
-    await page.getByText("kapacitor does not answer").waitFor({ state: "detached" });
+    await page.getByText("Kapacitor is not responding").waitFor({ state: "detached" });
     await page.getByRole("link", { name: /^127.0.0.1:\d+ / }).waitFor();
     await raise("night1", "OK", cluster.members.slice(1));
-    await page.getByRole("heading", { name: /^Recovered/ }).waitFor();
+    await page.getByRole("heading", { name: /^Resolved/ }).waitFor();
     await page.close();
   });
 
@@ -194,7 +194,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     way.target = process.url;
     const page = await browser.newPage();
     const signIn = async (): Promise<void> => {
-      await page.getByLabel("Name").fill("ann");
+      await page.getByLabel("Username").fill("ann");
       await page.getByLabel("Password").fill("secret");
       await page.getByRole("button", { name: "Sign in" }).click();
     };
@@ -204,7 +204,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     await page.getByRole("heading", { name: "night2 is CRITICAL" }).waitFor();
     await process.kill();
     await process.start();
-    await page.getByText("Your session has ended").waitFor();
+    await page.getByText("Your session has expired").waitFor();
     await signIn();
     await page.getByRole("heading", { name: "night2 is CRITICAL" }).waitFor();
     await page.getByRole("button", { name: "Silence" }).click();

@@ -79,18 +79,18 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
   test("somebody new writes a rule, tries it, saves it, is told, finds out where it went, and silences it", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/`);
-    await page.getByRole("heading", { name: "Nothing is watched yet" }).waitFor();
+    await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
     await page.getByRole("link", { name: "Tasks" }).click();
     await page.getByRole("link", { name: "New task" }).click();
-    await page.getByRole("heading", { name: "What do you want to be notified of?" }).waitFor();
+    await page.getByRole("heading", { name: "Create a threshold rule" }).waitFor();
     expect(await barriers(page)).toEqual([]);
 
-    await page.getByLabel("the field").fill("usage");
-    await page.getByLabel("the value").fill("90");
-    await page.getByRole("button", { name: "Write the script" }).click();
+    await page.getByLabel("Field").fill("usage");
+    await page.getByLabel("Threshold").fill("90");
+    await page.getByRole("button", { name: "Generate script" }).click();
     await says(page, 3);
     expect(await page.locator("#try-title").textContent()).toBe(
-      "In the recording yesterday it would have alerted",
+      "In the recording yesterday this rule would have fired",
     );
     expect(await barriers(page)).toEqual([]);
 
@@ -104,19 +104,19 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.getByText(`var crit = ${value}`).waitFor();
 
     await page.getByRole("button", { name: "Save", exact: true }).click();
-    await page.getByText("yesterday it would have alerted 5 times.").waitFor();
-    await page.getByLabel("Name of the task").fill("cpu_busy");
+    await page.getByText("yesterday this rule would have fired 5 times.").waitFor();
+    await page.getByLabel("Task ID").fill("cpu_busy");
     expect(await barriers(page)).toEqual([]);
-    await page.getByRole("button", { name: "Save the task" }).click();
+    await page.getByRole("button", { name: "Create task" }).click();
     await page.getByRole("heading", { name: "cpu_busy" }).waitFor();
-    await page.getByText("no points yet", { exact: true }).waitFor();
+    await page.getByText("no data yet", { exact: true }).waitFor();
 
     const url = `http://127.0.0.1:${receiver.port}/`;
     await api("POST", "/alerts/topics/cpu/handlers", { id: "ops", kind: "post", options: { url } });
     await api("POST", "/write?db=telegraf&rp=autogen", "cpu,host=web1 usage=97");
     await page.getByRole("link", { name: "Alerts" }).click();
     await page.getByRole("link", { name: "web1: usage is 97" }).click();
-    await page.getByRole("heading", { name: "Who has it?" }).waitFor();
+    await page.getByRole("heading", { name: "Acknowledgement" }).waitFor();
     await page.getByText("ops was notified.").waitFor();
     await page.getByRole("button", { name: "Silence" }).click();
     await page.getByRole("button", { name: /^Silence 1 alert until/ }).click();
@@ -148,10 +148,10 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await says(page, 3);
     const text = page.getByRole("textbox", { name: "Script" });
     await rewrite(page, script);
-    await page.getByText("no such word: mesage").waitFor();
-    await page.getByText("Line 6 has a fault: this is as it was before").waitFor();
+    await page.getByText("unknown method or property: mesage").waitFor();
+    await page.getByText("Line 6 has an error. Showing the previous result.").waitFor();
     expect(await barriers(page)).toEqual([]);
-    await page.getByRole("button", { name: "1 fault" }).click();
+    await page.getByRole("button", { name: "1 error" }).click();
     await page.keyboard.press("Control+.");
     await page.getByRole("button", { name: "Save", exact: true }).waitFor();
 
@@ -167,8 +167,8 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await says(page, 3);
     await page.keyboard.press("Control+s");
     await page.getByText("+         .noRecoveries()").waitFor();
-    await page.getByRole("button", { name: "Save the changes" }).click();
-    await page.getByRole("button", { name: "Save the changes" }).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Save changes" }).click();
+    await page.getByRole("button", { name: "Save changes" }).waitFor({ state: "detached" });
     expect(await api("GET", "/tasks/old")).toContain(".noRecoveries()");
 
     // Unsaved changes are there when the user comes back, and changes by others are not overwritten unseen.
@@ -180,7 +180,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await api("PATCH", "/tasks/old", {
       script: `// theirs\n${script.replace("mesage", "message")}`,
     });
-    await page.getByRole("button", { name: "Take theirs and lose yours" }).click();
+    await page.getByRole("button", { name: "Discard my changes" }).click();
     await page.getByText("// theirs").waitFor();
     expect(await page.getByText("// mine").count()).toBe(0);
     expect(faults).toEqual([]);
@@ -205,8 +205,8 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     const origin = `http://127.0.0.1:${proxy.port}`;
     const { page, faults } = await openPage(browser, origin);
     await page.goto(`${origin}/kap/#editor?id=cpu_busy`);
-    await page.getByLabel("Try it on").selectOption("r zz");
-    await page.getByText("In the recording zz it would have alerted").waitFor();
+    await page.getByLabel("Backtest data").selectOption("r zz");
+    await page.getByText("In the recording zz this rule would have fired").waitFor();
     await until("the series is named", async () =>
       (await page.locator(".lanes-by-group title").allTextContents()).includes(`host=${HOSTILE}`),
     );

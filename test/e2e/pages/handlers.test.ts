@@ -39,11 +39,11 @@ describe.skipIf(missing !== undefined)(`handlers ${missing ?? ""}`, () => {
     await page.getByText("A critical alert has no handler.").waitFor();
     await page.getByRole("link", { name: "db1 is full" }).click();
     await page.getByText("This topic has no handler").waitFor();
-    await page.getByRole("link", { name: "Add a handler" }).click();
+    await page.getByRole("link", { name: "Add handler" }).click();
 
-    await page.getByRole("combobox", { name: "Notify" }).selectOption("post");
-    expect(await page.getByLabel("of", { exact: true }).inputValue()).toBe("disk");
-    await page.getByLabel("as", { exact: true }).fill("ops");
+    await page.getByRole("combobox", { name: "Kind" }).selectOption("post");
+    expect(await page.getByLabel("Topic", { exact: true }).inputValue()).toBe("disk");
+    await page.getByLabel("Handler ID", { exact: true }).fill("ops");
     await page.getByLabel("headers").fill('{"X-Team": "storage"}');
     const url = `http://127.0.0.1:${receiver.port}`;
     await page.getByLabel("url", { exact: true }).fill(`${url}/refuses`);
@@ -51,22 +51,24 @@ describe.skipIf(missing !== undefined)(`handlers ${missing ?? ""}`, () => {
       "> ops.json\nkapacitor define-topic-handler ops.json",
     );
     expect(await barriers(page)).toEqual([]);
-    await page.getByRole("button", { name: "Add the handler" }).click();
+    await page.getByRole("button", { name: "Create handler" }).click();
     await page.getByText("1 handler", { exact: true }).waitFor();
     expect(JSON.parse(await api("/alerts/topics/disk/handlers/ops"))).toMatchObject({
       kind: "post",
       options: { url: `${url}/refuses`, headers: { "X-Team": "storage" } },
     });
 
-    await page.getByRole("button", { name: "Send a test" }).click();
-    await page.getByText("The test did not arrive: post answered with status 400").waitFor();
+    await page.getByRole("button", { name: "Send test" }).click();
+    await page.getByText("Test failed: post answered with status 400").waitFor();
     await page.getByRole("link", { name: "Edit ops" }).click();
     const headers = page.getByLabel("headers");
     await headers.waitFor();
     expect(await headers.inputValue()).toBe('{"X-Team":"storage"}');
     await headers.fill("X-Team: storage");
     await page.getByRole("button", { name: "Save", exact: true }).click();
-    await page.getByText("Nothing is changed: headers wants a map of texts, as JSON").waitFor();
+    await page
+      .getByText("Could not save the handler: headers must be a JSON map of strings")
+      .waitFor();
     await headers.fill("");
     await page.getByLabel("url", { exact: true }).fill("example.com/hook");
     await page.getByRole("button", { name: "Save", exact: true }).click();
@@ -76,13 +78,13 @@ describe.skipIf(missing !== undefined)(`handlers ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: "Save", exact: true }).click();
     await page.locator("form.silence").waitFor({ state: "detached" });
     await page.getByText("is no address").waitFor({ state: "detached" });
-    await page.getByRole("button", { name: "Send a test" }).click();
-    await page.getByText("The receiver accepted the test.").waitFor();
+    await page.getByRole("button", { name: "Send test" }).click();
+    await page.getByText("Test notification sent.").waitFor();
 
-    await page.getByRole("button", { name: "More of ops" }).click();
+    await page.getByRole("button", { name: "Details of ops" }).click();
     await page.getByRole("button", { name: "Delete ops" }).click();
-    await page.getByRole("button", { name: "Delete it" }).click();
-    await page.getByText("Nobody is notified of alerts yet.").waitFor();
+    await page.getByRole("button", { name: "Yes, delete" }).click();
+    await page.getByText("No handlers yet.").waitFor();
     expect(faults).toEqual([]);
     await page.close();
   });

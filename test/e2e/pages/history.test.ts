@@ -99,11 +99,11 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await row.getByRole("link", { name: "db1 is full" }).click();
     await page.getByText("3 times").waitFor();
     await page.getByRole("link", { name: "disk" }).waitFor();
-    const steps = page.getByRole("list", { name: "What happened" });
+    const steps = page.getByRole("list", { name: "Timeline" });
     await steps.getByText("used 99.").waitFor();
-    expect(await steps.getByText("Raised.").count()).toBe(3);
-    expect(await steps.getByText("Recovered.").count()).toBe(2);
-    await page.getByRole("button", { name: "Show its values" }).click();
+    expect(await steps.getByText("Firing.").count()).toBe(3);
+    expect(await steps.getByText("Resolved.").count()).toBe(2);
+    await page.getByRole("button", { name: "Show chart" }).click();
     const lane = page.locator(".lane.values");
     await lane.getByText("critical > 90").waitFor();
     // From when it was raised until now.
@@ -118,18 +118,18 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await page.goto(`${daemon.url}/`);
     await page.getByRole("link", { name: "History" }).click();
     await page.getByRole("heading", { name: "4 alerts in 7 days" }).waitFor();
-    await page.getByText("2 recovered, after 1 h 30 min on average. 2 are open.").waitFor();
+    await page.getByText("2 resolved, after 1 h 30 min on average. 2 still firing.").waitFor();
     const noisiest = page.locator(".noise").first().getByRole("listitem");
     expect(await noisiest.allTextContents()).toEqual([
       expect.stringMatching(/^db1 is fulldisk3 times/),
       expect.stringMatching(/^db2 is fulldisk1 time/),
     ]);
 
-    await page.getByRole("button", { name: "Mark a moment" }).click();
-    await page.getByLabel("What happened").fill("outage <b>");
-    await page.getByLabel("by", { exact: true }).fill("ann");
+    await page.getByRole("button", { name: "New mark" }).click();
+    await page.getByLabel("Description").fill("outage <b>");
+    await page.getByLabel("Author", { exact: true }).fill("ann");
     expect(await barriers(page)).toEqual([]);
-    await page.getByRole("button", { name: "Mark it" }).click();
+    await page.getByRole("button", { name: "Create mark" }).click();
     await page.locator(".moment", { hasText: "outage <b>" }).waitFor();
     await page.locator(".happened", { hasText: "outage <b>" }).waitFor();
     expect(await api("GET", "/alerts/marks")).toContain('"user": "ann"');
@@ -147,8 +147,8 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
       const rows = await page.locator(".happened .plain").allTextContents();
       return rows.length === 1 && rows[0] === "db2 is full";
     });
-    await page.getByRole("radio", { name: "other" }).check();
-    await page.getByLabel("to", { exact: true }).waitFor();
+    await page.getByRole("radio", { name: "custom" }).check();
+    await page.getByLabel("To", { exact: true }).waitFor();
     expect(await barriers(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();

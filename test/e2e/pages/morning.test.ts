@@ -80,9 +80,9 @@ describe.skipIf(missing !== undefined)(`the morning after ${missing ?? ""}`, () 
   test("a quiet night says so", async () => {
     const { page, faults } = await openPage(browser, url, { timezoneId: zone });
     await page.goto(`${url}/#oncall`);
-    await page.getByRole("link", { name: "Last night" }).click();
+    await page.getByRole("link", { name: "On-call report" }).click();
     await page.getByRole("heading", { name: "Everybody slept" }).waitFor();
-    expect(await page.getByText("What happened").count()).toBe(0);
+    expect(await page.getByRole("heading", { name: "Alerts", exact: true }).count()).toBe(0);
     expect(await barriers(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
@@ -113,14 +113,14 @@ describe.skipIf(missing !== undefined)(`the morning after ${missing ?? ""}`, () 
       /had it after \d+ s.*over after 35 min.*Old backups again\./,
     );
     expect(await page.locator(".night-lanes .awake").count()).toBe(1);
-    expect(await page.getByText("for 2 min leaves 1 of 4").count()).toBe(1);
+    expect(await page.getByText("for 2 min would leave 1 of 4").count()).toBe(1);
     expect(await page.locator(".ticks i.stays").count()).toBe(1);
     expect(await barriers(page)).toEqual([]);
     await page.setViewportSize({ width: 390, height: 844 });
     expect(await page.evaluate("document.documentElement.scrollWidth <= innerWidth")).toBe(true);
     await page.setViewportSize({ width: 1440, height: 900 });
 
-    await page.getByRole("button", { name: "Try it" }).click();
+    await page.getByRole("button", { name: "Open in editor" }).click();
     const editor = page.locator(".cm-content");
     await editor.getByText(".for(2m)").waitFor();
     // Nothing was saved yet.
@@ -149,9 +149,9 @@ describe.skipIf(missing !== undefined)(`the morning after ${missing ?? ""}`, () 
     const { page } = await openPage(browser, url, { timezoneId: zone });
     await page.goto(`${url}/#morning`);
     const line = page.locator(".lines.cause > li").filter({ hasText: "certificates" });
-    await line.getByText("only from 08:00 to 18:00 leaves none of 3").waitFor();
+    await line.getByText("only from 08:00 to 18:00 would leave none of 3").waitFor();
     expect(await line.textContent()).toContain("3 of 3 needed nobody at night");
-    await line.getByRole("button", { name: "Try it" }).click();
+    await line.getByRole("button", { name: "Open in editor" }).click();
     const editor = page.locator(".cm-content");
     await editor.getByText('.startWhen(lambda: hour("time", ').waitFor();
     await page.close();

@@ -91,7 +91,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     const nothing = { rotas: [], people: [], problems: [] };
     await page.route(/\/v1\/(oncall|people)/, (route) => route.fulfill({ json: nothing }));
     await page.goto(`${url}/#oncall`);
-    await page.getByRole("heading", { name: "Nobody is on call yet" }).waitFor();
+    await page.getByRole("heading", { name: "No on-call schedules yet" }).waitFor();
     await page.getByRole("link", { name: "New person" }).waitFor();
     expect(await barriers(page)).toEqual([]);
     expect(faults).toEqual([]);
@@ -107,7 +107,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
       const last = await rowOf(page, "web").boundingBox();
       expect((last?.y ?? 900) + (last?.height ?? 0)).toBeLessThan(900);
       expect(await page.locator(".day-heads .week").count()).toBe(4);
-      await page.getByText(/^You have network until/).waitFor();
+      await page.getByText(/^You are on call for network until/).waitFor();
       // Her turns stand out, and nobody else's.
       const mine = await page.locator(".turn.mine:not([aria-hidden])").allTextContents();
       expect(new Set(mine)).toEqual(new Set(["Anna"]));
@@ -133,12 +133,12 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     await api("POST", "/alerts/acks", { alerts: [{ topic: "disk", event: "db1" }], user: "Anna" });
     const { page, faults } = await openOnCall("Ben", { viewport: PHONE });
     await page.getByRole("button", { name: "Take over storage" }).click();
-    await page.getByText("I also take the alert db1, which Anna has").waitFor();
+    await page.getByText("Also assign the alert db1 from Anna to me").waitFor();
     expect(await barriers(page)).toEqual([]);
     expect(await isWide(page)).toBe(true);
-    await page.getByRole("button", { name: "I take it" }).click();
+    await page.getByRole("button", { name: "Assign to me" }).click();
     await page
-      .getByText(/You have storage until/)
+      .getByText(/You are on call for storage until/)
       .first()
       .waitFor();
     expect(await whoHas("storage")).toBe("ben");
@@ -159,8 +159,8 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
       .getByRole("button", { name: /^Ben, web, Mon/ })
       .first()
       .click();
-    await page.getByRole("button", { name: "Chris takes it" }).click();
-    await page.getByText(/Chris has web from Mon/).waitFor();
+    await page.getByRole("button", { name: "Assign to Chris" }).click();
+    await page.getByText(/Chris is on call for web from Mon/).waitFor();
     const after = (await rotaNamed("web")).turns.map(({ who }) => who);
     expect(before.slice(0, 4)).toEqual(["anna", "ben", "chris", "anna"]);
     expect(after.slice(0, 4)).toEqual(["anna", "chris", "chris", "anna"]);
@@ -171,19 +171,19 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
 
   test("nobody is given a night: who is asked accepts, by keys alone", async () => {
     const { page } = await openOnCall("Anna");
-    await page.getByRole("button", { name: "Give away search" }).focus();
+    await page.getByRole("button", { name: "Find cover search" }).focus();
     await page.keyboard.press("Enter");
     // The focus is at the first who could take it.
-    await page.getByRole("button", { name: "Ben takes it" }).waitFor();
+    await page.getByRole("button", { name: "Assign to Ben" }).waitFor();
     await page.keyboard.press("Enter");
-    await page.getByText(/Ben is asked/).waitFor();
+    await page.getByText(/Ben has been asked/).waitFor();
     expect(await whoHas("search")).toBe("anna");
     const { page: other, faults } = await openOnCall("Ben", { colorScheme: "dark" });
-    await other.getByText("Anna asks you to take search").waitFor();
+    await other.getByText("Anna asks you to cover search").waitFor();
     expect(await barriers(other)).toEqual([]);
-    await other.getByRole("button", { name: "I take it" }).focus();
+    await other.getByRole("button", { name: "Accept" }).focus();
     await other.keyboard.press("Enter");
-    await other.getByText("Anna asks you to take search").waitFor({ state: "detached" });
+    await other.getByText("Anna asks you to cover search").waitFor({ state: "detached" });
     expect(await whoHas("search")).toBe("ben");
     await endSwaps("search");
     expect(faults).toEqual([]);
@@ -225,7 +225,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
         await route.continue();
       });
       await page.goto(`${url}/#oncall`);
-      await page.getByText("Asking for who is on call").waitFor();
+      await page.getByText("Loading on-call schedules").waitFor();
       await page.getByText(`${long.id} cannot be notified`).first().waitFor();
       expect(await isWide(page)).toBe(true);
       for (const name of ["rota", "person"]) {

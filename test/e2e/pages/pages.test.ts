@@ -56,7 +56,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
   test("a new daemon says what to do first; an alert comes, tells where it went, and is silenced", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/`);
-    await page.getByRole("heading", { name: "Nothing is watched yet" }).waitFor();
+    await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
     expect(await page.locator(".command code").textContent()).toContain("kapacitor define");
 
     await defineTask("disk");
@@ -72,15 +72,15 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     expect(await barriers(page)).toEqual([]);
 
     await row.getByRole("link", { name: "db1: /var is full" }).click();
-    await page.getByRole("heading", { name: "Why was I not paged?" }).waitFor();
+    await page.getByRole("heading", { name: "Notification problem" }).waitFor();
     const answer = await page.locator(".answer.second").textContent();
-    expect(answer).toContain("oncall-phone refused it");
+    expect(answer).toContain("Notification to oncall-phone failed");
     expect(answer).toContain("status 400");
     expect(answer).toContain("ops-channel was notified");
     expect(await barriers(page)).toEqual([]);
 
     await page.getByRole("button", { name: "Silence" }).click();
-    await page.getByLabel("because").fill("new disk is ordered");
+    await page.getByLabel("Comment").fill("new disk is ordered");
     expect(await page.locator(".silence .go code").textContent()).toContain(
       "kapacitor silence add -for 2h -author browser -comment 'new disk is ordered' topic=disk tag:host=db1",
     );
@@ -90,12 +90,12 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
 
     await page.getByRole("link", { name: "← Alerts" }).click();
     await page.getByRole("heading", { name: "Silenced 1" }).waitFor();
-    await page.getByRole("button", { name: "End" }).click();
+    await page.getByRole("button", { name: "Expire" }).click();
     await page.getByRole("heading", { name: "1 critical" }).waitFor();
     // The handlers that the silence held back notify now, and the event is still a single one.
     await page.getByRole("link", { name: "db1: /var is full" }).click();
-    await page.getByText("oncall-phone refused it").first().waitFor();
-    expect(await page.getByText("Raised.").count()).toBe(1);
+    await page.getByText("Notification to oncall-phone failed").first().waitFor();
+    expect(await page.getByText("Firing.").count()).toBe(1);
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -154,11 +154,11 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
 
     await page.goto(`${daemon.url}/#silences`);
     await page.getByRole("button", { name: "New silence" }).click();
-    await page.getByLabel("Silence all with").fill("topic=disk tag:host=~db.*");
-    await page.getByText("Covers 1 open alert.").waitFor();
+    await page.getByLabel("Matchers").fill("topic=disk tag:host=~db.*");
+    await page.getByText("Matches 1 firing alert.").waitFor();
     expect(await barriers(page)).toEqual([]);
     await page.getByRole("button", { name: /^Silence 1 alert until/ }).click();
-    await page.getByRole("heading", { name: "In force 1" }).waitFor();
+    await page.getByRole("heading", { name: "Active 1" }).waitFor();
     const ends = async () => {
       const { silences } = JSON.parse(await api("GET", "/alerts/silences?status=active")) as {
         readonly silences: readonly { readonly ends: string }[];
@@ -180,8 +180,8 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
       const [end = 0, ...others] = await ends();
       return end === before + 86_400_000 && others.length === 0;
     });
-    await page.getByRole("button", { name: /^End / }).click();
-    await page.getByRole("heading", { name: "In force 1" }).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: /^Expire / }).click();
+    await page.getByRole("heading", { name: "Active 1" }).waitFor({ state: "detached" });
 
     await page.getByRole("link", { name: "Tasks" }).click();
     await page.getByRole("link", { name: "last" }).click();
@@ -193,17 +193,17 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     ]);
     expect(await barriers(page)).toEqual([]);
     await page.getByRole("button", { name: "Disable last" }).click();
-    await page.getByRole("button", { name: "Disable it" }).click();
-    await page.getByText("disabled").waitFor();
+    await page.getByRole("button", { name: "Yes, disable" }).click();
+    await page.getByText("disabled", { exact: true }).waitFor();
 
     await page.getByRole("link", { name: "Handlers" }).click();
     const line = page.locator("li", { hasText: "oncall-phone" });
-    await line.getByRole("button", { name: "Send a test" }).click();
-    await line.getByText("The test did not arrive: post answered with status 400").waitFor();
+    await line.getByRole("button", { name: "Send test" }).click();
+    await line.getByText("Test failed: post answered with status 400").waitFor();
     expect(await barriers(page)).toEqual([]);
 
     await page.getByRole("link", { name: "Cluster" }).click();
-    await page.getByText("No problem found").waitFor();
+    await page.getByText("No problems found").waitFor();
     expect(await barriers(page)).toEqual([]);
     // The endpoint may have been asked for in the moment in which its task was disabled.
     expect(faults.filter((fault) => !fault.endsWith("/tasks/last/newest"))).toEqual([]);
@@ -222,12 +222,12 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.goto(`${daemon.url}/#tasks`);
     await page.getByRole("link", { name: "many_000" }).waitFor();
     expect(asked.filter((url) => /limit=-1|offset=200/.test(url))).toEqual([]);
-    const search = page.getByLabel("Find a task");
+    const search = page.getByLabel("Search tasks");
     await search.fill("Y_229");
     await page.getByRole("link", { name: "many_229" }).waitFor();
     expect(await page.getByRole("link", { name: /^many_/ }).count()).toBe(1);
     await search.fill("[no such");
-    await page.getByText("No task has this in its name.").waitFor();
+    await page.getByText("No tasks match your search.").waitFor();
     await search.fill("");
     await until("the last task is there", async () => {
       await page.evaluate("scrollTo(0, document.body.scrollHeight)");
@@ -277,10 +277,10 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.locator(".event").first().waitFor();
     expect(await barriers(page)).toEqual([]);
     const back = daemon.stop();
-    await page.getByText("kapacitor does not answer").waitFor();
+    await page.getByText("Kapacitor is not responding").waitFor();
     expect(await page.locator(".event").count()).toBeGreaterThan(0);
     await (await back)();
-    await page.getByText("kapacitor does not answer").waitFor({ state: "detached" });
+    await page.getByText("Kapacitor is not responding").waitFor({ state: "detached" });
     await write('disk,host=db2 v=97,text="db2 is new"');
     await page.getByRole("link", { name: "db2 is new" }).waitFor();
     await page.close();
@@ -295,7 +295,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     );
     await write(lines.join("\n"));
     await page.goto(`${daemon.url}/`);
-    await page.getByRole("button", { name: "and 9,999 more like it" }).click();
+    await page.getByRole("button", { name: "and 9,999 similar alerts" }).click();
     await until("all are counted", async () =>
       (await page.locator("h1").textContent())?.startsWith("10,00"),
     );
@@ -342,15 +342,15 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await api("POST", "/users", { name: "ann", password: "secret", type: "admin" });
 
     await page.goto(`${daemon.url}/#tasks`);
-    await page.getByRole("heading", { name: "Sign in to kapacitor" }).waitFor();
+    await page.getByRole("heading", { name: "Sign in to Kapacitor" }).waitFor();
     expect(await barriers(page)).toEqual([]);
     const signIn = async (password: string): Promise<void> => {
-      await page.getByLabel("Name").fill("ann");
+      await page.getByLabel("Username").fill("ann");
       await page.getByLabel("Password").fill(password);
       await page.getByRole("button", { name: "Sign in" }).click();
     };
     await signIn("wrong");
-    await page.getByText("Name and password do not belong together.").waitFor();
+    await page.getByText("Incorrect username or password.").waitFor();
     await signIn("secret");
     await page.getByRole("heading", { name: "Tasks" }).waitFor();
     expect(await page.evaluate("document.cookie")).toBe("");
@@ -358,7 +358,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     expect(cookie).toMatchObject({ httpOnly: true, sameSite: "Strict" });
     await page.getByText("ann", { exact: true }).click();
     await page.getByRole("button", { name: "Sign out" }).click();
-    await page.getByRole("heading", { name: "Sign in to kapacitor" }).waitFor();
+    await page.getByRole("heading", { name: "Sign in to Kapacitor" }).waitFor();
     await page.close();
   });
 });

@@ -92,7 +92,7 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
     // The page measures right after the warning is drawn: a later rendering of the list would hide the jump.
     const after = await page.evaluate(`(async () => {
       const frame = () => new Promise(requestAnimationFrame);
-      while (!document.body.textContent.includes("answers late")) await frame();
+      while (!document.body.textContent.includes("responding slowly")) await frame();
       await frame();
       const link = [...document.links].find(({ textContent }) => textContent === "h10 is full");
       return link.getBoundingClientRect().top;

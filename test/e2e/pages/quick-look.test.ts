@@ -108,7 +108,7 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     await page.goto(`${daemon.url}/#editor`);
     await page.getByRole("textbox", { name: "Script" }).click();
     await page.keyboard.insertText(SCRIPT.replace("'cpu'", "'disk'"));
-    const first = page.getByText("This is a first count");
+    const first = page.getByText("This is an estimate");
     await first.waitFor();
     const count = async () => Number(await page.locator(".pages-count strong").textContent());
     expect(await count()).toBeLessThan(50);
@@ -131,8 +131,8 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     await page.getByRole("textbox", { name: "Script" }).click();
     await page.keyboard.insertText(SCRIPT.replace("'cpu'", "'disk'"));
     await page.getByText("16 backtests are waiting").waitFor();
-    await page.getByRole("button", { name: "Count exactly" }).click();
-    await page.getByText("This is a first count").waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Run exact count" }).click();
+    await page.getByText("This is an estimate").waitFor({ state: "detached" });
     expect(await page.locator(".pages-count strong").textContent()).toBe("143");
     await page.close();
   });
@@ -151,7 +151,7 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     await page.goto(`${daemon.url}/#editor`);
     await page.getByRole("textbox", { name: "Script" }).click();
     await page.keyboard.insertText(SCRIPT);
-    await page.getByText("This is a first count").waitFor();
+    await page.getByText("This is an estimate").waitFor();
     expect(await page.locator(".pages-count strong").textContent()).toBe(String(2 * HOSTS));
     await page.locator("progress[value='0.5']").waitFor();
     // The thresholds over the curves hide none of them.
@@ -161,8 +161,8 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     );
     await page.getByRole("button", { name: "Stop" }).click();
     held.resolve();
-    await page.getByRole("button", { name: "Count exactly" }).click();
-    await page.getByText("This is a first count").waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Run exact count" }).click();
+    await page.getByText("This is an estimate").waitFor({ state: "detached" });
     expect(await page.locator(".pages-count strong").textContent()).toBe(String(2 * HOSTS));
     // Neither way asked for it anew.
     expect(looks).toBe(1);

@@ -54,7 +54,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.goto(`${url}/#person`);
     await page.getByRole("textbox", { name: "Name" }).fill("Anna Berg");
     expect(await page.getByRole("textbox", { name: "ID" }).inputValue()).toBe("anna-berg");
-    await page.getByLabel("Another way").selectOption("post");
+    await page.getByLabel("Contact method kind").selectOption("post");
     // The server says what is wrong with it, beside it.
     await save(page).click();
     const line = page.locator(".way-list > li").first();
@@ -62,11 +62,11 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     expect(await line.getByRole("alert").textContent()).toContain("url");
     await page.getByLabel("url", { exact: true }).fill(`${receiver}/takes`);
     await page.getByRole("button", { name: "Done" }).click();
-    await page.getByLabel("Another way").selectOption("post");
+    await page.getByLabel("Contact method kind").selectOption("post");
     await page.getByLabel("url", { exact: true }).fill(`${receiver}/refuses`);
-    await page.getByRole("button", { name: "Add days" }).click();
-    await page.getByLabel("from", { exact: true }).fill("2031-04-02");
-    await page.getByLabel("to", { exact: true }).fill("2031-04-09");
+    await page.getByRole("button", { name: "Add time off" }).click();
+    await page.getByLabel("First day", { exact: true }).fill("2031-04-02");
+    await page.getByLabel("Last day", { exact: true }).fill("2031-04-09");
     expect(await barriers(page)).toEqual([]);
     await save(page).click();
     await page.getByRole("heading", { name: "Anna Berg", exact: true }).waitFor();
@@ -78,11 +78,11 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
         { kind: "post", after: "3m", options: { url: `${receiver}/refuses` } },
       ],
     });
-    const tests = page.getByRole("button", { name: "Send a test" });
+    const tests = page.getByRole("button", { name: "Send test" });
     await tests.first().click();
-    await page.getByText(/^accepted in/).waitFor();
+    await page.getByText(/^Sent in/).waitFor();
     await tests.last().click();
-    await page.getByText(/^refused: .*400/).waitFor();
+    await page.getByText(/^Failed: .*400/).waitFor();
     expect(await page.locator(".ladder .refused").count()).toBeGreaterThan(0);
     expect(await barriers(page)).toEqual([]);
     expect(faults.filter((fault) => !fault.includes("status of 400"))).toEqual([]);
@@ -95,12 +95,12 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
       colorScheme: "dark",
     });
     await page.goto(`${url}/#rota`);
-    const add = page.getByLabel("Add somebody");
+    const add = page.getByLabel("Add person");
     for (const id of ["anna", "ben", "chris"]) await add.selectOption(id);
     await page.locator(".meaning:not(.stale) .turn").first().waitFor();
-    await page.getByRole("button", { name: "ben earlier" }).click();
+    await page.getByRole("button", { name: "Move ben earlier" }).click();
     await page.locator(".meaning:not(.stale) .first b", { hasText: "ben" }).waitFor();
-    await page.getByRole("textbox", { name: "called" }).fill("night");
+    await page.getByRole("textbox", { name: "ID" }).fill("night");
     expect(await page.locator(".command code").textContent()).toContain(
       "people: [ben, anna, chris]\nturn: weekly, monday 09:00",
     );
@@ -112,12 +112,12 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
       people: ["ben", "anna", "chris"],
       turn: "weekly, monday 09:00",
     });
-    await page.getByText("Every turn stays as it is.").waitFor();
+    await page.getByText("No shifts change.").waitFor();
     await page.getByLabel("Monday to Friday, 08:00 to 18:00").check();
-    await page.getByText("Outside these hours nobody is on call.").waitFor();
-    await page.getByText(/^Turns change/).waitFor();
-    await page.getByLabel("other hours").check();
-    await page.getByRole("textbox", { name: "Hours" }).fill("at night");
+    await page.getByText("Nobody is on call outside these hours.").waitFor();
+    await page.getByText(/^Shifts change/).waitFor();
+    await page.getByLabel("custom").check();
+    await page.getByRole("textbox", { name: "Custom hours" }).fill("at night");
     await page
       .locator(".rota-sentence")
       .getByText(/"at" is not a weekday/)
@@ -130,24 +130,24 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
   test("a night is rehearsed, and calendars follow the turns at an address that can end", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#rota?id=storage`);
-    await page.getByRole("button", { name: "Rehearse a night" }).click();
-    await page.getByText("goes to 3 people now").waitFor();
-    await page.getByRole("button", { name: "Send the tests" }).click();
-    await page.getByText("1 test did not arrive.").waitFor();
+    await page.getByRole("button", { name: "Send test notifications" }).click();
+    await page.getByText("a test notification to 3 people").waitFor();
+    await page.getByRole("button", { name: "Send now" }).click();
+    await page.getByText("1 test failed.").waitFor();
     expect(await page.locator(".rehearsed li").count()).toBe(4);
     expect(await page.locator(".rehearsed .refused").first().textContent()).toContain("400");
-    await page.getByRole("button", { name: "Make an address" }).click();
+    await page.getByRole("button", { name: "Create link" }).click();
     const address = page.locator(".command code", { hasText: ".ics" });
     await address.waitFor();
     const calendar = await fetch((await address.textContent()) ?? "");
     expect(await calendar.text()).toContain("BEGIN:VCALENDAR");
     expect(await barriers(page)).toEqual([]);
-    await page.getByRole("button", { name: "End the address" }).click();
-    await page.getByRole("button", { name: "End it" }).click();
-    await page.getByRole("button", { name: "Make an address" }).waitFor();
+    await page.getByRole("button", { name: "Revoke calendar link" }).click();
+    await page.getByRole("button", { name: "Yes, revoke" }).click();
+    await page.getByRole("button", { name: "Create link" }).waitFor();
     await page.getByRole("link", { name: "New handler" }).click();
-    await page.getByLabel("of", { exact: true }).fill("disk");
-    await page.getByRole("button", { name: "Add the handler" }).click();
+    await page.getByLabel("Topic", { exact: true }).fill("disk");
+    await page.getByRole("button", { name: "Create handler" }).click();
     // The form closes.
     await page.getByRole("link", { name: "New handler" }).waitFor();
     expect(await api("GET", "/alerts/topics/disk/handlers/oncall")).toMatchObject({
@@ -161,15 +161,15 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
   test("who saves what another has changed meanwhile sees that first, and decides", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#rota?id=web`);
-    await page.getByLabel("a day").check();
+    await page.getByLabel("1 day").check();
     const people = ["chris"];
     await api("PUT", "/rotas/web", { zone: "UTC", people, turn: "weekly, friday 10:00" });
     await save(page).click();
-    await page.getByText("Somebody else has saved a change meanwhile.").waitFor();
+    await page.getByText("Someone else saved changes while you were editing.").waitFor();
     expect(await page.locator(".theirs pre").textContent()).toContain("turn: weekly, friday 10:00");
     expect(await barriers(page)).toEqual([]);
     expect(await api("GET", "/rotas/web")).toMatchObject({ people });
-    await page.getByRole("button", { name: "Save yours over theirs" }).click();
+    await page.getByRole("button", { name: "Overwrite" }).click();
     await page.getByText("Saved.").waitFor();
     expect(await api("GET", "/rotas/web")).toMatchObject({ turn: "daily 09:00" });
     expect(faults).toEqual([]);
@@ -181,10 +181,10 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.goto(`${url}/#person?id=dana`);
     const remove = async (name: string): Promise<void> => {
       await page.getByRole("button", { name: `Delete ${name}` }).click();
-      await page.getByRole("button", { name: "Delete it" }).click();
+      await page.getByRole("button", { name: "Yes, delete" }).click();
     };
     await remove("dana");
-    await page.getByText("dana stays: dana takes turns in queue").waitFor();
+    await page.getByText("Could not delete dana: dana takes turns in queue").waitFor();
     await page.goto(`${url}/#rota?id=queue`);
     await remove("queue");
     await page.getByRole("heading", { name: "On call", exact: true }).waitFor();

@@ -58,7 +58,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     watched = await openPage(browser, daemon.url);
     const { page } = watched;
     await page.goto(`${daemon.url}/`);
-    await page.getByLabel("Name").fill(ADMIN.name);
+    await page.getByLabel("Username").fill(ADMIN.name);
     await page.getByLabel("Password").fill(ADMIN.password);
     await page.getByRole("button", { name: "Sign in" }).click();
     await page.getByRole("link", { name: "Server" }).waitFor();
@@ -110,12 +110,12 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     const { page, faults } = watched;
     await page.getByRole("link", { name: "Server" }).click();
     await page.getByRole("link", { name: "Recordings" }).click();
-    await page.getByText("Nothing is recorded.").waitFor();
+    await page.getByText("No recordings yet.").waitFor();
     await page.getByRole("button", { name: "New recording" }).click();
     await page.getByRole("radio", { name: "1 min" }).check();
     await page.getByText("kapacitor record stream -task logs -duration 1m").waitFor();
     expect(await barriers(page)).toEqual([]);
-    await page.getByRole("button", { name: "Record it" }).click();
+    await page.getByRole("button", { name: "Start recording" }).click();
     const [recordings, replays] = [0, 1].map((i) => page.locator(".recordings").nth(i));
     await recordings?.getByText("running").waitFor();
     await api("POST", "/write?db=t&rp=a", "cpu v=3");
@@ -124,15 +124,15 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(await recordings?.textContent()).toMatch(/logs.*\d+ Btook \d+ s/);
 
     await recordings?.getByRole("button", { name: "Replay" }).click();
-    await page.getByRole("button", { name: "Replay it" }).click();
+    await page.getByRole("button", { name: "Start replay" }).click();
     await replays?.getByText("finished").waitFor();
     expect(await barriers(page)).toEqual([]);
 
     await recordings?.getByRole("button", { name: "Delete" }).click();
-    await page.getByRole("button", { name: "Keep" }).click();
+    await page.getByRole("button", { name: "Cancel" }).click();
     await recordings?.getByRole("button", { name: "Delete" }).click();
-    await page.getByRole("button", { name: "Delete it" }).click();
-    await page.getByText("Nothing is recorded.").waitFor();
+    await page.getByRole("button", { name: "Yes, delete" }).click();
+    await page.getByText("No recordings yet.").waitFor();
     expect(JSON.parse(await api("GET", "/recordings"))).toEqual({ recordings: [] });
     expect(faults).toEqual([]);
   });
@@ -146,17 +146,17 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     const changes = page.locator(".overrides li");
     await changes.first().waitFor();
     expect(await changes.allTextContents()).toEqual([
-      `discord embed-title${SHOWN}in the file: –Reset discord embed-title`,
-      "smtp passwordis setin the file: not setReset smtp password",
+      `discord embed-title${SHOWN}File value: –Reset discord embed-title`,
+      "smtp passwordconfiguredFile value: not setReset smtp password",
     ]);
     await page.getByText("kapacitor config reset discord embed-title").waitFor();
     expect(await page.locator("img").count()).toBe(0);
-    await page.getByLabel("Find a section or option").fill("embed-title");
+    await page.getByLabel("Search sections and options").fill("embed-title");
     await page.locator("summary", { hasText: "discord" }).click();
-    await page.getByText("changed by the API", { exact: true }).waitFor();
+    await page.getByText("(overridden)", { exact: true }).waitFor();
     expect(await barriers(page)).toEqual([]);
     await page.getByRole("button", { name: "Reset discord" }).click();
-    await page.getByRole("button", { name: "Reset it" }).click();
+    await page.getByRole("button", { name: "Yes, reset" }).click();
     await until("one change is left", async () => (await changes.count()) === 1);
     expect(await api("GET", "/config/discord/")).toContain('"embed-title":""');
     expect(await page.content()).not.toContain("geheim");
@@ -168,26 +168,26 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await page.getByRole("link", { name: "Server" }).click();
     await page.getByRole("link", { name: "Users" }).click();
     await page.getByRole("button", { name: "New user" }).click();
-    await page.getByLabel("Name", { exact: true }).fill("bob");
+    await page.getByLabel("Username", { exact: true }).fill("bob");
     await page.getByLabel("Password").fill("secret too");
     await page.getByText("kapacitor user add bob -admin=false -permissions read").waitFor();
     expect(await barriers(page)).toEqual([]);
-    await page.getByRole("button", { name: "Add the user" }).click();
+    await page.getByRole("button", { name: "Create user" }).click();
     const line = page.locator(".users li", { hasText: "bob" });
-    await line.getByText("may see tasks and alerts", { exact: true }).waitFor();
+    await line.getByText("Can view tasks and alerts", { exact: true }).waitFor();
 
     const other = await openPage(browser, daemon.url);
     await other.page.goto(`${daemon.url}/#log`);
-    await other.page.getByLabel("Name").fill("bob");
+    await other.page.getByLabel("Username").fill("bob");
     await other.page.getByLabel("Password").fill("secret too");
     await other.page.getByRole("button", { name: "Sign in" }).click();
     await other.page.getByRole("link", { name: "Recordings" }).waitFor();
     expect(await other.page.getByRole("link", { name: "Users" }).count()).toBe(0);
     await other.page.close();
 
-    await line.getByRole("button", { name: "Change" }).click();
-    await line.getByRole("checkbox", { name: "see tasks" }).uncheck();
-    await line.getByLabel("write to these databases only").fill(`telegraf, ${HOSTILE}`);
+    await line.getByRole("button", { name: "Edit" }).click();
+    await line.getByRole("checkbox", { name: "view tasks" }).uncheck();
+    await line.getByLabel("Writable databases").fill(`telegraf, ${HOSTILE}`);
     await line.getByRole("button", { name: "Save" }).click();
     await line.getByText(`write to ${SHOWN}`).waitFor();
     expect(await page.locator("img").count()).toBe(0);
@@ -195,7 +195,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(await barriers(page)).toEqual([]);
 
     await line.getByRole("button", { name: "Remove" }).click();
-    await line.getByRole("button", { name: "Remove it" }).click();
+    await line.getByRole("button", { name: "Yes, remove" }).click();
     await line.waitFor({ state: "detached" });
     expect(await api("GET", "/users")).not.toContain("bob");
     expect(faults).toEqual([]);
@@ -209,9 +209,9 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     const others = /\/kapacitor\/v1\/(?!sessions)/;
     await page.route(others, (route) => route.abort());
     await daemon.restart();
-    await page.getByText("Your session has ended").waitFor();
+    await page.getByText("Your session has expired").waitFor();
     await page.unroute(others);
-    await page.getByLabel("Name").fill(ADMIN.name);
+    await page.getByLabel("Username").fill(ADMIN.name);
     await page.getByLabel("Password").fill(ADMIN.password);
     await page.getByRole("button", { name: "Sign in" }).click();
     await page.locator(".users li", { hasText: ADMIN.name }).waitFor();

@@ -45,29 +45,29 @@ describe.skipIf(missing !== undefined)(`services ${missing ?? ""}`, () => {
     const { url } = cluster.at(0).process;
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#handlers?topic=disk`);
-    await page.getByRole("combobox", { name: "Notify" }).selectOption("slack");
-    await page.getByRole("link", { name: "Set it up" }).click();
+    await page.getByRole("combobox", { name: "Kind" }).selectOption("slack");
+    await page.getByRole("link", { name: "Configure service" }).click();
     const address = page.getByLabel("url");
     await address.fill(`http://127.0.0.1:${receiver.port}/wrong`);
-    await page.getByRole("button", { name: "Save and send a test" }).click();
-    await page.getByText("All members have it.").waitFor();
-    await page.getByText("The test of slack did not arrive:").waitFor();
+    await page.getByRole("button", { name: "Save and test" }).click();
+    await page.getByText("Saved on all members.").waitFor();
+    await page.getByText("Test of slack failed:").waitFor();
     expect(await barriers(page)).toEqual([]);
 
     const gone = cluster.at(2).process;
     await gone.kill("SIGKILL");
     await address.fill(`http://127.0.0.1:${receiver.port}${SECRET}`);
-    await page.getByRole("button", { name: "Save and send a test" }).click();
-    await page.getByText("The test has arrived.").waitFor();
+    await page.getByRole("button", { name: "Save and test" }).click();
+    await page.getByText("Test notification sent.").waitFor();
     const missed = new URL(gone.url).host;
-    await page.getByText(`${missed} did not take it:`).waitFor();
+    await page.getByText(`Not saved on ${missed}:`).waitFor();
     expect(received.length).toBe(1);
     expect((await slackOn(1))?.["enabled"]).toBe(true);
     // The form shows later that there is an address, not which.
     await page.reload();
     await page.getByLabel("url").waitFor();
     expect(await page.getByLabel("url").inputValue()).toBe("");
-    expect(await page.getByLabel("url").getAttribute("placeholder")).toBe("is set");
+    expect(await page.getByLabel("url").getAttribute("placeholder")).toBe("configured");
     expect(await page.content()).not.toContain("very-secret");
     expect(faults).toEqual([]);
     await page.close();

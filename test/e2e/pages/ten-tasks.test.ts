@@ -61,7 +61,7 @@ async function silences(): Promise<readonly string[]> {
 async function silenceTyped(matchers: string): Promise<void> {
   await click(link("Silences"));
   await click(button("New silence"));
-  await page.getByLabel("Silence all with").fill(matchers);
+  await page.getByLabel("Matchers").fill(matchers);
   await click(button(/^Silence .*until/));
   await button("New silence").waitFor();
 }
@@ -160,15 +160,15 @@ describe.skipIf(missing !== undefined)(`ten tasks ${missing ?? ""}`, () => {
 
   within("change a threshold", async () => {
     await click(link(/ is full$/).first());
-    await click(link("Change the rule"));
+    await click(link("Edit rule"));
     const script = page.getByRole("textbox", { name: "Script" });
     await script.focus();
     await page.keyboard.press("Control+a");
     await page.keyboard.insertText(SCRIPT.replace("90.0", "95.0"));
     await button("Save").waitFor();
     await page.keyboard.press("Control+s");
-    await click(button("Save the changes"));
-    await button("Save the changes").waitFor({ state: "detached" });
+    await click(button("Save changes"));
+    await button("Save changes").waitFor({ state: "detached" });
     await until("the other member has it", async () => {
       const task = (await getJson(cluster.at(1).process, "tasks/disk_full")) as { script: string };
       return task.script.includes("> 95.0") || task.script;
@@ -178,12 +178,12 @@ describe.skipIf(missing !== undefined)(`ten tasks ${missing ?? ""}`, () => {
   within("add and test a receiver", async () => {
     await click(link("Handlers"));
     await click(link("New handler"));
-    await page.getByRole("combobox", { name: "Notify" }).selectOption("post");
-    await page.getByLabel("of", { exact: true }).fill("disk");
-    await page.getByLabel("as", { exact: true }).fill("second");
+    await page.getByRole("combobox", { name: "Kind" }).selectOption("post");
+    await page.getByLabel("Topic", { exact: true }).fill("disk");
+    await page.getByLabel("Handler ID", { exact: true }).fill("second");
     await page.getByLabel("url", { exact: true }).fill(cluster.webhook.url);
-    await click(button("Add it and send a test"));
-    await page.getByText("The receiver accepted the test.").waitFor();
+    await click(button("Create and test"));
+    await page.getByText("Test notification sent.").waitFor();
   });
 
   within("find the noisiest rule", async () => {

@@ -40,18 +40,18 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
   test("is offered, becomes a script, and is tried on the last day", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/#editor`);
-    const choice = page.getByLabel("metrics in Prometheus");
+    const choice = page.getByLabel("Prometheus metrics");
     await choice.waitFor();
     expect(mock.questions).toEqual([]);
     await choice.check();
     const offered = (list: string) => page.locator(`#${list} option`).evaluateAll(valuesOf);
     await until("the metric", async () => (await offered("measurements")).join() === "disk_used");
-    await page.getByLabel("When the metric").fill("disk_used");
+    await page.getByLabel("Metric", { exact: true }).fill("disk_used");
     await until("its labels", async () => (await offered("tags")).join() === "host");
-    await page.getByLabel("the value").fill("90");
-    await page.getByLabel("for each").fill("host");
+    await page.getByLabel("Threshold").fill("90");
+    await page.getByLabel("Group by").fill("host");
     expect(await barriers(page)).toEqual([]);
-    await page.getByRole("button", { name: "Write the script" }).click();
+    await page.getByRole("button", { name: "Generate script" }).click();
     await page.getByText("max by (host) (disk_used)").waitFor();
     await until("the count of the engine", async () => {
       const count = page.locator(".pages-count strong");

@@ -47,7 +47,7 @@ export function FilterField({ value, alerts, found, field, onChange }: Props) {
         id={`${id}-field`}
         ref={field}
         value={value}
-        placeholder="topic:disk dc=eu critical nobody"
+        placeholder="topic=disk host=~web.* critical unacknowledged"
         autoComplete="off"
         spellcheck={false}
         role="combobox"
@@ -68,7 +68,7 @@ export function FilterField({ value, alerts, found, field, onChange }: Props) {
         class="offers"
         id={`${id}-offers`}
         role="listbox"
-        aria-label="Offers"
+        aria-label="Suggestions"
         hidden={!isOpen}
         tabIndex={-1}
       >

@@ -37,7 +37,7 @@ export function Finder({ filter, by, open, all, found, field, change }: Props) {
               checked={by === name}
               onChange={() => change({ by: name })}
             />
-            <span>{name === "" ? "nothing" : name}</span>
+            <span>{name === "" ? "none" : name === "who" ? "assignee" : name}</span>
           </label>
         ))}
       </fieldset>

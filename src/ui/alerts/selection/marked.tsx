@@ -31,11 +31,11 @@ export function Marked({ marks, holding, health, now, onDone }: Props) {
   return (
     <section
       class="with-marked go"
-      aria-label="Marked alerts"
+      aria-label="Selected alerts"
       onKeyDown={({ key }) => key === "Escape" && !isSilencing && clear()}
     >
       <b role="status">
-        {alerts.length.toLocaleString("en")} <span>marked</span>
+        {alerts.length.toLocaleString("en")} <span>selected</span>
       </b>
       {isMine ? (
         <button
@@ -46,7 +46,7 @@ export function Marked({ marks, holding, health, now, onDone }: Props) {
             done();
           }}
         >
-          Give back
+          Unacknowledge
         </button>
       ) : (
         <button
@@ -57,7 +57,7 @@ export function Marked({ marks, holding, health, now, onDone }: Props) {
             done();
           }}
         >
-          {isOne ? "I have it" : "I have them"}
+          {isOne ? "Acknowledge" : "Acknowledge all"}
         </button>
       )}
       <HandOver
@@ -76,13 +76,13 @@ export function Marked({ marks, holding, health, now, onDone }: Props) {
         Silence
       </button>
       <button type="button" class="link" onClick={clear}>
-        Unmark
+        Clear selection
       </button>
       {isSilencing && (
         <SilenceForm
           silences={silencesOf(alerts)}
           covered={alerts.length}
-          covers={`Covers ${isOne ? "the marked alert" : `the ${many(alerts.length, "marked alert")}`}.`}
+          covers={`Matches ${isOne ? "the selected alert" : `the ${many(alerts.length, "selected alert")}`}.`}
           isOfAlert
           onCancel={() => setSilencing(false)}
           onDone={done}

@@ -48,7 +48,7 @@ export function DayChart({ report, alert, outcome, handles, marks, onMove }: Pro
     [alert.series],
   );
   return (
-    <figure class="plot day" ref={box} aria-label="The values that the rule judges">
+    <figure class="plot day" ref={box} aria-label="Values evaluated by the rule">
       {width > 0 && (
         <>
           <Ground geometry={geometry} marks={marks} />
@@ -169,7 +169,7 @@ function Counts({ alert, handle, geometry, now }: CountsProps) {
       </text>
       {!isSmall && (
         <text x={start} y={geometry.bottom + 16}>
-          alerts, solid at night
+          alerts (solid: at night)
         </text>
       )}
     </g>
@@ -198,7 +198,7 @@ function Lanes({ names, outcome, geometry }: LanesProps) {
     <svg
       class="lanes-by-group"
       role="img"
-      aria-label="When each would have alerted"
+      aria-label="Alert periods by series"
       width={width}
       height={(shown.length + Number(left_out > 0)) * LANE + 4}
     >

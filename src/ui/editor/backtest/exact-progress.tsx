@@ -7,21 +7,18 @@ export function Exactly({ tried }: { tried: Tried & Steering }) {
   if (!isRunning) {
     return (
       <p class="faint">
-        This is a first count: short alerts close together may count as one.{" "}
+        This is an estimate. Short alerts that are close together may be counted as one.{" "}
         <button type="button" class="link" onClick={goOn}>
-          Count exactly
+          Run exact count
         </button>
       </p>
     );
   }
   return (
     <p class="faint exactly">
-      This is a first count: short alerts close together may count as one. The exact count reads
-      every point:
-      <progress
-        aria-label="Data that has come"
-        {...(share === undefined ? {} : { value: share })}
-      />
+      This is an estimate. Short alerts that are close together may be counted as one. Running the
+      exact count:
+      <progress aria-label="Backtest progress" {...(share === undefined ? {} : { value: share })} />
       <button type="button" class="link" onClick={stop}>
         Stop
       </button>

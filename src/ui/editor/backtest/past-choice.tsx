@@ -18,9 +18,9 @@ interface Recording {
 }
 
 const HOURS = [
-  [6, "The last 6 hours"],
-  [24, "The last 24 hours"],
-  [168, "The last 7 days"],
+  [6, "Last 6 hours"],
+  [24, "Last 24 hours"],
+  [168, "Last 7 days"],
 ] as const;
 const RECORDINGS_MAX = 100;
 
@@ -32,7 +32,7 @@ function lastHours(hours: number): PastChoice {
   const words = HOURS.find(([one]) => one === hours)?.[1] ?? "";
   return {
     data: { start, stop: new Date(stop).toISOString() },
-    words: `In ${words.charAt(0).toLowerCase()}${words.slice(1)}`,
+    words: `In the ${words.toLowerCase()}`,
   };
 }
 
@@ -72,7 +72,7 @@ export function PastSelect({ type, onChoose }: Props) {
   }, [type]);
   return (
     <label class="past">
-      <span>Try it on</span>
+      <span>Backtest data</span>
       <select
         class="field"
         value={chosen}
@@ -90,7 +90,7 @@ export function PastSelect({ type, onChoose }: Props) {
             ))}
           </optgroup>
         )}
-        <optgroup label="From the database">
+        <optgroup label="Database">
           {HOURS.map(([hours, words]) => (
             <option key={hours} value={String(hours)}>
               {words}
@@ -108,14 +108,14 @@ export function NoData({ problem, id }: { problem: string; id: string }) {
     <div class="no-data">
       <p class="fault" role="status">
         <span>
-          <strong>It could not be tried:</strong> {visible(problem)}
+          <strong>Backtest failed:</strong> {visible(problem)}
         </span>
       </p>
       {/InfluxDB|there is no recording/.test(problem) && (
         <>
           <p class="aside">
-            Save the task, <a href="#recordings">record</a> what it gets for a while, and try it on
-            that:
+            Save the task, <a href="#recordings">record</a> its input for a while, and backtest
+            against the recording:
           </p>
           <Command
             text={`kapacitor record stream -task ${shellWord(id === "" ? "ID" : id)} -duration 1h`}

@@ -35,7 +35,7 @@ export function Past(props: Props) {
   const isJudged = report !== undefined && report.start !== "";
   const isShown = isJudged && alert !== undefined && outcome !== undefined;
   return (
-    <section class="try" aria-label="What it would have done">
+    <section class="try" aria-label="Backtest">
       <div>
         {isShown && (
           <Result
@@ -54,7 +54,7 @@ export function Past(props: Props) {
         <PastSelect type={props.type} onChoose={props.onChoose} />
         {report !== undefined && report.alerts.length > 1 && (
           <label class="past">
-            <span>Alert of</span>
+            <span>Alert node</span>
             <select
               class="field"
               value={alert?.node}
@@ -72,7 +72,7 @@ export function Past(props: Props) {
       </div>
       <div>
         {problem !== "" && <NoData problem={problem} id={task} />}
-        {report === undefined && problem === "" && <p class="none">Being tried…</p>}
+        {report === undefined && problem === "" && <p class="none">Running backtest…</p>}
         {report !== undefined && <Errors report={report} />}
         {report !== undefined && !isJudged && <NothingJudged report={report} />}
         {isShown && problem === "" && (
@@ -95,10 +95,12 @@ function NothingJudged({ report: { measurements } }: { report: Report }) {
   return (
     <div class="no-data">
       <p class="fault" role="status">
-        <strong>Nothing of this data reaches the alert.</strong>
+        <strong>No data reached the alert node.</strong>
       </p>
       {measurements.length > 0 && (
-        <p class="aside">The data holds {visible(measurements.join(", "))}.</p>
+        <p class="aside">
+          The data contains these measurements: {visible(measurements.join(", "))}.
+        </p>
       )}
     </div>
   );

@@ -32,7 +32,7 @@ export function Result(props: Props) {
   const patience = patienceOf(alert);
   return (
     <div class="result">
-      <h2 id="try-title">{when} it would have alerted</h2>
+      <h2 id="try-title">{when} this rule would have fired</h2>
       <p class="pages-count" aria-live="polite">
         <strong>{count.toLocaleString("en")}</strong> {count === 1 ? "time" : "times"}
         {count > 0 && `, ${nightWords(night, outcome.pages.length)} at night`}
@@ -41,12 +41,13 @@ export function Result(props: Props) {
         <MarkTold key={mark.id} mark={mark} after={toldAfter(mark, outcome)} />
       ))}
       {before !== undefined && before !== count && (
-        <p class="faint">As it is saved: {many(before, "alert")}</p>
+        <p class="faint">Saved version: {many(before, "alert")}</p>
       )}
       <Hearers alert={alert} hearers={hearers} />
       {!alert["changes-only"] && count > outcome.spans.length && (
         <p class="faint">
-          Each point sends a notification. `.stateChangesOnly()` sends one for each change.
+          Every point sends a notification. Add <code>.stateChangesOnly()</code> to notify only when
+          the level changes.
         </p>
       )}
       <p class="faint" role="status">
@@ -54,7 +55,7 @@ export function Result(props: Props) {
       </p>
       {patience !== undefined && !patience.isFixed && (
         <fieldset class="choice">
-          <legend>For</legend>
+          <legend>Pending period</legend>
           {patience.offers.map((value) => (
             <label key={value}>
               <input
@@ -83,14 +84,14 @@ function nightWords(night: number, all: number): string {
 function MarkTold({ mark, after }: { mark: Mark; after: number | undefined }) {
   const name = (
     <>
-      “<Name>{mark.text}</Name>” of <Time at={mark.at} />
+      “<Name>{mark.text}</Name>” at <Time at={mark.at} />
     </>
   );
   if (after === undefined) {
     return (
       <p class="told-of refused">
         <Sign name="refused" />
-        <span>Misses {name}</span>
+        <span>Missed {name}</span>
       </p>
     );
   }
@@ -98,7 +99,7 @@ function MarkTold({ mark, after }: { mark: Mark; after: number | undefined }) {
     <p class="told-of">
       <Sign name="told" />
       <span>
-        Finds {name}, {after < 0 ? `${span(-after)} before` : `after ${span(after)}`}
+        Detected {name}, {after < 0 ? `${span(-after)} earlier` : `${span(after)} later`}
       </span>
     </p>
   );
@@ -110,12 +111,12 @@ function Hearers({ alert, hearers }: { alert: TriedAlert; hearers: readonly stri
   return (
     <p class="faint">
       {alert.topic === "" ? (
-        "The alert notifies nobody yet: it needs a .topic('…')"
+        "This alert has no handlers. Add .topic('…') to send it to a topic."
       ) : (
         <>
-          The topic <Name>{alert.topic}</Name> has no handler yet:{" "}
+          The topic <Name>{alert.topic}</Name> has no handlers.{" "}
           <a class="link" href="#handlers">
-            Handlers
+            Add handler
           </a>
         </>
       )}

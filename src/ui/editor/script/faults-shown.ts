@@ -52,7 +52,7 @@ export function shortly({ message }: Fault): string {
     return signs.length > EXPECTED_MAX ? found : `${found}, expected ${signs.join(" or ")}`;
   }
   const unknown = /^no (?:method or )?(?:property|method) "?(\w+)"? on /.exec(message)?.[1];
-  return unknown === undefined ? message : `no such word: ${unknown}`;
+  return unknown === undefined ? message : `unknown method or property: ${unknown}`;
 }
 
 function decorated(state: EditorState, faults: readonly Fault[]): DecorationSet {
@@ -90,7 +90,7 @@ class Hint extends WidgetType {
     if (better === undefined) return hint;
     const button = document.createElement("button");
     button.type = "button";
-    button.textContent = `write ${better}`;
+    button.textContent = `Change to ${better}`;
     button.addEventListener("click", () => mend(view, this.#fault));
     hint.append(" ", button);
     return hint;

@@ -12,10 +12,14 @@ import type { Word, Words } from "../answers.ts";
 import { completePromql } from "./promql.ts";
 
 const STARTS: readonly Word[] = [
-  { name: "stream", takes: "", doc: "Points as they come." },
-  { name: "batch", takes: "", doc: "Answers to queries, asked again and again." },
-  { name: "var", takes: "", doc: "Gives a value a name." },
-  { name: "dbrp", takes: "", doc: 'Where the task listens: dbrp "telegraf"."autogen"' },
+  { name: "stream", takes: "", doc: "Processes each point as it arrives." },
+  { name: "batch", takes: "", doc: "Queries a database on a schedule." },
+  { name: "var", takes: "", doc: "Declares a variable." },
+  {
+    name: "dbrp",
+    takes: "",
+    doc: 'Selects the database and retention policy: dbrp "telegraf"."autogen"',
+  },
 ];
 
 const BEFORE = /([|.@]?)[ \t]*([\p{L}_][\p{L}\p{N}_]*)?$/u;

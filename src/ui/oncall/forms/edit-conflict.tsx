@@ -16,19 +16,17 @@ export function Theirs({ theirs, isNew, take, keep }: Props) {
     <section class="theirs" role="alert">
       <p>
         <strong>
-          {isNew
-            ? "There is one with this ID already."
-            : "Somebody else has saved a change meanwhile."}
+          {isNew ? "This ID already exists." : "Someone else saved changes while you were editing."}
         </strong>{" "}
-        It says:
+        Saved version:
       </p>
       <pre>{visible(yamlText(theirs))}</pre>
       <p class="go">
         <button type="button" class="act" onClick={take}>
-          Take theirs and lose yours
+          Discard my changes
         </button>
         <button type="button" class="act" onClick={keep}>
-          Save yours over theirs
+          Overwrite
         </button>
       </p>
     </section>
