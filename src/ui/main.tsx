@@ -1,4 +1,4 @@
-/** The web pages: one document, whose address says behind `#` what it shows. */
+/** The entry point of the web UI, a single-page app with hash routing. */
 
 import { render } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -29,12 +29,12 @@ import { UsersPage } from "./users/users-page.tsx";
 
 const USER_MS = 60_000;
 
-/** This browser was let in when it came last: its pages need not wait for the answer that it is again. */
+/** Set if the last visit was authorized. Pages then start loading before the session is checked. */
 const LET_IN = "kapacitor-let-in";
 
-/** With all that it needs of others it is larger than the rest. */
+/** Loaded lazily, because the editor and its dependencies are larger than the rest of the UI. */
 const loadEditor = async () => (await import("./editor/editor-page.tsx")).EditorPage;
-/** Nobody needs them at night. */
+/** Loaded lazily, because they are not needed to respond to an alert. */
 const loadRota = async () => (await import("./rota/rota-page.tsx")).RotaPage;
 const loadPerson = async () => (await import("./person/person-page.tsx")).PersonPage;
 
@@ -43,7 +43,7 @@ function Pages() {
   const reach = useReach();
   const session = usePolled("session", (signal) => get<Session>("/sessions", signal), USER_MS);
   const { data: user, again } = session;
-  /** Somebody is signed in and has not left by themselves. */
+  /** Distinguishes an expired session from signing out. */
   const isIn = useRef(false);
   const isNamed = user !== undefined && user.name !== "";
   useEffect(() => {
@@ -126,6 +126,6 @@ function pageOf(place: Place, user: Session | undefined) {
 
 rememberWays();
 const root = document.getElementById("pages") ?? document.body;
-// A word stands there since before this script had come.
+// Remove the placeholder from index.html.
 root.replaceChildren();
 render(<Pages />, root);

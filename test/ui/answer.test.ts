@@ -1,11 +1,11 @@
-/** The page of an alert explains from the server's records who was notified, and why others were not. */
+/** Tests how the alert details explain notification outcomes. */
 
 import { describe, expect, test } from "bun:test";
 import type { LevelName, Silence } from "../../src/ui/api/answers.ts";
 import { answerOf, receiversOf } from "../../src/ui/event/delivery-explanation.ts";
 import { type Known, linesOf, type TraceStep, toldOf } from "../../src/ui/event/timeline.ts";
 
-/** Of today: times of another day are shown with their date. */
+/** Use today's date, because times on other days are formatted with their date. */
 const NOON = new Date().setHours(12, 0, 0, 0);
 const at = (minute: number): string => new Date(NOON + minute * 60_000).toISOString();
 
@@ -33,7 +33,7 @@ const known = (more: Partial<Known>): Known => ({
 
 const answer = (more: Partial<Known>) => answerOf("disk", known(more), (word) => word);
 
-test("a receiver that refuses again and again is one line", () => {
+test("repeated identical failures are collapsed into one entry", () => {
   const again = [0, 1, 2].map((minute) => ({
     ...step("phone", "failed", "failed: status 400"),
     at: at(minute),
@@ -48,8 +48,8 @@ test("a receiver that refuses again and again is one line", () => {
   expect(lines.map(({ handler }) => handler)).toContain("ops");
 });
 
-describe("the answer", () => {
-  test("names who refused it, in his own words, and who was told", () => {
+describe("the explanation", () => {
+  test("names the failed handler with its error, and the handlers that succeeded", () => {
     const steps = [step("phone", "failed", "failed: status 400"), step("ops", "sent")];
     const {
       question,
@@ -69,7 +69,7 @@ describe("the answer", () => {
     expect(mend?.link).toBe("#handlers?topic=disk&id=phone");
   });
 
-  test("says that nobody listens; and that nobody was notified when a handler came later", () => {
+  test("distinguishes a topic without handlers from a handler that was added later", () => {
     const evaluations = [evaluation(0, [])];
     expect(answer({ evaluations }).answer).toBe("This topic has no handlers");
     const later = answer({ evaluations, defined: [{ id: "ops", kind: "post", match: "" }] });
@@ -77,14 +77,14 @@ describe("the answer", () => {
     expect(later.more).toContain("ops was added after this alert fired");
   });
 
-  test("is who was told, when all went well", () => {
+  test("lists the recipients if all notifications were sent", () => {
     const found = answer({
       evaluations: [evaluation(0, [step("ops", "sent"), step("b", "sent")])],
     });
     expect([found.question, found.answer]).toEqual(["Notifications", "Sent to ops and b"]);
   });
 
-  test("is the silence that held it back", () => {
+  test("names the silence that muted the alert", () => {
     const silence: Silence = {
       id: "s1",
       status: "active",
@@ -101,7 +101,7 @@ describe("the answer", () => {
   });
 });
 
-test("who heard only that it was over was not notified of it", () => {
+test("a handler that sent only the recovery does not count as notified", () => {
   const evaluations = [
     evaluation(0, [step("phone", "failed", "failed: busy")]),
     evaluation(5, [step("phone", "sent")], ["OK", "CRITICAL"]),
@@ -111,7 +111,7 @@ test("who heard only that it was over was not notified of it", () => {
   ]);
 });
 
-test("the last day is shown, and there is more when somebody asks", () => {
+test("the timeline shows the last 24 hours until it is expanded", () => {
   const alert = { beganMs: NOON, endedMs: Number.POSITIVE_INFINITY };
   const evaluations = [
     evaluation(-3000, []),

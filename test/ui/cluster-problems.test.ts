@@ -1,4 +1,4 @@
-/** Sentences of the cluster's page. */
+/** Tests the formatting of problems on the Cluster page. */
 
 import { expect, test } from "bun:test";
 import { adviceText, noticedBy, problemText } from "../../src/ui/cluster/problem.ts";
@@ -15,7 +15,7 @@ test.each([
   expect(problemText({ from: "all", to, check: "member", problem, advice: "" })).toBe(text);
 });
 
-test("who noticed it is named only when that says something", () => {
+test("the reporting member is named unless all members reported the problem", () => {
   const found = { to: B, check: "rpc", problem: "RPC fails", advice: "restart it" };
   expect(noticedBy({ ...found, from: "a:9092" })).toBe("a:9092");
   expect(noticedBy({ ...found, from: "all" })).toBe("");

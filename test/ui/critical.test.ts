@@ -1,4 +1,4 @@
-/** Critical alerts in the title of a tab, and the announcements of new ones. */
+/** Tests the count of critical alerts in the document title, and announcements of new ones. */
 
 import { expect, test } from "bun:test";
 import type { EventList } from "../../src/ui/api/answers.ts";
@@ -16,7 +16,7 @@ const list = (...ids: readonly string[]): EventList =>
     })),
   }) as unknown as EventList;
 
-test("silenced alerts do not count, and only what came since is news", () => {
+test("only alerts that are new since the last list and not silenced are announced", () => {
   const news = new News();
   const freshOf = (...ids: string[]) => news.of(criticalIn(list(...ids))).map(({ id }) => id);
   expect(freshOf("a", "quiet")).toEqual([]);
@@ -33,7 +33,7 @@ test("the title names the page, and shows how many alerts are critical", () => {
   ]);
 });
 
-test("a few new alerts are read out, of a storm their number", () => {
+test("a few new alerts are announced individually, and many as a count", () => {
   const words = (...ids: string[]) => newsWords(criticalIn(list(...ids)));
   expect(words("a", "b")).toBe("critical: a is down. critical: b is down.");
   expect(words("a", "b", "c", "d")).toBe("4 new critical alerts.");

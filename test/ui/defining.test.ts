@@ -1,4 +1,4 @@
-/** A handler's form: what is typed comes to the server as the kind takes it. */
+/** Tests the conversion between the handler form and a handler definition. */
 
 import { expect, test } from "bun:test";
 import { definitionOf, receiverWords, stepWords, typedOf } from "../../src/ui/handlers/draft.ts";
@@ -15,7 +15,7 @@ const kind = {
 };
 const words = { topic: "disk", id: "ops", kind: "smtp", options: null };
 
-test("options come as they are taken; empty ones and those of another kind do not", () => {
+test("options are parsed by type, and empty or unknown ones are dropped", () => {
   const typed = { to: "a@x, b@x", port: "25", subject: "", channel: "#ops" };
   expect(definitionOf(words, kind, typed)).toMatchObject({
     options: { to: ["a@x", "b@x"], port: 25 },
@@ -25,7 +25,7 @@ test("options come as they are taken; empty ones and those of another kind do no
   });
 });
 
-test("a handler that is opened and saved stays as it is", () => {
+test("saving an unedited handler does not change it", () => {
   const definition = {
     ...words,
     match: "",
@@ -38,7 +38,7 @@ test("a handler that is opened and saved stays as it is", () => {
   expect(definitionOf(definition, kind, typedOf(definition))).toEqual(definition);
 });
 
-test("an empty time is none; the list says when a handler notifies", () => {
+test("escalation settings are summarized, and empty ones are omitted", () => {
   const steps = (after: string, repeat: string) => {
     const made = definitionOf({ ...words, after, repeat }, kind, {});
     return "problem" in made ? made.problem : stepWords(made);

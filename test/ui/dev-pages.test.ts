@@ -1,4 +1,4 @@
-/** `./scripts/dev` gives a daemon from source its web pages, and new ones when a file of theirs changes. */
+/** Tests the preload script with which `./scripts/dev` serves the web UI from source. */
 
 import { expect, test } from "bun:test";
 import { join } from "node:path";
@@ -12,14 +12,14 @@ const PROGRAM = `
   console.log((await embeddedPages(script))?.length ?? 0);
 `;
 
-test("a program that loads the pages first has them", () => {
+test("the UI is available with the preload script", () => {
   const words = ["--preload", "./scripts/lib/dev-pages.ts", "-e", PROGRAM];
   const { stdout, stderr } = Bun.spawnSync([process.execPath, ...words], { cwd: ROOT });
   expect(stderr.toString()).toBe("");
   expect(Number(stdout.toString())).toBeGreaterThan(10_000);
 });
 
-test("one that does not has none", () => {
+test("the UI is unavailable without the preload script", () => {
   const { stdout } = Bun.spawnSync([process.execPath, "-e", PROGRAM], { cwd: ROOT });
   expect(stdout.toString()).toBe("0\n");
 });

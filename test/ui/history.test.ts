@@ -1,4 +1,4 @@
-/** The page of the history: which time and which alerts are asked for, and a chart that a storm does not flatten. */
+/** Tests the time range, filter and chart scale of the History page. */
 
 import { describe, expect, test } from "bun:test";
 import { topOf } from "../../src/ui/history/chart.tsx";
@@ -7,7 +7,7 @@ import { asked, SPANS, spanOf, stepOf } from "../../src/ui/history/query.ts";
 const at = (day: number, hour: number): number => new Date(2026, 11, day, hour).getTime();
 const night = spanOf(new URLSearchParams("days=night"));
 
-describe("the time", () => {
+describe("the time range", () => {
   test.each([
     [at(22, 7), at(21, 18), at(22, 7)],
     [at(22, 14), at(21, 18), at(22, 9)],
@@ -16,7 +16,7 @@ describe("the time", () => {
     expect([night.from(now), night.to?.(now)]).toEqual([from, to]);
   });
 
-  test("is a week where none is named, and may have any bounds", () => {
+  test("defaults to a week, and accepts custom bounds", () => {
     expect(spanOf(new URLSearchParams()).name).toBe("7");
     expect(spanOf(new URLSearchParams("days=30")).name).toBe("30");
     const other = spanOf(new URLSearchParams("from=2026-12-01T00:00:00Z&to=2026-12-02T00:00:00Z"));
@@ -27,7 +27,7 @@ describe("the time", () => {
   });
 });
 
-test("words go to the API as topic, level, condition and text", () => {
+test("filter terms become the topic, level, match and text parameters", () => {
   const words = asked(
     spanOf(new URLSearchParams()),
     `topic:disk dc!=eu critical "it's full" x=`,
@@ -40,7 +40,7 @@ test("words go to the API as topic, level, condition and text", () => {
   expect(query.getAll("text")).toEqual(["it's full"]);
 });
 
-test("one storm is cut, so that other days can be read; days that are alike are not", () => {
+test("the chart clips an outlier, but not bars of similar height", () => {
   const days = Array.from({ length: 50 }, (_, i) => 3 + (i % 5));
   expect(topOf([...days, 1400])).toBeLessThan(20);
   expect(topOf(days)).toBe(7);

@@ -1,4 +1,4 @@
-/** The texts that name the person who has an alert, the next handler, and the handlers to which it can be handed. */
+/** Tests how the alert list shows, filters and reassigns acknowledged alerts. */
 
 import { describe, expect, test } from "bun:test";
 import { receiversFor } from "../../src/ui/acks/receivers-for.ts";
@@ -10,7 +10,7 @@ import type { Acknowledgement, ListedEvent, Told } from "../../src/ui/api/answer
 import { silencesOf } from "../../src/ui/silences/draft.ts";
 import { isCovered } from "../../src/ui/silences/matchers.ts";
 
-/** Of today: times of another day are shown with their date. */
+/** Use today's date, because times on other days are formatted with their date. */
 const NOW = new Date().setHours(3, 12, 0, 0);
 const at = (minutes: number): string => new Date(NOW + minutes * 60_000).toISOString();
 
@@ -49,14 +49,14 @@ const told = (handler: string, outcome: Told["outcome"] = "told"): Told => ({
 const linesOf = (...alerts: Alert[]) =>
   whoLines(alerts, NOW).map(({ sign, name, word }) => `${sign}: ${name} ${word}`.trim());
 
-describe("a row says of people", () => {
+describe("the Notifications column shows", () => {
   const handlers = [told("ops"), told("anna"), told("phone", "failed")];
   const next = [
     { handler: "ben", at: at(6) },
     { handler: "chris", at: at(21) },
   ];
 
-  test("who could not be notified, who is next, and who was notified, while nobody has it", () => {
+  test("failures, the next escalation and the recipients of an unacknowledged alert", () => {
     expect(linesOf(alert("a", { handlers, next }))).toEqual([
       "refused: phone failed",
       "waiting: ben in 6 min",
@@ -65,7 +65,7 @@ describe("a row says of people", () => {
     expect(linesOf(alert("a"))).toEqual(["refused:  no handler"]);
   });
 
-  test("who has it alone, and whom that one has asked", () => {
+  test("only the assignee and any reassignment of an acknowledged alert", () => {
     const asked = { handler: "ben", since: at(0) };
     const [first, second] = linesOf(
       alert("a", { handlers, acknowledged: ackOf("Emil", { asked }) }),
@@ -74,13 +74,13 @@ describe("a row says of people", () => {
     expect(second).toBe("waiting: ben notified");
   });
 
-  test("how many of several somebody has", () => {
+  test("how many alerts of a folded row are acknowledged", () => {
     const both = [alert("a", { acknowledged: ackOf("Emil") }), alert("b", { next })];
     expect(linesOf(...both)).toEqual(["has: Emil acknowledged 1 of 2", "waiting: ben in 6 min"]);
   });
 });
 
-test("what nobody has is found by that word, and stands first where alerts are grouped by who", () => {
+test("unacknowledged alerts can be filtered, and come first when grouping by assignee", () => {
   const open = [
     alert("a", { acknowledged: ackOf("Emil") }),
     alert("b", { level: "WARNING" }),
@@ -99,7 +99,7 @@ test("what nobody has is found by that word, and stands first where alerts are g
   expect(groups.map(({ name }) => name)).toEqual(["", "Emil"]);
 });
 
-test("an alert can be handed to handlers that all topics have: the next first, the broken last", () => {
+test("reassignment offers the handlers that all topics share, with the next first and failing ones last", () => {
   const one = (topic: string, handler: string, health: "ok" | "failing" = "ok") => ({
     topic,
     handler,
@@ -121,7 +121,7 @@ test("an alert can be handed to handlers that all topics have: the next first, t
   ]);
 });
 
-test("a silence of marked alerts covers them and no other", () => {
+test("a silence for selected alerts matches exactly those alerts", () => {
   const odd = "load (1m) [a|b] $5";
   const marked = [alert("a"), alert(odd), alert("c", { topic: "cpu" })];
   const silences = silencesOf(marked);

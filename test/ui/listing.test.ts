@@ -1,4 +1,4 @@
-/** The list of alerts: rows in their order, and in their places while somebody is about to press something. */
+/** Tests the filtering, grouping, folding and freezing of rows in the alert list. */
 
 import { describe, expect, test } from "bun:test";
 import { type Alert, alertOf, faultsOf, unheard } from "../../src/ui/alerts/alert.ts";
@@ -38,7 +38,7 @@ const idsOf = ({ groups }: Listing) =>
   groups.flatMap(({ folds }) => folds.map(({ all }) => all.map(({ id }) => id).join("+")));
 
 describe("rows", () => {
-  test("are those that the filter wants, the worst first, grouped by a tag", () => {
+  test("are filtered, grouped by tag and sorted by level", () => {
     const open = [
       alert("a", "WARNING", { tags: { dc: "eu" } }),
       alert("b", "CRITICAL", { tags: { dc: "us" } }),
@@ -50,7 +50,7 @@ describe("rows", () => {
     expect(idsOf(listingOf({ ...nothing, open }, { ...ALL, filter: "dc=us" }))).toEqual(["b"]);
   });
 
-  test("hold many alike, until somebody opens them", () => {
+  test("fold similar alerts until they are expanded", () => {
     const open = Array.from({ length: 7 }, (_, i) => alert(`h${i}`));
     const folded = listingOf({ ...nothing, open }, ALL);
     expect(idsOf(folded)).toEqual(["h0+h1+h2+h3+h4+h5+h6"]);
@@ -59,10 +59,10 @@ describe("rows", () => {
   });
 });
 
-describe("while somebody is about to press something", () => {
+describe("while the list is frozen", () => {
   const before = listingOf({ ...nothing, open: [alert("a", "WARNING"), alert("b", "INFO")] }, ALL);
 
-  test("rows stay where they are and say what is so now; new ones are counted", () => {
+  test("rows are updated in place, and new alerts are only counted", () => {
     const alerts = { ...nothing, open: [alert("new"), alert("b"), alert("a", "WARNING")] };
     const { listing, news } = held(before, listingOf(alerts, ALL), alerts);
     expect(idsOf(listing)).toEqual(["a", "b"]);
@@ -70,14 +70,14 @@ describe("while somebody is about to press something", () => {
     expect(news).toBe(1);
   });
 
-  test("an alert that is over keeps its row, and says so", () => {
+  test("a resolved alert keeps its row and shows the level OK", () => {
     const alerts = { ...nothing, recovered: [alert("a", "OK")], open: [alert("b", "INFO")] };
     const { listing, news } = held(before, listingOf(alerts, ALL), alerts);
     expect(listing.groups[0]?.folds.map(({ first }) => first.level)).toEqual(["OK", "INFO"]);
     expect([listing.recovered, news]).toEqual([[], 0]);
   });
 
-  test("six alike do not fall into one row", () => {
+  test("new similar alerts do not fold the existing rows", () => {
     const open = ["a", "b", "c", "d", "e", "f", "g"].map((id) => alert(id, "WARNING"));
     const { listing, news } = held(before, listingOf({ ...nothing, open }, ALL), {
       ...nothing,
@@ -87,7 +87,7 @@ describe("while somebody is about to press something", () => {
   });
 });
 
-test("levels are counted, and what changed is fresh, but not at first", () => {
+test("alerts are counted by level, and changes are highlighted except on the first load", () => {
   const open = [alert("a"), alert("b", "WARNING"), alert("c", "WARNING")];
   expect(tallyOf(open).map(({ count, name }) => `${count} ${name}`)).toEqual([
     "1 critical",
@@ -101,7 +101,7 @@ test("levels are counted, and what changed is fresh, but not at first", () => {
   expect(freshWords(next, new Set())).toBe("");
 });
 
-test("who was not notified stays so when a handler comes later", () => {
+test("an alert that fired without a handler is still reported after one is added", () => {
   const open = [
     alert("a", "CRITICAL", { handlers: [] }),
     alert("b", "CRITICAL", { topic: "cpu", handlers: [] }),
@@ -112,7 +112,7 @@ test("who was not notified stays so when a handler comes later", () => {
   expect([alone.map(({ id }) => id), early.map(({ id }) => id)]).toEqual([["b"], ["a"]]);
 });
 
-test("a handler that cannot notify is named once, with its topics", () => {
+test("a failing handler is listed once, with all its topics", () => {
   const one = (topic: string, handler: string, health: "ok" | "failing") => ({
     topic,
     handler,
@@ -131,7 +131,7 @@ test("a handler that cannot notify is named once, with its topics", () => {
   ]);
 });
 
-test("a word goes into the filter, and out of it", () => {
+test("toggling a term adds it to the filter or removes it", () => {
   expect(toggled("critical", 'host="a b"')).toBe('critical host="a b"');
   expect(toggled('critical host="a b"', 'host="a b"')).toBe("critical");
 });

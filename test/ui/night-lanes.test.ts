@@ -1,4 +1,4 @@
-/** When somebody was awake: from the first notification until somebody had the alert. */
+/** Tests the chart of the on-call report. */
 
 import { expect, test } from "bun:test";
 import type { NightAlert } from "../../src/ui/oncall-report/answers.ts";
@@ -28,7 +28,7 @@ function alert(first: string, who: readonly string[], more: Partial<NightAlert> 
   };
 }
 
-test("a block ends when somebody has the alert, or it is over, or now", () => {
+test("a block ends at the acknowledgement, the recovery or the current time", () => {
   const alerts = [
     alert("05:00", ["ben"]),
     alert("03:00", ["anna"], { ended: at("03:10") }),
@@ -55,7 +55,7 @@ test("a block ends when somebody has the alert, or it is over, or now", () => {
   ]);
 });
 
-test("alerts that come while somebody is awake are one block", () => {
+test("overlapping alerts form one block", () => {
   const alerts = [
     alert("01:05", ["anna"], { ended: at("01:07") }),
     alert("01:00", ["anna"], { ended: at("01:10") }),
@@ -63,7 +63,7 @@ test("alerts that come while somebody is awake are one block", () => {
   expect(lanesOf(alerts, ms("08:00"))[0]?.awake).toEqual([{ from: ms("01:00"), to: ms("01:10") }]);
 });
 
-test("last night is ten hours that end at eight, whenever somebody looks", () => {
+test("last night is 22:00 to 08:00 at any time of day", () => {
   for (const hour of [0, 7, 12, 23]) {
     const now = new Date(2027, 2, 16, hour).getTime();
     const [evening, morning] = [new Date(2027, 2, 15, 22), new Date(2027, 2, 16, 8)];

@@ -1,4 +1,4 @@
-/** Days, weeks and hours of the page "On call", beside the runtime's own calendar. */
+/** Tests the calendar, on-call hours and swap periods of the On call page. */
 
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "#lib/random.ts";
@@ -29,11 +29,11 @@ const turn = (who: string, from: string, until: string, rota = "storage"): Turn 
 });
 
 describe("zones", () => {
-  test("a time on a zone's clocks is the moment that the runtime's calendar names", () => {
+  test("wall-clock times convert to the same timestamps as with Temporal", () => {
     const random = new SeededRandom(11);
     for (let i = 0; i < 3000; i++) {
       const zone = ZONES[Math.floor(random.float() * ZONES.length)] ?? "UTC";
-      // Half-hours of three years: changes of clocks come up.
+      // Random half hours over three years, which include daylight saving changes.
       const wall = at("2026-01-01T00:00:00Z") + Math.floor(random.float() * 52_608) * (HOUR / 2);
       const plain = Temporal.Instant.fromEpochMilliseconds(wall).toZonedDateTimeISO("UTC");
       const expected = plain.toPlainDateTime().toZonedDateTime(zone).epochMilliseconds;
@@ -43,7 +43,7 @@ describe("zones", () => {
 });
 
 describe("weeks", () => {
-  test("begin on Monday where they are looked at, and know days on which clocks change", () => {
+  test("start on Monday in the given time zone, and include daylight saving changes", () => {
     const calendar = calendarOf("Europe/Berlin", at("2027-03-16T02:12:00Z"));
     expect(beginOf(calendar)).toBe(at("2027-03-14T23:00:00Z"));
     expect(endOf(calendar)).toBe(at("2027-04-11T22:00:00Z"));
@@ -53,7 +53,7 @@ describe("weeks", () => {
     expect(placeIn(calendar, Number.POSITIVE_INFINITY)).toBe(28);
   });
 
-  test("days of work are one bar a week, the other hours stand below them", () => {
+  test("show working days as one bar, with the off-hours rota in its own lane", () => {
     const days = ["21", "22", "23", "24", "25", "28"].flatMap((day, i) => {
       const next = ["22", "23", "24", "25", "28", "29"][i] ?? "";
       return [
@@ -73,7 +73,7 @@ describe("weeks", () => {
 });
 
 describe("hours", () => {
-  test("two rotas at once count once; nights and weekends are those of the person's zone", () => {
+  test("count overlapping shifts once, and use the person's time zone for nights", () => {
     const calendar = calendarOf("UTC", at("2026-12-22T12:00:00Z"));
     const turns = [turn("grace", "2026-12-22T00:00:00Z", "2026-12-23T00:00:00Z")];
     const people = [
@@ -81,17 +81,17 @@ describe("hours", () => {
       { id: "ben", zone: "UTC" },
     ];
     const loads = loadsOf([{ turns }, { turns }], people, calendar);
-    // 19:00 to 19:00 in New York: from 22 to 7 o'clock it is night.
+    // The shift is 19:00 to 19:00 in New York, of which 22:00 to 07:00 counts as night.
     expect(loads.get("grace")).toEqual({ all: 24, hard: 9 });
     expect(loads.get("ben")).toEqual({ all: 0, hard: 0 });
   });
 });
 
-describe("parts of a turn", () => {
+describe("swap periods", () => {
   const calendar = calendarOf("UTC", at("2026-12-22T03:12:00Z"));
   const bar = { ...turn("anna", "2026-12-21T09:00:00Z", "2026-12-28T09:00:00Z"), word: "" };
 
-  test("of one that runs: all that is left comes first", () => {
+  test("of the current shift start with the rest of the shift", () => {
     expect(partsOf(bar, calendar)).toEqual([
       { name: "rest of shift (until Mon 09:00)", from: calendar.now, until: bar.until },
       {
@@ -104,7 +104,7 @@ describe("parts of a turn", () => {
     ]);
   });
 
-  test("of one to come: its weekend", () => {
+  test("of a future shift include its weekend", () => {
     const later = { ...bar, from: bar.until, until: at("2027-01-04T09:00:00Z") };
     expect(partsOf(later, calendar)).toEqual([
       { name: "whole shift", from: later.from, until: later.until },
@@ -116,7 +116,7 @@ describe("parts of a turn", () => {
     ]);
   });
 
-  test("one that goes on beyond the weeks shown has no end of theirs", () => {
+  test("have no end time if the shift extends beyond the calendar", () => {
     const [all] = partsOf({ ...bar, until: endOf(calendar) }, calendar);
     expect(all).toEqual({ name: "rest of shift", from: calendar.now });
   });

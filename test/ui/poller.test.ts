@@ -1,4 +1,4 @@
-/** Pages go on asking, whatever becomes of a request. */
+/** Tests that polling continues after slow, hanging and outdated requests. */
 
 import { expect, test } from "bun:test";
 import { VirtualClock } from "#lib/clock.ts";
@@ -6,7 +6,7 @@ import { Poller } from "../../src/ui/api/poller.ts";
 
 const EVERY_MS = 2_000;
 
-/** A server whose answers the test gives, and a tab. */
+/** A poller with a virtual clock, a fake tab, and responses that the test controls. */
 class World {
   readonly clock = new VirtualClock();
   readonly asked: { readonly signal: AbortSignal; readonly answer: (text: string) => void }[] = [];
@@ -45,7 +45,7 @@ class World {
   }
 }
 
-test("a request that hangs is given up, asked again, and given longer", async () => {
+test("a hanging request is aborted and retried with a longer timeout", async () => {
   const world = new World();
   await world.answer("one");
   await world.pass(EVERY_MS);
@@ -59,7 +59,7 @@ test("a request that hangs is given up, asked again, and given longer", async ()
   expect(world.shown).toEqual(["one", "two"]);
 });
 
-test("after a late answer the next question comes within ten seconds", async () => {
+test("after a slow response, the next request follows within ten seconds", async () => {
   const world = new World();
   await world.pass(7_000);
   await world.answer("late");
@@ -69,7 +69,7 @@ test("after a late answer the next question comes within ten seconds", async () 
   expect(world.asked.length).toBe(2);
 });
 
-test("a hidden tab asks nothing, and at once when it is seen again; one that counts goes on", async () => {
+test("a hidden tab polls only in background mode, and polls immediately when it is shown", async () => {
   const [page, count] = [new World(), new World(true)];
   for (const world of [page, count]) {
     await world.answer("one");
@@ -83,7 +83,7 @@ test("a hidden tab asks nothing, and at once when it is seen again; one that cou
   expect(page.asked.length).toBe(2);
 });
 
-test("an answer to an older question does not count, nor one after the page was left", async () => {
+test("responses to superseded requests and after closing are ignored", async () => {
   const world = new World();
   world.poller.ask();
   world.asked[0]?.answer("old");

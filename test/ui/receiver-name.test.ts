@@ -1,4 +1,4 @@
-/** The names that pages show for receivers, and the common health of a rota whose people have handlers of their own. */
+/** Tests the display names of handlers, and the merged health of a rota's handlers. */
 
 import { expect, test } from "bun:test";
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
@@ -6,13 +6,13 @@ import { alertOf, withoutFaults } from "../../src/ui/alerts/alert.ts";
 import type { Health } from "../../src/ui/api/answers.ts";
 import { withRotasJoined } from "../../src/ui/handlers/rota-handlers.ts";
 
-test("people are called by their names, once whatever ways were used", () => {
+test("a person is listed once, regardless of how many contact methods were used", () => {
   const handlers = ["ops", "night:anna", "night:anna:2", "night:ben"];
   expect(handlers.map(receiverName)).toEqual(["ops", "anna", "anna, way 2", "ben"]);
   expect(receiverNames(handlers)).toEqual(["ops", "anna", "ben"]);
 });
 
-test("a rota is one handler, which fares as its worst", () => {
+test("a rota is shown as one handler with the worst health of its people", () => {
   const one = (handler: string, health: Health["health"], more: Partial<Health> = {}): Health => ({
     topic: "disk",
     handler,
@@ -36,7 +36,7 @@ test("a rota is one handler, which fares as its worst", () => {
   ]);
 });
 
-test("a handler that fails is named once, also where kapacitor has an alert about it", () => {
+test("a health alert about a failing handler is hidden if the handler has its own warning", () => {
   const failing = { topic: "cpu", handler: "phone", health: "failing", waiting: 1, reason: "" };
   const own = ["handler:cpu:phone", "handler:cpu:mail", "rule:cpu"].map((id) =>
     alertOf({

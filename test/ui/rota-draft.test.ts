@@ -1,4 +1,4 @@
-/** Rotas and people while somebody writes them. */
+/** Tests the conversion between forms and definitions for rotas and people. */
 
 import { describe, expect, test } from "bun:test";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
@@ -14,7 +14,7 @@ import { definitionOf, differenceOf, draftOf } from "../../src/ui/rota/draft.ts"
 import fc from "../support/fc.ts";
 
 describe("a rota", () => {
-  test("that nobody has changed is saved as it was", () => {
+  test("is saved unchanged if it was not edited", () => {
     const time = fc
       .tuple(fc.nat(23), fc.nat(59))
       .map((parts) => parts.map((one) => String(one).padStart(2, "0")).join(":"));
@@ -35,7 +35,7 @@ describe("a rota", () => {
     );
   });
 
-  test("keeps the words of its file as long as they mean the same", () => {
+  test("keeps the spelling of an unchanged handoff rule", () => {
     const known: RotaDefinition = {
       id: "a",
       zone: "UTC",
@@ -47,7 +47,7 @@ describe("a rota", () => {
     expect(definitionOf({ ...draft, weekday: 4 }, known).turn).toBe("weekly, friday 09:00");
   });
 
-  test("has no other hours without hours", () => {
+  test("drops its off-hours rota when it has no active hours", () => {
     const known = {
       id: "a",
       zone: "UTC",
@@ -60,7 +60,7 @@ describe("a rota", () => {
     expect(definitionOf({ ...draftOf(known), hours: "" })).not.toHaveProperty("rest");
   });
 
-  test("says since when its turns change, and for whom", () => {
+  test("reports when its shifts first change, and for whom", () => {
     const turn = (who: string, from: number, until: number): Turn => ({
       who,
       from,
@@ -79,13 +79,13 @@ describe("a rota", () => {
     ];
     expect(differenceOf(before, after, 5)).toEqual({ from: 15, who: ["ben", "chris"] });
     expect(differenceOf(before, before, 5)).toBeUndefined();
-    // Turns that are over do not change.
+    // Past shifts are ignored.
     expect(differenceOf(before, after, 20)).toBeUndefined();
   });
 });
 
 describe("a person", () => {
-  test("has an ID that files can have", () => {
+  test("gets an ID that is a valid file name", () => {
     expect(["Anna Berg", "  José / Ops ", "…", "-x-"].map(idFor)).toEqual([
       "anna-berg",
       "josé-ops",
@@ -94,7 +94,7 @@ describe("a person", () => {
     ]);
   });
 
-  test("is saved without fields and days that nobody has filled in", () => {
+  test("is saved without empty options and time off", () => {
     const ways = [{ kind: "twilio", after: "3m", options: { call: "" } }, { kind: "ntfy" }];
     const draft = {
       ...personDraft(undefined, "anna"),

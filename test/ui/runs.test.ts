@@ -1,4 +1,4 @@
-/** Tasks on all members: sums, where they run, and which one dies with its member. */
+/** Tests the aggregation of task state across members. */
 
 import { expect, test } from "bun:test";
 import { elsewhere, everywhere, type MemberRuns, type Run } from "../../src/ui/tasks/runs.ts";
@@ -35,7 +35,7 @@ const task: Task = {
   stats: null,
 };
 
-test("numbers are those of all members, and idle ones run nothing", () => {
+test("counters cover all members, and standby members are not listed as running", () => {
   const members = [
     member("a", [run("cpu", { executing: false }), run("other", { points: 99 })]),
     member("b", [run("cpu", { points: 3, errors: 936 })]),
@@ -53,7 +53,7 @@ test("numbers are those of all members, and idle ones run nothing", () => {
   });
 });
 
-test("a task of one member alone is named, unless somebody did not say or nobody else is there", () => {
+test("a task is flagged as having no failover only if no other member can have it", () => {
   const own = member("a", [run("cpu", { cluster: false })]);
   expect(everywhere("cpu", [own, member("b", [])]).onlyOn).toBe("a:9092");
   expect(everywhere("cpu", [own]).onlyOn).toBeUndefined();
@@ -64,7 +64,7 @@ test("a task of one member alone is named, unless somebody did not say or nobody
   expect(everywhere("cpu", [member("a", [run("cpu")]), member("b", [])]).onlyOn).toBeUndefined();
 });
 
-test("a task that fails on one member does not just run", () => {
+test("a task that fails on one member is not shown as running", () => {
   const members = [
     member("a", [run("cpu")]),
     member("b", [run("cpu", { executing: false, error: "no such file" })]),
@@ -79,7 +79,7 @@ test("a task that fails on one member does not just run", () => {
   ).toBe("refused");
 });
 
-test("tasks of other members are found by name, once", () => {
+test("tasks on other members are listed once each, sorted by ID", () => {
   const own = (id: string) => run(id, { cluster: false });
   const members = [
     member("a", [own("mine")]),

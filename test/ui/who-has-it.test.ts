@@ -1,4 +1,4 @@
-/** An alert's page: who has it, and what comes if nobody takes it. */
+/** Tests the acknowledgement status and pending escalations in the alert details. */
 
 import { describe, expect, test } from "bun:test";
 import { alertOf } from "../../src/ui/alerts/alert.ts";
@@ -71,14 +71,14 @@ function said(ack: Partial<Acknowledgement> | null, level: LevelName = "CRITICAL
   return { held, words: `${held?.state}: ${held?.answer} ${held?.more}`, lines: linesOf(known) };
 }
 
-describe("the answer to who has it", () => {
-  test("is nobody, and who comes next", () => {
+describe("the acknowledgement status", () => {
+  test("of an unacknowledged alert names the next escalation", () => {
     expect(said(null).words).toBe(
       "waiting: Unacknowledged. ben will be notified in 6 min. ops was notified.",
     );
   });
 
-  test("is you, somebody else, or whom you have asked", () => {
+  test("names the assignee and any reassignment", () => {
     expect(said({}).words).toMatch(
       /^mine: Acknowledged by you at .*\. ben and chris will not be notified unless the level increases\.$/,
     );
@@ -89,7 +89,7 @@ describe("the answer to who has it", () => {
     );
   });
 
-  test("is who took it, when it is over; and none when nobody had", () => {
+  test("of a resolved alert is shown only if the alert was acknowledged", () => {
     expect(said({}, "OK").words).toBe(
       "over: Acknowledged by Anna after 9 min. The alert did not escalate to ben and chris.",
     );
@@ -98,7 +98,7 @@ describe("the answer to who has it", () => {
   });
 });
 
-test("what happened names who took it, with all notes, and nobody who only waits", () => {
+test("the timeline shows the acknowledgement and its notes, but no pending escalations", () => {
   const { lines } = said({ comment: "on it\nEmil: a disk is on its way" });
   expect(lines.map(({ handler, what, more }) => `${handler} ${what} ${more}`.trim())).toEqual([
     "Firing. Level: critical.",
@@ -109,21 +109,21 @@ test("what happened names who took it, with all notes, and nobody who only waits
   ]);
 });
 
-describe("what comes", () => {
-  test("says when, and how often again", () => {
+describe("a pending escalation", () => {
+  test("shows its due time and repeat interval", () => {
     expect(stepsToCome(next, defined, NOW).map(({ when, more }) => [when, more])).toEqual([
       ["in 6 min", "then every 1 d until acknowledged."],
       ["in 21 min", ""],
     ]);
   });
 
-  test("takes two thirds of the picture at most", () => {
+  test("takes up at most two thirds of the chart", () => {
     const hours = { from: NOW - 9 * MINUTE, to: NOW };
     const shown = hoursWith(next, hours, NOW);
     expect(shown.from).toBe(hours.from);
     expect(shown.to).toBeGreaterThan(NOW + 6 * MINUTE);
     expect(shown.to).toBeLessThan(NOW + 21 * MINUTE);
-    // An alert that has just begun makes room for the first one.
+    // For a new alert, the range grows to include the first escalation.
     const young = hoursWith(next, { from: NOW - 1000, to: NOW }, NOW);
     expect([young.from, young.to > NOW + 6 * MINUTE]).toEqual([NOW - 3 * MINUTE, true]);
     expect(hoursWith([], hours, NOW)).toBe(hours);

@@ -1,11 +1,11 @@
-/** Definitions that pages show as files are read back as what they were made of. */
+/** Tests the YAML that the UI shows for rotas and people. */
 
 import { expect, test } from "bun:test";
 import { readOncall } from "#lib/formats/definition-file.ts";
 import { yamlText } from "../../src/ui/oncall/forms/yaml-text.ts";
 import fc from "../support/fc.ts";
 
-test("what people read is plain", () => {
+test("common values are not quoted", () => {
   const ways = [{ kind: "smtp", after: "3m", options: { to: ["a@example.com"] } }];
   const away = ["2027-04-02/2027-04-09"];
   const turn = "weekly, monday 09:00";
@@ -19,7 +19,7 @@ away: [2027-04-02/2027-04-09]`,
   );
 });
 
-test("any text comes back whole", () => {
+test("any string round-trips", () => {
   const word = fc.oneof(
     fc.string({ unit: "grapheme", maxLength: 12 }),
     fc.constantFrom(

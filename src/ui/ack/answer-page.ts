@@ -1,8 +1,9 @@
 /**
- * The script of an alert's answer page, which the server makes (`src/http/ack/`): the reader's time, and buttons that go on trying
- * where the connection is bad. Without it they are plain forms.
+ * The script of the server-rendered acknowledgement page (`src/http/ack/`). It shows times in the
+ * reader's time zone and retries form submissions on a bad connection. The forms also work without
+ * it.
  *
- * The function is sent as its own text, so it uses nothing from outside.
+ * The function is serialized into the page, so it must not reference anything outside itself.
  */
 
 export function answerPage(): void {
@@ -21,7 +22,7 @@ export function answerPage(): void {
     }
   };
 
-  /** False for an answer of somebody else, as of a proxy that reaches no member. */
+  /** Returns false if the HTML is not an acknowledgement page, such as a proxy's error page. */
   const show = (html: string): boolean => {
     const page = new DOMParser().parseFromString(html, "text/html");
     const main = page.querySelector("main.take");
@@ -50,7 +51,7 @@ export function answerPage(): void {
     inOwnTime();
   };
 
-  /** Until the time has come, or somebody presses. */
+  /** Resolves after the retry delay, or when the user presses the retry button. */
   const pause = (): Promise<void> =>
     new Promise((done) => {
       let left = RETRY_S;
@@ -96,7 +97,7 @@ export function answerPage(): void {
     target.setAttribute("aria-expanded", String(!names.hidden));
     names.querySelector("button")?.focus();
   });
-  // A phone that was put away shows how things were.
+  // The page is stale after the phone was locked, so reload it.
   document.addEventListener("visibilitychange", () => {
     const isTyping = document.activeElement instanceof HTMLInputElement;
     if (!document.hidden && !isSending && !isTyping) void ask();

@@ -1,4 +1,4 @@
-/** "Hand to …": lists who can be notified. A person who hands an alert over has it until somebody takes it. */
+/** The Reassign button. The current assignee keeps the alert until someone else acknowledges it. */
 
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { receiverName } from "#alert/receiver-name.ts";
@@ -14,7 +14,7 @@ interface Props {
   readonly hand: (handler: string) => void;
 }
 
-/** A button, and behind it the list; both stand in a line of buttons. */
+/** Renders the button and its collapsible list of handlers inside a row of buttons. */
 export function HandOver({ alerts, health, now, hand }: Props) {
   const [isOpen, setOpen] = useState(false);
   const id = useId();

@@ -1,28 +1,27 @@
-/** Says in words who has an alert, or who is notified next. */
+/** Helpers for showing an alert's assignee and its next escalation. */
 
 import type { Alert } from "../alerts/alert.ts";
 import type { Acknowledgement, Planned } from "../api/answers.ts";
 import { clock, coming, span } from "../components/format.ts";
 
-/** "since 02:55", or until when where that was said. */
+/** Returns "since 02:55", or "until 08:00" if the acknowledgement expires. */
 export function heldWhen({ since, until }: Acknowledgement): string {
   return until === null
     ? `since ${clock(Date.parse(since))}`
     : `until ${coming(Date.parse(until))}`;
 }
 
-/** "in 6 min"; "now" when its time has come. */
+/** Returns "in 6 min", or "now" if the notification is due. */
 export function dueIn({ at }: Planned, now: number): string {
   const left = Date.parse(at) - now;
   return left < 1000 ? "now" : `in ${span(left)}`;
 }
 
-/** Open, and nobody has said "I have it". */
 export function isUntaken({ level, acknowledged }: Alert): boolean {
   return level !== "OK" && acknowledged === null;
 }
 
-/** The next notification for any of these, unless somebody takes them. */
+/** Returns the earliest pending escalation of the unacknowledged alerts. */
 export function nextOf(alerts: readonly Alert[]): Planned | undefined {
   const planned = alerts.filter(isUntaken).flatMap(({ next }) => next);
   return planned.reduce<Planned | undefined>(

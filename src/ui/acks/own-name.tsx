@@ -1,4 +1,4 @@
-/** Asks for a name, once, when the server needs no login: others want to know who has an alert. */
+/** Prompts once for the user's name when authentication is off, so that acks have an assignee. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -7,11 +7,11 @@ import { useOwnName } from "../api/user.ts";
 type Work = (name: string) => void;
 
 export interface Named {
-  /** Empty as long as nobody has said it. */
+  /** Empty until the user has entered a name. */
   readonly name: string;
-  /** Does it in the name of whoever uses this browser. */
+  /** Runs an action with the user's name, prompting for it first if necessary. */
   readonly run: (work: Work) => void;
-  /** To be shown by the page. */
+  /** The prompt dialog, which the page must render. */
   readonly question: ComponentChildren;
 }
 
@@ -41,7 +41,7 @@ function NameQuestion({ onAnswer, onCancel }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
   useEffect(() => {
-    // The focus returns to the button that was pressed.
+    // Restore the focus to the button that opened the dialog.
     const before = document.activeElement;
     dialog.current?.showModal();
     return () => {

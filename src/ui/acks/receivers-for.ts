@@ -1,4 +1,4 @@
-/** To whom alerts can be handed: handlers that all their topics have. */
+/** Finds the handlers that alerts can be reassigned to: those that all their topics share. */
 
 import type { Alert } from "../alerts/alert.ts";
 import type { Health } from "../api/answers.ts";
@@ -7,11 +7,11 @@ import { dueIn } from "./holder.ts";
 
 export interface Receiver {
   readonly handler: string;
-  /** Help for the choice: "next, in 6 min", "notified at 03:03". */
+  /** Shown next to the handler, such as "next, in 6 min" or "notified at 03:03". */
   readonly hint: string;
 }
 
-/** The next receiver stands first, those that cannot be reached last. */
+/** Sorts the next escalation target first and failing handlers last. */
 export function receiversFor(
   alerts: readonly Alert[],
   health: readonly Health[],

@@ -1,4 +1,6 @@
-/** Takes alerts, gives them back and hands them over; and names the members that may not have received the change. */
+/**
+ * Acknowledges, unacknowledges and reassigns alerts, and reports members that missed the change.
+ */
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -11,13 +13,13 @@ import { listed } from "./holder.ts";
 import { useNamed } from "./own-name.tsx";
 
 export interface Holding {
-  /** The name of whoever uses this browser; empty as long as nobody has said it. */
+  /** The current user's name. Empty until they have entered one. */
   readonly name: string;
   readonly take: (alerts: readonly Alert[]) => void;
   readonly giveBack: (alerts: readonly Alert[]) => void;
   readonly hand: (alerts: readonly Alert[], handler: string) => void;
   readonly note: (alert: Alert, comment: string) => void;
-  /** Failures, notifications that may still come, and the question for a name: to be shown by the page. */
+  /** Errors, warnings about unreachable members, and the name prompt. The page must render it. */
   readonly said: ComponentChildren;
 }
 
@@ -28,10 +30,10 @@ interface Change {
   readonly comment?: string;
 }
 
-/** Alerts in one request; a storm takes several. */
+/** The maximum number of alerts per request. */
 const AT_ONCE = 1000;
 
-/** Returns addresses of owners that may not know of it yet. */
+/** Returns the addresses of topic owners that could not be reached. */
 async function changeAll(alerts: readonly Alert[], change: Change): Promise<readonly string[]> {
   const unreached = new Set<string>();
   for (let from = 0; from < alerts.length; from += AT_ONCE) {
@@ -45,7 +47,6 @@ async function changeAll(alerts: readonly Alert[], change: Change): Promise<read
   return [...unreached];
 }
 
-/** `again` asks anew for what is shown. */
 export function useHolding(again: () => void): Holding {
   const { name, run, question } = useNamed();
   const { problem, attempt } = useAttempts(again);

@@ -1,6 +1,6 @@
 /**
- * The words of a row about people: who has the alert; else who is notified next, and who was. Several alerts in one row show
- * the worst.
+ * Builds the Notifications column of an alert row: the assignee, or else who was notified and who
+ * is next. A folded row shows the worst outcome of its alerts.
  */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
@@ -11,10 +11,10 @@ import { dueIn, heldWhen, isUntaken, nextOf } from "./holder.ts";
 
 export interface WhoLine {
   readonly sign: SignName;
-  /** Empty where the word says it all. */
+  /** The handler or person. Empty for a line that only has a label. */
   readonly name: string;
   readonly word: string;
-  /** The receiver's own words, and others that only some want to read. */
+  /** The tooltip, such as the receiver's error message. */
   readonly why: string;
 }
 
@@ -31,9 +31,9 @@ const SHOWN: Readonly<Record<Told["outcome"], readonly [sign: SignName, word: st
 };
 const ORDER = Object.keys(SHOWN);
 
-/** Lines in one row; more are counted. */
+/** Further lines are summarized as "and N more". */
 const LINES_MAX = 3;
-/** Names in one line. */
+/** Further names in a line are summarized as "and N more". */
 const NAMES_MAX = 3;
 
 export function whoLines(alerts: readonly Alert[], now: number): readonly WhoLine[] {
@@ -70,7 +70,7 @@ const line = (sign: SignName, name: string, word: string, why = ""): WhoLine => 
   why,
 });
 
-/** The person who has them; of several alerts perhaps only some. */
+/** The line with the assignees. In a folded row, only some alerts may be acknowledged. */
 function heldLine(alerts: readonly Alert[]): WhoLine | undefined {
   const acks = alerts.flatMap(({ acknowledged }) => acknowledged ?? []);
   const [first] = acks;
@@ -90,14 +90,14 @@ function askedLines(alerts: readonly Alert[]): readonly WhoLine[] {
   return asked.length === 0 ? [] : [line("waiting", short(receiverNames(asked)), "notified")];
 }
 
-/** The outcome at each handler: people who were notified stand in one line, all others in one of their own. */
+/** Successful handlers share one line. Every other outcome gets its own line. */
 function endLines(alerts: readonly Alert[]): readonly WhoLine[] {
   const worst = new Map<string, Told>();
   for (const told of alerts.flatMap(({ handlers }) => handlers)) {
     const known = worst.get(told.handler);
     if (known === undefined || (isBad(told) && !isBad(known))) worst.set(told.handler, told);
   }
-  // Handlers that did not want it matter only with its story.
+  // Handlers that did not match are shown only in the alert's timeline.
   const all = [...worst.values()]
     .filter(({ outcome }) => outcome !== "unwanted")
     .sort((a, b) => ORDER.indexOf(a.outcome) - ORDER.indexOf(b.outcome));

@@ -1,4 +1,4 @@
-/** One alert, or several alike, in the list: what, since when, who has it, and what can be done. */
+/** A row of the alert list, for one alert or a fold of similar alerts. */
 
 import type { ComponentChildren } from "preact";
 import { isUntaken } from "../acks/holder.ts";
@@ -12,13 +12,13 @@ import { type Alert, type Fold, partOf, shortTopic } from "./alert.ts";
 import { useChanges } from "./changes.ts";
 import { wordFor } from "./filter/filter.ts";
 
-/** The hours that all strips of the page share. */
+/** The time range that all level timelines on the page share. */
 export interface Hours {
   readonly from: number;
   readonly to: number;
 }
 
-/** A row is marked, for what is to be done with several. */
+/** The state of a row's selection checkbox. */
 export interface Pick {
   readonly isPicked: boolean;
   readonly toggle: () => void;
@@ -30,13 +30,13 @@ interface RowProps {
   readonly marks: string;
   readonly refine: (word: string) => void;
   readonly unfold: (key: string) => void;
-  /** Absent where it cannot be marked. */
+  /** Undefined if the row cannot be selected. */
   readonly pick?: Pick | undefined;
-  /** Instead of who has it. */
+  /** Replaces the Notifications column. */
   readonly told?: ComponentChildren;
-  /** At the end of the row. */
+  /** Rendered at the end of the row. */
   readonly action: ComponentChildren;
-  /** Below the row. */
+  /** Rendered below the row. */
   readonly children?: ComponentChildren;
 }
 
@@ -94,7 +94,7 @@ export function AlertRow({ fold, hours, marks, refine, unfold, ...parts }: RowPr
   );
 }
 
-/** Each is a button that adds itself to the filter, or takes itself out. */
+/** Each tag is a button that toggles it in the filter. */
 function Tags({ alert, refine }: { alert: Alert; refine: (word: string) => void }) {
   const names = ["topic", ...Object.keys(alert.tags ?? {})];
   return (
@@ -111,7 +111,7 @@ function Tags({ alert, refine }: { alert: Alert; refine: (word: string) => void 
   );
 }
 
-/** Tags that all of these have in common. */
+/** Returns the topic and the tags that all the alerts have in common. */
 function shared(alerts: readonly Alert[]): readonly string[] {
   const [first] = alerts;
   if (first === undefined) return [];

@@ -1,4 +1,4 @@
-/** The rows of open, silenced and recovered alerts, each with what can be done there. */
+/** The rows of firing, silenced and resolved alerts, with their actions. */
 
 import { isUntaken } from "../acks/holder.ts";
 import type { Holding } from "../acks/use-holding.tsx";
@@ -13,14 +13,14 @@ import type { Alert, Fold } from "./alert.ts";
 import { AlertRow, type Hours } from "./alert-row.tsx";
 import type { Marks } from "./selection/use-marks.ts";
 
-/** Parts that all rows share. */
+/** Props that all rows share. */
 export interface RowParts {
   readonly hours: Hours;
   readonly refine: (word: string) => void;
   readonly unfold: (key: string) => void;
 }
 
-/** A silence that somebody is about to make. */
+/** The state of the silence form that is open below a row. */
 export interface Draft {
   readonly fold: Fold;
   readonly chosen: ReadonlySet<string>;
@@ -34,7 +34,7 @@ interface OpenRowProps extends RowParts {
   readonly isFresh: boolean;
   readonly draft: Draft | undefined;
   readonly change: (draft: Draft | undefined) => void;
-  /** A silence was made. */
+  /** Called after a silence is created. */
   readonly onDone: () => void;
 }
 
@@ -74,7 +74,7 @@ export function OpenRow(props: OpenRowProps) {
   );
 }
 
-/** "I have it" for what nobody has; what one has oneself can be given back. */
+/** Offers Acknowledge, or Unacknowledge if the current user is the assignee. */
 function Take({ alerts, holding }: { alerts: readonly Alert[]; holding: Holding }) {
   const free = alerts.filter(isUntaken);
   if (free.length > 0) {
@@ -101,7 +101,7 @@ const alone = (alert: Alert): Fold => ({ key: alert.key, first: alert, all: [ale
 
 interface SilencedRowProps extends PaleRowProps {
   readonly silence: Silence | undefined;
-  /** Alerts that it covers. */
+  /** The number of alerts that the silence matches. */
   readonly covered: number;
   readonly end: (id: string) => void;
 }

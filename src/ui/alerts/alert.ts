@@ -1,4 +1,4 @@
-/** An event as the pages show it: when it began and ended, its level at each time, and whether anybody was notified. */
+/** The UI's model of an alert: its start and end, its level over time, and its notifications. */
 
 import type { Health, LevelName, ListedEvent, Told } from "../api/answers.ts";
 import { durationMs } from "../components/format.ts";
@@ -6,14 +6,14 @@ import type { Run } from "../components/level-timeline.tsx";
 
 export interface Alert extends Omit<ListedEvent, "handlers"> {
   readonly key: string;
-  /** Never empty. */
+  /** The message, or the ID if the message is empty. */
   readonly title: string;
   readonly beganMs: number;
-  /** The time at which the alert recovered; infinite while it has not. */
+  /** When the alert was resolved. Infinity while it is firing. */
   readonly endedMs: number;
   readonly runs: readonly Run[];
   readonly handlers: readonly Told[];
-  /** The server has evaluated it, and no handler was there to notify anybody. */
+  /** The topic had no handlers when the server processed the event. */
   readonly hasNobody: boolean;
 }
 
@@ -40,12 +40,15 @@ export function alertOf(event: ListedEvent): Alert {
   };
 }
 
-/** The same alert, when more is known of its changes. */
+/** Returns a copy of the alert with a fuller list of level changes. */
 export function withChanges(alert: Alert, changes: Alert["changes"]): Alert {
   return { ...alert, changes, runs: runsOf({ ...alert, changes }, alert.beganMs, alert.endedMs) };
 }
 
-/** Levels as far as the server remembers its changes; before that, from the beginning on, the earliest that is known. */
+/**
+ * Converts level changes to intervals. The time before the first known change gets the earliest
+ * known level.
+ */
 function runsOf(
   { changes, level }: Pick<ListedEvent, "changes" | "level">,
   beganMs: number,
@@ -54,7 +57,7 @@ function runsOf(
   const steps = changes.map(({ time, level: to }) => ({ at: Date.parse(time), level: to }));
   const first = steps[0];
   if (first === undefined) return level === "OK" ? [] : [{ level, from: beganMs, to: endedMs }];
-  // A recovery alone does not say what it recovered from.
+  // A recovery does not tell us the previous level, so it cannot be extended backwards.
   if (first.at > beganMs && first.level !== "OK")
     steps.unshift({ at: beganMs, level: first.level });
   return steps
@@ -62,15 +65,15 @@ function runsOf(
     .filter((run) => run.level !== "OK");
 }
 
-/** The topic of alerts about alerting itself. */
+/** The topic of health alerts. */
 export const OWN_TOPIC = "kapacitor";
 
-/** Topics of handlers in scripts are named after their task: `main:cpu:alert2`. */
+/** Returns the task ID for an inline topic such as `main:cpu:alert2`, or else the topic. */
 export function shortTopic(topic: string): string {
   return /^main:(.+):[a-z]+\d+$/i.exec(topic)?.[1] ?? topic;
 }
 
-/** The part of an alert that a word such as `dc=eu` is about. */
+/** Returns the value that a filter term such as `dc=eu` is compared with. */
 export function partOf({ topic, id, level, tags, acknowledged }: Alert, name: string): string {
   if (name === "topic") return topic;
   if (name === "id") return id;
@@ -79,12 +82,15 @@ export function partOf({ topic, id, level, tags, acknowledged }: Alert, name: st
   return name === "who" ? (acknowledged?.user ?? "") : "";
 }
 
-/** A handler has notified somebody, or another member sends the notification. */
+/** Whether a notification was sent, or another member is responsible for sending it. */
 export function isHeard({ handlers }: Alert): boolean {
   return handlers.some(({ outcome }) => outcome === "told" || outcome === "elsewhere");
 }
 
-/** Critical alerts that nobody was notified of: no handler was there, and there is none, or one that came later. */
+/**
+ * Finds critical alerts that fired without a handler. The topics of `alone` still have none, and
+ * the topics of `early` got one later.
+ */
 export function unheard(
   open: readonly Alert[],
   handlers: readonly { readonly topic: string }[],
@@ -97,7 +103,7 @@ export function unheard(
   };
 }
 
-/** A handler that cannot notify, in all topics that have one of this name. */
+/** A failing handler, merged across all topics that have a handler with its name. */
 export interface Fault extends Health {
   readonly topics: readonly string[];
 }
@@ -111,10 +117,10 @@ export function faultsOf(health: readonly Health[]): readonly Fault[] {
   });
 }
 
-/** Faults that have a line of their own; more are counted. */
+/** Further failing handlers are summarized in one line. */
 export const FAULTS_SHOWN = 3;
 
-/** Alerts about alerting itself, without those about handlers that such a line names already. */
+/** Removes health alerts about handlers that already have their own warning on the page. */
 export function withoutFaults(own: readonly Alert[], health: readonly Health[]): readonly Alert[] {
   const named = faultsOf(health)
     .slice(0, FAULTS_SHOWN)
@@ -122,18 +128,18 @@ export function withoutFaults(own: readonly Alert[], health: readonly Health[]):
   return own.filter(({ id }) => !named.includes(id));
 }
 
-/** Several alerts that are shown in one row. */
+/** The alerts of one row. Similar alerts are folded into a single row. */
 export interface Fold {
   readonly key: string;
-  /** The newest of them. */
+  /** The newest alert. */
   readonly first: Alert;
   readonly all: readonly Alert[];
 }
 
-/** So many of one topic and level are one row, until somebody wants to see them all. */
+/** This many alerts with the same topic and level are folded until the user expands them. */
 const FOLDED_MIN = 6;
 
-/** Rows in their order: the worst first, then the largest, then the newest. */
+/** Returns rows sorted by level, then by size, then newest first. */
 export function foldAlike(alerts: readonly Alert[], open: ReadonlySet<string>): readonly Fold[] {
   const alike = Map.groupBy(alerts, ({ topic, level }) => JSON.stringify([topic, level]));
   const folds = [...alike].flatMap(([key, all]): Fold[] => {
@@ -152,7 +158,7 @@ export function foldAlike(alerts: readonly Alert[], open: ReadonlySet<string>): 
   );
 }
 
-/** Tags by which it makes sense to group: few values, many alerts. */
+/** Returns the most common tag keys, which are offered under "Group by". */
 export function groupKeys(alerts: readonly Alert[], most: number): readonly string[] {
   const counts = new Map<string, number>();
   for (const { tags } of alerts) {

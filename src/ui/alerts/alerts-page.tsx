@@ -1,4 +1,4 @@
-/** The first page: the open alerts, since when they are open, and whether anybody was notified. */
+/** The Alerts page: what is firing, for how long, and who was notified. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -184,7 +184,7 @@ interface NowProps {
   readonly take: (alerts: readonly Alert[]) => void;
 }
 
-/** Lists the open alerts, and faults that keep people from being notified. */
+/** The counts by level, and warnings about unacknowledged alerts and failing handlers. */
 function Now({ alerts, now, take }: NowProps) {
   return (
     <section class="now">
@@ -218,7 +218,7 @@ function GroupHead({ group, by, hours }: { group: Group; by: string; hours: Hour
   );
 }
 
-/** Alerts that need nobody now: there, but paler. */
+/** A dimmed section for silenced or resolved alerts. */
 function Pale(props: {
   readonly name: string;
   readonly items: readonly Alert[];

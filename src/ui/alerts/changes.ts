@@ -1,8 +1,8 @@
 /**
- * Loads the changes of alerts within the last day from the history. Rows that come into sight together share a request.
+ * Loads the last 24 hours of level changes for visible rows, batching their requests.
  *
- * Later changes come from the list of alerts. The server removes them from that list after some evaluations, so they are kept
- * here.
+ * Later changes come from the alert list. They are cached here, because the server drops them from
+ * that list after a few evaluations.
  */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
@@ -12,18 +12,18 @@ import { get, part } from "../api/api.ts";
 import { levelBefore } from "../event/past.ts";
 import { type Alert, withChanges } from "./alert.ts";
 
-/** Rows of one commit come into sight together, ms. */
+/** Rows that become visible within this time share a request. */
 const TOGETHER_MS = 30;
-/** Alerts in one request: its address stays below 64 KB. */
+/** The maximum number of alerts per request, which keeps the URL below 64 KB. */
 const ASKED_MAX = 100;
-/** The most alerts in one row that have changes of their own. */
+/** In a folded row, only this many alerts have their history loaded. */
 const FOLDED_MAX = 50;
-/** Pages of one request; who changed more often is drawn by the worst anyway. */
+/** The maximum number of pages per batch. More changes would not be visible in the timeline. */
 const PAGES_MAX = 5;
 
 const FIELDS = ["topic", "id", "time", "level", "previousLevel"];
 
-/** By key of the alert, the earliest first. */
+/** Level changes by alert key, oldest first. */
 const known = new Map<string, readonly Change[]>();
 const asked = new Set<string>();
 const listeners = new Set<() => void>();
@@ -48,7 +48,7 @@ async function askAll(): Promise<void> {
     try {
       await ask(some);
     } catch {
-      // Strips begin with what the list says; they are asked for again when they come back into sight.
+      // Fall back to the changes in the alert list, and retry when the row is next shown.
       for (const { key } of some) asked.delete(key);
     }
   }
@@ -74,13 +74,13 @@ async function ask(alerts: readonly Alert[]): Promise<void> {
     const own = byKey.get(key) ?? [];
     const [first, next] = own;
     const level = first === undefined ? "OK" : levelBefore(first, next);
-    // The state at the beginning of the day is no change, but has its part of the strip.
+    // The level at the start of the range is drawn, but is not counted as a change.
     const before = level === "OK" ? [] : [{ time: from, level, isOld: true }];
     known.set(key, [...before, ...own.map(({ time, level }) => ({ time, level }))]);
   }
 }
 
-/** Joins the changes that are known so far with what the list of alerts says now. */
+/** Merges the cached changes with newer ones from the alert list. */
 function joined(alert: Alert): Alert {
   const before = known.get(alert.key);
   if (before === undefined) return alert;
@@ -91,7 +91,7 @@ function joined(alert: Alert): Alert {
   return withChanges(alert, all);
 }
 
-/** Alerts of a row with all their changes of a day; those that the list says until the history has answered. */
+/** Returns the alerts with 24 hours of level changes, once the history has loaded. */
 export function useChanges(alerts: readonly Alert[]): readonly Alert[] {
   const [round, setRound] = useState(0);
   useEffect(() => {

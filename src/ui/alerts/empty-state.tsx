@@ -1,4 +1,4 @@
-/** The page while all is well, or while no task watches yet: one large word, then proof or what to do. */
+/** The empty states of the Alerts page: no tasks yet, or no firing alerts. */
 
 import { many, span } from "../components/format.ts";
 import { Command, Mark, Sign } from "../components/level-icon.tsx";
@@ -29,7 +29,10 @@ export function FirstUse() {
   );
 }
 
-/** Quiet because all is well, not because nothing works: that is what must be proved here. */
+/**
+ * An empty list could also mean that alerting is broken, so show the state of data, tasks and
+ * handlers.
+ */
 export function Quiet({ alerts, now }: { alerts: Alerts; now: number }) {
   const { own, recovered, health, isHealthKnown, tasks, silenced, members } = alerts;
   const [latest] = recovered;

@@ -1,4 +1,4 @@
-/** Faults because of which people may get no notifications; they stand above all alerts. */
+/** Warnings above the alert list about failing or missing handlers. */
 
 import { receiverName } from "#alert/receiver-name.ts";
 import { listed } from "../acks/holder.ts";
@@ -94,7 +94,7 @@ export function Faults({ health, open }: { health: readonly Health[]; open: read
   );
 }
 
-/** Topics that are named; more are counted. */
+/** Further topics are summarized as "N other topics". */
 const TOPICS_MAX = 5;
 
 function topicsIn({ topics }: Fault): string {

@@ -1,4 +1,4 @@
-/** Troubles of alerting itself stand above all alerts: people who trust them must know. */
+/** Shows health alerts above the alert list, because they mean that the list may be unreliable. */
 
 import { span } from "../components/format.ts";
 import { Mark, Sign, Time } from "../components/level-icon.tsx";
@@ -10,7 +10,7 @@ import type { Alerts } from "./load-alerts.ts";
 
 export function OwnTroubles({ alerts }: { alerts: Alerts }) {
   const { hasOneReceiver, health, isHealthKnown, open } = alerts;
-  // Faults stand above open alerts; where there is none, nothing else names them.
+  // Handler warnings are shown only while alerts are firing, so only then are there duplicates.
   const own = isHealthKnown && open.length > 0 ? withoutFaults(alerts.own, health) : alerts.own;
   if (own.length === 0 && !hasOneReceiver) return null;
   return (

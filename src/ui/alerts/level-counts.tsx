@@ -1,4 +1,4 @@
-/** "3 critical, 4 warnings", each with its mark. */
+/** The number of alerts at each level, such as "3 critical, 4 warnings". */
 
 import { Mark } from "../components/level-icon.tsx";
 import type { Alert } from "./alert.ts";

@@ -1,6 +1,6 @@
 /**
- * The rows of the list of alerts: which there are, in which order, and how they stay in their places while somebody is about to
- * press something in one.
+ * Filters, groups and sorts the rows of the alert list, and freezes their order while the user
+ * interacts with it.
  */
 
 import type { LevelName } from "../api/answers.ts";
@@ -11,7 +11,7 @@ import { filterOf } from "./filter/filter.ts";
 import type { Alerts } from "./load-alerts.ts";
 
 export interface Group {
-  /** Absent where nothing is grouped. */
+  /** Undefined if the list is not grouped. */
   readonly name: string | undefined;
   readonly alerts: readonly Alert[];
   readonly folds: readonly Fold[];
@@ -25,9 +25,9 @@ export interface Listing {
 
 export interface Wanted {
   readonly filter: string;
-  /** The tag that they are grouped by; empty: none. */
+  /** The tag to group by. Empty for no grouping. */
   readonly by: string;
-  /** Keys of rows that hold several alerts and were opened. */
+  /** The keys of folded rows that the user has expanded. */
   readonly unfolded: ReadonlySet<string>;
 }
 
@@ -53,7 +53,7 @@ function groupsOf(
 ): readonly Group[] {
   if (by === "") return [{ name: undefined, alerts: shown, folds: foldAlike(shown, unfolded) }];
   const groups = [...Map.groupBy(shown, (alert) => partOf(alert, by))];
-  // Alerts that nobody has come first.
+  // When grouping by assignee, unacknowledged alerts come first.
   const calls = (name: string): number => (by === "who" && name === "" ? 1 : 0);
   const worst = (alerts: readonly Alert[]): number => Math.max(...alerts.map(rankOf));
   return groups
@@ -63,11 +63,11 @@ function groupsOf(
 
 export interface Held {
   readonly listing: Listing;
-  /** Open alerts that have no row yet. */
+  /** The number of firing alerts that are not shown yet. */
   readonly news: number;
 }
 
-/** The rows of `before` in their places, with what is known now. */
+/** Updates the alerts in the rows of `before` without adding, removing or moving a row. */
 export function held(before: Listing, now: Listing, alerts: Parts): Held {
   const known = new Map(allOf(alerts).map((alert) => [alert.key, alert]));
   const renewed = (all: readonly Alert[]): readonly Alert[] =>
@@ -94,7 +94,7 @@ const COUNTED = [
   ["INFO", "info", "info"],
 ] as const satisfies readonly (readonly [LevelName, string, string])[];
 
-/** Counts the alerts of each level, the worst level first. Levels without alerts are left out. */
+/** Counts alerts by level, most severe first. Levels without alerts are omitted. */
 export function tallyOf(alerts: readonly Alert[]) {
   return COUNTED.map(([level, one, more]) => {
     const count = alerts.filter((alert) => alert.level === level).length;
@@ -102,7 +102,9 @@ export function tallyOf(alerts: readonly Alert[]) {
   }).filter(({ count }) => count > 0);
 }
 
-/** Alerts that came or changed their level since the last look; none at the first. */
+/**
+ * Returns the keys of alerts that are new or changed level since the last poll, if there was one.
+ */
 export function freshSince(
   before: ReadonlyMap<string, LevelName> | undefined,
   open: readonly Alert[],
@@ -112,10 +114,10 @@ export function freshSince(
   return new Set(open.filter(isFresh).map(({ key }) => key));
 }
 
-/** So many are read out; of more only the number. */
+/** Screen readers announce up to this many alerts individually, and otherwise only the count. */
 const READ_MAX = 3;
 
-/** Words for people who do not see it come. */
+/** Formats the screen reader announcement for new alerts. */
 export function freshWords(open: readonly Alert[], fresh: ReadonlySet<string>): string {
   const news = fresh.size === 0 ? [] : open.filter(({ key }) => fresh.has(key));
   if (news.length > READ_MAX) return `${many(news.length, "alert")} came or changed.`;

@@ -1,4 +1,4 @@
-/** Loads the data of the first page. */
+/** Loads the data of the Alerts page. */
 
 import { useMemo } from "preact/hooks";
 import type { Cluster, EventList, Health, Member, Silence } from "../api/answers.ts";
@@ -9,44 +9,44 @@ import { TASK_QUERY, type Task, type TaskCounts } from "../tasks/task.ts";
 import { type Alert, alertOf, OWN_TOPIC } from "./alert.ts";
 
 export interface Alerts {
-  /** About alerting itself, open; they are in no other list. */
+  /** Firing health alerts. They are not included in the other lists. */
   readonly own: readonly Alert[];
-  /** All handlers for these lead to one receiver. */
+  /** All handlers of health alerts send to the same receiver. */
   readonly hasOneReceiver: boolean;
-  /** The worst and newest first; silenced and recovered ones are apart. */
+  /** Firing alerts that are not silenced, most severe and newest first. */
   readonly open: readonly Alert[];
   readonly silenced: readonly Alert[];
   readonly recovered: readonly Alert[];
-  /** All that are not listed, because there are too many. */
+  /** The number of alerts that the server omitted because of its limit. */
   readonly unlisted: number;
   readonly health: readonly Health[];
-  /** False: it has not come yet. */
+  /** False until `health` has loaded. */
   readonly isHealthKnown: boolean;
-  /** In force; asked for only where one covers something. */
+  /** Active silences by ID. Loaded only if an alert is silenced. */
   readonly silences: ReadonlyMap<string, Silence>;
-  /** Asked for only where all is quiet, to prove that it is. */
+  /** Loaded only for the empty state. */
   readonly tasks: Watch | undefined;
-  /** The same. */
+  /** Loaded only for the empty state. */
   readonly members: readonly Member[];
 }
 
-/** Facts about all tasks, out of a look at some. */
+/** A summary of all tasks, based on a sample. */
 export interface Watch extends TaskCounts {
-  /** Some that are enabled and do not run as they should. */
+  /** Enabled tasks that have failed or are not running. */
   readonly stopped: readonly Task[];
-  /** Points of the tasks that were looked at. */
+  /** The number of points that the sampled tasks have received. */
   readonly points: number;
-  /** There are others. */
+  /** There are more tasks than were sampled. */
   readonly hasMore: boolean;
 }
 
-/** Tasks that are looked at, and failed ones that are named. */
+/** The number of tasks to sample, and of failed tasks to list. */
 const LOOKED_AT = ASKED_MAX;
 const NAMED = 20;
 
 type Parts = Pick<Alerts, "own" | "open" | "silenced" | "recovered">;
 
-/** The parts of the last list; when it has not changed, neither have they. */
+/** Memoizes the last result, so that an unchanged list does not cause a re-render. */
 let last: { readonly list: EventList; readonly parts: Parts } | undefined;
 
 function partsOf(list: EventList): Parts {
@@ -70,12 +70,12 @@ interface Handlers {
   readonly "own-receivers": number;
 }
 
-/** Asked for only where it is shown. */
+/** Data that is loaded only when it is shown. */
 type Around = Pick<Alerts, "silences" | "tasks" | "members">;
 
 const NOTHING: Around = { silences: new Map(), tasks: undefined, members: [] };
 
-/** The list is there as soon as it has come; what stands around it follows. */
+/** Returns the alert list as soon as it has loaded, without waiting for the other requests. */
 export function useAlerts(): Polled<Alerts> {
   const polled = usePolled("alerts", listOf, EVERY_MS);
   const health = usePolled("health", (signal) => get<Handlers>("/alerts/health", signal), EVERY_MS);

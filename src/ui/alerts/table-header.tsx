@@ -1,4 +1,4 @@
-/** Above the rows: names of the columns, the hours that all strips share, and a line through them at the pointer. */
+/** The header of the alert list, with the time axis, and the crosshair that follows the pointer. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -6,7 +6,7 @@ import { HOUR_MS } from "#lib/time-units.ts";
 import { clock } from "../components/format.ts";
 import type { Hours } from "./alert-row.tsx";
 
-/** Hours of the day that are named. */
+/** The interval between axis labels, in hours. */
 const NAMED = 6;
 
 export function Heads({
@@ -35,7 +35,7 @@ export function Heads({
         {named.map((date) => {
           const left = (100 * (date.getTime() - from)) / (to - from);
           return (
-            // The last one would run out of the strip.
+            // A label near the right edge would overflow.
             <span key={date.getTime()} style={{ left: `${left}%` }}>
               {left < 92 && time(date)}
             </span>
@@ -49,7 +49,9 @@ export function Heads({
   );
 }
 
-/** Alerts that began together are seen at once. Moves by itself: rows are not drawn anew for it. */
+/**
+ * Helps to spot alerts that fired together. Updates the DOM directly to avoid re-rendering rows.
+ */
 export function Crosshair({ hours }: { hours: Hours }) {
   const line = useRef<HTMLDivElement>(null);
   const latest = useRef(hours);

@@ -1,4 +1,4 @@
-/** The one line that a night needs: a critical alert that nobody has, and who is notified next. */
+/** The banner about unacknowledged critical alerts and their next escalation. */
 
 import { receiverName } from "#alert/receiver-name.ts";
 import { dueIn, isUntaken, nextOf } from "../acks/holder.ts";

@@ -1,9 +1,11 @@
-/** Is somebody about to press something in here? Then nothing may move under the pointer or the focus. */
+/**
+ * Detects whether the pointer or keyboard focus is in an element, so that its rows can stay put.
+ */
 
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
-/** After a touch there is no pointer that could leave, ms. */
+/** A touch has no hover state, so it freezes the rows for this long. */
 const TOUCH_MS = 5000;
 
 export function useHold(box: RefObject<HTMLElement | null>): boolean {
@@ -13,7 +15,7 @@ export function useHold(box: RefObject<HTMLElement | null>): boolean {
     if (current === null) return undefined;
     let isOver = false;
     let timer: ReturnType<typeof setTimeout> | undefined;
-    // A button that was pressed with the mouse keeps the focus when the pointer has left.
+    // Use :focus-visible, because a clicked button keeps the focus after the pointer has left.
     const look = (): void => {
       const hasFocus = current.querySelector(":focus-visible") !== null;
       setHeld(isOver || hasFocus || timer !== undefined);
@@ -43,7 +45,7 @@ export function useHold(box: RefObject<HTMLElement | null>): boolean {
   return isHeld;
 }
 
-/** Parts that come or go above the rows must not move them either. */
+/** Compensates by scrolling when content above the rows appears or disappears. */
 function useFixedTop(box: RefObject<HTMLElement | null>, isHeld: boolean): void {
   const follow = useRef<() => void>(undefined);
   useLayoutEffect(() => {
@@ -57,10 +59,11 @@ function useFixedTop(box: RefObject<HTMLElement | null>, isHeld: boolean): void 
       top = now;
     };
     follow.current = keep;
-    // The frame shows its warnings without rendering the list.
+    // The layout's banners can appear without the list re-rendering.
     const observer = new ResizeObserver(keep);
     observer.observe(document.body);
-    // The browser keeps rows in place by itself, but not at the top of the page; both together would be too much.
+    // Native scroll anchoring does not work at the top of the page, and elsewhere it would
+    // compensate a second time.
     const { style } = document.documentElement;
     style.overflowAnchor = "none";
     return () => {

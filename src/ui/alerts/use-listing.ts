@@ -1,4 +1,4 @@
-/** The rows as they are to be shown: renewed with each answer, and in their places while somebody is about to press one. */
+/** Provides the rows of the alert list, keeping their order while the user interacts with it. */
 
 import type { RefObject } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
@@ -18,7 +18,7 @@ import { useHold } from "./use-hold.ts";
 
 interface Shown extends Held {
   readonly fresh: ReadonlySet<string>;
-  /** Puts all rows where they belong, also under the pointer. */
+  /** Sorts the rows now, even if the pointer is over the list. */
   readonly settle: () => void;
 }
 
@@ -31,7 +31,7 @@ export function useListing(
   const [round, setRound] = useState(0);
   const { filter, by, unfolded } = wanted;
   const now = useMemo(() => listingOf(alerts, wanted), [alerts, filter, by, unfolded]);
-  // People who ask for other rows get them, wherever the pointer is.
+  // Changing the filter or grouping always rebuilds the rows, even while they are frozen.
   const asked = useMemo(() => ({}), [filter, by, unfolded, round]);
   const before = useRef<{ readonly asked: object; readonly listing: Listing }>(undefined);
   const isSame = isHeld && before.current?.asked === asked;

@@ -1,4 +1,4 @@
-/** Shapes of the API's answers, as far as the pages read them. */
+/** The types of API responses, limited to the fields that the UI uses. */
 
 import type { LevelName } from "#alert/level.ts";
 
@@ -21,30 +21,29 @@ export interface Told {
   readonly at: string;
 }
 
-/** An event took on a level. */
+/** A level change. */
 export interface Change {
   readonly time: string;
   readonly level: LevelName;
-  /** The event had the level already: the time that is looked at begins here. */
+  /** Not a real change: the alert already had this level at the start of the time range. */
   readonly isOld?: boolean;
 }
 
-/** Somebody has an alert. */
 export interface Acknowledgement {
   readonly user: string;
-  /** The user had signed in. */
+  /** The user was authenticated. */
   readonly verified: boolean;
   readonly since: string;
   readonly until: string | null;
-  /** A note a line. */
+  /** One note per line. */
   readonly comment: string;
-  /** A handler notifies somebody who is to take it; the user has it until then. */
+  /** Set after a reassignment. `user` remains the assignee until someone else acknowledges. */
   readonly asked: { readonly handler: string; readonly since: string } | null;
-  /** The reason why the acknowledgement ended before the alert; absent when it did not. */
+  /** Why the acknowledgement ended before the alert was resolved, if it did. */
   readonly ended?: string;
 }
 
-/** A notification that is sent unless somebody takes the alert. */
+/** A notification that will be sent unless the alert is acknowledged. */
 export interface Planned {
   readonly handler: string;
   readonly at: string;
@@ -57,18 +56,18 @@ export interface ListedEvent {
   readonly message: string;
   readonly time: string;
   readonly duration: string;
-  /** Null where the server no longer knows them. */
+  /** Null if the server no longer has the tags. */
   readonly tags: Readonly<Record<string, string>> | null;
-  /** The reason why no task will end the alert; empty when one may, absent from servers of an earlier release. */
+  /** Why the alert is orphaned. Empty if it is not, and absent on older servers. */
   readonly stuck?: string;
-  /** The ID of a silence in force that covers it, or empty. */
+  /** The ID of an active silence that matches the alert, or an empty string. */
   readonly silence: string;
   readonly changes: readonly Change[];
-  /** Null where the server does not know who was notified. */
+  /** Null if the server has no record of the notifications. */
   readonly handlers: readonly Told[] | null;
-  /** Null: nobody has it. */
+  /** Null if the alert is unacknowledged. */
   readonly acknowledged: Acknowledgement | null;
-  /** The next first. */
+  /** Pending escalations, earliest first. */
   readonly next: readonly Planned[];
 }
 
@@ -78,7 +77,7 @@ export interface EventList {
   readonly events: readonly ListedEvent[];
 }
 
-/** A change of level; pages ask for the members that they need. */
+/** A level change in the history. Requests can select a subset of these fields. */
 export interface HistoryEvent {
   readonly topic: string;
   readonly id: string;
@@ -92,13 +91,13 @@ export interface HistoryEvent {
 }
 
 export interface HistoryPage {
-  /** The latest first. */
+  /** Newest first. */
   readonly events: readonly HistoryEvent[];
-  /** Given as `after` it leads on; empty after the last. */
+  /** The `after` cursor of the next page. Empty on the last page. */
   readonly next: string;
 }
 
-/** Alerts of one event or task. */
+/** Statistics for one alert ID or task. */
 export interface Noise {
   readonly task: string;
   readonly alerts: number;
@@ -112,9 +111,9 @@ export interface HistorySummary {
   readonly step: string;
   readonly alerts: number;
   readonly recoveries: number;
-  /** Empty when nothing recovered. */
+  /** Empty if no alerts were resolved. */
   readonly meanTimeToRecovery: string;
-  /** Alerts that began in a step, by their worst level; steps without any are left out. */
+  /** The number of alerts that fired in each step, by highest level. Empty steps are omitted. */
   readonly counts: readonly (Readonly<Record<"INFO" | "WARNING" | "CRITICAL", number>> & {
     readonly time: string;
   })[];
@@ -122,7 +121,7 @@ export interface HistorySummary {
   readonly tasks: readonly Noise[];
 }
 
-/** A moment that somebody has named. */
+/** An annotation in the history. */
 export interface NamedMoment {
   readonly id: string;
   readonly time: string;
@@ -132,7 +131,7 @@ export interface NamedMoment {
 
 export interface Health {
   readonly topic: string;
-  /** Of a handler in a script: the topic that the script names. */
+  /** For an inline handler, the topic that its script also publishes to. */
   readonly shownIn?: string;
   readonly handler: string;
   readonly health: "unused" | "ok" | "slow" | "broken" | "failing";
@@ -155,11 +154,11 @@ export interface Silence {
   readonly ends: string;
   readonly author: string;
   readonly comment: string;
-  /** The silence was made by this plan. */
+  /** The ID of the maintenance window that created the silence. */
   readonly plan?: string;
 }
 
-/** Repeats a silence each week. */
+/** A maintenance window, which creates a silence every week. */
 export interface SilencePlan {
   readonly id: string;
   readonly matchers: readonly Matcher[];
@@ -182,11 +181,11 @@ export interface Cluster {
   readonly members: readonly Member[];
 }
 
-/** The person who is asking. */
+/** The current user. */
 export interface Session {
   readonly name: string;
   readonly type: "admin" | "normal";
   readonly permissions: readonly string[];
-  /** False: the server asks nobody who he is. */
+  /** False if authentication is disabled. */
   readonly authentication: boolean;
 }

@@ -1,16 +1,15 @@
 /**
- * Requests to the API of the server that the page came from, by relative addresses, so that they also work below a path
- * of a reverse proxy.
+ * The API client. It uses relative URLs, so that the UI works under a reverse proxy's path prefix.
  */
 
 import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 
 const ROOT = "kapacitor/v1";
 
-/** The session's cookie counts only beside it. */
+/** CSRF protection: the server accepts the session cookie only together with this header. */
 const OF_A_PAGE = { "X-Kapacitor-Page": "1" };
 
-/** The server's refusal, in its own words; status 0 when nothing answered. */
+/** An error response from the server. The status is 0 if there was no response. */
 export class Refusal extends Error {
   readonly status: number;
 
@@ -22,20 +21,20 @@ export class Refusal extends Error {
 
 export const get = <T>(path: string, signal?: AbortSignal): Promise<T> =>
   send<T>("GET", path, undefined, signal);
-/** When the signal is aborted, the request ends, and the server may stop its work. */
+/** Aborting the signal cancels the request, which lets the server stop its work. */
 export const post = <T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> =>
   send<T>("POST", path, body, signal);
 export const put = <T>(path: string, body: unknown): Promise<T> => send<T>("PUT", path, body);
 export const patch = <T>(path: string, body: unknown): Promise<T> => send<T>("PATCH", path, body);
 export const remove = (path: string): Promise<void> => send<void>("DELETE", path);
 
-/** A user's name as one part of a path. */
+/** Encodes a name as a path segment or query value. */
 export const part = encodeURIComponent;
 
-/** `locked`: it wants to know who is asking. */
+/** `there`: the server responds. `away`: it does not. `locked`: it requires authentication. */
 export type Reach = "there" | "away" | "locked";
 
-/** Does the server answer? Listeners are called at each change. */
+/** The connection state. Listeners are called when it changes. */
 export const connection = {
   reach: "there" as Reach,
   listeners: new Set<(reach: Reach) => void>(),
@@ -47,10 +46,10 @@ export function heard(reach: Reach): void {
   for (const listener of connection.listeners) listener(reach);
 }
 
-/** Changes with which the server may warn; tests and trials are sent in between. */
+/** Only changes to these paths update the warning, so that tests and backtests do not clear it. */
 const DEFINITION = /^\/(tasks|alerts\/topics)\b/;
 
-/** The server's warning about the last change, which was made nevertheless; "" when there was none. */
+/** The server's warning about the last successful change. Empty if there was none. */
 export const warning = { text: "", listeners: new Set<(text: string) => void>() };
 
 export function warn(text: string): void {
@@ -58,15 +57,15 @@ export function warn(text: string): void {
   for (const listener of warning.listeners) listener(text);
 }
 
-/** The server may send this page an answer that another one got, if it is no older than this, ms. */
+/** The server may return a cached response up to this age. */
 const SHARED_MS = 1000;
-/** Changes that are made here are seen at once. */
+/** After a write, reads bypass the server's cache, so that users see their own changes. */
 let changedAt = Number.NEGATIVE_INFINITY;
 
-/** Answers that the server marked, by path: when nothing has changed, the same object is given again. */
+/** Responses with an ETag, by path. A 304 returns the same object, which avoids a re-render. */
 const marked = new Map<string, { readonly etag: string; readonly answer: unknown }>();
 
-/** Half an answer is none, and neither is the page of somebody else who stands in the way. */
+/** Treats invalid JSON, such as a truncated response or a proxy's error page, as no response. */
 function parsed(text: string): unknown {
   if (text === "") return undefined;
   try {
@@ -77,7 +76,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/** A proxy says that no server answers it. */
+/** Status codes with which a proxy reports that the server is unreachable. */
 const GATEWAY: ReadonlySet<number> = new Set([502, 504]);
 
 async function send<T>(
@@ -104,7 +103,7 @@ async function send<T>(
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       ...(signal === undefined ? {} : { signal }),
     });
-    // An answer may break off.
+    // Reading the body fails if the connection drops.
     text = await response.text();
   } catch {
     if (signal?.aborted === true) throw new Refusal(0, "request canceled");
@@ -117,7 +116,7 @@ async function send<T>(
     throw new Refusal(0, "Kapacitor is not responding");
   }
   const isLocked = response.status === 401;
-  // A wrong password at the door changes nothing.
+  // A failed sign-in does not change the connection state.
   if (path !== "/sessions" || method === "GET") heard(isLocked ? "locked" : "there");
   if (response.status === 304 && known !== undefined) return known.answer as T;
   if (!response.ok) throw new Refusal(response.status, reasonIn(text) ?? response.statusText);
@@ -130,8 +129,8 @@ async function send<T>(
 }
 
 /**
- * An answer that does not end, line by line, until the signal is aborted. Rejects with a `Refusal` when the server will not
- * give it, or gives no more.
+ * Streams a response line by line. Always rejects with an `ApiError` when the stream ends, fails or
+ * is aborted.
  */
 export async function follow(
   path: string,

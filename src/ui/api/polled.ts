@@ -1,17 +1,17 @@
-/** Data that updates by itself, for components. */
+/** Hooks that poll the API. */
 
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { connection, type Reach, Refusal } from "./api.ts";
 import { Poller } from "./poller.ts";
 
 export interface Polled<T> {
-  /** The last good answer, which stays while the server is away. */
+  /** The last successful response. It is kept while requests fail. */
   readonly data: T | undefined;
-  /** The reason why there is no newer answer; undefined when there is one. */
+  /** The error of the last request, if it failed. */
   readonly refusal: Refusal | undefined;
-  /** When `data` came. */
+  /** When `data` was received. */
   readonly at: number;
-  /** Asks at once. */
+  /** Polls immediately. */
   readonly again: () => void;
 }
 
@@ -19,7 +19,7 @@ type State<T> = Omit<Polled<T>, "again">;
 
 const NOTHING = { data: undefined, refusal: undefined, at: 0 };
 
-/** The last good answers of pages: who comes back sees them until there are new ones. */
+/** Caches the last responses, so that a page renders immediately when the user returns to it. */
 const known = new Map<string, State<unknown>>();
 const KNOWN_MAX = 50;
 
@@ -30,22 +30,22 @@ function keep(key: string, state: State<unknown>): void {
   if (known.size > KNOWN_MAX && oldest !== undefined) known.delete(oldest);
 }
 
-/** Somebody else may look next. */
+/** Call when the user changes, so that nobody sees another user's data. */
 export function forgetAnswers(): void {
   known.clear();
 }
 
-/** The pollers of the page that is open. */
+/** The pollers of the current page. */
 const pollers = new Set<Poller<unknown>>();
 
-/** The greatest age of data on the page whose new answer is overdue, ms; 0 when nothing is. */
+/** Returns the age of the oldest data whose refresh is overdue, or 0 if there is none. */
 export function lateMs(): number {
   return Math.max(0, ...[...pollers].map((poller) => poller.lateMs));
 }
 
 /**
- * `key` says what is asked for: when it changes, what is known is forgotten. `load` hands its signal on to requests, which end
- * when they take too long. `inBackground`: also while nobody looks.
+ * Polls `load`, and caches its result under `key`. `load` must pass its signal to its requests, so
+ * that they can time out. With `inBackground`, polling continues while the tab is hidden.
  */
 export function usePolled<T>(
   key: string,
@@ -105,7 +105,6 @@ export function usePolled<T>(
   return { data, refusal, at, again };
 }
 
-/** Does the server answer, and whom? */
 export function useReach(): Reach {
   const [reach, setReach] = useState(connection.reach);
   useEffect(() => {

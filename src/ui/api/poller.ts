@@ -1,30 +1,30 @@
 /**
- * Asks for the same thing again and again, without a browser: time, visibility and requests are given.
+ * Polls a resource. The clock, tab visibility and requests are injected, so it needs no browser.
  *
- * Each request has a time limit, so a late answer delays the next one only a little. While a server is slow the limit grows, so
- * that an answer that takes long does come.
+ * Each request has a timeout, so that a hanging request does not stop the polling. The timeout
+ * grows while the server is slow, so that a response eventually arrives.
  */
 
-/** A server that is busy is asked at most this share of the time … */
+/** On a slow server, wait long enough that requests take at most this fraction of the time. */
 const SHARE_MAX = 0.25;
-/** … but after this pause at the latest, ms. */
+/** The upper bound for that wait. */
 const PAUSE_MAX_MS = 10_000;
-/** A server that is away is tried so often, ms: that costs it nothing. */
+/** The retry interval while the server is unreachable. */
 const AWAY_MS = 1_000;
-/** The longest time that a request may take, ms. It doubles after each request that exceeds it. */
+/** The initial request timeout. It doubles after each request that times out. */
 const LIMIT_MS = 8_000;
 const LIMIT_MAX_MS = 60_000;
-/** An answer may be so late before the page says how old the data is, ms. */
+/** How long a refresh may be overdue before the page warns about stale data. */
 const GRACE_MS = 3_000;
 
 export interface PollerParts<T> {
   readonly everyMs: number;
-  /** Also asks while nobody looks. */
+  /** Keep polling while the tab is hidden. */
   readonly inBackground: boolean;
-  /** When what is shown already was good; absent: nothing is. */
+  /** When the cached data was received, if there is any. */
   readonly goodMs?: number | undefined;
   readonly load: (signal: AbortSignal) => Promise<T>;
-  /** An answer, or why there is none, and when it came. */
+  /** Called with each result and the time at which it arrived. */
   readonly answered: (
     answer: { readonly data: T } | { readonly error: unknown },
     atMs: number,
@@ -48,13 +48,13 @@ export class Poller<T> {
     this.#goodMs = parts.goodMs ?? parts.nowMs();
   }
 
-  /** The age of the data if a new answer is overdue, ms; else 0. */
+  /** The age of the data if a refresh is overdue, or else 0. */
   get lateMs(): number {
     const ageMs = this.#parts.nowMs() - this.#goodMs;
     return ageMs > this.#parts.everyMs + GRACE_MS ? ageMs : 0;
   }
 
-  /** Asks at once; only the newest question's answer counts. */
+  /** Polls immediately, and discards any request in flight. */
   ask(): void {
     if (this.#isOver) return;
     this.#cancelNext();
@@ -62,13 +62,13 @@ export class Poller<T> {
     void this.#run();
   }
 
-  /** The tab was hidden or is seen again. */
+  /** Call when the tab is hidden or shown. */
   looked(): void {
     if (!this.#parts.isHidden()) this.ask();
     else if (!this.#parts.inBackground) this.#cancelNext();
   }
 
-  /** Other pollers have noticed that the server went or came back: this one should not be the last to know. */
+  /** Call when any request finds that the server went down or came back. */
   reached(isThere: boolean): void {
     if (this.#request !== undefined || (this.#parts.isHidden() && !this.#parts.inBackground))
       return;

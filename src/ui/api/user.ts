@@ -1,4 +1,4 @@
-/** The person who looks at the pages, for the parts that sign what people do. */
+/** The current user, for permission checks and for the author of acks and silences. */
 
 import { createContext } from "preact";
 import { useContext, useState } from "preact/hooks";
@@ -6,29 +6,29 @@ import type { Session } from "./answers.ts";
 
 export const CurrentUser = createContext<Session | undefined>(undefined);
 
-/** The name that somebody has signed in with; empty where the server wants none. */
+/** Returns the signed-in username, or an empty string if authentication is disabled. */
 export function useUserName(): string {
   const user = useContext(CurrentUser);
   return user?.authentication === true ? user.name : "";
 }
 
-/** May the person who looks change people and rotas, and most else? Other people see no buttons for it. */
+/** Whether the user has write access. Edit controls are hidden from other users. */
 export function useMayChange(): boolean {
   const user = useContext(CurrentUser);
   if (user === undefined || !user.authentication || user.type === "admin") return true;
   return user.permissions.some((permission) => permission === "api" || permission === "all");
 }
 
-/** The person who uses this browser, where the server asks nobody. */
+/** The localStorage key of the name that is used when authentication is disabled. */
 const NAME_KEY = "kapacitor-author";
 
 export interface OwnName {
-  /** Empty as long as nobody has said it. */
+  /** Empty until the user has entered a name. */
   readonly name: string;
   readonly remember: (name: string) => void;
 }
 
-/** The name under which somebody acts: that of the session, or what was typed in this browser once. */
+/** Returns the signed-in username, or else the name that is saved in this browser. */
 export function useOwnName(): OwnName {
   const user = useUserName();
   const [typed, setTyped] = useState(() => localStorage.getItem(NAME_KEY) ?? "");

@@ -1,4 +1,4 @@
-/** Shows which members the cluster has, and what is wrong between them. */
+/** The Cluster page: the members and the results of the health checks. */
 
 import { useCallback, useEffect, useState } from "preact/hooks";
 import type { Cluster } from "../api/answers.ts";

@@ -1,9 +1,9 @@
-/** The doctor's findings, as sentences with a subject. */
+/** Formats the problems that the cluster doctor reports. */
 
 import { visible } from "../components/name.tsx";
 
 export interface Problem {
-  /** The members that noticed it, by their API addresses, or `all`. */
+  /** The API addresses of the members that reported the problem, or `all`. */
   readonly from: string;
   readonly to: string;
   readonly check: string;
@@ -13,7 +13,7 @@ export interface Problem {
 
 const ALL = "all";
 
-/** The doctor says "it" of the member that a line is about. */
+/** Replaces a leading "it" with the address of the affected member. */
 export function problemText({ to, problem }: Problem): string {
   const text = problem.replace(/^it (?=[a-z])/, `${to} `);
   const isNamed = to === ALL || text.includes(to);
@@ -22,11 +22,11 @@ export function problemText({ to, problem }: Problem): string {
 
 export const adviceText = ({ advice }: Problem): string => visible(`${beginning(advice)}.`);
 
-/** Members that noticed what others did not; empty when that says nothing. */
+/** Returns who reported the problem. Empty if all members did, or only the affected one. */
 export const noticedBy = ({ from, to }: Problem): string =>
   from === ALL || from === to ? "" : visible(from);
 
-/** Addresses stay as they are. */
+/** Capitalizes the first word, unless it is an address. */
 function beginning(text: string): string {
   return /^[a-z]+(?: |$)/.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
 }

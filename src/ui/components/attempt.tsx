@@ -1,4 +1,4 @@
-/** An attempt from a list that did not work, in the server's words. */
+/** Runs an action and shows the server's error if it fails. */
 
 import { useState } from "preact/hooks";
 import type { Refusal } from "../api/api.ts";
@@ -7,11 +7,11 @@ import { visible } from "./name.tsx";
 
 export interface Attempts {
   readonly problem: string;
-  /** Does it; `without` says what stays as it was when it is refused. */
+  /** Runs the action. On failure, the error is shown after the given prefix. */
   readonly attempt: (without: string, work: () => Promise<unknown>) => Promise<void>;
 }
 
-/** `again` asks anew for what is shown. */
+/** The page is refreshed after every action, whether or not it succeeds. */
 export function useAttempts(again: () => void): Attempts {
   const [problem, setProblem] = useState("");
   const attempt = async (without: string, work: () => Promise<unknown>): Promise<void> => {

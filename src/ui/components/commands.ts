@@ -1,8 +1,8 @@
-/** Commands to copy, safe whatever names hold. */
+/** Builds shell-quoted CLI commands for users to copy. */
 
 import { shellWord } from "#lib/formats/shell-word.ts";
 
-/** A handler as files and the API have it. */
+/** A handler definition, as used in files and the API. */
 export interface Definition {
   readonly topic: string;
   readonly id: string;
@@ -11,13 +11,13 @@ export interface Definition {
   readonly options: Readonly<Record<string, unknown>> | null;
   readonly group?: unknown;
   readonly keep?: unknown;
-  /** The handler notifies only if nobody has the alert after this time: `15m`. */
+  /** The escalation delay, such as `15m`. The handler is skipped if the alert is acknowledged. */
   readonly after?: string | undefined;
-  /** The handler notifies again after each such time, until somebody has the alert. */
+  /** The interval at which the handler repeats until the alert is acknowledged. */
   readonly repeat?: string | undefined;
 }
 
-/** Defines a handler. */
+/** Returns the command that defines the handler. */
 export function handlerCommand(definition: Definition): string {
   const file = shellWord(`${definition.id}.json`);
   return `printf '%s' ${shellWord(JSON.stringify(definition))} > ${file}\nkapacitor define-topic-handler ${file}`;

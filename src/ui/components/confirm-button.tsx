@@ -1,17 +1,17 @@
-/** A button that cannot be taken back, or concerns many, asks first. */
+/** A button that asks for confirmation before a destructive action. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useFocusKept } from "./focus-back.ts";
 import { visible } from "./name.tsx";
 
 interface Props {
-  /** The button's word: "Delete". */
+  /** The verb on the button, such as "Delete". */
   readonly does: string;
-  /** To whom: read out, and named in the question. */
+  /** The object of the action, for screen readers. */
   readonly what: string;
-  /** The consequence, shown beside the answers. */
+  /** The consequence, shown next to the confirmation buttons. */
   readonly asks?: string;
-  /** The change concerns so little that nobody is asked. */
+  /** Acts without asking, for low-impact actions. */
   readonly isSmall?: boolean;
   readonly onSure: () => void;
 }
@@ -22,7 +22,7 @@ export function Sure({ does, what, asks = "", isSmall = false, onSure }: Props) 
   const first = useRef<HTMLButtonElement>(null);
   const no = useRef<HTMLButtonElement>(null);
   const wasAsking = useRef(false);
-  // The focus goes to the harmless answer, and back.
+  // Focus Cancel while confirming, and the original button afterwards.
   useEffect(() => {
     if (isAsking) no.current?.focus();
     else if (wasAsking.current) first.current?.focus();

@@ -1,21 +1,21 @@
-/** The focus returns to the place where a form was opened, and is not lost with what was pressed. */
+/** Hooks that keep the keyboard focus in a sensible place when forms open and close. */
 
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 
-/** The button that opens a form may be gone before the form is there. */
+/** Tracked globally, because the button that opens a form may unmount before the form mounts. */
 let last: EventTarget | null = null;
 document.addEventListener("focusin", ({ target }) => {
   last = target;
 });
 
-/** Call it in the form before anything there takes the focus. */
+/** Restores the focus when a form closes. Call it before any hook that moves the focus. */
 export function useFocusBack(): void {
   const opener = useRef(last);
-  // A key may close the form before later effects are there.
+  // A layout effect, because a key press can close the form before passive effects run.
   useLayoutEffect(
     () => () => {
       const { current } = opener;
-      // The page is drawn by then.
+      // Wait until the page has re-rendered.
       requestAnimationFrame(() => {
         const isLost = document.activeElement === null || document.activeElement === document.body;
         if (isLost && current instanceof HTMLElement) sameAs(current)?.focus();
@@ -25,7 +25,7 @@ export function useFocusBack(): void {
   );
 }
 
-/** Gives a form the focus before it is seen, so that it takes the first key. */
+/** Focuses an element before the first paint, so that no key press is lost. */
 export function useFirstFocus(
   find: () => HTMLElement | null | undefined,
   inputs: readonly unknown[] = [],
@@ -33,7 +33,7 @@ export function useFirstFocus(
   useLayoutEffect(() => find()?.focus(), inputs);
 }
 
-/** Call it where a press may take away what was pressed, as the end of a silence does: the focus stays in the page's content. */
+/** Moves the focus to the main content if the focused element unmounts with this component. */
 export function useFocusKept(): void {
   useEffect(
     () => () =>
@@ -47,7 +47,7 @@ export function useFocusKept(): void {
   );
 }
 
-/** A button that gave way to its form is another one afterwards, with the same words. */
+/** The opener may have been re-created since, so fall back to finding it by its text. */
 function sameAs(opener: HTMLElement): HTMLElement | undefined {
   if (opener.isConnected) return opener;
   const words = opener.textContent;

@@ -1,10 +1,10 @@
-/** Times, durations and counts in words. */
+/** Formats times, durations and counts. */
 
 import { MINUTE_MS } from "#lib/time-units.ts";
 
 const DAY_MINUTES = 1440;
 
-/** "31 min", "5 h 2 min", "2 d 4 h": two units at most. */
+/** Formats a duration with at most two units: "31 min", "5 h 2 min", "2 d 4 h". */
 export function span(ms: number): string {
   if (ms < MINUTE_MS) return `${Math.max(0, Math.round(ms / 1000))} s`;
   const minutes = Math.round(ms / MINUTE_MS);
@@ -13,7 +13,7 @@ export function span(ms: number): string {
   return two(Math.floor(minutes / 60), 24, "d", "h");
 }
 
-/** The same in one unit: "3 h". */
+/** Formats a duration with one unit: "3 h". */
 export function about(ms: number): string {
   return span(ms).split(" ").slice(0, 2).join(" ");
 }
@@ -30,7 +30,7 @@ export function many(count: number, one: string, more = `${one}s`): string {
 
 const digits = (value: number): string => String(value).padStart(2, "0");
 
-/** "03:12" in the viewer's zone, with the day when it is another than today. */
+/** Formats a local time as "03:12", with the date unless it is today. */
 export function clock(at: number, withSeconds = false): string {
   const date = new Date(at);
   const time = `${digits(date.getHours())}:${digits(date.getMinutes())}`;
@@ -42,27 +42,27 @@ export function clock(at: number, withSeconds = false): string {
   return `${day}, ${shown}`;
 }
 
-/** "CET", or "UTC+05:30" where a zone has no letters. */
+/** Returns "CET", or "UTC+05:30" for a time zone without an abbreviation. */
 export function zoneShort(at: number): string {
   const parts = new Intl.DateTimeFormat("en-GB", { timeZoneName: "short" }).formatToParts(at);
   const name = parts.find(({ type }) => type === "timeZoneName")?.value ?? "";
   return name.replace("GMT", "UTC");
 }
 
-/** "Europe/Berlin (CET)": whose times the pages show. */
+/** Returns the browser's time zone, such as "Europe/Berlin (CET)". */
 export function zoneWords(at: number): string {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   const short = zoneShort(at);
   return timeZone === short ? short : `${timeZone} (${short})`;
 }
 
-/** A time as the browser's field for it writes it, in the viewer's zone. */
+/** Formats a local time as the value of a `datetime-local` input. */
 export function fieldTime(at: number): string {
   const zone = new Date(at).getTimezoneOffset() * MINUTE_MS;
   return new Date(at - zone).toISOString().slice(0, 16);
 }
 
-/** The same of a time to come: "08:00" today, "Wed 08:00" within a week. */
+/** Formats a future time: "08:00" today, or "Wed 08:00" within six days. */
 export function coming(at: number): string {
   const date = new Date(at);
   const today = new Date();
@@ -74,7 +74,7 @@ export function coming(at: number): string {
   return `${day} ${digits(date.getHours())}:${digits(date.getMinutes())}`;
 }
 
-/** Later the name of a day would be that of today. */
+/** Beyond six days, a weekday would be ambiguous. */
 const WEEK_LESS_MS = 6 * DAY_MINUTES * MINUTE_MS;
 
 const UNITS: Readonly<Record<string, number>> = {
@@ -88,7 +88,7 @@ const UNITS: Readonly<Record<string, number>> = {
   ns: 1e-6,
 };
 
-/** Milliseconds of a duration as the API and users write it: "1h2m3.5s", "1d". */
+/** Parses a duration such as "1h2m3.5s" or "1d" into milliseconds. */
 export function durationMs(text: string): number {
   let sum = 0;
   for (const [, count, unit] of text.matchAll(/([\d.]+)(w|d|h|ms|m|s|µs|ns)/g)) {

@@ -1,4 +1,4 @@
-/** Single keys that do something while nobody is typing. */
+/** Single-key shortcuts, which are ignored while the user types in a field. */
 
 import { useEffect, useRef } from "preact/hooks";
 

@@ -1,15 +1,15 @@
-/** Parts that are far from the screen need not exist: they leave their height, and come back when somebody scrolls there. */
+/** Unmounts content that is far from the viewport, and remembers its height for a placeholder. */
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
-/** The distance from the screen within which a part exists. */
+/** Content within this distance of the viewport is rendered. */
 const MARGIN = "800px";
 
 export interface Near<E extends HTMLElement> {
   readonly box: RefObject<E | null>;
   readonly isNear: boolean;
-  /** The height of the part that stood there last, px; 0 when none did. */
+  /** The last measured height in pixels, or 0 if the content has not been measured. */
   readonly height: number;
 }
 
@@ -23,7 +23,7 @@ export function useNear<E extends HTMLElement>(isNearAtFirst: boolean): Near<E> 
     const observer = new IntersectionObserver(
       ([entry]) => {
         if (entry === undefined) return;
-        // A part with the focus stays, wherever it is.
+        // Never unmount the element that has the focus.
         const isKept = current.contains(document.activeElement);
         if (!entry.isIntersecting && !isKept) height.current = entry.boundingClientRect.height;
         setNear(entry.isIntersecting || isKept);

@@ -1,10 +1,10 @@
-/** Small things that say something before its words: a level, what became of a message, a time, a command. */
+/** Small shared components: level and status icons, timestamps, and copyable commands. */
 
 import { useState } from "preact/hooks";
 import type { LevelName } from "../api/answers.ts";
 import { clock, zoneShort } from "./format.ts";
 
-/** `isNamed`: a word beside it says the level already. */
+/** Set `isNamed` if adjacent text names the level, to hide the icon from screen readers. */
 export function Mark({ level, isNamed = false }: { level: LevelName; isNamed?: boolean }) {
   const name = level.toLowerCase();
   return isNamed ? (
@@ -20,7 +20,7 @@ const SIGNS = {
   held: "M2 6H10",
   moved: "M1 6H10M7 2.5 10.5 6 7 9.5",
   waiting: "M2.5 6H2.6M6 6H6.1M9.4 6H9.5",
-  // Somebody has it.
+  // Acknowledged.
   has: "M6 5.7a2.2 2.2 0 1 0 0-4.4 2.2 2.2 0 0 0 0 4.4M1.8 11c.3-2 1.9-3 4.2-3s3.9 1 4.2 3",
   note: "M2 3H10M2 6H10M2 9H6.5",
 } as const;
@@ -35,7 +35,7 @@ export function Sign({ name }: { name: SignName }) {
   );
 }
 
-/** The viewer's time, with its zone and UTC at hand. */
+/** Shows a local time, with the time zone and UTC in a tooltip. */
 export function Time({ at, text, seconds }: { at: number; text?: string; seconds?: boolean }) {
   if (!Number.isFinite(at)) return <span>{text ?? "–"}</span>;
   const utc = new Date(at).toISOString();
@@ -53,11 +53,11 @@ function titleOf(at: number, utc: string): string {
 
 const SAID_MS = 1500;
 
-/** A command to copy. */
+/** Shows a command with a Copy button. */
 export function Command({ text }: { text: string }) {
   const [word, setWord] = useState("Copy");
   const copy = async (): Promise<void> => {
-    // Browsers offer the clipboard only to pages that came over TLS or from this machine.
+    // The clipboard API is available only over HTTPS or on localhost.
     const isDone = await navigator.clipboard?.writeText(text).then(
       () => true,
       () => false,

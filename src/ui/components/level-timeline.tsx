@@ -1,10 +1,10 @@
-/** Levels over time as one picture: height says the level, and ink how much it matters. */
+/** Draws an alert's level over time. Higher levels are taller and darker. */
 
 import type { LevelName } from "../api/answers.ts";
 
 export const LEVELS: readonly LevelName[] = ["OK", "INFO", "WARNING", "CRITICAL"];
 
-/** A level from one time to another, ms. */
+/** A time interval with one level, in milliseconds since the epoch. */
 export interface Run {
   readonly level: LevelName;
   readonly from: number;
@@ -13,19 +13,19 @@ export interface Run {
 
 const HEIGHT = 20;
 const TALL: Readonly<Record<LevelName, number>> = { OK: 1.5, INFO: 7, WARNING: 13, CRITICAL: 20 };
-/** The width of the edge above a wash, px. */
+/** The thickness of the solid top edge of a translucent bar, in pixels. */
 const EDGE = 3;
-/** Parts of the width that even a short run takes. */
+/** The number of time buckets. Even the shortest interval is one bucket wide. */
 const LEAST = 180;
 const WIDTH = 1000;
 
-/** The place of a time in the window, in parts of `WIDTH`. */
+/** Maps a time to an x coordinate between 0 and `WIDTH`. */
 function place(at: number, from: number, to: number): number {
   const share = (at - from) / (to - from);
   return Math.round(Math.min(1, Math.max(0, share)) * WIDTH * 10) / 10;
 }
 
-/** More runs than this are shown by the worst level at each time. */
+/** More intervals than this are downsampled to the highest level in each bucket. */
 const RUNS_MAX = 50;
 
 function worstOf(runs: readonly Run[], from: number, to: number): readonly Run[] {
@@ -83,10 +83,10 @@ export function Strip({ runs: all, from, to }: StripProps) {
   );
 }
 
-/** Steps in which open alerts are counted. */
+/** The number of time buckets in the chart of firing alerts. */
 const STEPS = 144;
 
-/** A chart with the number of open alerts at each time, the worst level at the bottom. */
+/** A stacked chart of the number of firing alerts over time, with critical at the bottom. */
 export function OpenCount({ runs, from, to }: { runs: readonly Run[]; from: number; to: number }) {
   const counts = Array.from({ length: STEPS }, () => LEVELS.map(() => 0));
   for (const run of runs) {

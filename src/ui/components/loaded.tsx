@@ -1,4 +1,4 @@
-/** A page whose script is asked for when somebody opens it. */
+/** Loads the code of a page on first use. */
 
 import type { ComponentType } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -7,7 +7,7 @@ import type { Place } from "./route.ts";
 type Page = ComponentType<{ place: Place }>;
 
 interface Props {
-  /** The same function each time. */
+  /** Must be a stable reference. */
   readonly load: () => Promise<Page>;
   readonly place: Place;
 }

@@ -1,4 +1,4 @@
-/** In place of what has not come yet, and beside what may be old: why. */
+/** The loading, error and stale-data states of a page. */
 
 import type { Refusal } from "../api/api.ts";
 import type { Polled } from "../api/polled.ts";
@@ -8,7 +8,7 @@ import { visible } from "./name.tsx";
 interface AskingProps {
   readonly what: string;
   readonly refusal: Refusal | undefined;
-  /** Lets see it. */
+  /** The permission that the page requires. */
   readonly right?: string;
 }
 
@@ -37,7 +37,7 @@ export function Asking({ what, refusal, right = "read" }: AskingProps) {
   );
 }
 
-/** The server answers, but not with news. The frame says above the page when it does not answer at all. */
+/** Warns when a refresh returns an error. The layout has its own banner for no response at all. */
 export function Stale({ polled }: { polled: Pick<Polled<unknown>, "refusal" | "at"> }) {
   const { refusal, at } = polled;
   if (refusal === undefined || refusal.status === 0) return null;

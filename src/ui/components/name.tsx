@@ -1,9 +1,9 @@
-/** Text of others in its place: it cannot turn the text around it, and what would turn or hide letters is made visible. */
+/** Renders untrusted text so that it cannot reorder the surrounding text or hide characters. */
 
-/** Marks that change the order of letters, or take no room: `gnp.exe` could read as `exe.png`. */
+/** Bidirectional and zero-width controls, which could make `gnp.exe` look like `exe.png`. */
 const HIDDEN = /[\u061c\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff]/gu;
 
-/** Signs of their own that join letters, in many languages and emoji. */
+/** Zero-width joiners are kept, because many scripts and emoji need them. */
 const JOINERS = /[\u200c\u200d]/;
 
 export function visible(text: string): string {
@@ -13,14 +13,14 @@ export function visible(text: string): string {
   });
 }
 
-/** Receivers answer with whole pages now and then; a line needs their beginning. */
+/** Error messages are truncated, because receivers sometimes return entire HTML pages. */
 const BRIEF_MAX = 200;
 
 export function brief(text: string): string {
   return visible(text.length > BRIEF_MAX ? `${text.slice(0, BRIEF_MAX)}…` : text);
 }
 
-/** Names in a sentence or on a button. */
+/** The maximum length of a name in a sentence or on a button. */
 const SHORT_MAX = 40;
 
 export const short = (name: string): string =>

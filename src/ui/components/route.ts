@@ -1,10 +1,10 @@
 /**
- * Reads the page to show from the part of the address behind `#`: `#event?topic=disk&id=…`. The server sees one address only, so
- * the pages work wherever a proxy puts them.
+ * Parses and builds hash routes such as `#event?topic=disk&id=…`. The server serves a single URL,
+ * so the UI works under any path prefix.
  */
 
 export interface Place {
-  /** `alerts` where none is named. */
+  /** Defaults to `alerts`. */
   readonly page: string;
   readonly query: URLSearchParams;
 }
@@ -14,14 +14,14 @@ export function placeOf(hash: string): Place {
   return { page: page === "" ? "alerts" : page, query: new URLSearchParams(query) };
 }
 
-/** An address of a page; words without a value are left out. */
+/** Builds the link to a page. Empty parameters are omitted. */
 export function linkTo(page: string, query: Readonly<Record<string, string>> = {}): string {
   const words = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== ""));
   const text = words.toString();
   return text === "" ? `#${page}` : `#${page}?${text}`;
 }
 
-/** The same page with other words; those that are empty go. */
+/** Builds a link to the same page with updated parameters. Empty parameters are removed. */
 export function changed({ page, query }: Place, words: Readonly<Record<string, string>>): string {
   return linkTo(page, { ...Object.fromEntries(query), ...words });
 }

@@ -1,33 +1,36 @@
-/** Back leads to where one was in a list: as far down, at the link that led away. */
+/** Restores the scroll position and the focused link when the user navigates back to a list. */
 
 import type { ComponentChildren } from "preact";
 import { placeOf } from "./route.ts";
 
-/** Kept by the browser with each step of its history. */
+/** Stored in `history.state` for each history entry. */
 interface Step {
   readonly step: number;
-  /** The address of the step before. */
+  /** The hash of the previous entry. */
   readonly from: string;
 }
 
 interface Left {
   readonly scrolled: number;
-  /** The link that led away, and how far it stood from the top of the window. */
+  /** The link that the user followed. `top` is its offset from the top of the viewport. */
   readonly link: string;
   readonly top: number;
 }
 
 const left = new Map<number, Left>();
-/** Lists come late and in parts; whoever waits longer looks for himself, ms. */
+/** Lists load asynchronously, so keep trying to restore the position for this long. */
 const PATIENCE_MS = 3000;
-/** Rows get their real height only when they come near the window, so the link must rest for some frames. */
+/**
+ * Rows get their real height only near the viewport, so wait until the link is stable for this many
+ * frames.
+ */
 const RESTING_FRAMES = 5;
 
 const stepNow = (): Step | null => history.state as Step | null;
 
 let last = "";
 
-/** Called once, when the pages begin. */
+/** Call once at startup. */
 export function rememberWays(): void {
   history.scrollRestoration = "manual";
   last = location.hash;
@@ -37,7 +40,7 @@ export function rememberWays(): void {
 }
 
 function begin(from: string): void {
-  // A time is a number that no earlier load of the pages in this tab has used.
+  // The timestamp keeps the ID unique across page loads in this tab.
   history.replaceState({ step: Date.now() + Math.random(), from } satisfies Step, "");
 }
 
@@ -85,7 +88,7 @@ async function restore({ scrolled, link, top }: Left): Promise<void> {
   moved.abort();
 }
 
-/** To the list that one came from, as it was; else to all of it. */
+/** Goes back in the history if the user came from `page`, which keeps its filter and position. */
 export function WayBack({ page, children }: { page: string; children: ComponentChildren }) {
   const from = stepNow()?.from ?? "";
   const isKnown = from !== "" && placeOf(from).page === page;

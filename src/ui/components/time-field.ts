@@ -1,4 +1,4 @@
-/** Reads `datetime-local` fields with the parser that flags and files use. */
+/** Parses `datetime-local` inputs with the same parser as CLI flags and files. */
 
 import { parseTypedTime, TimeError } from "#lib/input/time.ts";
 import { ownZone } from "../oncall/zone.ts";
@@ -19,7 +19,9 @@ export function parseTimeField(value: string, zone = ownZone()): FieldTime {
   }
 }
 
-/** Returns whether the field is empty or valid. Otherwise it shows the cause and blocks its form. */
+/**
+ * Returns whether the input is empty or valid. An invalid input shows an error and blocks its form.
+ */
 export function checkTimeField(input: HTMLInputElement, zone = ownZone()): boolean {
   const { error } = parseTimeField(input.value, zone);
   input.setCustomValidity(error);

@@ -1,4 +1,4 @@
-/** The tab's title: the page, and in front of it how many alerts are critical. */
+/** The document title: the page name, prefixed with the number of critical alerts. */
 
 let page = "";
 let critical = 0;

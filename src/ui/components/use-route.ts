@@ -1,13 +1,13 @@
 /**
- * The address says what is shown: what people choose on a page (a filter, a search, a time) stands in it, and is read from
- * there. So a copied address shows others the same, and Back leads to what was shown.
+ * Keeps view state, such as filters and time ranges, in the URL, so that links can be shared and
+ * the Back button works.
  */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { changed, type Place, placeOf } from "./route.ts";
 
 const listeners = new Set<(hash: string) => void>();
-/** Some browsers refuse to change an address more often than a hundred times in half a minute, ms. */
+/** The retry delay for `replaceState`, which some browsers limit to 100 calls in 30 seconds. */
 const AGAIN_MS = 1000;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -28,7 +28,7 @@ export function usePlace(): Place {
   return useMemo(() => placeOf(hash), [hash]);
 }
 
-/** Changes words of the address, without a step in the browser's history. */
+/** Updates query parameters without adding a history entry. */
 export function changePlace(place: Place, words: Readonly<Record<string, string>>): void {
   const hash = changed(place, words);
   write(hash);

@@ -1,13 +1,13 @@
 /**
- * A long list of which only what is near the screen exists: blocks of rows come and go, and leave their height.
- * Each block is a list of its own, so rows may be of any height.
+ * Virtualized lists. Only blocks of rows near the viewport are rendered, and the others are
+ * placeholders of the same height. Rows can have any height.
  */
 
 import type { ComponentChildren } from "preact";
 import { useNear } from "./lazy-render.ts";
 
 const BLOCK = 40;
-/** The height of a row that was never shown, px. */
+/** The estimated height of a row that has not been rendered yet. */
 const ROW_PX = 56;
 
 interface Props<T> {
@@ -50,17 +50,17 @@ function Block<T>(
   return <ol ref={box} class={props.class} aria-hidden="true" style={{ height: `${space}px` }} />;
 }
 
-/** Groups with lists of their own, in one block. */
+/** The number of groups per block. */
 const GROUPS = 10;
 
 interface GroupsProps<T> {
   readonly groups: readonly T[];
-  /** The number of rows of a group, with its head. */
+  /** Returns the number of rows in a group, including its heading. */
   readonly rowsIn: (group: T) => number;
   readonly children: (group: T) => ComponentChildren;
 }
 
-/** The same for many groups: each may be short, and they are too many nevertheless. */
+/** Virtualizes a list of groups, for when there are many small ones. */
 export function WindowedGroups<T>({ groups, rowsIn, children }: GroupsProps<T>) {
   const blocks = Array.from({ length: Math.ceil(groups.length / GROUPS) }, (_, i) => i);
   return (

@@ -1,4 +1,4 @@
-/** The configuration in effect: what the API has changed against the file comes first, and can be taken back. */
+/** The Configuration page. Overrides are listed first, and can be reset. */
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -140,7 +140,7 @@ function Changes({ one, onReset }: ChangesProps) {
   );
 }
 
-/** The same without a browser. */
+/** Shows the CLI command that resets the first override. */
 function FirstCommand({ one }: { one: Element | undefined }) {
   if (one === undefined) return null;
   const place = one.name === "" ? one.section : `${one.section}/${one.name}`;

@@ -1,4 +1,4 @@
-/** The configuration as its page shows it, and what takes a change back. */
+/** Loads the configuration and resets overrides. */
 
 import { get, part, post } from "../api/api.ts";
 
@@ -21,16 +21,16 @@ interface Answer {
   >;
 }
 
-/** One table of the file: a section, or one of several elements of a section. */
+/** A TOML table: a section, or one element of a section that is an array of tables. */
 export interface Element {
   readonly section: string;
-  /** Empty in sections that are one table. */
+  /** Empty if the section is a single table. */
   readonly name: string;
   readonly options: Options;
   readonly redacted: readonly string[];
-  /** Values of the file, for the options that the API has changed. */
+  /** The values in the file for the options that are overridden. */
   readonly file: Options;
-  /** The API has added all of it. */
+  /** The element was added through the API and is not in the file. */
   readonly isAdded: boolean;
   readonly isOn: boolean;
 }
@@ -53,7 +53,9 @@ export async function load(signal?: AbortSignal): Promise<readonly Element[]> {
 export const isChanged = ({ file, isAdded }: Element): boolean =>
   isAdded || Object.keys(file).length > 0;
 
-/** Forgets what the API has changed about one option, or all that it has added. */
+/**
+ * A request that removes the override of one option, or an element that was added through the API.
+ */
 export interface Reset {
   readonly path: string;
   readonly body: Readonly<Record<string, readonly string[]>>;
@@ -67,7 +69,7 @@ export function resetOf({ section, name, isAdded }: Element, option: string): Re
 
 export const reset = ({ path, body }: Reset): Promise<unknown> => post(path, body);
 
-/** An option's value in words; of secrets only whether there is one. */
+/** Formats an option's value. For a secret, shows only whether it is set. */
 export function shown(value: unknown, isSecret: boolean): string {
   if (isSecret) return value === true ? "configured" : "not set";
   if (value === null || value === "") return "–";

@@ -1,10 +1,10 @@
-/** Answers of the API about scripts and backtests. */
+/** The types of API responses for scripts and backtests. */
 
 import type { Rule } from "#tasks/threshold-rules/rule.ts";
 import type { LevelName } from "../api/answers.ts";
 
 export interface Fault {
-  /** 1-based; 0: of the whole script. */
+  /** 1-based, or 0 if the diagnostic applies to the whole script. */
   readonly line: number;
   /** 1-based byte column. */
   readonly char: number;
@@ -14,7 +14,7 @@ export interface Fault {
 
 export interface ScriptNode {
   readonly name: string;
-  /** 0: the script does not write it. */
+  /** 0 for an implicit node that does not appear in the script. */
   readonly line: number;
   readonly parents: readonly string[];
 }
@@ -37,7 +37,7 @@ export interface Vetted {
   readonly type: "stream" | "batch" | "";
   readonly template: boolean;
   readonly vars: ScriptVars;
-  /** The databases and policies that the script names. */
+  /** The databases and retention policies that the script declares. */
   readonly dbrps: readonly Dbrp[];
   readonly nodes: readonly ScriptNode[];
 }
@@ -90,7 +90,7 @@ export interface Report {
   readonly start: string;
   readonly stop: string;
   readonly alerts: readonly TriedAlert[];
-  /** `db.rp.measurement` of what the data holds. */
+  /** The measurements in the data, as `db.rp.measurement`. */
   readonly measurements: readonly string[];
   readonly errors: readonly { readonly node: string; readonly error: string }[];
 }

@@ -1,4 +1,4 @@
-/** Lines that were added and removed. */
+/** Renders a line diff. */
 
 import { visible } from "../components/name.tsx";
 

@@ -1,4 +1,4 @@
-/** Two people have changed the same task: the second one sees the difference, and decides. */
+/** Shows the diff when someone else has saved the task, and lets the user choose a version. */
 
 import { Time } from "../components/level-icon.tsx";
 import { Changes } from "./changes.tsx";

@@ -1,4 +1,4 @@
-/** Style sheets as text. */
+/** CSS files are imported as text. */
 
 declare module "*.css" {
   const text: string;

@@ -1,18 +1,17 @@
-/** The server's word on the script as it is being written. */
+/** Validates the script on the server while the user types. */
 
 import { useEffect, useState } from "preact/hooks";
 import { get, post } from "../api/api.ts";
 import type { Vetted, Words } from "./answers.ts";
 
-/** Typing rests so long before the script is looked at, ms. */
 const REST_MS = 200;
 
 export interface VettedText extends Vetted {
-  /** The text that was looked at. */
+  /** The script that was validated. */
   readonly text: string;
 }
 
-/** Undefined until the first answer. An empty script has no faults yet. */
+/** Returns undefined until the first response, and for an empty script. */
 export function useVetted(text: string): VettedText | undefined {
   const [vetted, setVetted] = useState<VettedText>();
   useEffect(() => {
@@ -33,7 +32,7 @@ export function useVetted(text: string): VettedText | undefined {
   return text.trim() === "" ? undefined : vetted;
 }
 
-/** Asked for once: they change with the program. */
+/** Loads the completion data once, because it does not change while the server runs. */
 export function useWords(): Words | undefined {
   const [words, setWords] = useState<Words>();
   useEffect(() => {

@@ -1,15 +1,16 @@
-/**
- * Keeps texts that were written and not saved: they are there again when somebody comes back, and leaving the pages asks first.
- */
+/** Keeps unsaved edits across navigation, and warns before the tab is closed with unsaved edits. */
 
 import type { SavedTask, Written } from "./editing.ts";
 
 export interface Draft extends Written {
-  /** The task that the draft changes: others may have saved it since. Absent for a new one. */
+  /** The version that the draft is based on. Undefined for a new task. */
   readonly opened: SavedTask | undefined;
 }
 
-/** By the task's ID; a new one has none. Not kept beyond the page: scripts may hold addresses that are secret. */
+/**
+ * Drafts by task ID, which is empty for a new task. They are kept only in memory, because scripts
+ * can contain secrets.
+ */
 const drafts = new Map<string, Draft>();
 
 addEventListener("beforeunload", (event) => {

@@ -1,4 +1,4 @@
-/** A task that is being written: what has changed, what others have changed meanwhile, and what is sent to save it. */
+/** Detects changes and edit conflicts in a task, and builds the request that saves it. */
 
 import { diffLines } from "#lib/diff-lines.ts";
 import type { Dbrp, Fault, Report, ScriptVars, TriedAlert } from "./answers.ts";
@@ -11,7 +11,7 @@ export interface SavedTask {
   readonly "template-id": string;
   readonly dbrps: readonly Dbrp[] | null;
   readonly modified: string;
-  /** The task belongs to the cluster; absent where no member but this one has it. */
+  /** True for a cluster task. Absent for a task that exists only on this member. */
   readonly cluster?: boolean;
 }
 
@@ -20,7 +20,7 @@ export interface Written {
   readonly vars: ScriptVars;
 }
 
-/** In whatever order they stand. */
+/** Serializes variables independently of their order. */
 function valuesOf(vars: ScriptVars): string {
   const values = Object.entries(vars).map(([name, { type, value }]) => [name, type, value]);
   return JSON.stringify(values.sort());
@@ -28,15 +28,15 @@ function valuesOf(vars: ScriptVars): string {
 
 const areSame = (a: ScriptVars, b: ScriptVars): boolean => a === b || valuesOf(a) === valuesOf(b);
 
-/** Is there something to save? `opened` is the task that it is a change of; absent for a new one. */
+/** Whether there are unsaved changes. `opened` is the base version, or undefined for a new task. */
 export function hasChanged(opened: SavedTask | undefined, { text, vars }: Written): boolean {
   return text !== (opened?.script ?? "") || !areSame(vars, opened?.vars ?? {});
 }
 
 /**
- * Decides what to do about the task as the server has it now. `follow`: the server's version says the same, or this side has
- * written nothing, so it is taken over. `ask`: two people have changed it, and one of them must decide. Answers of before the
- * last save are no news.
+ * Decides how to handle the server's current version of the task. `follow`: adopt it, because it
+ * does not conflict with local edits. `ask`: both sides changed, so the user must choose. `none`:
+ * it is not newer than the base version.
  */
 export function newsOf(
   opened: SavedTask | undefined,
@@ -50,14 +50,14 @@ export function newsOf(
   return isSame || areAgreed || !hasChanged(opened, written) ? "follow" : "ask";
 }
 
-/** Times of the server, exact to the nanosecond, whose last zeros may be left out. */
+/** Compares RFC 3339 timestamps with nanosecond precision, whose trailing zeros may be omitted. */
 function isLater(a: string, b: string): boolean {
   const whole = (time: string): string =>
     time.replace(/^([^.Z]*)\.?(\d*)Z$/, (_, to, rest) => to + rest.padEnd(9, "0"));
   return whole(a) > whole(b);
 }
 
-/** From their version to this one, as lines with `+`, `-` and a space before them. */
+/** Returns the diff from their version to the local one. Lines start with `+`, `-` or a space. */
 export function differences(theirs: SavedTask, { text, vars }: Written): readonly string[] {
   const lines = diffLines(theirs.script, text);
   const names = [...new Set([...Object.keys(theirs.vars), ...Object.keys(vars)])].sort();
@@ -76,13 +76,13 @@ export function differences(theirs: SavedTask, { text, vars }: Written): readonl
 export interface Choices {
   readonly id: string;
   readonly runs: boolean;
-  /** The database and policy whose points the task gets, as `telegraf.autogen`; empty where the script names them. */
+  /** The dbrp, such as `telegraf.autogen`. Empty if the script declares it. */
   readonly source: string;
-  /** For the whole cluster, or for the member that shows the page alone. */
+  /** Run on the whole cluster instead of only this member. */
   readonly isShared: boolean;
 }
 
-/** Names of policies hold no dots by custom, those of databases now and then. */
+/** Splits at the last dot, because database names contain dots more often than policy names do. */
 function dbrpOf(text: string): Dbrp {
   const dot = text.lastIndexOf(".");
   return { db: text.slice(0, dot), rp: text.slice(dot + 1) };
@@ -94,7 +94,10 @@ export interface SaveRequest {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** One request, so that the task runs by the new script or goes on by the old one, and nobody's change is lost. */
+/**
+ * Builds a single conditional request, so that the update is atomic and cannot overwrite someone
+ * else's change.
+ */
 export function saveRequest(
   saved: SavedTask | undefined,
   { text: script, vars }: Written,
@@ -120,7 +123,7 @@ export function saveRequest(
   };
 }
 
-/** The state of the numbers below the script, while they are not those of the script as it is. */
+/** Returns the status line for a backtest result that is out of date, or else an empty string. */
 export function statusOf(
   fault: Fault | undefined,
   isRunning: boolean,
@@ -133,7 +136,7 @@ export function statusOf(
   return more === 0 ? "Recalculating…" : `Evaluating ${more.toLocaleString("en")} more series…`;
 }
 
-/** The part of `telegraf.autogen.cpu` before the measurement. */
+/** Returns the dbrp of the backtest's first measurement, such as `telegraf.autogen`. */
 export function sourceOf(report: Report | undefined): string {
   const [first = "telegraf.autogen."] = report?.measurements ?? [];
   return first.split(".").slice(0, 2).join(".");

@@ -1,4 +1,4 @@
-/** The editor's title, and what can be done with the script. */
+/** The editor's heading and toolbar. */
 
 import { many } from "../components/format.ts";
 import { Time } from "../components/level-icon.tsx";
@@ -7,16 +7,16 @@ import type { Fault } from "./answers.ts";
 import type { SavedTask } from "./editing.ts";
 
 interface Props {
-  /** Absent for a new task. */
+  /** Undefined for a new task. */
   readonly opened: SavedTask | undefined;
   readonly faults: readonly Fault[];
   readonly hasChanged: boolean;
   readonly isEmpty: boolean;
   readonly isSaving: boolean;
-  /** Opens the form for it, or goes to the first fault. */
+  /** Opens the save form, or jumps to the first error. */
   readonly save: () => void;
   readonly onFormat: () => void;
-  /** Absent while the engine has not tried the script. */
+  /** Undefined until the current script has been backtested. */
   readonly onCase: (() => void) | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Writing a rule beside what it would have done: the script above, the past below. */
+/** The task editor: the script, with its backtest below. */
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -155,11 +155,11 @@ interface WorkProps {
   readonly now: TrialNow;
   readonly script: RefObject<ScriptText | null>;
   readonly vetted: VettedText | undefined;
-  /** Counters of the script as it runs. */
+  /** The statistics of the running task. Null if the script has been edited. */
   readonly stats: RunningTask["stats"];
 }
 
-/** The script, and beside its lines what passes there. */
+/** The script editor with the pipeline gutter beside it. */
 function Work({ editing, now, script, vetted, stats }: WorkProps) {
   const words = useWords();
   const { text, opened } = editing;
@@ -200,7 +200,6 @@ async function saveCase(trial: Trial | undefined): Promise<void> {
   if (trial !== undefined) download(`${trial.id}.case`, await askForCase(trial));
 }
 
-/** Gives the browser a file. */
 function download(name: string, text: string): void {
   const address = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
   const link = document.createElement("a");

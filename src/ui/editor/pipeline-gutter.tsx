@@ -1,4 +1,7 @@
-/** The pipeline beside its script: each node on the line that makes it; the more points pass, the thicker the rail. */
+/**
+ * Draws the pipeline beside the script, with each node on its line. Thicker edges carry more
+ * points.
+ */
 
 import { useRef } from "preact/hooks";
 import { many } from "../components/format.ts";
@@ -8,12 +11,12 @@ import type { ScriptNode } from "./answers.ts";
 interface Props {
   readonly nodes: readonly ScriptNode[];
   readonly lines: number;
-  /** Counters of the task as it runs; absent while it does not. */
+  /** The statistics of the running task, if any. */
   readonly stats: Readonly<Record<string, NodeStats>> | undefined;
   readonly faulty: ReadonlySet<string>;
 }
 
-/** The height of a line of the script, px. */
+/** The line height of the script, in pixels. */
 const ROW = 20;
 const LANE = 22;
 const LEFT = 8;
@@ -77,17 +80,17 @@ export function Rail({ nodes, lines, stats, faulty }: Props) {
 
 const CELLS = ["58%", "80%", "100%"];
 
-/** Points that came in; of a source, points that went out. */
+/** Returns the number of points collected, or for a source node the number emitted. */
 const countOf = (stats: NodeStats | undefined): number =>
   (stats?.["collected"] ?? 0) || (stats?.["emitted"] ?? 0);
 
-/** `2K groups`: there is little room. */
+/** Uses compact notation, such as `2K groups`, to fit the column. */
 const groupsText = (groups: number): string =>
   groups < 1000
     ? many(groups, "group")
     : `${groups.toLocaleString("en", { notation: "compact" })} groups`;
 
-/** Points a second, groups, time a point. */
+/** Formats the points per second, the number of groups, and the time per point. */
 function cellsOf(stats: NodeStats | undefined, rate: number | undefined): readonly string[] {
   if (stats === undefined) return [];
   const groups = stats["working_cardinality"] ?? 0;
@@ -100,7 +103,7 @@ function cellsOf(stats: NodeStats | undefined, rate: number | undefined): readon
   ];
 }
 
-/** By node, from what two answers differ in. */
+/** Computes the points per second of each node from the last two polls. */
 function useRates(stats: Props["stats"]): ReadonlyMap<string, number> {
   const last = useRef<{ readonly stats: Props["stats"]; readonly at: number }>(undefined);
   const rates = useRef<ReadonlyMap<string, number>>(new Map());
@@ -120,13 +123,13 @@ function useRates(stats: Props["stats"]): ReadonlyMap<string, number> {
   return rates.current;
 }
 
-/** A branch goes on straight in the lane of its parent if it is the last one, others step aside. */
+/** The last child of a node continues in its parent's lane, and other children branch off. */
 function placeNodes(nodes: readonly ScriptNode[]): readonly Placed[] {
   const first = nodes.find(({ line }) => line > 0);
   if (first === undefined) return [];
   const lanes = new Map<string, number>();
   return nodes.flatMap((node) => {
-    // The source stands where the chain begins, above the first node.
+    // The source node has no line of its own, so it goes above the first node.
     const isSource = node.parents.length === 0;
     const line = isSource ? first.line - 1 : node.line;
     if (line === 0) return [];
@@ -139,7 +142,7 @@ function placeNodes(nodes: readonly ScriptNode[]): readonly Placed[] {
   });
 }
 
-/** Microseconds, or milliseconds where there are many. */
+/** Formats microseconds, switching to milliseconds from 1000. */
 function timeText(micros: number): string {
   const [value, unit] = micros < 1000 ? [micros, "µs"] : [micros / 1000, "ms"];
   return `${value.toLocaleString("en", { maximumFractionDigits: 1 })} ${unit}`;

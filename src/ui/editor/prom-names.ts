@@ -1,10 +1,10 @@
-/** Metrics and labels of the databases that are asked in PromQL. They are asked for when somebody writes about them, once. */
+/** Lazily loads and caches the metric and label names of Prometheus data sources. */
 
 import { get, part } from "../api/api.ts";
 
 export interface Metric {
   readonly name: string;
-  /** Of the [[prometheus]]; empty: the default one. */
+  /** The name of the `[[prometheus]]` section. Empty for the default. */
   readonly database: string;
 }
 
@@ -16,14 +16,14 @@ interface Database {
 
 export interface Metrics {
   readonly metrics: readonly Metric[];
-  /** The errors of databases whose metrics are missing; empty when none are. */
+  /** The errors of data sources that could not be queried, or an empty string. */
   readonly problem: string;
 }
 
 let asked: Promise<Metrics> | undefined;
 const labels = new Map<string, Promise<readonly string[]>>();
 
-/** Rejects with a `Refusal`. */
+/** Rejects with an `ApiError`. */
 export function metricsKnown(): Promise<Metrics> {
   asked ??= get<{ readonly databases: readonly Database[] }>("/prometheus/metrics").then(
     ({ databases }) => ({
@@ -33,7 +33,7 @@ export function metricsKnown(): Promise<Metrics> {
       problem: databases.flatMap(({ error }) => (error === "" ? [] : error)).join("; "),
     }),
   );
-  // A failed question is asked again, and so is a database that has no metrics yet.
+  // Do not cache a failed or partial result.
   const again = (): void => {
     asked = undefined;
   };
@@ -41,7 +41,7 @@ export function metricsKnown(): Promise<Metrics> {
   return asked;
 }
 
-/** None where nobody answers. */
+/** Returns an empty list if the request fails. */
 export function labelsOf({ name, database }: Metric): Promise<readonly string[]> {
   const path = `/prometheus/labels?metric=${part(name)}&database=${part(database)}`;
   let found = labels.get(path);

@@ -1,4 +1,7 @@
-/** Saves the script as a task: a new one gets a name, of an existing one the changes are shown. */
+/**
+ * The form that saves a task. It asks for the ID of a new task, and shows a diff for an existing
+ * one.
+ */
 
 import { useRef, useState } from "preact/hooks";
 import type { Cluster } from "../api/answers.ts";
@@ -13,17 +16,17 @@ const MEMBERS_MS = 10_000;
 
 interface Props {
   readonly written: Written;
-  /** The task that is changed; absent for a new one. */
+  /** The base version. Undefined for a new task. */
   readonly saved: SavedTask | undefined;
   readonly proposed: string;
-  /** Does the script say where it listens? Else the task has to. */
+  /** The script declares a dbrp, so the form does not need to ask for one. */
   readonly isPlaced: boolean;
-  /** The database and policy of the data on which the rule was tried. */
+  /** The dbrp of the backtest data, which is used as the default. */
   readonly source: string;
-  /** The engine's word on it. */
+  /** A one-sentence summary of the backtest. */
   readonly verdict: string;
   readonly onSaved: (task: SavedTask) => void;
-  /** Somebody else was faster: what was written is not saved. */
+  /** Called if the save is rejected because someone else changed the task. */
   readonly onConflict: () => void;
   readonly onClose: () => void;
 }
@@ -39,7 +42,7 @@ export function SaveForm(props: Props) {
   useFocusBack();
   const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), MEMBERS_MS);
   const hasOthers = (cluster.data?.members.length ?? 1) > 1;
-  // People who came by keys go on by keys: to the name, or to the button.
+  // Focus the ID field or the submit button, so that Ctrl+S can be followed by Enter.
   useFirstFocus(() => form.current?.querySelector<HTMLElement>("input.field, .primary"));
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -48,7 +51,7 @@ export function SaveForm(props: Props) {
     try {
       const send = method === "POST" ? post<SavedTask> : patch<SavedTask>;
       const { modified, status, dbrps, cluster } = await send(path, body);
-      // The answer's script is in the standard layout, and this one as it was written.
+      // The response contains the reformatted script, so keep the text as it was typed.
       const known = { modified, status, dbrps, ...(cluster === undefined ? {} : { cluster }) };
       const { text: script, vars } = written;
       onSaved({ id, "template-id": saved?.["template-id"] ?? "", script, vars, ...known });
@@ -122,7 +125,7 @@ const MEMBERS = [
   [false, "This member only", "The task stops if this member goes down."],
 ] as const;
 
-/** A task of one member alone is not raised when that one is gone. */
+/** Chooses between a cluster task and a task that runs only on this member. */
 function Members(props: { isShared: boolean; onChange: (isShared: boolean) => void }) {
   return (
     <fieldset class="choice">

@@ -1,4 +1,4 @@
-/** Makes a first script for people who have none: they choose the alerts that they want. */
+/** A form that generates a threshold rule as the starting point for a new task. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Rule } from "#tasks/threshold-rules/rule.ts";
@@ -8,7 +8,7 @@ import { get } from "../api/api.ts";
 import { visible } from "../components/name.tsx";
 import { labelsOf, type Metrics, metricsKnown } from "./prom-names.ts";
 
-/** A measurement that points come in for at the moment. */
+/** A measurement that the server is currently receiving. */
 interface Source {
   readonly db: string;
   readonly rp: string;
@@ -24,11 +24,11 @@ async function sources(): Promise<readonly Source[]> {
   return measurements.filter(({ db }) => db !== "_internal" && db !== "_kapacitor");
 }
 
-/** Fields that can be more or less than something. */
+/** Returns the numeric fields. */
 const numbersOf = ({ fields }: Source): readonly string[] =>
   Object.keys(fields).filter((name) => fields[name] !== "string" && fields[name] !== "bool");
 
-/** The tag that distinguishes hosts: `host`, else the one with the most values. */
+/** Returns the default tag to group by: `host`, or else the tag with the most values. */
 export function hostTagOf({ tags, "tag-values": counts }: Pick<Source, "tags" | "tag-values">) {
   if (tags.includes("host")) return "host";
   return tags.toSorted((a, b) => (counts[b] ?? 0) - (counts[a] ?? 0))[0] ?? "";
@@ -38,7 +38,7 @@ async function topicNames(): Promise<readonly string[]> {
   const { topics } = await get<{ readonly topics: readonly { readonly id: string }[] }>(
     "/alerts/topics",
   );
-  // Topics of single tasks belong to their scripts.
+  // Omit inline topics.
   return topics.map(({ id }) => id).filter((id) => !/^\w+:.*:alert\d+$/.test(id));
 }
 
@@ -50,7 +50,7 @@ const FIRST = {
   tag: "host",
 };
 
-/** Names that a condition can have. */
+/** A field name in a lambda cannot end with a backslash. */
 const NAMED = String.raw`.*[^\\]`;
 
 interface RuleWords {
@@ -88,7 +88,7 @@ export function FirstWords({ onWrite }: Props) {
   const isTouched = useRef(false);
   const [isProm, setProm] = useState(false);
   const { metrics, problem, labels } = useMetrics(isProm, words.measurement);
-  /** Its fields and tags are proposed with it. */
+  /** Selects a measurement, and fills in its default field and tag. */
   const choose = (measurement: string, all: readonly Source[]): void => {
     const from = all.find((one) => one.measurement === measurement);
     const proposed =
@@ -223,7 +223,7 @@ export function FirstWords({ onWrite }: Props) {
   );
 }
 
-/** Asks once for the sources and topics that there are. */
+/** Loads the measurements and topics once. */
 function useKnown(onFound: (found: readonly Source[]) => void) {
   const [known, setKnown] = useState<readonly Source[]>([]);
   const [topics, setTopics] = useState<readonly string[]>([]);
@@ -242,7 +242,9 @@ function useKnown(onFound: (found: readonly Source[]) => void) {
 
 const NO_METRICS: Metrics = { metrics: [], problem: "" };
 
-/** The metrics of Prometheus, and the labels of one; asked for when somebody wants them. */
+/**
+ * Loads the Prometheus metric names and the labels of one metric, but only when they are needed.
+ */
 function useMetrics(isWanted: boolean, name: string) {
   const [found, setFound] = useState(NO_METRICS);
   const [labels, setLabels] = useState<readonly string[]>([]);

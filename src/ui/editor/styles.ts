@@ -1,4 +1,4 @@
-/** The page's own styles: they come with its script, as a sheet that the script makes. */
+/** The editor's CSS, which is bundled with its lazily loaded code. */
 
 import { useLayoutEffect } from "preact/hooks";
 import plot from "uplot/dist/uPlot.min.css" with { type: "text" };
@@ -7,7 +7,7 @@ import own from "./editor.css" with { type: "text" };
 const sheet = new CSSStyleSheet();
 sheet.replaceSync(`${plot}\n${own}`);
 
-/** They go with the page: other pages use some of the same names. */
+/** Removes the styles on unmount, because other pages use some of the same class names. */
 export function usePageStyles(): void {
   useLayoutEffect(() => {
     document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];

@@ -1,4 +1,4 @@
-/** A task while it is being written, beside what the server has of it. */
+/** Tracks the local edits of a task against the server's version. */
 
 import { useEffect, useState } from "preact/hooks";
 import type { ScriptVars } from "./answers.ts";
@@ -6,22 +6,22 @@ import { draftOf, dropDraft, keepDraft } from "./drafts.ts";
 import { hasChanged, newsOf, type SavedTask, type Written } from "./editing.ts";
 
 export interface Editing extends Written {
-  /** The task that is changed; absent for a new one. */
+  /** The base version. Undefined for a new task. */
   readonly opened: SavedTask | undefined;
   readonly isChanged: boolean;
-  /** The version that somebody else has saved meanwhile, until it is decided which one counts. */
+  /** The conflicting version that someone else saved, until the user chooses one. */
   readonly theirs: SavedTask | undefined;
   readonly setText: (text: string) => void;
   readonly setVars: (vars: ScriptVars) => void;
-  /** Their version takes the place of what was written here. */
+  /** Discards the local edits and loads their version. */
   readonly takeTheirs: () => void;
-  /** The text here is a change of that version from now on. */
+  /** Keeps the local edits, and makes their version the base. */
   readonly keepMine: () => void;
-  /** The task was saved as this. */
+  /** Makes the task that was just saved the base. */
   readonly saved: (task: SavedTask) => void;
 }
 
-/** `now`: as the server has it. `replace` puts a text into the editor. */
+/** `now` is the server's current version. `replace` sets the editor's text. */
 export function useEditing(now: SavedTask | undefined, replace: (text: string) => void): Editing {
   const key = now?.id ?? "";
   const [first] = useState(() => draftOf(key));

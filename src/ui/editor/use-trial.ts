@@ -1,4 +1,4 @@
-/** The rule's past alerts: the engine's word, and the browser's own count while a threshold moves. */
+/** Combines the server's backtest with local re-evaluation while a threshold is dragged. */
 
 import type { RefObject } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
@@ -18,19 +18,19 @@ import type { Editing } from "./use-editing.ts";
 
 export interface TrialNow {
   readonly tried: Tried & Steering;
-  /** Absent while there is nothing to try. */
+  /** Undefined while the script is empty or invalid. */
   readonly trial: Trial | undefined;
   readonly choice: PastChoice | undefined;
   readonly setChoice: (choice: PastChoice) => void;
   readonly node: string;
   readonly setNode: (node: string) => void;
-  /** With the thresholds as they are now. */
+  /** The selected alert node, with its current thresholds. */
   readonly alert: TriedAlert | undefined;
   readonly outcome: Outcome | undefined;
-  /** The number of notifications by the engine's exact count; undefined while that is not known. */
+  /** The server's exact number of notifications, if it is up to date. */
   readonly exact: number | undefined;
   readonly setNumbers: (numbers: ReadonlyMap<string, number>) => void;
-  /** Writes a threshold into the script or its vars. */
+  /** Writes a threshold to the script or to a task variable. */
   readonly write: (name: string, value: number) => void;
 }
 
@@ -45,7 +45,7 @@ export function useTrial(
   const [numbers, setNumbers] = useState(NO_NUMBERS);
   const [choice, setChoice] = useState<PastChoice>();
   const [node, setNode] = useState("");
-  // A script without faults is tried; the last one that had none stays in sight.
+  // Only valid scripts are backtested. Otherwise the last result stays visible.
   const isGood = vetted?.text === text && vetted.faults.length === 0 && text.trim() !== "";
   const about = { vars, dbrps: opened?.dbrps ?? [], id: opened?.id ?? (proposed || "new") };
   const trial = isGood && choice !== undefined ? { script: text, ...about, choice } : undefined;

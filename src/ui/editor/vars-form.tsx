@@ -1,10 +1,10 @@
-/** The values that a script leaves open: what makes a template into a task. */
+/** The form for a task's variables. */
 
 import { Name } from "../components/name.tsx";
 import type { ScriptVar, ScriptVars } from "./answers.ts";
 
 interface Props {
-  /** As the script declares them. */
+  /** The variables that the script declares. */
   readonly declared: ScriptVars;
   readonly given: ScriptVars;
   readonly onChange: (given: ScriptVars) => void;
@@ -17,7 +17,7 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
   regex: "^web",
 };
 
-/** Declared vars that have no value, and those that the task has set. */
+/** Returns the variables that have no default or that the task overrides. */
 export function openVars(declared: ScriptVars, given: ScriptVars): readonly [string, ScriptVar][] {
   return Object.entries(declared).filter(
     ([name, { value }]) => value === null || given[name] !== undefined,
@@ -67,12 +67,15 @@ function textOf(one: ScriptVar | undefined): string {
 
 const NS = 1_000_000_000;
 
-/** The API gives nanoseconds. */
+/** The API returns durations in nanoseconds. */
 function durationText(type: string | undefined, value: unknown): string {
   return type === "duration" && typeof value === "number" ? `${value / NS}s` : String(value);
 }
 
-/** In the form of the API; text that is no such value is sent as it is, and refused with the reason. */
+/**
+ * Converts input to the API's format. Invalid input is sent unchanged, so that the server reports
+ * the error.
+ */
 function readValue(type: string, text: string): unknown {
   switch (type) {
     case "int":

@@ -1,4 +1,4 @@
-/** "Who has it?", and what one can do about it. */
+/** The Acknowledgement section of the alert details, with its actions. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -13,7 +13,7 @@ interface Props {
   readonly data: Loaded;
   readonly now: number;
   readonly holding: Holding;
-  /** Other things to do, in the same line. */
+  /** Extra buttons for the same row. */
   readonly children: ComponentChildren;
 }
 
@@ -21,7 +21,7 @@ export function Who({ held, data, now, holding, children }: Props) {
   const { state, question, answer, more } = held;
   const { alert, health } = data;
   const said = useRef<HTMLParagraphElement>(null);
-  // The button that was pressed is gone: who listens or types goes on at the answer.
+  // The pressed button has unmounted, so move the focus to the new status.
   useEffect(() => {
     if (document.activeElement === document.body) said.current?.focus({ preventScroll: true });
   }, [state]);

@@ -1,4 +1,4 @@
-/** Says who has this alert, and what that means for the others. A sentence, and one that says what it means for the others. */
+/** Describes an alert's acknowledgement and its effect on escalation. */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
 import { dueIn, heldWhen, listed } from "../acks/holder.ts";
@@ -9,14 +9,14 @@ import { type Receiver, receiversOf } from "./delivery-explanation.ts";
 import type { Known } from "./timeline.ts";
 
 export interface Held {
-  /** `others`: somebody else has it; `asked`: a handler was asked to find somebody else. */
+  /** `others`: acknowledged by another user. `asked`: reassigned. `over`: resolved. */
   readonly state: "waiting" | "mine" | "others" | "asked" | "over";
   readonly question: string;
   readonly answer: string;
   readonly more: string;
 }
 
-/** `undefined`: the alert is over, and nobody had taken it. `name`: whoever looks. */
+/** Returns undefined for a resolved alert that was not acknowledged. `name` is the current user. */
 export function whoHasIt(
   alert: Alert,
   known: Known,
@@ -77,7 +77,7 @@ function over(
   };
 }
 
-/** Handlers that wait whether somebody takes an alert, and have not notified of this one. */
+/** Returns the escalation handlers that have not sent this alert. */
 function quietHandlers(known: Known): readonly string[] {
   const told = new Set(
     receiversOf(known)

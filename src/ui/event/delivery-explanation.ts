@@ -1,4 +1,4 @@
-/** Explains why somebody was or was not notified: one sentence with the next step, and the outcome at each handler. */
+/** Explains the outcome of an alert's notifications, overall and for each handler. */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
 import { listed } from "../acks/holder.ts";
@@ -16,21 +16,21 @@ import {
   silenceWords,
 } from "./timeline.ts";
 
-/** One handler's part in the event since it was raised. */
+/** One handler's outcome since the alert started firing. */
 export interface Receiver {
   readonly handler: string;
   readonly sign: SignName;
-  /** "notified at 02:30", "not notified". */
+  /** The status, such as "notified at 02:30" or "not notified". */
   readonly word: string;
   readonly more: string;
 }
 
 export function receiversOf(known: Known): readonly Receiver[] {
   const all = episode(known.evaluations);
-  // A handler that sent the end of the alert, but not its beginning, has not notified anybody of it.
+  // Ignore recoveries, so that a handler that sent only the recovery does not count as notified.
   const raised = all.filter(({ level }) => level !== "OK");
   const steps = (raised.length === 0 ? all : raised).flatMap((one) => one.steps);
-  // Planned notifications stand behind those that were sent.
+  // Pending escalations are listed separately.
   const later = laterHandlers(steps);
   const names = [...new Set(steps.map(({ handler }) => handler))];
   const heard = names.filter((name) => name !== "" && !later.has(name));
@@ -52,20 +52,20 @@ export function receiversOf(known: Known): readonly Receiver[] {
 
 export interface Answer {
   readonly question: string;
-  /** Somebody was not notified who could have been. */
+  /** A notification failed, is delayed, or was suppressed. */
   readonly isTrouble: boolean;
   readonly answer: string;
-  /** The receiver's own words. */
+  /** The receiver's error message. */
   readonly quote: string;
   readonly more: string;
-  /** The next step: a command to copy, or where to go. */
+  /** A CLI command for further investigation, or an empty string. */
   readonly command: string;
   readonly mend?: { readonly does: string; readonly link: string };
 }
 
 const ORDER: readonly SignName[] = ["refused", "held", "waiting", "moved", "told"];
 
-/** The one thing to know, for somebody who has just been woken, or has not. */
+/** Returns the single most important fact about the alert's notifications. */
 export function answerOf(topic: string, known: Known, quote: (word: string) => string): Answer {
   const why = "Notification problem";
   const receivers = receiversOf(known);

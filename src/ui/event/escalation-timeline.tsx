@@ -1,4 +1,4 @@
-/** The events, line by line, with the values of their time where somebody asks for them. */
+/** The Timeline section of the alert details: past events and pending escalations. */
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -18,12 +18,12 @@ interface Props {
   readonly alert: Alert;
   readonly told: Told;
   readonly now: number;
-  /** Planned steps, the next first. */
+  /** Pending escalations, earliest first. */
   readonly next: readonly ToCome[];
-  /** Empty until it is known. */
+  /** The task ID. Empty until the history has loaded. */
   readonly task: string;
   readonly showAll: () => void;
-  /** Below the last line. */
+  /** Rendered below the last entry. */
   readonly children: ComponentChildren;
 }
 
@@ -121,7 +121,7 @@ function AskValues({ ask, onFound }: AskProps) {
   );
 }
 
-/** The time stands where it is another than that of the line before. */
+/** Shows the time only if it differs from that of the previous entry. */
 function Step({ line, before }: { line: Line; before: Line | undefined }) {
   const isNew = before === undefined || clock(before.at, true) !== clock(line.at, true);
   return (

@@ -1,4 +1,4 @@
-/** One alert: who has it, or who comes next? Then why somebody was not notified, what happened, and facts to look up. */
+/** The alert details page: acknowledgement, notifications, timeline and metadata. */
 
 import { useEffect, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -25,7 +25,7 @@ import { Facts, Receivers, State, Title, Why } from "./summary.tsx";
 import { toldOf } from "./timeline.ts";
 
 const EVERY_MS = 2000;
-/** Its past changes slowly. */
+/** The 30-day history changes slowly, so it is polled less often. */
 const PAST_MS = 30_000;
 
 export function EventPage({ place }: { place: Place }) {
@@ -66,7 +66,7 @@ function Gone({ refusal }: { refusal: Refusal }) {
 
 interface StoryProps {
   readonly data: Loaded;
-  /** Absent until it has come. */
+  /** Undefined until it has loaded. */
   readonly past: Past | undefined;
   readonly polled: Polled<Loaded>;
 }

@@ -1,4 +1,4 @@
-/** On one time, a lane for the level and one for everybody who was or was not notified. */
+/** A chart with one lane for the level and one for each handler, on a shared time axis. */
 
 import { receiverName } from "#alert/receiver-name.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
@@ -16,21 +16,21 @@ interface Props {
   readonly from: number;
   readonly to: number;
   readonly now: number;
-  /** Stands behind "now". */
+  /** Pending escalations, drawn to the right of "now". */
   readonly next: readonly Planned[];
-  /** Absent until somebody asks for them. */
+  /** Undefined until the user opens the chart of values. */
   readonly values?: Values | undefined;
 }
 
-/** Steps between named times, and how many of those there may be. */
+/** The candidate intervals between axis labels. */
 const STEPS = [1 / 6, 1, 5, 15, 30, 60, 180, 360, 720, 1440, 10_080].map((one) => one * MINUTE_MS);
 const TICKS_MAX = 7;
-/** Share of the time at its end that gets no name. */
+/** The fraction at the end of the axis that has no labels. */
 const LAST = 0.05;
-/** Share that the name of a time takes, on a phone. */
+/** The width of a label on a phone, as a fraction of the axis. */
 const NAME = 0.16;
 
-/** Round times of the viewer's clock. */
+/** Returns round times in the browser's time zone. */
 function ticksOf(from: number, to: number): readonly number[] {
   const step = STEPS.find((one) => (to - from) / one <= TICKS_MAX) ?? (to - from) / TICKS_MAX;
   const zone = new Date(to).getTimezoneOffset() * MINUTE_MS;
@@ -45,7 +45,7 @@ export function Lanes({ runs, lines, from, to, now, next, values }: Props) {
   const planned = next.filter(({ at }) => Date.parse(at) <= to);
   const handlers = new Set([...lines, ...planned].map(({ handler }) => handler));
   handlers.delete("");
-  // The last one's words would stand beside the picture.
+  // A label at the very end would overflow the chart.
   const ticks = ticksOf(from, to - (to - from) * LAST);
   const hasNow = planned.length > 0;
   const named = ticks.filter(

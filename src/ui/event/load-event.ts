@@ -1,4 +1,4 @@
-/** Loads together all that is known of one alert. */
+/** Loads the data of the alert details page. */
 
 import { isOfRota } from "#alert/receiver-name.ts";
 import { type Alert, alertOf } from "../alerts/alert.ts";
@@ -9,7 +9,7 @@ import { type Defined, type Evaluation, joined, type Known } from "./timeline.ts
 export interface Loaded extends Omit<Known, "members" | "values"> {
   readonly alert: Alert;
   readonly details: string;
-  /** The other alerts of its topic, to show which of them a silence would cover. */
+  /** All firing alerts, for counting how many a new silence would match. */
   readonly others: readonly Alert[];
 }
 
@@ -21,7 +21,7 @@ interface State {
   readonly level: LevelName;
 }
 
-/** A rota's own handler only says which people have one. */
+/** Removes the steps of `oncall` handlers, which only delegate to the handlers of people. */
 function withoutRotas(evaluation: Evaluation): Evaluation {
   const names = evaluation.steps.map(({ handler }) => handler);
   const steps = evaluation.steps.filter(({ handler }) => !isOfRota(handler, names));
@@ -61,7 +61,7 @@ export async function loadEvent(topic: string, id: string, signal: AbortSignal):
     next: [],
   };
   const alert = alertOf(listed ?? bare);
-  // One of an earlier incident says nothing of this one.
+  // Ignore acknowledgements from earlier occurrences of the alert.
   const ack = acks.find(({ since }) => Date.parse(since) >= alert.beganMs);
   return {
     alert,

@@ -1,8 +1,8 @@
-/** A note for the others, beside who has the alert. */
+/** The form that adds a note to an acknowledgement. */
 
 import { useState } from "preact/hooks";
 
-/** The server takes no more for all notes of an alert. */
+/** The server's limit for all notes of an alert combined. */
 const LENGTH_MAX = 500;
 
 export function Note({ add }: { add: (text: string) => void }) {

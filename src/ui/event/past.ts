@@ -1,4 +1,4 @@
-/** The history of an event: its last 30 days, and the values of the points that made it. */
+/** Loads the last 30 days of an alert's history, including the field values of its events. */
 
 import { DAY_MS } from "#lib/time-units.ts";
 import type { Cluster, HistoryEvent, HistoryPage } from "../api/answers.ts";
@@ -14,16 +14,16 @@ export interface Link {
 }
 
 export interface Past {
-  /** The number of times that the alert began in these days. */
+  /** How often the alert started firing in this period. */
   readonly count: number;
   readonly runs: readonly Run[];
   readonly from: number;
   readonly to: number;
-  /** The task that judged it last; empty when that is not known. */
+  /** The task that last evaluated the alert. Empty if unknown. */
   readonly task: string;
-  /** Addresses among the fields, such as that of a runbook. */
+  /** Fields whose value is a URL, such as a runbook. */
   readonly links: readonly Link[];
-  /** By `momentOf`. */
+  /** Formatted field values, by `evaluationKey`. */
   readonly values: ReadonlyMap<string, string>;
   readonly members: ReadonlyMap<string, string>;
 }
@@ -53,13 +53,16 @@ export async function loadPast(topic: string, id: string, signal: AbortSignal): 
 
 type Change = Pick<HistoryEvent, "level" | "previousLevel">;
 
-/** The level before the first change that is known. A late point says nothing of it: the alert began with the next one. */
+/**
+ * Returns the level before the first known change. If that change is an out-of-order point, its
+ * `previousLevel` is wrong, and the alert was OK until the next change.
+ */
 export function levelBefore(first: Change, next: Change | undefined): Change["level"] {
   const isLate = first.level !== "OK" && next?.previousLevel === "OK";
   return isLate ? "OK" : first.previousLevel;
 }
 
-/** The latest comes first in the history, and last in a picture. */
+/** Converts events, newest first, to level intervals. */
 function runsOf(events: readonly HistoryEvent[], from: number, to: number): readonly Run[] {
   const runs = events.map(({ time, level }, i): Run => {
     const next = events[i - 1];
@@ -79,7 +82,7 @@ function linksOf({ fields }: HistoryEvent): readonly Link[] {
   return Object.entries(fields).flatMap(([name, url]) => (isAddress(url) ? [{ name, url }] : []));
 }
 
-/** Values in a line; more are left out. */
+/** Further fields are omitted. */
 const VALUES_MAX = 4;
 
 function valuesOf({ fields }: HistoryEvent): string {

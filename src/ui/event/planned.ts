@@ -1,4 +1,4 @@
-/** Notifications that come if nobody takes the alert: in words, and on the time of the picture. */
+/** Formats pending escalations, and extends the timeline chart to include them. */
 
 import { dueIn } from "../acks/holder.ts";
 import type { Planned } from "../api/answers.ts";
@@ -7,7 +7,7 @@ import type { Defined, Hours } from "./timeline.ts";
 
 export interface Step extends Planned {
   readonly when: string;
-  /** "then every 1 h until somebody has it." */
+  /** Such as "then every 1 h until acknowledged." */
   readonly more: string;
 }
 
@@ -24,12 +24,12 @@ export function stepsToCome(
   });
 }
 
-/** Planned steps take two thirds of the picture at most; later ones stand only in words. */
+/** The future takes up at most this fraction of the chart. Later escalations are only listed. */
 const SHARE_MAX = 2 / 3;
-/** A picture of an alert that has just begun goes back so far at most, ms. */
+/** For a new alert, the range is extended into the past by at most this much. */
 const BEFORE_MAX_MS = 60 * 60_000;
 
-/** The time of the picture, with as much of what is planned as has room beside what happened. */
+/** Extends the chart's time range to include as many pending escalations as fit. */
 export function hoursWith(next: readonly Planned[], hours: Hours, now: number): Hours {
   const ahead = next.map(({ at }) => Date.parse(at) - now).filter((ms) => ms > 0);
   if (ahead.length === 0) return hours;

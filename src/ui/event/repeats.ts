@@ -1,9 +1,9 @@
-/** A receiver that refuses is asked again and again: its same words are one line, with how often they came. */
+/** Collapses identical timeline entries, such as failed retries, into one entry with a count. */
 
 import { clock, many } from "../components/format.ts";
 import type { Line } from "./timeline.ts";
 
-/** Lines in their order; each stands where it came first. */
+/** Each entry keeps the position of its first occurrence. */
 export function withoutRepeats(lines: readonly Line[]): readonly Line[] {
   const alike = Map.groupBy(lines, ({ handler, what, more, sign }) =>
     JSON.stringify([handler, what, more, sign]),

@@ -1,4 +1,4 @@
-/** The way to quiet, from where somebody has just read what it is about. */
+/** Creates or expires a silence from the alert details page. */
 
 import { useState } from "preact/hooks";
 import { type Refusal, remove } from "../api/api.ts";

@@ -1,4 +1,4 @@
-/** An alert that no task ends: why, and a button that does. */
+/** Explains why an alert is orphaned, and offers to resolve it. */
 
 import type { Alert } from "../alerts/alert.ts";
 import { post } from "../api/api.ts";
@@ -7,7 +7,7 @@ import { visible } from "../components/name.tsx";
 
 interface Props {
   readonly alert: Alert;
-  /** The name of whoever looks at the page. */
+  /** The current user's name. */
   readonly user: string;
   readonly again: () => void;
 }

@@ -1,4 +1,4 @@
-/** Sums up an alert: its state, who was notified, and facts to look up. */
+/** The summary sections of the alert details page. */
 
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
@@ -16,7 +16,7 @@ import type { Answer, Receiver } from "./delivery-explanation.ts";
 import type { Loaded } from "./load-event.ts";
 import { DAYS, type Past } from "./past.ts";
 
-/** Longer messages must not push the answer out of sight. */
+/** Longer messages are collapsed, so that the actions stay visible. */
 const TITLE_MAX = 160;
 
 type Alert = Loaded["alert"];
@@ -57,7 +57,9 @@ export function Title({ text }: { text: string }) {
   );
 }
 
-/** Explains why somebody was or was not notified. `isSecond`: the section stands below the one with the holder of the alert. */
+/**
+ * Explains the outcome of the notifications. `isSecond` is set below the Acknowledgement section.
+ */
 export function Why({ answer, isSecond }: { answer: Answer; isSecond: boolean }) {
   return (
     <section class={`answer ${isSecond ? "second" : ""}`} aria-labelledby="why-title">
@@ -84,7 +86,7 @@ interface ReceiversProps {
   readonly now: number;
 }
 
-/** The people who were notified, and those who will be unless somebody takes the alert. */
+/** Lists the outcome for each handler, followed by the pending escalations. */
 export function Receivers({ receivers, next, now }: ReceiversProps) {
   if (receivers.length + next.length === 0) return null;
   return (

@@ -1,4 +1,4 @@
-/** Describes what happened to an event, in order. */
+/** Builds the timeline of an alert from its trace. */
 
 import { DAY_MS } from "#lib/time-units.ts";
 import type { Acknowledgement, Health, LevelName, Planned, Silence } from "../api/answers.ts";
@@ -8,12 +8,12 @@ import { withoutRepeats } from "./repeats.ts";
 
 export interface TraceStep {
   readonly stage: string;
-  /** Empty when it concerns the event as a whole. */
+  /** Empty if the step applies to all handlers. */
   readonly handler: string;
   readonly verdict: "passed" | "stopped" | "sent" | "failed";
   readonly reason: string;
   readonly at: string;
-  /** Another member whose doing it was. */
+  /** The member that performed the step, if it was another one. */
   readonly member?: string;
 }
 
@@ -28,9 +28,9 @@ export interface Defined {
   readonly id: string;
   readonly kind: string;
   readonly match: string;
-  /** The handler waits so long whether somebody takes the alert. */
+  /** The escalation delay. */
   readonly after?: string;
-  /** The handler notifies again after each such time. */
+  /** The repeat interval. */
   readonly repeat?: string;
 }
 
@@ -38,25 +38,24 @@ export interface Known {
   /** Oldest first. */
   readonly evaluations: readonly Evaluation[];
   readonly silences: readonly Silence[];
-  /** The health of the handlers of the event's topic. */
+  /** The health of the topic's handlers. */
   readonly health: readonly Health[];
   readonly defined: readonly Defined[];
-  /** The person who has the alert, or had it last in this incident. */
+  /** The current or last acknowledgement of this occurrence of the alert. */
   readonly ack: Acknowledgement | undefined;
-  /** Notifications that are sent unless somebody takes it. */
+  /** Pending escalations. */
   readonly next: readonly Planned[];
-  /** Names of members, by their IDs. */
+  /** API addresses by member ID. */
   readonly members: ReadonlyMap<string, string>;
-  /** Values of the points that made the event, by `momentOf`. */
+  /** Formatted field values, by `evaluationKey`. */
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** The moment of an evaluation, in trace and history alike. */
+/** Identifies an evaluation in both the trace and the history. */
 export function momentOf({ time, level }: Pick<Evaluation, "time" | "level">): string {
   return `${level} ${time}`;
 }
 
-/** A line of the story. */
 export interface Line {
   readonly at: number;
   readonly sign: SignName | LevelName;
@@ -65,7 +64,7 @@ export interface Line {
   readonly more: string;
 }
 
-/** A line of what became of it at a handler. */
+/** An entry for the outcome at one handler. */
 interface StepLine extends Line {
   readonly sign: SignName;
 }
@@ -73,8 +72,8 @@ interface StepLine extends Line {
 const RANK: readonly LevelName[] = ["OK", "INFO", "WARNING", "CRITICAL"];
 
 /**
- * An event that was sent late, as after a silence, is evaluated again a moment of data time later; it is one event all the
- * same.
+ * Merges evaluations of the same event. A deferred event, for example after a silence, is evaluated
+ * again with a slightly later timestamp.
  */
 export function joined(evaluations: readonly Evaluation[]): readonly Evaluation[] {
   const found: Evaluation[] = [];
@@ -95,7 +94,7 @@ export function linesOf(known: Known): readonly Line[] {
     const { steps, time } = evaluation;
     const dataAt = Date.parse(time);
     const first = steps[0];
-    // Steps know when it was seen; the data may be older.
+    // Prefer the processing time, because the data timestamp may be much older.
     const at = first === undefined ? dataAt : Math.min(...steps.map((step) => Date.parse(step.at)));
     const told = steps.filter((step) => !isSettled(step, steps)).map((step) => lineOf(step, known));
     const values = known.values.get(momentOf(evaluation)) ?? "";
@@ -104,7 +103,7 @@ export function linesOf(known: Known): readonly Line[] {
   return [...lines, ...ackLines(known.ack)].sort((a, b) => a.at - b.at);
 }
 
-/** The person who took the alert, with all notes, and the handler that was asked to go on. */
+/** Returns the entries for the acknowledgement, its notes, and any reassignment. */
 function ackLines(ack: Acknowledgement | undefined): readonly Line[] {
   if (ack === undefined) return [];
   const { user, since, until, comment, asked, ended } = ack;
@@ -136,8 +135,8 @@ function ackLines(ack: Acknowledgement | undefined): readonly Line[] {
 }
 
 /**
- * "Wanted" says nothing once it is known what became of it, nor does "another member sends it"; what is only planned stands behind
- * what happened.
+ * Whether an intermediate step can be hidden, because the handler has a final outcome or a pending
+ * escalation.
  */
 function isSettled(step: TraceStep, steps: readonly TraceStep[]): boolean {
   const { verdict, handler } = step;
@@ -152,10 +151,10 @@ const isSent = ({ verdict }: TraceStep): boolean => verdict === "sent" || verdic
 const isElsewhere = ({ stage, reason }: TraceStep): boolean =>
   stage === "own" && reason.startsWith("another owner");
 
-/** The stage at which handlers wait whether somebody takes the alert. */
+/** The trace stage at which a handler waits for its escalation delay. */
 const LATER = "answer";
 
-/** Handlers that only wait whether somebody takes the alert. */
+/** Returns the handlers that are still waiting for their escalation delay. */
 export function laterHandlers(steps: readonly TraceStep[]): ReadonlySet<string> {
   const waiting = steps.filter(({ stage }) => stage === LATER).map(({ handler }) => handler);
   return new Set(
@@ -163,7 +162,7 @@ export function laterHandlers(steps: readonly TraceStep[]): ReadonlySet<string> 
   );
 }
 
-/** Data that came so much later than its time is worth a word, ms. */
+/** The data timestamp is shown if the data arrived at least this late. */
 const LATE_MS = 60_000;
 
 function raisedLine(
@@ -200,7 +199,7 @@ export function lineOf(step: TraceStep, known: Known): StepLine {
   if (verdict === "sent") return line("told", "notified.", by === "" ? "" : `Sent by ${by}.`);
   if (verdict === "failed") {
     const [what, more] = refusal(reason);
-    // A notification that a newer event made needless was no refusal.
+    // A superseded notification is not a failure.
     const sign = reason.startsWith("superseded") ? "held" : "refused";
     return line(sign, what, by === "" ? more : `${more} Attempted by ${by}.`);
   }
@@ -216,10 +215,13 @@ export function lineOf(step: TraceStep, known: Known): StepLine {
     : line("held", handler === "" ? "Not notified." : "not notified.", `${capital(reason)}.`);
 }
 
-/** The server's words for a handler whose section of the configuration is not enabled. */
+/** The server's error for a handler whose configuration section is disabled. */
 export const SWITCHED_OFF = "service is not enabled";
 
-/** `failed: …` is what the receiver said; others end a wait. */
+/**
+ * Formats the reason of a failed step. `failed: …` carries the receiver's error, and the other
+ * prefixes say why the notification left the queue.
+ */
 export function refusal(reason: string): readonly [what: string, more: string] {
   const [, why = "", words = ""] = /^(\w+)(?:: (.*))?$/s.exec(reason) ?? [];
   const said = words === "" ? "" : `Last error: “${words}”.`;
@@ -278,25 +280,25 @@ export function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** The time that a picture shows, ms. */
+/** The time range of a chart, in milliseconds since the epoch. */
 export interface Hours {
   readonly from: number;
   readonly to: number;
 }
 
-/** The part of the story that is shown. */
+/** The visible part of the timeline. */
 export interface Told {
   readonly lines: readonly Line[];
   readonly hours: Hours;
-  /** There is more that nobody has asked for. */
+  /** There are earlier entries that the user can expand. */
   readonly hasMore: boolean;
-  /** There was more, which nobody remembers. */
+  /** The start of the alert is no longer in the history. */
   readonly isForgotten: boolean;
 }
 
 interface Look {
   readonly now: number;
-  /** All that is remembered, not only the last day. */
+  /** Show all entries instead of only the last 24 hours. */
   readonly isWhole: boolean;
 }
 
@@ -320,14 +322,14 @@ export function toldOf(
   };
 }
 
-/** The last alert and all of its last day: what somebody who was woken wants to know first. */
+/** Returns the evaluations of the last 24 hours, and at least the whole latest occurrence. */
 export function latest(evaluations: readonly Evaluation[], now: number): readonly Evaluation[] {
   const begun = evaluations.length - episode(evaluations).length;
   const today = evaluations.findIndex(({ time }) => Date.parse(time) > now - DAY_MS);
   return evaluations.slice(today < 0 ? begun : Math.min(begun, today));
 }
 
-/** Evaluations since the alert began, the last time that it did. */
+/** Returns the evaluations since the alert last started firing. */
 export function episode(evaluations: readonly Evaluation[]): readonly Evaluation[] {
   const start = evaluations.findLastIndex(
     ({ level, previousLevel }) => previousLevel === "OK" && level !== "OK",

@@ -1,4 +1,4 @@
-/** The values around an event, from InfluxDB: what its task judged, with the thresholds. Asked for when somebody wants them. */
+/** Charts the values that an alert's task evaluated, with its thresholds. Loaded on demand. */
 
 import type { LevelThreshold } from "#tasks/threshold-rules/rule.ts";
 import type { Alert } from "../alerts/alert.ts";
@@ -17,10 +17,10 @@ interface TaskScript {
   readonly dbrps: readonly { readonly db: string; readonly rp: string }[];
 }
 
-/** More would take InfluxDB too long while somebody waits. */
+/** Longer ranges would take too long to query interactively. */
 const LENGTH_MAX_MS = 86_400_000;
 
-/** Rejects with `Refusal`; `undefined` when the data does not have them. */
+/** Returns undefined if there is no data. Rejects with an `ApiError`. */
 export async function loadValues(
   task: string,
   alert: Alert,
@@ -43,7 +43,7 @@ export async function loadValues(
   return { field: tried.field, levels: tried.levels, series };
 }
 
-/** The group that made the event, or the one whose tags it has. */
+/** Finds the series that raised the alert, falling back to one with matching tags. */
 function seriesOf({ events, series }: TriedAlert, alert: Alert): Series | undefined {
   const group = events.find(({ id }) => id === alert.id)?.group;
   const tags = alert.tags ?? {};
@@ -54,7 +54,7 @@ function seriesOf({ events, series }: TriedAlert, alert: Alert): Series | undefi
 
 const HEIGHT = 100;
 const WIDTH = 1000;
-/** Free room above and below, as a part of the height. */
+/** The padding above and below, as a fraction of the height. */
 const ROOM = 0.08;
 
 interface LaneProps {
@@ -69,7 +69,7 @@ export function ValueLane({ values, from, to }: LaneProps) {
   const low = all.reduce((a, b) => Math.min(a, b));
   const high = all.reduce((a, b) => Math.max(a, b));
   const size = high === low ? 1 : high - low;
-  /** From the top, 0 to 1. */
+  /** Maps a value to 0 at the top and 1 at the bottom. */
   const place = (value: number): number => ROOM + (1 - 2 * ROOM) * (1 - (value - low) / size);
   const path = series.times
     .map((at, i) => {

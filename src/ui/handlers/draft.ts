@@ -1,10 +1,10 @@
-/** A handler while somebody fills in its form. */
+/** Converts between the handler form and a handler definition. */
 
 import { redactValue } from "#lib/http/redact-url.ts";
 import type { Definition } from "../components/commands.ts";
 import { type Kind, optionText, readOption, typeLabel } from "./kinds.ts";
 
-/** The texts in the fields of its options, by name. */
+/** The text of each option's input, by option name. */
 export type Typed = Readonly<Record<string, string>>;
 
 export function typedOf({ options }: Definition): Typed {
@@ -13,7 +13,7 @@ export function typedOf({ options }: Definition): Typed {
   );
 }
 
-/** The definition that is sent: options that the kind does not have were those of another. */
+/** Builds the definition to save, dropping options that do not belong to the selected kind. */
 export function definitionOf(
   words: Definition,
   kind: Kind | undefined,
@@ -33,23 +33,27 @@ export function definitionOf(
   return { topic, id, kind: words.kind, match, options, group, keep, ...steps };
 }
 
-/** An empty field says nothing. */
 function stepOf(typed: string | undefined): string | undefined {
   const text = typed?.trim() ?? "";
   return text === "" ? undefined : text;
 }
 
-/** Options that say where a handler sends to, as people would name it. */
+/** Options that identify a handler's destination, in order of preference. */
 const PLACES = ["channel", "to", "rota", "topic", "url", "path", "prog", "room", "chat-id", "call"];
 
-/** `slack #ops`: whom the handler notifies, and of what. Keys in addresses stay out. */
+/**
+ * Summarizes a handler's destination and match, such as `slack #ops`. Secrets in URLs are redacted.
+ */
 export function receiverWords({ kind, options, match = "" }: Definition): string {
   const name = PLACES.find((one) => optionText(options?.[one]) !== "");
   const place = name === undefined ? "" : ` ${optionText(redactValue(options?.[name]))}`;
   return `${kind}${place}${match === "" ? "" : `, when ${match}`}`;
 }
 
-/** "after 15m unless somebody has the alert, then every 1h"; empty for a handler that notifies at once and once. */
+/**
+ * Formats the escalation settings, such as "after 15m if unacknowledged, then every 1h". Empty if
+ * there are none.
+ */
 export function stepWords({ after, repeat }: Pick<Definition, "after" | "repeat">): string {
   const first = after === undefined ? "" : `after ${after} if unacknowledged`;
   const then =

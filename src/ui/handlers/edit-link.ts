@@ -1,4 +1,4 @@
-/** The address at which a handler is changed, or made for a topic that has none: its page, or the script that contains it. */
+/** Links to the form that edits or creates a handler, or to the script of an inline handler. */
 
 import { shortTopic } from "../alerts/alert.ts";
 import { linkTo } from "../components/route.ts";

@@ -1,4 +1,4 @@
-/** Makes a handler, or changes one: its receiver, and the alerts that it sends. */
+/** The form that creates or edits a handler. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { part, post, put, type Refusal } from "../api/api.ts";
@@ -10,10 +10,10 @@ import { definitionOf, type Typed, typedOf } from "./draft.ts";
 import { type Kind, loadKinds, type Option, typeLabel } from "./kinds.ts";
 
 interface Props {
-  /** The definition that is changed; without an ID it is a new one. */
+  /** The initial definition. Its ID is empty for a new handler. */
   readonly from: Definition;
   readonly topics: readonly string[];
-  /** The handler is saved, and is to send a test. */
+  /** Called after saving, with the definition if the user also asked for a test. */
   readonly onDone: (tested?: Definition) => void;
   readonly onCancel: () => void;
 }
@@ -44,7 +44,7 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
       setProblem((error as Refusal).message);
     }
   };
-  // Before it is known what the kind takes, its options cannot be read.
+  // The options cannot be parsed until the kind's schema has loaded.
   const isOpen = kind === undefined || words.topic.trim() === "";
   return (
     <form
@@ -87,7 +87,7 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
   );
 }
 
-/** Common conditions, for people who do not know the expression language. */
+/** Suggestions for the match expression. */
 const MATCHES = [
   ["level() == CRITICAL", "Critical alerts only"],
   ["hour(now()) >= 22 OR hour(now()) < 7", "At night"],
@@ -104,7 +104,7 @@ interface WhomProps {
   readonly change: (words: Partial<Definition>) => void;
 }
 
-/** Chooses the receiver, and the alerts that it gets. */
+/** The fields that all kinds of handler have. */
 function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
   return (
     <>
@@ -234,7 +234,7 @@ export function Options({ kind, typed, onType }: OptionsProps) {
   );
 }
 
-/** Texts of the server mark code as the manual does. */
+/** Strips the Markdown backticks from the server's descriptions. */
 const plain = (doc: string): string => doc.replaceAll("`", "");
 
 interface FieldProps {

@@ -1,4 +1,4 @@
-/** The handlers: can each receiver be reached, what waits, and does a test arrive? */
+/** The Handlers page: the health and queue of each handler, and test notifications. */
 
 import { useEffect, useState } from "preact/hooks";
 import { redactValue } from "#lib/http/redact-url.ts";
@@ -35,10 +35,10 @@ const ORDER = Object.keys(SHOWN);
 
 interface Loaded {
   readonly handlers: readonly Health[];
-  /** The others stand in scripts. */
+  /** The definitions of topic handlers. Inline handlers are not included. */
   readonly defined: ReadonlyMap<string, Definition>;
   readonly topics: readonly string[];
-  /** Topics with events that nobody listens to. */
+  /** Topics that have events but no handlers. */
   readonly lonely: readonly string[];
 }
 
@@ -61,14 +61,14 @@ async function load(signal: AbortSignal): Promise<Loaded> {
 const keyOf = (topic: string, handler: string): string => JSON.stringify([topic, handler]);
 
 /**
- * `?topic=cpu&id=ops` opens a handler, without an ID a new one; `&rota=storage`: for whoever is on call. `?service=slack` opens what
- * it sends by.
+ * `?topic=cpu&id=ops` edits a handler, and without `id` creates one. `&rota=storage` prefills an
+ * `oncall` handler. `?service=slack` opens the settings of a service.
  */
 export function HandlersPage({ place: { query } }: { place: Place }) {
   const polled = usePolled("handlers", load, EVERY_MS);
   const { data, again } = polled;
   const { problem, attempt } = useAttempts(again);
-  /** The handler that was saved just now with a test. */
+  /** The key of the handler that was just saved with "Save and test". */
   const [tested, setTested] = useState<string>();
   const [topic, id] = [query.get("topic"), query.get("id") ?? ""];
   const service = query.get("service") ?? "";
@@ -156,7 +156,7 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
   );
 }
 
-/** The beginning of a new handler: of a rota it notifies the person who is on call. */
+/** Returns the initial values of a new handler. */
 function proposed(rota: string | null): Pick<Definition, "kind" | "options"> {
   if (rota === null) return { kind: "", options: null };
   return { kind: "oncall", options: { rota, next: "15m" } };
@@ -168,7 +168,7 @@ const pathOf = (topic: string, handler: string): string =>
 interface LineProps {
   readonly one: Health;
   readonly defined: Definition | undefined;
-  /** The handler sends a test at once. */
+  /** Send a test as soon as the row is shown. */
   readonly isTested: boolean;
   readonly onDelete: () => void;
 }

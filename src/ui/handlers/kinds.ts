@@ -1,11 +1,11 @@
-/** The kinds of handlers, and the options of each. */
+/** The kinds of handler and their options. */
 
 import { get } from "../api/api.ts";
 import { load as loadConfig } from "../config/section.ts";
 
 export interface Option {
   readonly name: string;
-  /** `text`, `duration`, `list of texts` and others. */
+  /** The type as the API names it, such as `text`, `duration` or `list of texts`. */
   readonly takes: string;
   readonly doc: string;
 }
@@ -24,14 +24,14 @@ export interface Kind {
   readonly name: string;
   readonly doc: string;
   readonly options: readonly Option[];
-  /** Its section in the configuration is switched off: alerts wait until it is on. */
+  /** The service is disabled in the configuration, so notifications are queued. */
   readonly isOff: boolean;
 }
 
 export async function loadKinds(): Promise<readonly Kind[]> {
   const [{ kinds }, sections] = await Promise.all([
     get<{ readonly kinds: readonly Omit<Kind, "isOff">[] }>("/alerts/kinds"),
-    // People who may not see the configuration may define handlers nevertheless.
+    // Users can define handlers without having permission to read the configuration.
     loadConfig().catch(() => []),
   ]);
   const isOff = (name: string): boolean => {
@@ -41,7 +41,7 @@ export async function loadKinds(): Promise<readonly Kind[]> {
   return kinds.map((kind) => ({ ...kind, isOff: isOff(kind.name) }));
 }
 
-/** The typed text, as the handler takes it; nothing where nothing stands. Throws `SyntaxError`. */
+/** Parses the input for an option. Returns undefined if it is empty. Throws `SyntaxError`. */
 export function readOption(takes: string, typed: string): unknown {
   const text = typed.trim();
   if (text === "") return undefined;
@@ -51,7 +51,7 @@ export function readOption(takes: string, typed: string): unknown {
   return isText ? typed : JSON.parse(text);
 }
 
-/** A value as somebody could have typed it. */
+/** Formats an option's value for an input. */
 export function optionText(value: unknown): string {
   if (typeof value === "string") return value;
   const isPlain = (one: unknown): boolean =>

@@ -1,9 +1,9 @@
-/** A rota's handler is one line, whatever handlers its people have: how it is says the one who fares worst. */
+/** Merges the per-person handlers of a rota into one row, which shows their worst health. */
 
 import { isOfRota, receiverName } from "#alert/receiver-name.ts";
 import type { Health } from "../api/answers.ts";
 
-/** `handlers`: those that need care first. */
+/** `handlers` must be sorted with the worst health first. */
 export function withRotasJoined(handlers: readonly Health[]): readonly Health[] {
   const topics = Map.groupBy(handlers, ({ topic }) => topic);
   const namesIn = (topic: string): readonly string[] =>

@@ -1,4 +1,4 @@
-/** Sets up a service, saves it on all members, and sends a test. */
+/** The form that configures a service on all members and sends a test. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Refusal } from "../api/api.ts";
@@ -26,7 +26,7 @@ interface Props {
 /** The result of saving. */
 interface Saved {
   readonly failed: readonly NotTaken[];
-  /** The reason why the test failed; empty when it succeeded, absent while it runs. */
+  /** The test's error. Empty on success, and undefined while the test is running. */
   readonly test?: string;
 }
 
@@ -149,7 +149,7 @@ function Outcome({ name, failed, test }: Saved & { readonly name: string }) {
 
 interface FieldProps {
   readonly setting: Setting;
-  /** Absent: nobody has changed it. */
+  /** Undefined until the user edits the field. */
   readonly typed: string | undefined;
   readonly onType: (text: string) => void;
 }

@@ -1,4 +1,4 @@
-/** A service that handlers send by, as somebody sets it up: its options in the configuration of all members. */
+/** Loads, saves and tests the configuration of a notification service. */
 
 import { part, post } from "../api/api.ts";
 import { type Element, load } from "../config/section.ts";
@@ -7,13 +7,13 @@ import { readOption } from "./kinds.ts";
 export interface Setting {
   readonly name: string;
   readonly takes: "text" | "number" | "true or false" | "list of texts" | "value";
-  /** Nobody is shown it. */
+  /** The server redacts the value. */
   readonly isSecret: boolean;
-  /** As it is now; of a secret only whether there is one. */
+  /** The current value. For a secret, a boolean that says whether it is set. */
   readonly value: unknown;
 }
 
-/** Options that few people change. */
+/** Options that are shown under "Advanced options". */
 const RARE =
   /^(?:ssl-|insecure-|global$|state-changes-only$|default$|idle-|timeout$|max-|parse-mode)/;
 
@@ -48,7 +48,10 @@ export interface NotTaken {
   readonly error: string;
 }
 
-/** Switches it on with what was typed, on all members; gives those that did not take it. Rejects with `Refusal`. */
+/**
+ * Saves and enables the service on all members, and returns the members on which that failed.
+ * Rejects with an `ApiError`.
+ */
 export async function saveService(
   { section, name }: Element,
   typed: ReadonlyMap<Setting, string>,
@@ -64,7 +67,7 @@ export async function saveService(
   return failed;
 }
 
-/** Has this member send a test; gives why it did not arrive, or an empty text. */
+/** Sends a test from this member. Returns the error, or an empty string on success. */
 export async function tryService(name: string): Promise<string> {
   const { success, message } = await post<{ readonly success: boolean; readonly message: string }>(
     `/service-tests/${part(name)}`,

@@ -1,4 +1,4 @@
-/** A chart with the number of alerts that began at each time, by their worst level, and with the moments that people marked. */
+/** A bar chart of the alerts that fired over time, by highest level, with the marks. */
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import type { HistorySummary, NamedMoment } from "../api/answers.ts";
@@ -6,14 +6,14 @@ import { clock, durationMs, many } from "../components/format.ts";
 import { visible } from "../components/name.tsx";
 
 const LEVELS = ["CRITICAL", "WARNING", "INFO"] as const;
-/** Height of the picture; the width is a step each. */
+/** The height of the view box. Each bar is one unit wide. */
 const HEIGHT = 100;
-/** Named times, at most. */
+/** The maximum number of axis labels. */
 const TICKS_MAX = 8;
 const STEPS = [HOUR_MS, 3 * HOUR_MS, 6 * HOUR_MS, DAY_MS, 2 * DAY_MS, 5 * DAY_MS, 10 * DAY_MS];
-/** Share of the width at its end that has no room for a name. */
+/** Labels beyond this fraction of the width would overflow. */
 const LAST = 0.94;
-/** The same on a phone. */
+/** The equivalent of `LAST` on a phone. */
 const LAST_ON_PHONE = 0.82;
 
 interface Props {
@@ -38,7 +38,7 @@ export function Chart({ summary, marks }: Props) {
         const own = one[LEVELS[rank] ?? "INFO"];
         if (own === 0) return "";
         const x = Math.round((Date.parse(one.time) - from) / step);
-        // A bar that is cut shows its parts in their shares.
+        // A clipped bar keeps the proportions of its levels.
         const whole = Math.max(most, one.CRITICAL + one.WARNING + one.INFO);
         const [bottom, height] = [HEIGHT - (HEIGHT * below) / whole, (HEIGHT * own) / whole];
         return `M${x} ${bottom}h0.9v${-height}h-0.9Z`;
@@ -102,12 +102,12 @@ export function Chart({ summary, marks }: Props) {
   );
 }
 
-/** Bars that are cut and say how large they are. */
+/** The maximum number of clipped bars, each of which is labelled with its count. */
 const CUT_MAX = 4;
-/** Only what is so much larger than nearly all others is cut. */
+/** A bar is clipped if it is this many times higher than a typical large bar. */
 const STORM = 4;
 
-/** The count at the top of the chart: a storm or two must not flatten all other days. */
+/** Returns the maximum of the y axis, ignoring outliers that would flatten the other bars. */
 export function topOf(sums: readonly number[]): number {
   const sorted = sums.toSorted((a, b) => b - a);
   const largest = sorted[0] ?? 1;
@@ -115,7 +115,7 @@ export function topOf(sums: readonly number[]): number {
   return sorted.find((sum) => sum <= STORM * usual) ?? largest;
 }
 
-/** Full hours or midnights of the viewer. */
+/** Returns full hours or midnights in the browser's time zone. */
 function ticksOf(from: number, to: number): readonly number[] {
   const step = STEPS.find((one) => (to - from) / one <= TICKS_MAX) ?? (to - from) / TICKS_MAX;
   const first = new Date(from);
@@ -123,7 +123,7 @@ function ticksOf(from: number, to: number): readonly number[] {
   const ticks: number[] = [];
   for (const at = first; at.getTime() < to; ) {
     if (at.getTime() >= from) ticks.push(at.getTime());
-    // By the calendar: a day may have 23 hours.
+    // Step by calendar days, because daylight saving time changes their length.
     if (step >= DAY_MS) at.setDate(at.getDate() + step / DAY_MS);
     else at.setTime(at.getTime() + step);
   }

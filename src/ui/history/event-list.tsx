@@ -1,4 +1,4 @@
-/** Lists what happened, the latest first: changes of level and marks, a page at a time. */
+/** The paginated list of level changes and marks, newest first. */
 
 import { useEffect, useState } from "preact/hooks";
 import { receiverNames } from "#alert/receiver-name.ts";
@@ -12,10 +12,10 @@ import { linkTo } from "../components/route.ts";
 const PAGE = 50;
 
 interface Props {
-  /** Query parameters that say which changes. */
+  /** The query string that selects the events. */
   readonly asked: string;
   readonly marks: readonly NamedMoment[];
-  /** Changes when there may be something new. */
+  /** The list is reloaded whenever this value changes. */
   readonly round: number;
 }
 
@@ -33,7 +33,7 @@ export function Happened({ asked, marks, round }: Props) {
     const ask = async (): Promise<void> => {
       const events: HistoryEvent[] = [];
       let next = "";
-      // Pages that were shown are asked for again: they may have changed, too.
+      // Reload the earlier pages too, because they may have changed.
       for (let page = 0; page <= more; page++) {
         const answer = await get<HistoryPage>(
           `/alerts/history?${asked}&limit=${PAGE}&after=${next}`,
@@ -95,7 +95,7 @@ export function Happened({ asked, marks, round }: Props) {
 
 function Line({ event }: { event: HistoryEvent }) {
   const { topic, id, level, message, handlers } = event;
-  // Only the last outcome of a handler counts: its notification may have been sent after a silence.
+  // Use each handler's last outcome, because it may have sent the event after a silence expired.
   const last = [...new Map(handlers.map((one) => [one.handler, one])).values()];
   const names = (outcome: string): string =>
     receiverNames(last.filter((one) => one.outcome === outcome).map((one) => one.handler))

@@ -1,4 +1,4 @@
-/** Fields that select the time range and the alerts of the history page. */
+/** The filter and time range controls of the History page. */
 
 import { useState } from "preact/hooks";
 import { fieldTime } from "../components/format.ts";

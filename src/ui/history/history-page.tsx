@@ -1,4 +1,4 @@
-/** The last days: alerts over time, the noisiest, how long recoveries took, and what people marked. */
+/** The History page: alerts over time, the noisiest alerts and tasks, and marks. */
 
 import { useEffect } from "preact/hooks";
 import { shortTopic } from "../alerts/alert.ts";
@@ -17,17 +17,17 @@ import { HistoryFinder } from "./finder.tsx";
 import { Moments } from "./moments.tsx";
 import { asked, type Span, spanOf, stepOf } from "./query.ts";
 
-/** Counting a month is work for the server, and a week looks the same a minute later. */
+/** Summaries are expensive to compute and change slowly. */
 const EVERY_MS = 120_000;
 
-/** Entries in the list of the noisiest. */
+/** The length of each "Noisiest" list. */
 const SHOWN = 8;
 
 interface Loaded {
   readonly summary: HistorySummary;
   readonly marks: readonly NamedMoment[];
   readonly isKnown: boolean;
-  /** Query parameters of what was asked for. */
+  /** The query string of the summary. */
   readonly words: string;
 }
 

@@ -1,4 +1,4 @@
-/** Moments that people have marked, as "outage": made, shown and removed. */
+/** Lists, creates and removes marks. */
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -10,12 +10,12 @@ import { Sign, Time } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 
-/** The person who makes silences and marks in this browser. */
+/** The localStorage key of the author name, which silences also use. */
 const AUTHOR_KEY = "kapacitor-author";
 
 interface Props {
   readonly marks: readonly NamedMoment[];
-  /** The server knows who is asking. */
+  /** Authentication is enabled, so the server sets the author. */
   readonly isKnown: boolean;
   readonly again: () => void;
 }

@@ -1,4 +1,4 @@
-/** The part of the history that is looked at: a time, and words as on *Alerts*. */
+/** Converts the time range and filter of the History page to an API query. */
 
 import { tickString } from "#lib/formats/tick-text.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
@@ -6,15 +6,15 @@ import { wordsOf } from "../alerts/filter/filter.ts";
 import { part } from "../api/api.ts";
 
 export interface Span {
-  /** As it stands in the address. */
+  /** The value of the `days` parameter. */
   readonly name: string;
   readonly title: string;
   readonly from: (now: number) => number;
-  /** Absent: until now. */
+  /** Defaults to now. */
   readonly to?: (now: number) => number;
 }
 
-/** A night ends and begins at these hours of the viewer. */
+/** The local hours at which "last night" ends and starts. */
 const [MORNING, EVENING] = [9, 18];
 
 const daysBack = (name: string, title: string): Span => ({
@@ -23,7 +23,7 @@ const daysBack = (name: string, title: string): Span => ({
   from: (now: number) => now - Number(name) * DAY_MS,
 });
 
-/** The end of the last night, or of the one that it is. */
+/** Returns the end of the current night, or in the daytime of the previous one. */
 function morning(now: number): Date {
   const at = new Date(now);
   if (at.getHours() >= EVENING) at.setDate(at.getDate() + 1);
@@ -49,7 +49,7 @@ export const SPANS: readonly Span[] = [
   daysBack("30", "month"),
 ];
 
-/** The span of an address: one with a name, or from one time to another. */
+/** Returns the preset or custom time range in the URL. */
 export function spanOf(query: URLSearchParams): Span {
   const [from, to] = ["from", "to"].map((name) => Date.parse(query.get(name) ?? ""));
   if (from !== undefined && !Number.isNaN(from)) {
@@ -69,10 +69,10 @@ const STEPS = [
   ["12h", 12],
   ["1d", 24],
 ] as const;
-/** Bars of a chart. */
+/** The maximum number of bars in the chart. */
 const BARS_MAX = 200;
 
-/** Query parameters that the list of changes and their summary share. */
+/** Builds the query string that the event list and the summary share. */
 export function asked(span: Span, filter: string, now: number): string {
   const from = span.from(now);
   const to = span.to?.(now);
@@ -81,7 +81,7 @@ export function asked(span: Span, filter: string, now: number): string {
   return `since=${iso(from)}${until}${wordsAsked(filter)}`;
 }
 
-/** The step in which alerts are counted. */
+/** Returns the bucket size of the chart. */
 export function stepOf(span: Span, now: number): string {
   const hours = ((span.to?.(now) ?? now) - span.from(now)) / HOUR_MS;
   return STEPS.find(([, length]) => hours / length <= BARS_MAX)?.[0] ?? "7d";
@@ -89,7 +89,7 @@ export function stepOf(span: Span, now: number): string {
 
 const LEVELS: ReadonlySet<string> = new Set(["ok", "info", "warning", "critical"]);
 
-/** `topic:disk host=db1 critical text`, as the API takes it. */
+/** Translates a filter such as `topic:disk host=db1 critical text` to query parameters. */
 function wordsAsked(filter: string): string {
   const conditions: string[] = [];
   const found = wordsOf(filter).map((word) => {
@@ -100,7 +100,7 @@ function wordsAsked(filter: string): string {
       if (plain === "") return "";
       return LEVELS.has(plain.toLowerCase()) ? `&level=${plain}` : `&text=${part(plain)}`;
     }
-    // Still being typed.
+    // Ignore an incomplete term.
     if (value === "") return "";
     if (how !== "!=" && (name === "topic" || name === "id")) return `&${name}=${part(value)}`;
     if (how !== "!=" && name === "level") return `&level=${part(value)}`;

@@ -1,4 +1,4 @@
-/** Critical alerts in the tab's title, and which of them are news. */
+/** Tracks critical alerts for the document title and for announcements. */
 
 import type { EventList } from "../api/answers.ts";
 import { many } from "../components/format.ts";
@@ -11,14 +11,14 @@ export interface CriticalAlert {
   readonly message: string;
 }
 
-/** Critical alerts that nobody has silenced. */
+/** Returns the critical alerts that are not silenced. */
 export function criticalIn(list: EventList): readonly CriticalAlert[] {
   return list.events
     .filter(({ level, silence }) => level === "CRITICAL" && silence === "")
     .map(({ topic, id, message }) => ({ key: JSON.stringify([topic, id]), topic, id, message }));
 }
 
-/** Says of each list which alerts the last one did not have. The first list holds no news. */
+/** Finds the alerts that were not in the previous list. The first list yields none. */
 export class News {
   #known: ReadonlySet<string> | undefined;
 
@@ -29,7 +29,7 @@ export class News {
   }
 }
 
-/** So many are read out; of a storm only the number. */
+/** Screen readers announce up to this many alerts individually, and otherwise only the count. */
 const READ_MAX = 3;
 
 export function newsWords(fresh: readonly CriticalAlert[]): string {

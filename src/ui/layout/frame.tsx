@@ -1,4 +1,4 @@
-/** The frame of all pages: where one can go, how the cluster is, whether the server answers, and the keys. */
+/** The layout of all pages: navigation, cluster status, connection warnings and the help dialog. */
 
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
@@ -13,7 +13,7 @@ import { Late, NotifySwitch, useCriticalNews, Warned } from "./watch.tsx";
 
 const EVERY_MS = 10_000;
 
-/** Pages that share the last entry, in their order. */
+/** The tabs of the Server section. */
 const OF_SERVER = [
   ["log", "Log"],
   ["recordings", "Recordings"],
@@ -21,7 +21,7 @@ const OF_SERVER = [
   ["users", "Users"],
 ] as const;
 
-/** Commands that show the same, of pages that do not name one beside what they offer. */
+/** The equivalent CLI command, for pages that do not show one themselves. */
 const IN_SHELL: Readonly<Record<string, string>> = {
   alerts: "kapacitor alert list",
   oncall: "kapacitor oncall",
@@ -32,7 +32,7 @@ const IN_SHELL: Readonly<Record<string, string>> = {
   cluster: "kapacitorctl doctor",
 };
 
-/** The manual's place for each page; for the others the whole manual. */
+/** The manual page that each page links to. */
 const IN_MANUAL: Readonly<Record<string, readonly [page: string, title: string]>> = {
   alerts: ["escalation.md", "Acknowledgements and escalation"],
   event: ["escalation.md", "Acknowledgements and escalation"],
@@ -72,13 +72,13 @@ const KEYS: Readonly<Record<string, readonly (readonly [keys: string, does: stri
   ],
 };
 
-/** Rotas have zones of their own, which these pages name. */
+/** These pages show their own time zones, so the footer omits the browser's. */
 const HAS_ZONES: ReadonlySet<string> = new Set(["oncall", "rota", "person"]);
 
 interface Props {
   readonly page: string;
   readonly user: Session | undefined;
-  /** The user has signed out. */
+  /** Called after the user signs out. */
   readonly onLeave: () => void;
   readonly children: ComponentChildren;
 }
@@ -94,7 +94,7 @@ function Brand() {
   );
 }
 
-/** The frame while it is not known who is asking: it asks for nothing, as that may be refused. */
+/** The layout while the session loads. It makes no requests, because they might be rejected. */
 export function Opening({ page }: { page: string }) {
   return (
     <>
@@ -155,7 +155,7 @@ export function Frame({ page, user, onLeave, children }: Props) {
           ))}
         </nav>
       )}
-      {/* The list of alerts reads out its own. */}
+      {/* The Alerts page has its own announcements. */}
       <p class="unseen" role="status">
         {page === "alerts" ? "" : news}
       </p>
@@ -216,12 +216,12 @@ export function Frame({ page, user, onLeave, children }: Props) {
   );
 }
 
-/** There are users, and this one may change them. */
+/** False if authentication is disabled, because there are then no users to manage. */
 function isAdmin(user: Session | undefined): boolean {
   return user?.authentication === true && user.type === "admin";
 }
 
-/** A plate a member: upright while it is there, lying when it is gone. */
+/** Shows one bar per member: vertical if it is up, and horizontal if it is down. */
 function Members({ cluster }: { cluster: Cluster }) {
   const { members } = cluster;
   const gone = members.filter(({ status }) => status !== "alive");

@@ -1,8 +1,7 @@
-/** The links to the pages. On a phone, those that people need at night stay below the thumb, and the others are behind "More". */
+/** The main navigation. On a phone it is a bottom bar, with less common pages under "More". */
 
 import { useEffect, useRef } from "preact/hooks";
 
-/** The pages that there are, in their order. */
 const PAGES = [
   ["alerts", "Alerts"],
   ["oncall", "On call"],
@@ -14,10 +13,10 @@ const PAGES = [
   ["log", "Server"],
 ] as const;
 
-/** Entries that a phone always shows. */
+/** The number of entries that are always visible on a phone. */
 const FIRST = 4;
 
-/** Pages that stand below another. */
+/** Maps each subpage to its entry in the navigation. */
 export const ABOVE: Readonly<Record<string, string>> = {
   event: "alerts",
   task: "tasks",

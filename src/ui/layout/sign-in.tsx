@@ -1,11 +1,11 @@
-/** The door: the API's users sign in here. The password is sent once; a cookie that no script can read takes its place. */
+/** The sign-in page. The password is sent once and exchanged for an HttpOnly session cookie. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { heard, post, type Refusal } from "../api/api.ts";
 import { setTitle } from "../components/title.ts";
 
 interface Props {
-  /** Somebody was signed in, and is no more. */
+  /** The user's previous session has expired. */
   readonly isAgain: boolean;
   readonly onDone: () => void;
 }

@@ -1,5 +1,6 @@
 /**
- * The title of a tab that nobody looks at: how many alerts are critical, and a notification for people who have switched it on.
+ * Background updates on every page: the critical count in the title, browser notifications, and
+ * warning banners.
  */
 
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -14,10 +15,10 @@ import { type CriticalAlert, criticalIn, News, newsWords } from "./critical.ts";
 
 const EVERY_MS = 10_000;
 const SWITCH = "kapacitor.notify";
-/** One storm is one notification. */
+/** The maximum number of browser notifications per poll. */
 const SHOWN_MAX = 3;
 
-/** Also says which alerts are new, for those who listen. */
+/** Returns the screen reader announcement for new critical alerts. */
 export function useCriticalNews(): string {
   const { data } = usePolled(
     "critical",
@@ -27,7 +28,7 @@ export function useCriticalNews(): string {
   );
   const news = useRef(new News());
   const [words, setWords] = useState("");
-  // People who have signed out see no numbers.
+  // Clear the count when the user signs out.
   useEffect(() => () => setCritical(0), []);
   useEffect(() => {
     if (data === undefined) return;
@@ -48,7 +49,7 @@ function showIcon(hasCritical: boolean): void {
   if (link !== null) link.href = hasCritical ? (link.dataset["alarm"] ?? calm) : calm;
 }
 
-/** Browsers allow notifications on pages that came encrypted or from this machine. */
+/** The Notification API is available only over HTTPS or on localhost. */
 const canNotify = "Notification" in globalThis && isSecureContext;
 
 function mayNotify(): boolean {
@@ -65,7 +66,7 @@ function notify({ key, topic, id, message }: CriticalAlert): void {
   };
 }
 
-/** A switch for notifications; nothing where the browser has none. */
+/** The checkbox for browser notifications. Hidden if the browser does not support them. */
 export function NotifySwitch() {
   const [isOn, setOn] = useState(mayNotify);
   if (!canNotify) return null;
@@ -82,7 +83,7 @@ export function NotifySwitch() {
   );
 }
 
-/** Shows the age of the page's data while a new answer is overdue. */
+/** Shows the age of the page's data while a refresh is overdue. */
 export function Late() {
   const [late, setLate] = useState(0);
   useEffect(() => {
@@ -98,7 +99,7 @@ export function Late() {
   );
 }
 
-/** Saved, and not as it was meant: the list that shows the change does not say so. */
+/** Shows the server's warning about a change that was saved. */
 export function Warned() {
   const [text, setText] = useState(warning.text);
   useEffect(() => {

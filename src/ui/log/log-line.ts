@@ -1,23 +1,23 @@
-/** A line of the log as the pages show and find it. */
+/** Parses and filters log entries. */
 
 export const LEVELS = ["debug", "info", "warn", "error"] as const;
 
 export type LogLevel = (typeof LEVELS)[number];
 
 export interface LogLine {
-  /** Counts up in the order of arrival. */
+  /** A sequence number in order of arrival. */
   readonly id: number;
   readonly at: number;
   readonly level: LogLevel;
   readonly message: string;
   readonly fields: readonly (readonly [key: string, value: string])[];
-  /** A request that the server could answer. There are many: each open page of ours makes some. */
+  /** A successful HTTP request. These are hidden by default, because the UI itself causes many. */
   readonly isRequest: boolean;
-  /** All of it in small letters. */
+  /** The message and fields in lower case, for the filter. */
   readonly found: string;
 }
 
-/** `undefined` for what is no entry: half a line at the end of a session. */
+/** Returns undefined for invalid JSON, such as a partial line at the end of the stream. */
 export function readLine(id: number, text: string): LogLine | undefined {
   let entry: Readonly<Record<string, unknown>>;
   try {
@@ -42,10 +42,12 @@ export function readLine(id: number, text: string): LogLine | undefined {
   };
 }
 
-/** Lines that are kept of each level, and of requests: many of one kind do not push out the few that matter. */
+/**
+ * The limit applies to each level and to requests separately, so that noise cannot evict errors.
+ */
 export const LINES_MAX = 1000;
 
-/** The newest of each kind; `lines` begin with the latest. */
+/** Keeps the newest `LINES_MAX` lines of each kind. `lines` must be sorted newest first. */
 export function newest(lines: readonly LogLine[]): readonly LogLine[] {
   const counts = new Map<string, number>();
   return lines.filter(({ level, isRequest }) => {
@@ -57,10 +59,10 @@ export function newest(lines: readonly LogLine[]): readonly LogLine[] {
 }
 
 export interface Wanted {
-  /** This and above. */
+  /** The minimum level. */
   readonly level: LogLevel;
   readonly withRequests: boolean;
-  /** Words that a line must hold. */
+  /** Search terms, all of which must match. */
   readonly text: string;
 }
 

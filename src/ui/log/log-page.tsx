@@ -1,4 +1,4 @@
-/** The log of this member, as it happens: the latest first, by level and text; it can be held still to be read. */
+/** The Log page: this member's live log, newest first, with filters and a pause button. */
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -94,7 +94,7 @@ interface FinderProps {
   readonly wanted: Wanted;
 }
 
-/** Fields that select the lines to show. The address of the page keeps their values. */
+/** The filter controls, whose values are kept in the URL. */
 function Finder({ place, field, wanted }: FinderProps) {
   const { level, withRequests, text } = wanted;
   return (

@@ -1,22 +1,22 @@
 /**
- * The log while its page is open. The session ends with the page; when the server ends it, the next one begins by itself. The
- * log goes on in a hidden tab: people try something in another one and come back to see what was logged.
+ * Streams the log while the page is open, and reconnects when the stream ends. It keeps streaming
+ * in a hidden tab, so that users can try something elsewhere and come back.
  */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { follow, type Refusal } from "../api/api.ts";
 import { LINES_MAX, type LogLine, newest, readLine } from "./log-line.ts";
 
-/** So often are new lines shown: a busy server writes more than anybody reads. */
+/** New lines are rendered in batches at this interval. */
 const SHOW_MS = 250;
 const AGAIN_MS = 1000;
 
 export interface LiveLog {
-  /** The latest first. */
+  /** Newest first. */
   readonly lines: readonly LogLine[];
-  /** Lines that came since it was paused. */
+  /** The lines that arrived while paused. */
   readonly waiting: readonly LogLine[];
-  /** The reason why no new lines come; undefined while they do. */
+  /** The error that interrupted the stream, if any. */
   readonly refusal: Refusal | undefined;
   readonly clear: () => void;
 }
@@ -24,9 +24,9 @@ export interface LiveLog {
 const keyOf = ({ at, found }: LogLine): string => `${at} ${found}`;
 
 /**
- * The session gets all levels from `info` on, and the page selects those to show. So each session begins with an `info` line,
- * which proves that the server listens, and earlier errors are there as soon as somebody selects them. `withDebug` adds the level
- * `debug`.
+ * Always streams from `info` upwards, or from `debug` with `withDebug`, and leaves filtering to the
+ * page. The server's first `info` line then confirms the connection, and changing the filter needs
+ * no reconnect.
  */
 export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
   const kept = useRef<readonly LogLine[]>([]);
@@ -39,7 +39,7 @@ export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
     const session = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
     let fresh: LogLine[] = [];
-    /** Each session begins with the last lines: those of the one before are here. */
+    /** Each stream starts with recent lines, so skip those that we already have. */
     let known: ReadonlySet<string> = new Set();
     const take = (): void => {
       clearTimeout(timer);
@@ -54,7 +54,7 @@ export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
       count.current++;
       fresh.push(line);
       setRefusal(undefined);
-      // A hidden tab's timers are late.
+      // Timers are throttled in a hidden tab, so also flush by size.
       if (fresh.length >= LINES_MAX) take();
       else timer ??= setTimeout(take, SHOW_MS);
     };

@@ -1,4 +1,4 @@
-/** The report on a night, as the API gives it. */
+/** The types of the on-call report's API response. */
 
 import type { LevelName } from "../api/answers.ts";
 
@@ -7,7 +7,7 @@ export interface NightReport {
   readonly until: string;
   readonly title: string;
   readonly lead: string;
-  /** All of it for reading. */
+  /** The whole report as plain text. */
   readonly text: string;
   readonly alerts: readonly NightAlert[];
   readonly rules: readonly NoisyRule[];
@@ -21,7 +21,7 @@ export interface NightAlert {
   readonly message: string;
   /** The time of the first notification. */
   readonly time: string;
-  /** IDs of those who were notified at night. */
+  /** The IDs of the people who were notified at night. */
   readonly woke: readonly string[];
   readonly notified: readonly {
     readonly who: string;
@@ -48,6 +48,6 @@ export interface RuleChange {
   readonly words: string;
   readonly leaves: number;
   readonly of: number;
-  /** UTF-16 indices in the task's script. */
+  /** UTF-16 offsets in the task's script. */
   readonly edit: { readonly from: number; readonly to: number; readonly text: string } | null;
 }

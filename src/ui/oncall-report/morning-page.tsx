@@ -1,4 +1,4 @@
-/** The morning after: what woke whom, when somebody had it, and what would have let people sleep. */
+/** The on-call report: who was paged, how quickly they acknowledged, and which rules are noisy. */
 
 import { useEffect, useState } from "preact/hooks";
 import { get } from "../api/api.ts";
@@ -88,7 +88,10 @@ function pathOf(
   return `/oncall/report?${query}`;
 }
 
-/** Asks the engine, once, to try thresholds on past data for rules that waiting would not help. This takes some seconds. */
+/**
+ * Requests threshold suggestions for rules that a longer `for` duration would not help. This is a
+ * separate request, because it runs backtests that take several seconds.
+ */
 function useTried(rules: readonly NoisyRule[] = [], rota = ""): readonly NoisyRule[] {
   const [tried, setTried] = useState<readonly NoisyRule[]>([]);
   const key = rules
@@ -104,7 +107,7 @@ function useTried(rules: readonly NoisyRule[] = [], rota = ""): readonly NoisyRu
       gone.signal,
     ).then(
       (report) => setTried(report.rules),
-      // The rules stay as the report had them.
+      // Keep the rules without suggestions.
       () => {},
     );
     return () => gone.abort();
@@ -120,7 +123,7 @@ const SAID_MS = 1500;
 function CopyText({ text }: { text: string }) {
   const [word, setWord] = useState("Copy as text");
   const copy = async (): Promise<void> => {
-    // Browsers offer the clipboard only to pages that came over TLS or from this machine.
+    // The clipboard API is available only over HTTPS or on localhost.
     const isDone = await navigator.clipboard?.writeText(text).then(
       () => true,
       () => false,
@@ -135,7 +138,7 @@ function CopyText({ text }: { text: string }) {
   );
 }
 
-/** The first one first, as in a story. */
+/** Lists the alerts, oldest first. */
 function Happened({ alerts }: { alerts: readonly NightAlert[] }) {
   return (
     <>
@@ -168,7 +171,7 @@ function Happened({ alerts }: { alerts: readonly NightAlert[] }) {
 
 const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** `Anna by ntfy, twilio`. */
+/** Formats the notifications, such as "Anna via ntfy, then twilio". */
 function waysOf({ notified }: NightAlert): string {
   const people = Map.groupBy(notified, ({ name }) => name);
   return [...people]

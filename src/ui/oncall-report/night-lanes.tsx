@@ -1,4 +1,4 @@
-/** A night as lines: a block is the time in which somebody's phone rang and nobody had the alert. */
+/** Charts a night with one lane per person. A block lasts from a page until its acknowledgement. */
 
 import { clock, span } from "../components/format.ts";
 import { visible } from "../components/name.tsx";
@@ -17,13 +17,13 @@ interface Lane {
   readonly awake: readonly Awake[];
 }
 
-/** As wide as the length behind a block. */
+/** The approximate width of a block's duration label, expressed as time. */
 const WORDS_MS = 25 * 60_000;
 
 const hasRoom = (one: Awake, next: Awake | undefined): boolean =>
   next === undefined || next.from - one.to > WORDS_MS;
 
-/** `now`: what nobody has yet goes on until then. */
+/** Blocks of alerts that are still unacknowledged extend to `now`. */
 export function NightLanes({
   alerts,
   night,
@@ -41,7 +41,7 @@ export function NightLanes({
     (_, i) => from + i * MARK_MS,
   );
   return (
-    // The text below says the same.
+    // Hidden from screen readers, because the list below has the same information.
     <figure class="lanes night-lanes" aria-hidden="true">
       <span />
       <div class="lane hours">
@@ -75,7 +75,7 @@ export function NightLanes({
   );
 }
 
-/** The lanes of people. Somebody who is awake already is not woken anew: overlapping alerts are one block. */
+/** Returns one lane per person, merging overlapping alerts into one block. */
 export function lanesOf(alerts: readonly NightAlert[], now: number): readonly Lane[] {
   const lanes = new Map<string, Lane & { readonly awake: Awake[] }>();
   const woken = alerts.flatMap(({ ended, holder, notified, woke }) => {
@@ -97,5 +97,5 @@ export function lanesOf(alerts: readonly NightAlert[], now: number): readonly La
   return [...lanes.values()];
 }
 
-/** Nobody falls asleep so soon. */
+/** Blocks that are closer than this are merged. */
 const NEAR_MS = 60_000;

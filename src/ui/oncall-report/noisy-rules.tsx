@@ -1,4 +1,4 @@
-/** Rules that wake people, each with the change that would let them sleep, and a way into the editor with it. */
+/** Lists the rules that page people at night, each with a suggested change. */
 
 import { get, part } from "../api/api.ts";
 import { Problem, useAttempts } from "../components/attempt.tsx";
@@ -9,7 +9,7 @@ import { keepDraft } from "../editor/drafts.ts";
 import type { SavedTask } from "../editor/editing.ts";
 import type { NoisyRule, RuleChange } from "./answers.ts";
 
-/** More ticks say no more. */
+/** With more alerts than this, the ticks are scaled down. */
 const TICKS_MAX = 100;
 
 export function NoisyRules({ rules, again }: { rules: readonly NoisyRule[]; again: () => void }) {
@@ -55,7 +55,7 @@ export function NoisyRules({ rules, again }: { rules: readonly NoisyRule[]; agai
   );
 }
 
-/** A tick for each alert that woke somebody; red ones would have done so all the same. */
+/** Draws one tick per night-time alert. Red ticks would still have fired after the change. */
 function Spared({ change: { leaves, of, words }, why }: { change: RuleChange; why: string }) {
   const shown = Math.min(of, TICKS_MAX);
   const stays = Math.round((leaves / of) * shown);
@@ -72,7 +72,7 @@ function Spared({ change: { leaves, of, words }, why }: { change: RuleChange; wh
   );
 }
 
-/** The change is a draft in the editor, where the engine tries it before anybody saves it. */
+/** Opens the change as an unsaved draft in the editor, where it is backtested. */
 async function openWith(id: string, edit: RuleChange["edit"]): Promise<void> {
   const opened = await get<SavedTask>(`/tasks/${part(id)}?script-format=raw`);
   const { script, vars } = opened;

@@ -1,4 +1,4 @@
-/** The times that one looks back on. */
+/** The time ranges of the on-call report. */
 
 import { HOUR_MS } from "#lib/time-units.ts";
 
@@ -17,7 +17,7 @@ export interface Span {
 export const pastOf = (given: string | null): Past =>
   PASTS.find(([name]) => name === given)?.[0] ?? "night";
 
-/** On the clocks of whoever looks; the end may be to come. */
+/** Uses the browser's time zone. The end of "last night" can be in the future. */
 export function spanOf(past: Past, now: number): Span {
   if (past !== "night")
     return { from: now - (past === "week" ? 7 : 30) * 24 * HOUR_MS, until: now };

@@ -1,12 +1,12 @@
-/** The rotas, as the API answers them, and as the pages reckon with them: times are ms. */
+/** Loads on-call data, and converts its timestamps to milliseconds. */
 
 import { get } from "../api/api.ts";
 
 interface TurnAnswer {
   readonly from: string;
-  /** Null: it does not end. */
+  /** Null if the shift has no end. */
   readonly until: string | null;
-  /** ID of a person; null: nobody. */
+  /** The person's ID, or null if nobody is on call. */
   readonly who: string | null;
   readonly rota: string;
   readonly instead?: string;
@@ -23,16 +23,16 @@ interface Missing {
 export interface Turn {
   readonly from: number;
   readonly until: number;
-  /** Empty: nobody. */
+  /** The person's ID. Empty if nobody is on call. */
   readonly who: string;
-  /** The rota that says so: for its other hours another one does. */
+  /** The rota that the shift comes from, which may be the off-hours rota. */
   readonly rota: string;
-  /** The person whose turn it is by the order; empty where that person has it. */
+  /** The originally scheduled person, if someone else covers the shift. Otherwise empty. */
   readonly instead: string;
-  /** By which another person has it; empty: none. */
+  /** The ID of the swap that changed the shift, or an empty string. */
   readonly swap: string;
   readonly missing?: Missing | undefined;
-  /** The reason why nobody is on call; empty when somebody is. */
+  /** Why nobody is on call. Empty if someone is. */
   readonly gap: string;
 }
 
@@ -43,7 +43,7 @@ export interface Swap {
   readonly from: string;
   readonly until: string;
   readonly by: string;
-  /** The person has not answered yet. */
+  /** The swap has been requested but not accepted yet. */
   readonly asked: boolean;
 }
 
@@ -124,7 +124,7 @@ export function readRotas({ rotas }: Pick<Answer, "rotas">): readonly Rota[] {
   }));
 }
 
-/** Everybody's turns between two moments. */
+/** Loads all people, and the shifts of all rotas in a time range. */
 export async function loadOnCall(
   span: { readonly from: number; readonly until: number },
   signal: AbortSignal,
@@ -137,12 +137,12 @@ export async function loadOnCall(
   return { rotas: readRotas(answer), people, problems: answer.problems ?? [] };
 }
 
-/** The name of somebody; of a person who is gone the ID is left. */
+/** Returns a person's name, or the ID if the person was deleted. */
 export function nameOf(people: readonly Person[], id: string): string {
   return people.find((one) => one.id === id)?.name ?? id;
 }
 
-/** The person who uses this browser: users sign in by ID or by name. */
+/** Finds the person whose ID or name matches a username, ignoring case. */
 export function personCalled(people: readonly Person[], name: string): Person | undefined {
   const wanted = name.trim().toLowerCase();
   if (wanted === "") return undefined;

@@ -1,4 +1,4 @@
-/** Requests to the person who looks: one press takes the turn over. */
+/** Shows the swap requests that the current user can accept or decline. */
 
 import { part, remove } from "../api/api.ts";
 import { Sign } from "../components/level-icon.tsx";
@@ -25,7 +25,7 @@ export function Asked({ rotas, people, self, calendar, attempt }: Props) {
   );
   const take = async ({ id, rota }: Swap, holder: string): Promise<void> => {
     const known = people.find((one) => one.id === holder);
-    // The alerts of whoever gives the turn away go along.
+    // The new person also takes over the alerts that the previous one acknowledged.
     const alerts = known === undefined ? [] : await alertsOf(known, rota);
     await accept(id);
     await takeAlerts(alerts, self.name);

@@ -1,4 +1,4 @@
-/** Days on which somebody is away, as people write them: `2027-04-02/2027-04-09`, both included. */
+/** Time off, written as an inclusive date range such as `2027-04-02/2027-04-09`. */
 
 import { DAY_MS } from "#lib/time-units.ts";
 import type { Person } from "./answers.ts";
@@ -17,7 +17,7 @@ export function daysOf(text: string): Days {
 export const daysText = ({ first, last }: Days): string =>
   last === "" || last === first ? first : `${first}/${last}`;
 
-/** Is that person away in some of this time? */
+/** Whether the person's time off overlaps the interval. */
 export function isAwayIn(
   { zone, away }: Pick<Person, "zone" | "away">,
   from: number,

@@ -1,4 +1,4 @@
-/** The weeks that are shown, and where in them something lies. */
+/** The four-week calendar of the On call page, and the layout of shifts in it. */
 
 import { DAY_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
@@ -10,11 +10,11 @@ export const WEEKS = 4;
 export interface Calendar {
   readonly zone: string;
   readonly now: number;
-  /** The begin of each day, and the end of the last one. */
+  /** The start of each day, followed by the end of the last day. */
   readonly days: readonly number[];
 }
 
-/** From Monday of this week on. */
+/** The calendar starts on Monday of the current week. */
 export function calendarOf(zone: string, now: number): Calendar {
   const today = Math.floor(wallAt(zone, now) / DAY_MS);
   const monday = today - weekday(today * DAY_MS);
@@ -27,7 +27,7 @@ export function calendarOf(zone: string, now: number): Calendar {
 export const beginOf = ({ days }: Calendar): number => days[0] ?? 0;
 export const endOf = ({ days }: Calendar): number => days.at(-1) ?? 0;
 
-/** Days since the first one; a day of 23 hours is as wide as the others. */
+/** Returns the offset of a time in days. Every day has the same width, even if it has 23 hours. */
 export function placeIn({ days }: Calendar, at: number): number {
   const next = days.findIndex((day) => day > at);
   if (next === 0) return 0;
@@ -36,7 +36,7 @@ export function placeIn({ days }: Calendar, at: number): number {
   return next - 1 + (at - from) / (until - from);
 }
 
-/** Days on which clocks change: by how many hours. */
+/** Returns the daylight saving changes in hours, by day index. */
 export function clockChanges({ zone, days }: Calendar): ReadonlyMap<number, number> {
   const found = days.slice(0, -1).flatMap((day, i) => {
     const hours = (utcOffsetMs(zone, days[i + 1] ?? day) - utcOffsetMs(zone, day)) / 3_600_000;
@@ -45,21 +45,23 @@ export function clockChanges({ zone, days }: Calendar): ReadonlyMap<number, numb
   return new Map(found);
 }
 
-/** Turns in a line of the drawing. Turns of one person day after day are one bar. */
+/** One or more consecutive shifts of the same person, drawn as one bar. */
 export interface Bar extends Turn {
-  /** The word that distinguishes it from the other line: "08–18", "nights". */
+  /** The label of the lane, such as "08–18" or "nights". */
   readonly word: string;
 }
 
-/** Nights between days of work do not divide a bar; a weekend does. */
+/**
+ * Shifts that are closer than this are merged, so a night does not split a bar but a weekend does.
+ */
 const APART_MS = DAY_MS;
 
-/** Hours that a rota does not have are nobody's on purpose; so are those before it was made. */
+/** Whether a shift is intentionally empty: outside the rota's hours, or before the rota existed. */
 export function isLeftOut(id: string, { who, rota, instead }: Turn): boolean {
   return who === "" && rota === id && instead === "";
 }
 
-/** A line for the hours of a rota, and one for each rota that has its other hours. */
+/** Returns one lane for the rota's own hours, and one for each off-hours rota. */
 export function lanesOf({
   id,
   hours,
@@ -90,7 +92,7 @@ function joined(turns: readonly Turn[], word: string): readonly Bar[] {
   return bars;
 }
 
-/** "08–18" where all days have the same full hours. */
+/** Returns a label such as "08–18" if all days have the same whole hours. */
 function hoursWord(hours: string): string {
   const [, from, until] = /^[^,]*\b(\d\d?):00 ?- ?(\d\d?):00$/.exec(hours) ?? [];
   return from === undefined ? "active hours" : `${from}–${until}`;

@@ -1,4 +1,4 @@
-/** Counts how much each person carries: hours on call, and those of them at night or at a weekend. */
+/** Computes each person's on-call hours, in total and at nights and weekends. */
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
@@ -9,14 +9,14 @@ import { weekday } from "./zone.ts";
 
 export interface Load {
   readonly all: number;
-  /** From 22 to 7 o'clock where the person is, and on Saturdays and Sundays. */
+  /** Hours between 22:00 and 07:00 or on a weekend, in the person's time zone. */
   readonly hard: number;
 }
 
 const MORNING = 7;
 const NIGHT = 22;
 
-/** The hours of people, by ID. Two rotas at once are one hour, not two. */
+/** Returns the hours by person ID. Overlapping shifts are counted once. */
 export function loadsOf(
   rotas: readonly Pick<Rota, "turns">[],
   people: readonly Pick<Person, "id" | "zone">[],
@@ -54,7 +54,7 @@ export function loadsOf(
 function hardHoursOf(zone: string, calendar: Calendar): readonly boolean[] {
   const begin = beginOf(calendar);
   const count = Math.ceil((endOf(calendar) - begin) / HOUR_MS);
-  // Clocks change at most once a day.
+  // Look up the UTC offset only once per day, because it is slow and rarely changes.
   let ahead = 0;
   return Array.from({ length: count }, (_, i) => {
     const at = begin + i * HOUR_MS;

@@ -1,4 +1,4 @@
-/** Shows how much each person carries, so that one look says whether it is fair, and who cannot be reached. */
+/** The People section of the On call page: on-call hours and contact methods. */
 
 import { useMemo } from "preact/hooks";
 import { Sign } from "../components/level-icon.tsx";

@@ -1,4 +1,4 @@
-/** Shows who is on call, by rota: now, next, and for four weeks; and how a turn changes hands. */
+/** The On call page: the shifts of each rota for four weeks, and swaps. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { part, remove } from "../api/api.ts";
@@ -54,12 +54,12 @@ function spanOf(zone: string): { readonly from: number; readonly until: number }
   return { from: beginOf(calendar), until: endOf(calendar) };
 }
 
-/** An address that names no zone of this browser shows its own. */
+/** Falls back to the browser's time zone if the URL has none or an unknown one. */
 function zoneOf(given: string | null): string {
   try {
     if (given !== null) return new Intl.DateTimeFormat("en", { timeZone: given }) && given;
   } catch {
-    // Another browser may know it.
+    // This browser does not know the time zone.
   }
   return ownZone();
 }
@@ -75,7 +75,7 @@ function Rotas({ data, calendar, place, again }: Props) {
   const { rotas, people, problems } = data;
   const self = useSelf(people);
   const mayChange = useMayChange();
-  /** An address may name a turn that is to change hands. */
+  /** The URL can select a shift whose swap form is opened. */
   const [opened, open] = useState<Opened | undefined>(() => {
     const [rota, from] = [place.query.get("rota"), place.query.get("from")];
     return rota === null || from === null || !mayChange ? undefined : turnAt(rotas, rota, from);
@@ -123,7 +123,7 @@ function Rotas({ data, calendar, place, again }: Props) {
               open={(next) => {
                 setMade(undefined);
                 open(next);
-                // The form would come back with the address.
+                // Otherwise a reload would reopen the form.
                 if (place.query.has("from")) changePlace(place, { rota: "", from: "" });
               }}
               made={made?.in === rota.id ? made : undefined}
@@ -142,7 +142,7 @@ function Rotas({ data, calendar, place, again }: Props) {
   );
 }
 
-/** The turn that somebody has at a moment, as it is drawn. */
+/** Finds the bar of a rota that contains a time. */
 function turnAt(rotas: readonly Rota[], id: string, moment: string): Opened | undefined {
   const rota = rotas.find((one) => one.id === id);
   const at = Date.parse(moment);
@@ -157,7 +157,7 @@ interface OwnProps extends Omit<Props, "place" | "again"> {
   readonly mayChange: boolean;
 }
 
-/** The turns of the person who looks, now or next. */
+/** Summarizes the current user's current or next shift. */
 function Own({ self, data, calendar, mayChange }: OwnProps) {
   const { person } = self;
   const { rotas, people } = data;
@@ -201,7 +201,7 @@ function Own({ self, data, calendar, mayChange }: OwnProps) {
 const untilWords = (until: number, { zone }: Calendar): string =>
   Number.isFinite(until) ? ` until ${longTime(zone, until)}` : "";
 
-/** Times can be shown on the clocks of each zone that a rota has. */
+/** Offers the browser's time zone, UTC, and the time zones of the rotas. */
 function Zones(props: { rotas: readonly Rota[]; place: Place; zone: string }) {
   const { rotas, place, zone } = props;
   const zones = [...new Set([ownZone(), ...rotas.map((rota) => rota.zone), "UTC", zone])];

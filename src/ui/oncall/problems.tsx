@@ -1,4 +1,4 @@
-/** Names what is wrong with the next weeks, in the server's words, and how to mend it. */
+/** Lists coverage problems in the coming weeks, each with an action that fixes it. */
 
 import { many } from "../components/format.ts";
 import { Sign } from "../components/level-icon.tsx";
@@ -7,18 +7,18 @@ import { linkTo } from "../components/route.ts";
 import type { Problem } from "./answers.ts";
 import { longTime } from "./zone.ts";
 
-/** Further ones are behind a button: the rotas must stay in sight. */
+/** Further problems are collapsed, so that the rotas stay visible. */
 const SHOWN_MAX = 3;
 
 interface Props {
   readonly problems: readonly Problem[];
   readonly zone: string;
-  /** Opens the form of the turn. Absent: problems are only named. */
+  /** Opens the swap form for the shift. If undefined, no actions are shown. */
   readonly fill?: ((problem: Problem) => void) | undefined;
 }
 
 export function Problems({ problems: all, zone, fill }: Props) {
-  // People who cannot be notified may take turns in several rotas.
+  // A person without contact methods is reported once per rota, so remove the duplicates.
   const problems = all.filter(
     ({ kind, who }, i) =>
       kind !== "no-way" || i === all.findIndex((one) => one.kind === kind && one.who === who),

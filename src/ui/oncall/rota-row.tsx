@@ -1,4 +1,4 @@
-/** A rota: who has it now and next, its turns, and what people have asked of each other. */
+/** The row of a rota: who is on call now and next, its shifts, and pending swap requests. */
 
 import { useMemo } from "preact/hooks";
 import { Sign } from "../components/level-icon.tsx";
@@ -11,7 +11,7 @@ import { SwapForm } from "./swap-form.tsx";
 import { Weeks } from "./weeks.tsx";
 import { longTime, ownZone, placeName, shortTime } from "./zone.ts";
 
-/** The turn whose form is open. */
+/** Identifies the shift whose swap form is open. */
 export interface Opened {
   readonly rota: string;
   readonly from: number;
@@ -27,7 +27,7 @@ interface Props {
   readonly mayChange: boolean;
   readonly opened: Opened | undefined;
   readonly open: (opened: Opened | undefined) => void;
-  /** The swap that has just been agreed on. */
+  /** The swap that was just created. */
   readonly made: Swap | undefined;
   readonly onMade: (made: Swap) => void;
   readonly onUndo: (id: string) => void;

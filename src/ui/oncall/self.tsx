@@ -1,14 +1,14 @@
-/** The person who uses this browser, among the people who can be on call. */
+/** Matches the current user to a person in the on-call directory. */
 
 import { useOwnName, useUserName } from "../api/user.ts";
 import { visible } from "../components/name.tsx";
 import { type Person, personCalled } from "./answers.ts";
 
 export interface Self {
-  /** As somebody has signed in, or said; empty: not known. */
+  /** The username, or the name saved in this browser. Empty if unknown. */
   readonly name: string;
   readonly person: Person | undefined;
-  /** Absent where somebody has signed in. */
+  /** Sets the name. Undefined if the user is signed in. */
   readonly say: ((name: string) => void) | undefined;
 }
 
@@ -18,13 +18,13 @@ export function useSelf(people: readonly Person[]): Self {
   return { name, person: personCalled(people, name), say: isSignedIn ? undefined : remember };
 }
 
-/** Asks once; the browser remembers it. */
+/** Lets the user pick their name, which is then saved in the browser. */
 export function WhoAmI({ self, people }: { self: Self; people: readonly Person[] }) {
   const { say } = self;
   if (say === undefined || people.length === 0) return null;
   const choose = (id: string): void => {
     const chosen = people.find((one) => one.id === id);
-    // Alerts and silences show this name, too.
+    // Prefer the name to the ID if it is unique, because acks and silences also show it.
     const isClear = people.filter(({ name }) => name === chosen?.name).length === 1;
     say(isClear ? (chosen?.name ?? id) : id);
   };

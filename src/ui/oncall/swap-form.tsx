@@ -1,4 +1,4 @@
-/** One form for a planned swap and for the hospital: which part of a turn, and who takes it. */
+/** The form for a planned or immediate swap: which part of a shift, and who covers it. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { listed } from "../acks/holder.ts";
@@ -15,20 +15,20 @@ import { WhoAmI } from "./self.tsx";
 import { alertsOf, type Held, type Part, partsOf, swap, takeAlerts } from "./swapping.ts";
 import { fieldText, longTime } from "./zone.ts";
 
-/** The most people that have a button; the others are in a list. */
+/** Further people are listed in a dropdown. */
 const BUTTONS_MAX = 6;
-/** Alerts that are named; more are counted. */
+/** Further alerts are summarized as "N other alerts". */
 const ALERTS_MAX = 2;
 
 interface Props {
-  /** The one whose turn it is, which may be that for the other hours. */
+  /** The rota that the shift comes from, which may be the off-hours rota. */
   readonly rota: Pick<Rota, "id" | "people">;
   readonly bar: Bar;
   readonly calendar: Calendar;
   readonly people: readonly Person[];
   readonly self: Self;
   readonly onDone: (made: Swap) => void;
-  /** Ends the swap by which somebody has this turn. */
+  /** Cancels the swap that created this shift. */
   readonly onUndo: (id: string) => void;
   readonly onCancel: () => void;
 }
@@ -82,7 +82,7 @@ export function SwapForm(props: Props) {
     const person = people.find((one) => one.id === id);
     return person !== undefined && isAwayIn(person, chosen.from, chosen.until ?? chosen.from);
   };
-  // People who are away stand last.
+  // People with time off are listed last.
   const others = rota.people
     .filter((id) => id !== bar.who && id !== me?.id)
     .toSorted((a, b) => Number(isAway(a)) - Number(isAway(b)));
@@ -192,13 +192,15 @@ export function SwapForm(props: Props) {
   );
 }
 
-/** Alerts that the holder of a turn has go along, unless somebody says otherwise. */
+/**
+ * Loads the alerts that the person on call has acknowledged. By default they move with the shift.
+ */
 function useAlong(holder: Person | undefined, rota: string) {
   const [alerts, setAlerts] = useState<readonly Held[]>([]);
   const [isOn, set] = useState(true);
   const id = holder?.id;
   useEffect(() => {
-    // Without them the turn alone changes hands.
+    // If this fails, the swap still works, but no alerts are reassigned.
     if (holder !== undefined) alertsOf(holder, rota).then(setAlerts, () => setAlerts([]));
   }, [id]);
   return { alerts, isOn, set };

@@ -1,4 +1,4 @@
-/** Gives a turn to another person: the parts of it to choose from, and the requests to the server. */
+/** The periods that the swap form offers, and the API calls for swaps. */
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import type { Acknowledgement } from "../api/answers.ts";
@@ -12,17 +12,19 @@ import { clockIn, momentOf, shortTime, wallAt, weekday } from "./zone.ts";
 const MORNING = 9 * HOUR_MS;
 const EVENING = 18 * HOUR_MS;
 
-/** A part of a turn that can be given. */
+/** A part of a shift that can be swapped. */
 export interface Part {
   readonly name: string;
   readonly from: number;
-  /** Absent: to the end of the turn, which may lie beyond what is shown. */
+  /** If absent, the period lasts until the end of the shift, which may be beyond the calendar. */
   readonly until?: number;
-  /** In place of an end where it counts from now on: clocks of browsers go wrong. */
+  /**
+   * Sent instead of `until` for a period that starts now, because the browser's clock may be wrong.
+   */
   readonly duration?: string;
 }
 
-/** All of it first: who forgets an end must not call somebody in a hospital. */
+/** The whole shift is the default, so that an emergency swap does not end unexpectedly. */
 export function partsOf(bar: Bar, calendar: Calendar): readonly Part[] {
   const { zone, now } = calendar;
   const from = Math.max(bar.from, now);
@@ -57,7 +59,7 @@ export function partsOf(bar: Bar, calendar: Calendar): readonly Part[] {
 export interface Given {
   readonly rota: string;
   readonly who: string;
-  /** ID, or name, of who asks; empty: nobody knows. */
+  /** The ID or name of the requester. Empty if unknown. */
   readonly user: string;
   readonly from: number;
   readonly until?: number | undefined;
@@ -75,7 +77,7 @@ export async function swap(given: Given): Promise<Swap> {
     ...(isNow ? {} : { from: new Date(from).toISOString() }),
     ...(duration === undefined ? end : { duration }),
   });
-  // Somebody may have signed in under another name than the person has.
+  // The server may not recognize the requester as the person, so accept a request to oneself.
   return made.asked && who === user ? accept(made.id) : made;
 }
 
@@ -87,7 +89,7 @@ interface Held extends Acknowledgement {
   readonly event: string;
 }
 
-/** Alerts that somebody has, of topics that notify a rota; they go along with its turn. */
+/** Returns the alerts that a person has acknowledged in topics that notify the rota. */
 export async function alertsOf(person: Person, rota: string): Promise<readonly Held[]> {
   const [{ acks }, { handlers }, { rotas }] = await Promise.all([
     get<{ readonly acks: readonly Held[] }>("/alerts/acks"),
@@ -95,7 +97,7 @@ export async function alertsOf(person: Person, rota: string): Promise<readonly H
     get<{ readonly rotas: readonly RotaDefinition[] }>("/rotas"),
   ]);
   const names = new Set([person.id, person.name].map((name) => name.toLowerCase()));
-  // Also those that leave their other hours to it.
+  // Include rotas that use this one as their off-hours rota.
   const called = new Set(rotas.flatMap(({ id, rest }) => (id === rota || rest === rota ? id : [])));
   const isOf = ({ kind, options }: Definition): boolean =>
     kind === "oncall" && called.has(String(options?.["rota"]));

@@ -1,4 +1,4 @@
-/** Ways to reach somebody, as people call them. */
+/** Display names for contact methods. */
 
 import type { Way } from "./answers.ts";
 
@@ -13,18 +13,18 @@ const WORDS: Readonly<Record<string, string>> = {
   teams: "Teams",
 };
 
-/** "push", "mail"; of kinds that have no other name their own. A phone is called, or gets a text message. */
+/** Returns a name such as "push" or "email", falling back to the handler kind. */
 export function wayWord({ kind, options = {} }: Way): string {
   if (kind === "twilio") return "call" in options ? "call" : "SMS";
   return WORDS[kind] ?? kind;
 }
 
-/** "push, mail". */
+/** Returns the distinct names, such as "push, email". */
 export function wayWords(ways: readonly Way[]): string {
   return [...new Set(ways.map(wayWord))].join(", ");
 }
 
-/** The same at the beginning of a line, or on a button. */
+/** Returns the capitalized name. */
 export function wayTitle(way: Way): string {
   const word = wayWord(way);
   return word.slice(0, 1).toUpperCase() + word.slice(1);

@@ -1,4 +1,4 @@
-/** Four weeks of a rota. A week is a line: four stand beside each other, on a phone below each other. */
+/** Draws four weeks of a rota, side by side on a wide screen and stacked on a phone. */
 
 import { HOUR_MS } from "#lib/time-units.ts";
 import { visible } from "../components/name.tsx";
@@ -6,12 +6,12 @@ import { nameOf, type Person } from "./answers.ts";
 import { type Bar, type Calendar, clockChanges, placeIn, WEEKS } from "./calendar.ts";
 import { dayName, dayNumber, longTime, monthName, shortDate } from "./zone.ts";
 
-/** Bars of a day have room for a short name, those of fewer hours for none. */
+/** Bars below these lengths get an abbreviated label or none. */
 const SHORT_MS = 25 * HOUR_MS;
 const TINY_MS = 18 * HOUR_MS;
-/** Less of a turn in another week is not worth a bar: a turn seems to end with the week. In days. */
+/** A shift that extends into another week by less than this many days is not drawn there. */
 const LEAST = 5 / 24;
-/** A name that would begin before now begins behind the line, if there is room, ms. */
+/** The label of the current shift moves right of the "now" line if this much time is left. */
 const ROOM_MS = 20 * HOUR_MS;
 
 const percent = (days: number): string => `${Math.round((1e4 * days) / 7) / 100}%`;
@@ -25,11 +25,11 @@ interface Props {
   readonly lanes: readonly (readonly Bar[])[];
   readonly calendar: Calendar;
   readonly people: readonly Person[];
-  /** The rota's name, read out with its turns. */
+  /** The rota's name, for screen readers. */
   readonly name: string;
-  /** ID of the person whose turns stand out. */
+  /** The ID of the person whose shifts are highlighted. */
   readonly self?: string | undefined;
-  /** Absent: turns are only shown. */
+  /** Undefined if the shifts are read-only. */
   readonly pressing?: Pressing | undefined;
 }
 
@@ -61,12 +61,12 @@ export function Weeks(props: Props) {
   );
 }
 
-/** The part of a turn that a week shows. */
+/** The part of a bar that falls within one week. */
 function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly begin: number }) {
   const { calendar, people, name, self, pressing } = props;
   const isGap = bar.who === "";
   const isPast = bar.until <= calendar.now;
-  // A past gap is no news, and cannot be filled.
+  // Past gaps cannot be filled, so they are not drawn.
   const from = isGap ? Math.max(bar.from, calendar.now) : bar.from;
   const [first, last] = [placeIn(calendar, from), placeIn(calendar, bar.until)];
   if (first >= begin + 7 || last <= begin || (isGap && isPast)) return null;
@@ -140,7 +140,7 @@ export function spanWords({ from, until }: Bar, { zone }: Calendar): string {
   return `${longTime(zone, from)} to ${Number.isFinite(until) ? longTime(zone, until) : "further notice"}`;
 }
 
-/** The week that shows most of it has its name. */
+/** Returns the week that contains most of a bar, which is where its label goes. */
 function mainWeek(first: number, last: number): number {
   let [main, most] = [0, 0];
   for (let begin = Math.floor(first / 7) * 7; begin < last; begin += 7) {
@@ -150,7 +150,7 @@ function mainWeek(first: number, last: number): number {
   return main;
 }
 
-/** The days above the rotas. */
+/** The date axis above the rotas. */
 export function DayHeads({ calendar }: { calendar: Calendar }) {
   const { zone, days, now } = calendar;
   const changes = clockChanges(calendar);

@@ -1,11 +1,11 @@
-/** Days and times on the clocks of a zone, as far as browsers know them: how far it is ahead of UTC. */
+/** Converts and formats times in a named time zone. */
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 
 /**
- * The moment at which clocks in a zone show a time, given as ms since 1970 on their face. When the clocks skip that time, the
- * moment is later by the length of the gap; when they show it twice, the first one counts.
+ * Converts a wall-clock time, encoded as if it were UTC, to a timestamp. A skipped time moves
+ * forward by the length of the gap, and a repeated time resolves to its first occurrence.
  */
 export function momentOf(zone: string, wall: number): number {
   const near = wall - utcOffsetMs(zone, wall);
@@ -18,7 +18,7 @@ export function momentOf(zone: string, wall: number): number {
   return utcOffsetMs(zone, second) === after ? second : first;
 }
 
-/** The face of the clocks in a zone at a moment, as ms since 1970. */
+/** Converts a timestamp to the wall-clock time in a time zone, encoded as if it were UTC. */
 export const wallAt = (zone: string, at: number): number => at + utcOffsetMs(zone, at);
 
 /** 0 is Monday. */
@@ -59,13 +59,12 @@ export const dayNumber = (zone: string, at: number): string => shown(zone, at, {
 export const longTime = (zone: string, at: number): string =>
   `${dayName(zone, at)} ${dateIn(zone, at)}, ${clockIn(zone, at)}`;
 
-/** "New York" of America/New_York. */
+/** Returns "New York" for America/New_York. */
 export const placeName = (zone: string): string =>
   (zone.split("/").at(-1) ?? zone).replaceAll("_", " ");
 
-/** As the browser's field for times has it. */
+/** Formats a time as the value of a `datetime-local` input. */
 export const fieldText = (zone: string, at: number): string =>
   new Date(wallAt(zone, at)).toISOString().slice(0, 16);
 
-/** The zone of whoever looks. */
 export const ownZone = (): string => new Intl.DateTimeFormat().resolvedOptions().timeZone;

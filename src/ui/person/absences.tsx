@@ -1,4 +1,4 @@
-/** Days on which somebody is away, and the turns that fall into them. */
+/** Edits a person's time off, and shows the shifts that it overlaps. */
 
 import { visible } from "../components/name.tsx";
 import { type Days, daysText, isAwayIn } from "../oncall/away.ts";
@@ -8,9 +8,9 @@ import type { OwnTurn } from "./draft.ts";
 
 interface Props {
   readonly away: readonly Days[];
-  /** The zone whose clocks say when a day begins. */
+  /** The person's time zone, in which the days start and end. */
   readonly zone: string;
-  /** The viewer's zone. */
+  /** The browser's time zone. */
   readonly shownIn: string;
   readonly turns: readonly OwnTurn[];
   readonly change: (away: readonly Days[]) => void;

@@ -1,4 +1,4 @@
-/** The form for the options of a way, which depend on its kind. */
+/** The form for the options of a contact method, which depend on its kind. */
 
 import { useState } from "preact/hooks";
 import { useFocusBack } from "../components/focus-back.ts";

@@ -1,4 +1,4 @@
-/** The list of ways to reach a person: the time and the address of each, and the result of a test. */
+/** Edits and tests a person's contact methods. */
 
 import { useEffect, useState } from "preact/hooks";
 import { redactValue } from "#lib/http/redact-url.ts";
@@ -18,17 +18,17 @@ interface Props {
   readonly change: (ways: readonly Way[]) => void;
   readonly refused: Refused | undefined;
   readonly tests: ReadonlyMap<Way, Tested>;
-  /** Tests what is saved. */
+  /** Tests the saved version of a contact method. */
   readonly test: (way: Way) => void;
-  /** The reason why no test is possible now; empty when one is. */
+  /** Why tests are disabled. Empty if they are enabled. */
   readonly whyNoTest: string;
   readonly mayChange: boolean;
 }
 
-/** Kinds that people carry with them, the loudest first; the others are in a list. */
+/** Kinds that get their own button, most intrusive first. The others are in a dropdown. */
 const PERSONAL = ["ntfy", "pushover", "twilio", "smtp", "slack", "telegram", "discord", "teams"];
 const BUTTONS_MAX = 5;
-/** Kinds that lead to people, not to one. */
+/** Kinds that cannot be a contact method, because they notify several people. */
 const OTHERS = ["oncall"];
 
 export function Ways(props: Props) {
@@ -36,7 +36,7 @@ export function Ways(props: Props) {
   const [kinds, setKinds] = useState<readonly Kind[]>([]);
   const [opened, open] = useState<number>();
   useEffect(() => {
-    // Without them ways can be read and tested, and their times changed.
+    // Without the kinds, existing contact methods can still be viewed, tested and delayed.
     if (mayChange) loadKinds().then(setKinds, () => setKinds([]));
   }, [mayChange]);
   const add = (way: Way): void => {
@@ -166,12 +166,12 @@ interface AddProps {
 function Add({ kinds, hasWays, add }: AddProps) {
   const known = new Map(kinds.map((kind) => [kind.name, kind]));
   const near = PERSONAL.filter((name) => known.get(name)?.isOff === false).slice(0, BUTTONS_MAX);
-  // A phone is called, or gets a text message.
+  // Twilio is offered twice: as a call and as an SMS.
   const offered = near.flatMap((kind): Way[] =>
     kind === "twilio" ? [{ kind, options: { call: "" } }, { kind }] : [{ kind }],
   );
   const others = kinds.filter(({ name }) => !near.includes(name) && !OTHERS.includes(name));
-  // The first way notifies at once. Each further one waits by default, and is used when nobody has reacted.
+  // The first contact method is immediate. Additional ones default to a delay.
   const first = hasWays ? { after: "3m" } : {};
   return (
     <p class="go lonely">

@@ -1,4 +1,4 @@
-/** A person while somebody writes how he or she is reached. */
+/** Converts between the person form and a person definition. */
 
 import { durationMs } from "../components/format.ts";
 import type { Person, Rota, Turn, Way } from "../oncall/answers.ts";
@@ -18,20 +18,20 @@ export function draftOf(known: Person | undefined, id = ""): Draft {
   return { ...known, away: known.away.map(daysOf) };
 }
 
-/** As the server takes it. */
+/** Builds the definition to save. */
 export function definitionOf({ id, name, zone, ways, away }: Draft): Person {
   const days = away.filter(({ first }) => first !== "").map(daysText);
   return { id, name: name.trim() || id, zone, ways: ways.map(withoutEmpty), away: days };
 }
 
-/** Fields that nobody has filled in say nothing. */
+/** Removes empty options. */
 function withoutEmpty(way: Way): Way {
   const { options, ...plain } = way;
   const said = Object.entries(options ?? {}).filter(([, value]) => value !== "");
   return said.length === 0 ? plain : { ...plain, options: Object.fromEntries(said) };
 }
 
-/** An ID for a name: letters and digits, as files are called. */
+/** Derives an ID that is also valid as a file name. */
 export function idFor(name: string): string {
   return name
     .trim()
@@ -41,7 +41,7 @@ export function idFor(name: string): string {
     .slice(0, 100);
 }
 
-/** "at once", "after 3 min"; what the server takes beside it. */
+/** The delays that the form offers, as API values and labels. */
 export const AFTERS = [
   ["", "immediately"],
   ["1m", "after 1 min"],
@@ -55,7 +55,7 @@ export const AFTERS = [
 
 export const afterMs = ({ after = "" }: Way): number => durationMs(after);
 
-/** In the order in which they are tried. */
+/** Sorts contact methods by delay, keeping their original indexes. */
 export function inOrder(ways: readonly Way[]): readonly (readonly [at: number, way: Way])[] {
   return ways
     .map((way, at) => [at, way] as const)
@@ -64,11 +64,11 @@ export function inOrder(ways: readonly Way[]): readonly (readonly [at: number, w
 
 export interface OwnTurn extends Turn {
   readonly in: string;
-  /** The person who has it afterwards; empty: nobody, or not known. */
+  /** The person with the next shift. Empty if there is none or it is unknown. */
   readonly follower: string;
 }
 
-/** The turns of somebody now and next, in all rotas. */
+/** Returns a person's current and upcoming shifts in all rotas. */
 export function turnsOf(rotas: readonly Rota[], who: string, now: number): readonly OwnTurn[] {
   return rotas
     .flatMap(({ id, turns }) =>

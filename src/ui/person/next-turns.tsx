@@ -1,4 +1,4 @@
-/** Turns that somebody has now and next. */
+/** Lists a person's current and upcoming shifts. */
 
 import { Name, visible } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";

@@ -1,4 +1,4 @@
-/** The first minutes of an alert at night: the ways by which it notifies a person, in their order. */
+/** Shows when each of a person's contact methods is notified after an alert fires. */
 
 import { span } from "../components/format.ts";
 import { Sign, type SignName } from "../components/level-icon.tsx";
@@ -10,20 +10,20 @@ import type { Tested } from "./use-tests.ts";
 
 interface Props {
   readonly ways: readonly Way[];
-  /** Results of tests. */
+  /** The results of test notifications. */
   readonly tests: ReadonlyMap<Way, Tested>;
-  /** The time after which the next person is notified, ms; `undefined` when nobody is. */
+  /** The delay before the alert escalates to the next person. Undefined if it does not. */
   readonly nextMs: number | undefined;
 }
 
 interface Step {
-  /** ms after the alert. */
+  /** Milliseconds after the alert fires. */
   readonly at: number;
   readonly word: string;
   readonly sign: SignName;
 }
 
-/** A step that follows at once still has room for its word. */
+/** The minimum flex-grow, so that every step has room for its label. */
 const LEAST = 1;
 
 export function Ladder({ ways, tests, nextMs }: Props) {

@@ -1,4 +1,4 @@
-/** The page of a person: the ways to reach them at night, absences, and next turns. */
+/** The page of a person: contact methods, time off and upcoming shifts. */
 
 import { useEffect, useState } from "preact/hooks";
 import { part, remove } from "../api/api.ts";
@@ -30,7 +30,7 @@ import { useTests } from "./use-tests.ts";
 
 const EVERY_MS = 10_000;
 
-/** `?id=` names the person; without one, or with one that nobody has, it is a new one. */
+/** `?id=` selects the person. If it is missing or unknown, the page creates a person. */
 export function PersonPage({ place }: { place: Place }) {
   const id = place.query.get("id") ?? "";
   const { from, until } = spanNow();
@@ -40,7 +40,7 @@ export function PersonPage({ place }: { place: Place }) {
     EVERY_MS,
   );
   const { data, at, again } = polled;
-  /** The list has the person a moment later. */
+  /** Holds a newly created person until the next poll includes them. */
   const [made, setMade] = useState<Person>();
   const saved =
     data?.people.find((one) => one.id === id) ?? (made?.id === id && id !== "" ? made : undefined);
@@ -81,7 +81,7 @@ interface Props {
 
 function PersonForm({ id: wanted, saved, onMade, data, at, again }: Props) {
   const mayChange = useMayChange();
-  /** The beginning of the form: others may save meanwhile. */
+  /** The version that the edit started from, for detecting conflicts. */
   const [base, setBase] = useState(saved);
   const [draft, setDraft] = useState(() => draftOf(saved, wanted));
   const [isSaved, setDone] = useState(false);
@@ -93,7 +93,7 @@ function PersonForm({ id: wanted, saved, onMade, data, at, again }: Props) {
   const saving = useSaving<Person>("people", (made) => {
     onMade(made);
     again();
-    // A new one has a page of its own, which begins anew.
+    // A new person gets a new URL, which remounts the form.
     if (made.id !== wanted) location.hash = linkTo("person", { id: made.id });
     else begin(made);
     setDone(true);
@@ -224,7 +224,7 @@ function whereWords({ zone }: Person, turn: OwnTurn | undefined, now: number): s
   return `${there} On call for ${visible(turn.in)} until ${longTime(ownZone(), turn.until)}.`;
 }
 
-/** The time after which the next person of a rota is notified, ms; of several rotas, the shortest. */
+/** Returns the shortest escalation delay among the person's rotas. */
 function useNextMs({ rotas }: OnCall, id: string): number | undefined {
   const callers = useCallers() ?? [];
   const own = new Set(rotas.filter(({ people }) => people.includes(id)).map((rota) => rota.id));

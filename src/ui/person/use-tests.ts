@@ -1,17 +1,16 @@
-/** Sends tests to a person, way by way, and keeps what came of them. */
+/** Sends test notifications to a person's contact methods, and keeps the results. */
 
 import { useState } from "preact/hooks";
 import { post, type Refusal } from "../api/api.ts";
 import { span } from "../components/format.ts";
 import type { Way } from "../oncall/answers.ts";
 
-/** The result of a test. */
 export interface Tested {
   readonly sign: "told" | "refused" | "waiting";
   readonly text: string;
 }
 
-/** In this topic each way of each person is a handler. */
+/** This internal topic has one handler for each contact method. */
 const TOPIC = "kapacitor:oncall";
 
 export function useTests(person: string) {

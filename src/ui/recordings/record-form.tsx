@@ -1,4 +1,6 @@
-/** Records what a task gets from now on, what a batch task asks for, or the answer to a query. */
+/**
+ * The form that records the input of a stream task, the queries of a batch task, or a custom query.
+ */
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -27,7 +29,7 @@ interface Asked {
   readonly command: string;
 }
 
-/** `task` is absent for a query. */
+/** `task` is undefined for a custom query. */
 function asked(
   task: TaskName | undefined,
   { length, query, type }: { length: string; query: string; type: string },

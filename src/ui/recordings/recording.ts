@@ -1,4 +1,4 @@
-/** Recordings and replays as their page shows them. */
+/** Loads and formats recordings and replays. */
 
 import { get } from "../api/api.ts";
 import { span } from "../components/format.ts";
@@ -8,22 +8,22 @@ interface Job {
   readonly id: string;
   readonly status: "running" | "finished" | "failed";
   readonly error: string;
-  /** The time at which it ended, or began while it runs. */
+  /** The end time, or the start time while the job is running. */
   readonly date: string;
-  /** Empty where the server does not know it. */
+  /** Empty if unknown. */
   readonly started: string;
 }
 
 export interface Recording extends Job {
   readonly type: "stream" | "batch";
   readonly size: number;
-  /** Empty for queries, and where the server does not know it. */
+  /** Empty for a recorded query, or if unknown. */
   readonly task: string;
 }
 
 export interface Replay extends Job {
   readonly task: string;
-  /** Empty when it was fed with a query's answer. */
+  /** Empty if the replay used a live query. */
   readonly recording: string;
 }
 
@@ -60,7 +60,7 @@ export const SIGNS: Readonly<Record<Job["status"], SignName>> = {
   failed: "refused",
 };
 
-/** "took 1 min", "for 20 s"; empty when nobody knows. */
+/** Returns "took 1 min" or "for 20 s", or an empty string if the start time is unknown. */
 export function lengthOf({ status, started, date }: Job, now: number): string {
   const from = Date.parse(started);
   if (Number.isNaN(from)) return "";

@@ -1,4 +1,4 @@
-/** Data that was kept, and tasks that were fed with it: made, replayed and deleted here. */
+/** The Recordings page, which creates, replays and deletes recordings. */
 
 import { useEffect, useState } from "preact/hooks";
 import { part, remove } from "../api/api.ts";
@@ -25,7 +25,7 @@ import {
 import { ReplayForm } from "./replay-form.tsx";
 
 const EVERY_MS = 5000;
-/** While something runs, people wait for its end. */
+/** Poll faster while a job is running. */
 const RUNNING_MS = 1000;
 
 export function RecordingsPage() {

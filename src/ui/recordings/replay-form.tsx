@@ -1,4 +1,4 @@
-/** Feeds a recording to a task. */
+/** The form that replays a recording to a task. */
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";

@@ -1,4 +1,4 @@
-/** A rota while somebody writes its sentence. */
+/** Converts between the rota form and a rota definition. */
 
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { readTurn } from "#oncall/handoff-rule.ts";
@@ -9,14 +9,14 @@ export interface Draft {
   readonly id: string;
   readonly zone: string;
   readonly people: readonly string[];
-  /** The length of a turn; 0: a day. */
+  /** The shift length in weeks, or 0 for daily shifts. */
   readonly weeks: number;
   readonly weekday: number;
-  /** "09:00". */
+  /** The handoff time, such as "09:00". */
   readonly time: string;
-  /** Empty: day and night. */
+  /** The active hours. Empty for 24/7. */
   readonly hours: string;
-  /** Empty: nobody. */
+  /** The off-hours rota, or an empty string. */
   readonly rest: string;
 }
 
@@ -41,7 +41,7 @@ export function turnText({ weeks, weekday, time }: Draft): string {
   return `${length}, ${WEEKDAYS[weekday]} ${time}`;
 }
 
-/** As the server takes it. The words of `known` stay as long as the draft means the same. */
+/** Builds the definition to save. An unchanged handoff rule keeps its spelling from `known`. */
 export function definitionOf(draft: Draft, known?: RotaDefinition): RotaDefinition {
   const { id, zone, people, hours, rest } = draft;
   const said = known !== undefined && turnText(draftOf(known)) === turnText(draft);
@@ -55,7 +55,7 @@ export function definitionOf(draft: Draft, known?: RotaDefinition): RotaDefiniti
   };
 }
 
-/** Compares two plans from now on: the time of their first difference, and the people whom the differences concern. */
+/** Compares two schedules from now on. Returns when they first differ, and who is affected. */
 export function differenceOf(
   before: readonly Turn[],
   after: readonly Turn[],

@@ -1,4 +1,4 @@
-/** The meaning of a rota for the next four weeks: drawn, and in words where it matters. */
+/** Previews four weeks of a rota, with its gaps and the changes from the saved version. */
 
 import { listed } from "../acks/holder.ts";
 import { many } from "../components/format.ts";
@@ -17,25 +17,25 @@ import { longTime, shortTime } from "../oncall/zone.ts";
 import { differenceOf } from "./draft.ts";
 import { UNNAMED } from "./use-preview.ts";
 
-/** People who are named; more are counted. */
+/** Further people are summarized as "N other people". */
 const NAMES_MAX = 5;
 
 interface Props {
   readonly definition: RotaDefinition;
   readonly turns: readonly Turn[];
-  /** As it is saved; absent: it is new. */
+  /** The saved version. Undefined for a new rota. */
   readonly saved: Rota | undefined;
   readonly people: readonly Person[];
   readonly calendar: Calendar;
   readonly mayChange: boolean;
-  /** The present text has other turns, or none. */
+  /** The form is invalid, so the shifts are those of its last valid state. */
   readonly isOld: boolean;
 }
 
 export function Meaning({ definition, turns, saved, people, calendar, mayChange, isOld }: Props) {
   const { zone, now } = calendar;
   const id = definition.id || UNNAMED;
-  // A new rota begins when the server answers.
+  // A new rota starts at the time of the response, so skip the empty shift before that.
   const current = turns.find((one) => one.until > now && (saved !== undefined || one.who !== ""));
   const next = turns.find(({ from, who }) => from > now && who !== current?.who);
   const name = (who: string): string => (who === "" ? "nobody" : nameOf(people, who));

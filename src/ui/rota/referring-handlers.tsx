@@ -1,4 +1,4 @@
-/** Lists the handlers that notify the people of a rota, with their times. */
+/** Lists the handlers that use a rota, with their escalation settings. */
 
 import { get } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
@@ -12,7 +12,7 @@ const EVERY_MS = 10_000;
 const load = async (signal: AbortSignal): Promise<readonly Definition[]> =>
   (await get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers", signal)).handlers;
 
-/** Handlers that notify whoever is on call. */
+/** Returns all handlers of kind `oncall`. */
 export function useCallers(): readonly Definition[] | undefined {
   const { data } = usePolled("callers", load, EVERY_MS);
   return data?.filter(({ kind }) => kind === "oncall");

@@ -1,4 +1,4 @@
-/** "Rehearse a night": a marked test goes through all ways of a rota, and the page says what each receiver answered. */
+/** Sends a test notification to every contact method in a rota, and shows the results. */
 
 import { useRef, useState } from "preact/hooks";
 import { part, post, type Refusal } from "../api/api.ts";
@@ -13,7 +13,7 @@ import { wayTitle } from "../oncall/way-words.ts";
 
 interface Sent {
   readonly who: string;
-  /** From 1 on; 0: there is none. */
+  /** The 1-based index of the contact method, or 0 if the person has none. */
   readonly way: number;
   readonly kind: string;
   readonly error?: string;
@@ -21,7 +21,7 @@ interface Sent {
 
 interface Props {
   readonly rota: string;
-  /** IDs, as they are saved. */
+  /** The IDs of the people in the saved rota. */
   readonly line: readonly string[];
   readonly people: readonly Person[];
   readonly close: () => void;

@@ -1,4 +1,4 @@
-/** The form of a rota is the sentence that it means. */
+/** The fields of the rota form. */
 
 import type { ComponentChildren } from "preact";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
@@ -80,7 +80,7 @@ export function Sentence(props: Props) {
   );
 }
 
-/** The people who take turns, in their order. */
+/** Edits the participants and their rotation order. */
 function Order({ draft, change, people, refused }: Props) {
   const chosen = draft.people;
   const others = people.filter(({ id }) => !chosen.includes(id));
@@ -208,7 +208,7 @@ function Turns({ draft, change, rotas, refused }: Props) {
 
 interface ZoneProps {
   readonly zone: string;
-  /** Zones that are used already stand first. */
+  /** Time zones that are already in use, which are listed first. */
   readonly near: readonly string[];
   readonly choose: (zone: string) => void;
   readonly children: ComponentChildren;

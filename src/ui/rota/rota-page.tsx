@@ -1,4 +1,4 @@
-/** A rota as the sentence that it means, and what that is for the next four weeks. */
+/** The page of a rota: its form, a preview of its shifts, its handlers and its calendar link. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { part, remove } from "../api/api.ts";
@@ -29,7 +29,7 @@ import { usePreview } from "./use-preview.ts";
 
 const EVERY_MS = 10_000;
 
-/** `?id=` names it; without one it is new. */
+/** `?id=` selects the rota. Without it, the page creates a rota. */
 export function RotaPage({ place }: { place: Place }) {
   const id = place.query.get("id") ?? "";
   const { from, until } = spanNow();
@@ -39,7 +39,7 @@ export function RotaPage({ place }: { place: Place }) {
     EVERY_MS,
   );
   const { data, at, again } = polled;
-  /** The list has it a moment later. */
+  /** Holds a newly created rota until the next poll includes it. */
   const [made, setMade] = useState<RotaDefinition>();
   useEffect(() => {
     setTitle(id === "" ? "New rota" : id);
@@ -78,7 +78,7 @@ function plain(rota: Rota | undefined): RotaDefinition | undefined {
 
 interface Props {
   readonly saved: Rota | undefined;
-  /** As it was defined when the page was opened; absent: it is new. */
+  /** The saved definition. Undefined for a new rota. */
   readonly known: RotaDefinition | undefined;
   readonly onMade: (made: RotaDefinition) => void;
   readonly data: OnCall;
@@ -88,7 +88,7 @@ interface Props {
 
 function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: Props) {
   const mayChange = useMayChange();
-  /** The beginning of the form: others may save meanwhile. */
+  /** The version that the edit started from, for detecting conflicts. */
   const [base, setBase] = useState(known);
   const [draft, setDraft] = useState(() => draftOf(base));
   const [isSaved, setDone] = useState(false);
@@ -105,7 +105,7 @@ function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: 
   const saving = useSaving<RotaDefinition>("rotas", (made) => {
     onMade(made);
     again();
-    // A new one has a page of its own, which begins anew.
+    // A new rota gets a new URL, which remounts the form.
     if (base === undefined) location.hash = linkTo("rota", { id: made.id });
     else begin(made);
     setDone(true);

@@ -1,4 +1,4 @@
-/** The address at which calendar programs follow the turns of a rota. */
+/** Creates, replaces and revokes the iCalendar link of a rota. */
 
 import { get, part, post, remove } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
@@ -57,7 +57,7 @@ export function Subscription({ rota }: { rota: string }) {
   );
 }
 
-/** The full address of a path on this server, made from the page's own: a proxy may serve all below a path. */
+/** Resolves a path against the page's URL, because a proxy may add a path prefix. */
 function addressOf(path: string): string {
   return new URL(path.replace(/^\//, ""), document.baseURI.replace(/#.*$/s, "")).href;
 }

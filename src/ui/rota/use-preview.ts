@@ -1,4 +1,4 @@
-/** Asks the server which turns a rota would have, while somebody writes it. */
+/** Requests a preview of a rota's shifts while the user edits it. */
 
 import { useEffect, useState } from "preact/hooks";
 import { post, type Refusal } from "../api/api.ts";
@@ -6,21 +6,20 @@ import { type RotaDefinition, type Turn, turnOf } from "../oncall/answers.ts";
 import { beginOf, type Calendar, endOf } from "../oncall/calendar.ts";
 import { type Refused, refusedOf } from "../oncall/forms/field-fault.tsx";
 
-/** Typing is faster than an answer, ms. */
 const REST_MS = 120;
-/** A new rota has its turns before it has a name. */
+/** A placeholder ID, so that a new rota can be previewed before it has one. */
 export const UNNAMED = "-new-";
 
 export interface Preview {
-  /** The turns of the last text that the server could read. */
+  /** The shifts of the last valid definition. */
   readonly turns: readonly Turn[] | undefined;
-  /** The present text has no turns. */
+  /** The validation error of the current definition. */
   readonly refused: Refused | undefined;
 }
 
 const NOTHING: Preview = { turns: undefined, refused: undefined };
 
-/** `isWanted`: whoever may only look is not answered. */
+/** `isWanted` is false for read-only users, who are not allowed to request previews. */
 export function usePreview(
   definition: RotaDefinition,
   calendar: Calendar,

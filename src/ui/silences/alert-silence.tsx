@@ -1,4 +1,4 @@
-/** A silence from an alert: what it covers is chosen among the alert's own words. */
+/** The form that silences an alert, with matchers chosen from its topic, ID, tags and level. */
 
 import { type Alert, shortTopic } from "../alerts/alert.ts";
 import { many } from "../components/format.ts";

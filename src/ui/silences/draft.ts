@@ -1,4 +1,4 @@
-/** A silence before it is made: what it would match, and the command that does the same. */
+/** Builds the matchers, duration and CLI command of a new silence. */
 
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
@@ -7,9 +7,9 @@ import type { Matcher } from "../api/answers.ts";
 
 export interface Length {
   readonly name: string;
-  /** The end of a silence that begins now, ms. */
+  /** Returns the end of a silence that starts at `now`. */
   readonly end: (now: number) => number;
-  /** As the API and the command line take it; absent where it ends at an hour. */
+  /** The duration for the API and the CLI. Absent if the silence ends at a fixed time. */
   readonly duration?: string;
 }
 
@@ -20,7 +20,7 @@ function nextMorning(now: number): number {
   return at.getTime();
 }
 
-/** Monday morning, when people are back. */
+/** Returns next Monday at 09:00. */
 function nextMonday(now: number): number {
   const at = new Date(now);
   at.setHours(9, 0, 0, 0);
@@ -29,7 +29,7 @@ function nextMonday(now: number): number {
   return at.getTime();
 }
 
-/** An end that somebody chose. */
+/** A custom end time. */
 export const endingAt = (end: number): Length => ({ name: "", end: () => end });
 
 export const LENGTHS: readonly [Length, Length, ...Length[]] = [
@@ -40,7 +40,7 @@ export const LENGTHS: readonly [Length, Length, ...Length[]] = [
   { name: "until Mon 09:00", end: nextMonday },
 ];
 
-/** The names that a silence may match of an alert: its topic, ID, tags and level. */
+/** Returns the matcher names that apply to an alert. */
 export function matcherNames({ tags }: Alert): readonly string[] {
   return ["topic", "id", ...Object.keys(tags ?? {}).map((key) => `tag:${key}`), "level"];
 }
@@ -51,7 +51,7 @@ export function matcherValue(alert: Alert, name: string): string {
   return alert.tags !== null && Object.hasOwn(alert.tags, key) ? (alert.tags[key] ?? "") : "";
 }
 
-/** This alert, or where several are meant, all of its topic. */
+/** Returns the default matchers: this alert, or its whole topic for a folded row. */
 export function firstChoice(alert: Alert, isMany: boolean): ReadonlySet<string> {
   if (isMany) return new Set(["topic"]);
   const tags = Object.keys(alert.tags ?? {});
@@ -70,10 +70,10 @@ export function matchersOf(alert: Alert, chosen: ReadonlySet<string>): readonly 
     }));
 }
 
-/** Characters of a matcher's value, which the server bounds. */
+/** The server's limit on the length of a matcher value. */
 const VALUE_MAX = 1000;
 
-/** Silences that cover just these alerts: one a topic, or more where their names are long. */
+/** Returns silences that match exactly these alerts: one per topic, or more if the IDs are long. */
 export function silencesOf(alerts: readonly Alert[]): readonly (readonly Matcher[])[] {
   const topics = Map.groupBy(alerts, ({ topic }) => topic);
   return [...topics].flatMap(([topic, all]) =>
@@ -84,7 +84,7 @@ export function silencesOf(alerts: readonly Alert[]): readonly (readonly Matcher
   );
 }
 
-/** IDs in as few values as hold them; an expression only where there are several. */
+/** Packs IDs into as few regular expressions as possible. A single ID is matched literally. */
 function joinedIds(ids: readonly string[]): readonly Pick<Matcher, "value" | "isRegex">[] {
   const [first] = ids;
   if (first !== undefined && ids.length === 1) return [{ value: first, isRegex: false }];
@@ -98,10 +98,9 @@ function joinedIds(ids: readonly string[]): readonly Pick<Matcher, "value" | "is
   return values.map((value) => ({ value, isRegex: true }));
 }
 
-/** An expression that matches this text alone. */
 const plainExpression = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
 
-/** Would a silence like this cover the other one, too? */
+/** Whether a silence built from the chosen properties of `alert` would also match `other`. */
 export function covers(alert: Alert, chosen: ReadonlySet<string>, other: Alert): boolean {
   if (chosen.size === 0) return false;
   return [...chosen].every((name) => matcherValue(other, name) === matcherValue(alert, name));
@@ -111,11 +110,11 @@ export interface Words {
   readonly length: Length;
   readonly author: string;
   readonly comment: string;
-  /** The begin of the silence; undefined: now. */
+  /** The start time. Undefined to start now. */
   readonly starts: number | undefined;
 }
 
-/** The same from the command line. */
+/** Returns the CLI command that creates the silence. */
 export function silenceCommand(matchers: readonly Matcher[], words: Words, now: number): string {
   const { length, author, comment, starts } = words;
   const iso = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, "");
@@ -132,7 +131,7 @@ export function silenceCommand(matchers: readonly Matcher[], words: Words, now: 
 }
 
 export function matcherWord({ name, value, isRegex, isEqual }: Matcher): string {
-  // After `=`, a tilde would begin an expression.
+  // A literal value that starts with a tilde would be parsed as `=~`, so write it as a regex.
   const isTilde = !isRegex && value.startsWith("~");
   const how = `${isEqual ? "" : "!"}${isRegex || isTilde ? (isEqual ? "=~" : "~") : "="}`;
   return `${name}${how}${isTilde ? plainExpression(value) : value}`;

@@ -1,4 +1,7 @@
-/** Makes a silence last longer. An API without changes of silences gets one that goes on, and then the old one ends. */
+/**
+ * Extends a silence. The API cannot update silences, so this creates a longer one and then expires
+ * the original.
+ */
 
 import { useRef, useState } from "preact/hooks";
 import type { Silence } from "../api/answers.ts";
@@ -12,7 +15,7 @@ import { Lengths } from "./lengths.tsx";
 interface Props {
   readonly silence: Silence;
   readonly isSending: boolean;
-  /** False: it was refused, and nothing has changed. */
+  /** Called with true when the request starts, and with false if it fails. */
   readonly onSend: (isSent: boolean) => void;
   readonly onDone: () => void;
   readonly onCancel: () => void;

@@ -1,4 +1,4 @@
-/** The choice of a silence's length: a usual one, or any end. */
+/** Selects the duration of a silence: a preset, or a custom end time. */
 
 import { fieldTime } from "../components/format.ts";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
@@ -6,7 +6,7 @@ import { endingAt, LENGTHS, type Length } from "./draft.ts";
 
 interface Props {
   readonly legend: string;
-  /** From when lengths count, ms. */
+  /** The time from which durations are measured. */
   readonly begin: number;
   readonly chosen: Length;
   readonly choose: (length: Length) => void;

@@ -1,4 +1,4 @@
-/** A silence of what somebody types, for once or every week. */
+/** The form for a silence or maintenance window with typed matchers. */
 
 import { useState } from "preact/hooks";
 import type { Alert } from "../alerts/alert.ts";
@@ -11,13 +11,13 @@ import { SilenceForm } from "./silence-form.tsx";
 
 interface Props {
   readonly open: readonly Alert[];
-  /** The plan that is to be changed. */
+  /** The maintenance window to edit. */
   readonly plan?: SilencePlan;
   readonly close: () => void;
   readonly again: () => void;
 }
 
-/** Words with spaces are put in quotes, as they are read. */
+/** Formats the matchers for the input, quoting those that contain spaces. */
 const wordsOf = (plan: SilencePlan | undefined): string =>
   (plan?.matchers ?? [])
     .map(matcherWord)

@@ -1,4 +1,4 @@
-/** The matchers of a silence or a plan, as people type them. */
+/** Shows matchers in the syntax in which users type them. */
 
 import type { Matcher } from "../api/answers.ts";
 import { Name } from "../components/name.tsx";

@@ -1,4 +1,6 @@
-/** Matchers as people type them, the same as on the command line: `topic=disk tag:host=~db.* level!=CRITICAL`. */
+/**
+ * Parses and evaluates matchers in the CLI's syntax: `topic=disk tag:host=~db.* level!=CRITICAL`.
+ */
 
 import type { Alert } from "../alerts/alert.ts";
 import { wordsOf } from "../alerts/filter/filter.ts";
@@ -7,7 +9,7 @@ import { matcherValue } from "./draft.ts";
 
 export interface Read {
   readonly matchers: readonly Matcher[];
-  /** The first word that is none. */
+  /** The error for the first invalid matcher, or an empty string. */
   readonly problem: string;
 }
 
@@ -25,7 +27,7 @@ export function readMatchers(text: string): Read {
   return { matchers, problem: "" };
 }
 
-/** As the server judges; an expression that this browser does not understand covers nothing here. */
+/** Mirrors the server's matching. A regex that the browser cannot compile matches nothing. */
 export function isCovered(alert: Alert, matchers: readonly Matcher[]): boolean {
   return matchers.every(({ name, value, isRegex, isEqual }) => {
     const found = name === "level" ? alert.level : matcherValue(alert, name);

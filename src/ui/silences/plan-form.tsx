@@ -1,4 +1,4 @@
-/** Makes a plan that repeats a silence each week, or changes one. `children` choose what it covers. */
+/** The form that creates or edits a maintenance window. `children` are the matcher fields. */
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
@@ -13,7 +13,7 @@ import { WhyFields } from "./reason-fields.tsx";
 import { DAYS, hoursText, readWeekHours } from "./week-hours.ts";
 
 interface Props {
-  /** Absent for a new one. */
+  /** Undefined for a new maintenance window. */
   readonly plan?: SilencePlan | undefined;
   readonly matchers: readonly Matcher[];
   readonly onDone: () => void;
@@ -26,7 +26,7 @@ const ownZone = (): string => new Intl.DateTimeFormat().resolvedOptions().timeZo
 export function PlanForm({ plan, matchers, onDone, onCancel, children }: Props) {
   useFocusBack();
   const [called, setCalled] = useState(plan?.id ?? "");
-  // "db nights" is a good name, and no ID.
+  // Turn a name such as "db nights" into a valid ID.
   const id = called.trim().replace(/[^-._\p{L}\p{N}]+/gu, "-");
   const [hours, setHours] = useState(plan?.hours ?? "sun 02:00-04:00");
   const [comment, setComment] = useState(plan?.comment ?? "");
@@ -107,7 +107,7 @@ interface HoursProps {
   readonly zone: string;
 }
 
-/** Days and two times; hours that are more than that are edited as text. */
+/** Offers weekdays with a start and end time. More complex hours are edited as text. */
 function HoursField({ hours, setHours, zone }: HoursProps) {
   const [simple, setSimple] = useState(() => readWeekHours(hours));
   if (simple === undefined) {

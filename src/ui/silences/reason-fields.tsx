@@ -1,10 +1,10 @@
-/** The fields of a silence or a plan for its reason, and for a name where nobody has signed in. */
+/** The comment and author fields of a silence or maintenance window. */
 
 interface Props {
   readonly comment: string;
   readonly setComment: (text: string) => void;
   readonly example: string;
-  /** Empty: nobody has signed in. */
+  /** The signed-in username. If it is empty, the author field is shown. */
   readonly user: string;
   readonly typed: string;
   readonly setTyped: (text: string) => void;

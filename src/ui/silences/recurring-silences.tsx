@@ -1,4 +1,4 @@
-/** Plans that repeat silences each week. */
+/** Lists the maintenance windows. */
 
 import { useState } from "preact/hooks";
 import type { Alert } from "../alerts/alert.ts";

@@ -1,4 +1,4 @@
-/** Makes a silence: for how long, why and by whom. `children` choose what it covers. */
+/** The form that creates a silence. `children` are the matcher fields. */
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
@@ -13,13 +13,13 @@ import { Lengths } from "./lengths.tsx";
 import { WhyFields } from "./reason-fields.tsx";
 
 interface Props {
-  /** The matchers of each silence; several make as many silences. */
+  /** One list of matchers for each silence to create. */
   readonly silences: readonly (readonly Matcher[])[];
-  /** Open alerts that it covers now. */
+  /** The number of firing alerts that match. */
   readonly covered: number;
-  /** The same as a sentence. */
+  /** A sentence that describes the matching alerts. */
   readonly covers: string;
-  /** The form was opened from an alert, which the silence covers. */
+  /** The form was opened from an alert, so the silence starts immediately. */
   readonly isOfAlert: boolean;
   readonly onDone: () => void;
   readonly onCancel: () => void;

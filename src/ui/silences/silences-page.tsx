@@ -1,4 +1,4 @@
-/** All silences: those that repeat, those in force, those to come, those that are over; made and ended here. */
+/** The Silences page: maintenance windows, and active, pending and expired silences. */
 
 import { useEffect, useState } from "preact/hooks";
 import { type Alert, alertOf } from "../alerts/alert.ts";
@@ -90,7 +90,7 @@ export function SilencesPage() {
       {PARTS.map(([status, title]) => {
         const found = silences.filter((silence) => silence.status === status);
         if (found.length === 0) return null;
-        // The next to end or begin is the news; of those that are over, the last.
+        // Sort by the next to expire, and expired silences by the most recent.
         found.sort((a, b) => Date.parse(a.ends) - Date.parse(b.ends));
         if (status === "expired") found.reverse();
         return (
@@ -114,7 +114,7 @@ export function SilencesPage() {
   );
 }
 
-/** `sent`: a longer silence is about to take the place of this one, and nobody should end the old one by mistake. */
+/** In `sending` and `sent` the actions are hidden, because the silence is being replaced. */
 type Extending = "no" | "asked" | "sending" | "sent";
 
 interface LineProps {

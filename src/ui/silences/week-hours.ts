@@ -1,4 +1,4 @@
-/** Hours of a week as plans have them, for people who choose days and two times. */
+/** Converts between weekly hours and the form's weekdays with a start and end time. */
 
 import { formatClock, parseClock, WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { validating } from "#lib/input/validation.ts";
@@ -8,11 +8,11 @@ import { DAY_MINUTES } from "#lib/zones/wall-time.ts";
 export const DAYS: readonly string[] = WEEKDAYS.map((day) => day.slice(0, 3));
 
 export interface WeekHours {
-  /** For Monday to Sunday: does it begin on this day? */
+  /** Whether the window starts on each day, from Monday to Sunday. */
   readonly days: readonly boolean[];
-  /** `22:00`. */
+  /** The start time, such as `22:00`. */
   readonly from: string;
-  /** Up to 24:00; a time that is no later than `from` is one of the next day. */
+  /** The end time, up to 24:00. If it is not after `from`, it is on the next day. */
   readonly until: string;
 }
 

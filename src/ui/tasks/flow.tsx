@@ -1,4 +1,4 @@
-/** The graph as a picture: the more points pass, the thicker the rail; what a node could not work on is red. */
+/** Draws a task's pipeline. Thicker edges carry more points, and nodes with errors are red. */
 
 import { many } from "../components/format.ts";
 import { type GraphNode, readGraph } from "./graph.ts";

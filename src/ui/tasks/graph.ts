@@ -1,4 +1,4 @@
-/** A task's graph, read from the DOT text that the API gives, and laid out in rows from its sources down. */
+/** Parses a task's DOT graph, and lays it out in rows with the sources at the top. */
 
 export interface GraphNode {
   readonly name: string;
@@ -67,7 +67,7 @@ function attributes(text: string): Readonly<Record<string, string>> {
   return Object.fromEntries(pairs.map(([, key = "", value = ""]) => [key, value]));
 }
 
-/** Each node stands below all that it gets points from. A graph has no circles; more steps than nodes would mean one. */
+/** Places each node below all its parents. The iteration limit guards against cycles. */
 function rowsOf(
   names: readonly string[],
   links: readonly { readonly from: string; readonly to: string }[],

@@ -1,4 +1,4 @@
-/** The results that a task offers at its `httpOut` endpoints, as tables. */
+/** Shows the results of a task's `httpOut` endpoints as tables. */
 
 import { get, part } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
@@ -15,7 +15,7 @@ interface Series {
   readonly values: readonly (readonly unknown[])[] | null;
 }
 
-/** Names that a script gives its endpoints; those that a var names are not found. */
+/** Finds the endpoint names that are string literals. Names in variables are not found. */
 export function endpointsOf(script: string): readonly string[] {
   const names = [...script.matchAll(/\|\s*httpOut\(\s*'((?:[^'\\]|\\.)*)'\s*\)/g)];
   return [...new Set(names.map(([, name = ""]) => name.replaceAll("\\'", "'")))];
@@ -41,7 +41,7 @@ export function Results({ task, endpoint }: { task: string; endpoint: string }) 
   );
 }
 
-/** Groups of one shape are one table, with their tags as first columns. */
+/** Shows all groups in one table, with their tags as the first columns. */
 function Table({ series }: { series: readonly Series[] }) {
   const tags = [...new Set(series.flatMap((one) => Object.keys(one.tags ?? {})))];
   const columns = [...new Set(series.flatMap((one) => one.columns))];

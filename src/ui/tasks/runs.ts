@@ -1,11 +1,11 @@
-/** The members on which tasks run, and the numbers of all members together. */
+/** Aggregates the state and counters of tasks across members. */
 
 import { get, part } from "../api/api.ts";
 
-/** A task as one member has it; the numbers count since it was started there. */
+/** The state of a task on one member. Counters start when the task starts on that member. */
 export interface Run {
   readonly id: string;
-  /** False: it belongs to that member alone. */
+  /** False for a task that exists only on that member. */
   readonly cluster: boolean;
   readonly status: "enabled" | "disabled";
   readonly executing: boolean;
@@ -15,7 +15,7 @@ export interface Run {
   readonly errors: number;
 }
 
-/** The member that was asked comes first. */
+/** One member's response. In a list, the member that served the request comes first. */
 export interface MemberRuns {
   readonly id: string;
   readonly "api-address": string;
@@ -24,18 +24,18 @@ export interface MemberRuns {
 }
 
 export interface Everywhere {
-  /** False: no member has answered yet. */
+  /** False until the responses have loaded. */
   readonly isKnown: boolean;
   readonly points: number;
   readonly alerts: number;
   readonly errors: number;
-  /** Members that run it. */
+  /** The members that are running the task. */
   readonly on: readonly string[];
-  /** The only member that has it, where there are others that have not: it dies with that one. */
+  /** Set if the cluster has several members, but only this one has the task. */
   readonly onlyOn: string | undefined;
-  /** Members that have it and cannot run it, with their reason. */
+  /** The members on which the task has failed. */
   readonly failed: readonly { readonly member: string; readonly error: string }[];
-  /** Members that did not say: the numbers may be too low. */
+  /** The members that did not respond. The counters may be too low. */
   readonly silent: readonly string[];
 }
 
@@ -62,7 +62,7 @@ export function everywhere(id: string, members: readonly MemberRuns[]): Everywhe
   };
 }
 
-/** Tasks that belong to other members alone, and are not known to the one that was asked. */
+/** Returns the tasks that exist only on members other than the one that served the request. */
 export function elsewhere(
   members: readonly MemberRuns[],
 ): readonly { readonly id: string; readonly members: readonly string[]; readonly run: Run }[] {
@@ -80,10 +80,12 @@ export function elsewhere(
     .sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** As many as one request may name. */
+/** The server's limit on task IDs per request. */
 export const ASKED_MAX = 200;
 
-/** The members' answers about these tasks; with no names, about those that belong to one member alone. */
+/**
+ * Loads the state of the given tasks on all members, or with no IDs that of all non-cluster tasks.
+ */
 export async function loadRuns(
   ids: readonly string[],
   signal: AbortSignal,

@@ -1,4 +1,4 @@
-/** A task in the list: does it run, where, and what goes through it? */
+/** A row of the task list, with the task's status, members and counters. */
 
 import { many } from "../components/format.ts";
 import { Sign } from "../components/level-icon.tsx";
@@ -39,7 +39,9 @@ export function TaskLine({ task, all }: { task: Task; all: Everywhere }) {
   );
 }
 
-/** Said where it is a question: of several members, and of one that others could not replace. */
+/**
+ * Names the members only if there are several, if one did not respond, or if there is no failover.
+ */
 export function Where({ all: { on, onlyOn, silent } }: { all: Everywhere }) {
   const unknown = silent.length === 0 ? "" : `no response from ${silent.join(", ")}`;
   if (onlyOn !== undefined)

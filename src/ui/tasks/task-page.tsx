@@ -1,4 +1,4 @@
-/** One task: its state on all members, its script beside its graph with what passes now, and its results. */
+/** The task details page: status, script, pipeline and `httpOut` results. */
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -152,7 +152,7 @@ function Head({ task, all, again }: HeadProps) {
   );
 }
 
-/** The counters of each member: a sum alone does not say where to look. */
+/** Shows the counters of each member, to help locate a problem. */
 function OnMembers({ id, members }: { id: string; members: readonly MemberRuns[] }) {
   const found = members.flatMap(({ "api-address": member, answered, tasks }) => {
     const run = tasks.find((one) => one.id === id);
@@ -227,7 +227,7 @@ interface NodeErrors {
   readonly message: string;
 }
 
-/** A task that waits for points of another name, or another database, looks as healthy as any other. */
+/** Explains why a task receives no data, for example because of a misspelt measurement. */
 function Emptiness({ id }: { id: string }) {
   const path = `/task-errors/${part(id)}`;
   const ask = (signal: AbortSignal) => get<{ readonly empty?: string }>(path, signal);

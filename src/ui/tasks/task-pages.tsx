@@ -1,4 +1,4 @@
-/** Tasks by name, a page at a time: of a hundred thousand only those near the screen are asked for, and renewed. */
+/** A paginated task list that loads and polls only the pages near the viewport. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -13,15 +13,15 @@ const PAGE_TASKS = 100;
 const EVERY_MS = 5000;
 
 interface Props {
-  /** The part of the query that selects the tasks. */
+  /** The query parameters that select the tasks. */
   readonly query: string;
-  /** The shown part of a task, with the answers of all members; null: none. */
+  /** Renders the row of a task. */
   readonly children: (task: Task, everywhere: Everywhere) => ComponentChildren;
-  /** In place of a list that has nothing. */
+  /** Shown if the list is empty. */
   readonly nothing?: ComponentChildren;
 }
 
-/** For another query it is given another `key`. */
+/** Callers must change the `key` when the query changes, to reset the pagination. */
 export function TaskPages({ query, children, nothing }: Props) {
   const [pages, setPages] = useState(1);
   return (
@@ -40,7 +40,7 @@ export function TaskPages({ query, children, nothing }: Props) {
 
 interface PageProps extends Props {
   readonly page: number;
-  /** There may be another page. */
+  /** Called when the page is full, which means that there may be another. */
   readonly onFull: () => void;
 }
 
@@ -48,7 +48,7 @@ function TaskPage(props: PageProps) {
   const { box, isNear, height } = useNear<HTMLDivElement>(props.page === 0);
   const space = height > 0 ? { minHeight: `${height}px` } : {};
   const [isThere, setThere] = useState(false);
-  // A page that comes back keeps its place until its tasks have come.
+  // Keep the placeholder height until the tasks have reloaded, so that the list does not jump.
   return (
     <div ref={box} style={isNear && isThere ? {} : space}>
       {isNear && <Rows {...props} onThere={setThere} />}
@@ -64,7 +64,7 @@ function Rows({ query, page, children, nothing, onFull, onThere }: RowsProps) {
   const path = `/tasks?limit=${PAGE_TASKS}&offset=${page * PAGE_TASKS}${query}${TASK_QUERY}`;
   const polled = usePolled(path, (signal) => loadTasks(path, signal), EVERY_MS);
   const { data: tasks } = polled;
-  // The names are there before all members have answered.
+  // Polled separately, so that the list does not wait for slow members.
   const ids = (tasks ?? []).map(({ id }) => id);
   const runs = usePolled(
     `runs ${JSON.stringify(ids)}`,

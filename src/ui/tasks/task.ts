@@ -1,4 +1,4 @@
-/** A task as the pages think of it: does it run, what went wrong, how much goes through it. */
+/** The UI's model of a task, with its status and counters. */
 
 import type { SignName } from "../components/level-icon.tsx";
 import type { Everywhere } from "./runs.ts";
@@ -20,7 +20,6 @@ export interface Task {
   readonly members?: readonly { readonly id: string; readonly "api-address": string }[];
 }
 
-/** Names of the fields of `Task`. */
 export const TASK_FIELDS = [
   "id",
   "type",
@@ -32,14 +31,13 @@ export const TASK_FIELDS = [
   "stats",
 ] as const satisfies readonly (keyof Task)[];
 
-/** Asks for them, behind another part of a query. */
+/** The query string suffix that requests `TASK_FIELDS`. */
 export const TASK_QUERY = TASK_FIELDS.map((field) => `&fields=${field}`).join("");
 
-/** The numbers of tasks on the server. */
 export interface TaskCounts {
   readonly tasks: number;
   readonly enabled: number;
-  /** Tasks that are enabled and have an error. */
+  /** The number of enabled tasks that have an error. */
   readonly failed: number;
 }
 
@@ -56,14 +54,14 @@ export function stateOf({ status, executing, error }: Task): State {
   return executing ? { sign: "told", word: "running" } : { sign: "refused", word: NOT_RUNNING };
 }
 
-/** As all members see it: one may fail at what another can do. */
+/** Returns the status across the cluster. A task can run on one member and fail on another. */
 export function stateEverywhere(
   task: Task,
   { on, failed, isKnown, points, silent }: Everywhere,
 ): State {
   const state = stateOf({ ...task, executing: task.executing || on.length > 0 });
   if (state.word === NOT_RUNNING && !isKnown) return { sign: "waiting", word: "loading" };
-  // It looks as healthy as the others, and watches nothing.
+  // A task without input would otherwise look healthy.
   const isEmpty = on.length > 0 && points === 0 && silent.length === 0;
   if (state.sign === "told" && failed.length === 0 && isEmpty)
     return { sign: "waiting", word: "no data yet" };
@@ -72,17 +70,17 @@ export function stateEverywhere(
 }
 
 export interface Counts {
-  /** Points and batches that came in. */
+  /** The number of points and batches received. */
   readonly collected: number;
   readonly alerts: number;
-  /** Points that a node could not work on. */
+  /** The number of points that a node failed to process. */
   readonly errors: number;
 }
 
 export function countsOf({ stats }: Task): Counts {
   const nodes = Object.entries(stats?.["node-stats"] ?? {});
   const sum = (key: string): number => nodes.reduce((all, [, node]) => all + (node[key] ?? 0), 0);
-  // Sources are numbered first; of a batch task each query is one.
+  // In a batch task, each query node is a source.
   const sources = nodes.filter(([name]) => /^(stream|batch|query)\d+$/.test(name));
   const collected = sources.map(([, node]) =>
     Math.max(node["collected"] ?? 0, node["emitted"] ?? 0),

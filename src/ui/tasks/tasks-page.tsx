@@ -1,4 +1,4 @@
-/** All tasks: those that failed come first. */
+/** The Tasks page. Failed tasks are listed first. */
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -23,7 +23,7 @@ async function load(signal: AbortSignal): Promise<TaskCounts> {
   return (await get<{ readonly counts: TaskCounts }>(path, signal)).counts;
 }
 
-/** A pattern for names that have this somewhere, in capitals or not. */
+/** Builds a glob pattern for a case-insensitive substring search. */
 function patternOf(text: string): string {
   const letters = [...text.trim()].map((letter) => {
     const [small, large] = [letter.toLowerCase(), letter.toUpperCase()];
@@ -102,7 +102,7 @@ export function TasksPage({ place }: { place: Place }) {
   );
 }
 
-/** Tasks of other members alone: this one cannot show them, and takes none over. */
+/** Lists the tasks that exist only on other members, whose details this member cannot show. */
 function Elsewhere({ filter }: { filter: string }) {
   const { data } = usePolled("own tasks", (signal) => loadRuns([], signal), EVERY_MS);
   const wanted = filter.trim().toLowerCase();

@@ -1,4 +1,4 @@
-/** Makes a user of the API, or changes what one may do and his password. */
+/** The form that creates a user, or edits their permissions and password. */
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -8,7 +8,7 @@ import { visible } from "../components/name.tsx";
 import { type ApiUser, type Draft, draftOf, PARTS, permissionsOf } from "./user.ts";
 
 interface Props {
-  /** Absent for a new one. */
+  /** Undefined for a new user. */
   readonly user?: ApiUser;
   readonly onDone: () => void;
   readonly onCancel: () => void;
@@ -26,7 +26,7 @@ export function UserForm({ user, onDone, onCancel }: Props) {
   const permissions = permissionsOf(draft);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    // An empty password is left as it is.
+    // An empty field keeps the current password.
     const body = { type, permissions, ...(password === "" ? {} : { password }) };
     try {
       if (user === undefined) await post("/users", { name, ...body });

@@ -1,4 +1,4 @@
-/** Users of the API, and their permissions as people choose them. */
+/** Converts between the user form and API permissions. */
 
 export interface ApiUser {
   readonly name: string;
@@ -6,7 +6,7 @@ export interface ApiUser {
   readonly permissions: readonly string[];
 }
 
-/** Permissions for whole parts of the API, and what they are for. */
+/** The general permissions and their labels. */
 export const PARTS = [
   ["read", "view tasks and alerts"],
   ["api", "edit tasks and alerts (can run programs)"],
@@ -16,13 +16,13 @@ export const PARTS = [
 
 type Part = (typeof PARTS)[number][0];
 
-/** Opens writes to the database behind it. */
+/** The prefix of a permission to write to one database. */
 const ONE = "write_points:";
 
 export interface Draft {
   readonly isAdmin: boolean;
   readonly parts: readonly Part[];
-  /** With commas between them. */
+  /** A comma-separated list. */
   readonly databases: string;
 }
 
@@ -50,7 +50,7 @@ export function permissionsOf({ parts, databases }: Draft): readonly string[] {
   return all.length === 0 ? ["none"] : all;
 }
 
-/** The rights of a user, in words. */
+/** Describes a user's permissions. */
 export function rightsOf({ type, permissions }: ApiUser): string {
   if (type === "admin") return "Administrator";
   const words = permissions.map((permission) => {

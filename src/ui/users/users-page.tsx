@@ -1,4 +1,4 @@
-/** The users of the API and of these pages; for administrators. */
+/** The Users page, for administrators. */
 
 import { useEffect, useState } from "preact/hooks";
 import { get, part, remove } from "../api/api.ts";
@@ -18,7 +18,7 @@ const EVERY_MS = 10_000;
 const load = async (signal: AbortSignal): Promise<readonly ApiUser[]> =>
   (await get<{ readonly users: readonly ApiUser[] }>("/users?limit=-1", signal)).users;
 
-/** `self`: who is signed in. */
+/** `self` is the signed-in username. */
 export function UsersPage({ self }: { self: string }) {
   const polled = usePolled("users", load, EVERY_MS);
   const { data: users, again } = polled;

@@ -1,6 +1,6 @@
 /**
- * From a notification to "You have it", on a phone: a real daemon, a real browser, and between them a proxy that lets nothing
- * through but answer pages.
+ * Acknowledges alerts from a notification link on a phone, through a proxy that exposes only
+ * `/ack/`.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -15,7 +15,7 @@ import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 const missing = browserMissing();
 const PHONE = { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true };
 
-describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""}`, () => {
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-ack-"));
   const logFile = join(directory, "alerts.log");
   const told: { readonly id: string; readonly message: string; readonly level: string }[] = [];
@@ -39,14 +39,14 @@ describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
       return new Response("", { status: 404 });
     },
   });
-  /** Shows the newest notification with its address as a link. */
+  /** A fake chat app that shows the newest notification with its link. */
   const chat = (): Response => {
     const message = Bun.escapeHTML(told.findLast(({ level }) => level !== "OK")?.message ?? "");
     const linked = message.replace(/https?:\S+/, (url) => `<a href="${url}">answer</a>`);
     const html = `<!doctype html><title>Chat</title><link rel="icon" href="data:,">${linked}`;
     return new Response(html, { headers: { "Content-Type": "text/html" } });
   };
-  /** The reverse proxy that the manual advises: only `/ack/` is open. */
+  /** The reverse proxy that the manual recommends. */
   const proxy = Bun.serve({
     port: 0,
     hostname: "127.0.0.1",
@@ -110,7 +110,7 @@ describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("two taps lead from the notification to “You have it”", async () => {
+  test("two taps acknowledge an alert from its notification", async () => {
     await raise("db1", 97);
     await notified("db1");
     const { page, faults } = await openPhone();
@@ -124,7 +124,7 @@ describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
     const fact = page.getByText(/^You have it since \d\d:\d\d\.$/);
     await fact.waitFor();
     expect(await barriers(page)).toEqual([]);
-    // The fact has taken the button's place: a second tap does nothing.
+    // The confirmation has replaced the button, so a second tap does nothing.
     if (place === null) throw new Error("the button has no place");
     await page.touchscreen.tap(place.x + place.width / 2, place.y + place.height / 2);
     await page.getByText("second will not be notified.").waitFor();
@@ -146,7 +146,7 @@ describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("without a connection the page goes on trying, and says so", async () => {
+  test("the page retries and shows a message while the connection is down", async () => {
     await raise("db2", 97);
     const { message } = await notified("db2");
     const { page } = await openPhone();
@@ -161,7 +161,7 @@ describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("changed and foreign addresses do nothing and reveal nothing", async () => {
+  test("tampered and unknown links change nothing and reveal nothing", async () => {
     await raise("db3", 97);
     const address = addressIn((await notified("db3")).message);
     const { page } = await openPhone();
@@ -177,7 +177,7 @@ describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("an ended alert is shown as such and changed by nothing", async () => {
+  test("a resolved alert is shown as resolved and cannot be acknowledged", async () => {
     const address = addressIn((await notified("db3")).message);
     await raise("db3", 10);
     await notified("db3", "OK");
@@ -190,7 +190,7 @@ describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("PagerDuty hears once who has an alert, by a topic's handler and by a script's own", async () => {
+  test("topic and inline handlers each send one acknowledgement to PagerDuty", async () => {
     await api("POST", "/tasks", {
       id: "own",
       type: "stream",
@@ -231,7 +231,7 @@ describe.skipIf(missing !== undefined)(`answer pages ${missing ?? ""}`, () => {
     ]);
   });
 
-  test("what is stored, logged and shown holds no such address", async () => {
+  test("the link's token does not appear in storage, logs or the API", async () => {
     const token = addressIn((await notified("db1")).message).split("/ack/")[1] ?? "";
     expect(token.length).toBeGreaterThan(40);
     await until("it is in the file", () => readFileSync(logFile, "utf8").includes("db1"));

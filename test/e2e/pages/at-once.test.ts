@@ -1,6 +1,6 @@
 /**
- * Pages for everybody: a server that answers late, people who listen, those who use the keyboard alone or large letters, and long
- * names.
+ * Progressive loading and accessibility: slow responses, screen readers, keyboard use, large fonts
+ * and long names.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -31,7 +31,7 @@ async function api(path: string, body: unknown): Promise<void> {
 const write = (lines: readonly string[]): Promise<void> =>
   api("/write?db=t&rp=a", lines.join("\n"));
 
-/** Answers wait until they are let through, by a part of their address. */
+/** Blocks API responses. The returned function releases those whose URL contains a string. */
 async function held(page: Page): Promise<(part: string) => void> {
   const waiting = new Map<string, PromiseWithResolvers<void>>();
   const gateOf = (part: string): PromiseWithResolvers<void> => {
@@ -75,7 +75,7 @@ async function tooWide(page: Page): Promise<readonly string[]> {
   return found;
 }
 
-describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`loading and accessibility ${missing ?? ""}`, () => {
   beforeAll(async () => {
     world = await openPagesWorld(mkdtempSync(join(tmpdir(), "kapacitor-pages-")));
     ({ daemon, browser } = world);
@@ -91,7 +91,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
   });
   afterAll(() => world?.close());
 
-  test("the head of the page is there before its styles and scripts", async () => {
+  test("the header is shown before styles and scripts have loaded", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     const gate = Promise.withResolvers<void>();
     await page.route(/\/ui\//, async (route) => {
@@ -103,7 +103,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
     await head.waitFor();
     const { height, y } = (await head.boundingBox()) ?? {};
     gate.resolve();
-    // The frame takes its place, and nothing moves.
+    // The real header replaces the placeholder without a layout shift.
     await page.getByRole("link", { name: "db1 is full" }).waitFor();
     expect(await page.locator("header.frame").boundingBox()).toMatchObject({ height, y });
     expect(await head.count()).toBe(0);
@@ -111,7 +111,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
     await page.close();
   });
 
-  test("the frame is there before any answer, and each part as soon as it has come", async () => {
+  test("the layout is shown before any response, and each section as soon as its data arrives", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     const letThrough = await held(page);
     await page.goto(`${daemon.url}/`);
@@ -121,12 +121,12 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
     await page.getByText("Loading alerts").waitFor();
     letThrough("/alerts/events");
     await page.getByRole("link", { name: "db1 is full" }).waitFor();
-    // Nothing is said of handlers that are not known yet.
+    // No handler warning appears before the handlers have loaded.
     expect(await page.getByText("has no handler").count()).toBe(0);
     letThrough("/alerts/health");
     await page.getByText("has no handler").waitFor();
 
-    // After a reload, the page does not wait for the answer about the session again.
+    // After a reload, the page does not wait for the session request.
     await page.unroute(API);
     const letAgain = await held(page);
     await page.reload();
@@ -137,7 +137,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
     await page.close();
   });
 
-  test("new alerts are read out on every page, of a storm their number", async () => {
+  test("new critical alerts are announced on every page, as a count if there are many", async () => {
     const { page } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/#tasks`);
     await page.getByRole("link", { name: "disk" }).waitFor();
@@ -147,7 +147,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
     await page.close();
   });
 
-  test("after Escape the keyboard is where it was", async () => {
+  test("closing a form with Escape restores the focus", async () => {
     const { page } = await openPage(browser, daemon.url);
     const focused = (): Promise<unknown> => page.evaluate("document.activeElement.textContent");
     for (const [place, opener] of [
@@ -168,7 +168,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
     await page.close();
   });
 
-  describe("room", () => {
+  describe("layout", () => {
     beforeAll(async () => {
       await api("/tasks", {
         id: long("task"),
@@ -184,13 +184,13 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
       await api("/write?db=t&rp=a", `m,host=${long("host")} v=3`);
     });
 
-    test("long names keep within a phone", async () => {
+    test("long names do not overflow a phone screen", async () => {
       const { page } = await openPage(browser, daemon.url, { viewport: PHONE });
       expect(await tooWide(page)).toEqual([]);
       await page.close();
     });
 
-    test("letters twice as large keep within the window, also on a phone", async () => {
+    test("a 200% font size does not overflow the window, even on a phone", async () => {
       const large = await openBrowser(LARGE_FONT);
       for (const viewport of [PHONE, { width: 1440, height: 900 }]) {
         const { page } = await openPage(large, daemon.url, { viewport });
@@ -200,7 +200,7 @@ describe.skipIf(missing !== undefined)(`pages for everybody ${missing ?? ""}`, (
       await large.close();
     });
 
-    test("the editor's styles go with it", async () => {
+    test("the editor's styles do not leak into other pages", async () => {
       const { page } = await openPage(browser, daemon.url, { viewport: PHONE });
       const place = () => page.getByRole("link", { name: "New handler" }).boundingBox();
       await page.goto(`${daemon.url}/#handlers`);

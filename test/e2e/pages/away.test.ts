@@ -1,4 +1,7 @@
-/** The server dies while pages are open: each says so and keeps what it showed, what one tries is not lost, and all go on when it is back. */
+/**
+ * Stops the server while pages are open. Each page must warn, keep its data and form input, and
+ * recover after a restart.
+ */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -27,18 +30,21 @@ const button = (page: Page, name: string): Promise<void> =>
   page.getByRole("button", { name, exact: true }).click();
 
 interface Opened {
-  /** Behind the `#` of its address. */
+  /** The hash route. */
   readonly at: string;
-  /** Something that is shown when all is well, and stays. */
+  /** A selector that must match before and during the outage. */
   readonly shows: string;
-  /** Before the server dies. */
+  /** Runs before the server stops. */
   readonly prepare?: (page: Page) => Promise<unknown>;
-  /** Wants the server. It is done once in vain, and again when the server is back, and ends with `done`. */
+  /**
+   * An action that fails during the outage. After the restart it is repeated, and `done` must
+   * match.
+   */
   readonly act?: (page: Page) => Promise<unknown>;
   readonly done?: string;
 }
 
-/** Pages that only show what they ask for are alike. */
+/** These read-only pages all behave the same, so only `--full` tests them. */
 const ALIKE: readonly Opened[] = [
   { at: "alerts", shows: ".event" },
   { at: "event?topic=disk&id=db1", shows: ".answer" },
@@ -94,7 +100,7 @@ const PAGES: readonly Opened[] = [
   { at: "log", shows: '[role=status]:has-text("Live")' },
 ];
 
-describe.skipIf(missing !== undefined)(`the server dies ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`a server outage ${missing ?? ""}`, () => {
   beforeAll(async () => {
     [daemon, browser] = await Promise.all([startLone({ directory }), openBrowser()]);
     const dbrps = [{ db: "t", rp: "a" }];
@@ -110,7 +116,7 @@ describe.skipIf(missing !== undefined)(`the server dies ${missing ?? ""}`, () =>
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("each open page says what happened, refuses in words, and goes on", async () => {
+  test("every open page warns, reports failed actions, and recovers", async () => {
     const opened = await Promise.all(
       PAGES.map(async (one) => {
         const { page } = await openPage(browser, daemon.url);
@@ -121,7 +127,7 @@ describe.skipIf(missing !== undefined)(`the server dies ${missing ?? ""}`, () =>
         return { ...one, page, broken };
       }),
     );
-    // One after the other: the browser gives keys to the page in front only.
+    // Run sequentially, because only the foreground page receives key presses.
     for (const { page, prepare } of opened) await prepare?.(page);
     const back = await daemon.stop();
 

@@ -1,7 +1,6 @@
 /**
- * A bad night in the browser, in front of three members: answers hang, break off and come late, a member dies, two people edit
- * one task, a tab was in the background for an hour, and a session ends. After each the page is right, or says what it does
- * not know.
+ * Tests the UI against a three-member cluster under faults: bad responses, a failed member,
+ * concurrent edits, a background tab and an expired session.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -16,11 +15,11 @@ const WITH_USERS = ["env", "KAPACITOR_HTTP_AUTH_ENABLED=true", "KAPACITOR_AUTH_E
 
 type Trouble = "hangs" | "breaks off" | "comes late";
 
-/** The way from the browser to a member, as a proxy makes it, with what may happen there. */
+/** A proxy between the browser and a member that can inject faults. */
 class Way {
   target = "";
   trouble: Trouble | undefined;
-  /** Only for requests whose address has this. */
+  /** Faults apply only to requests whose URL contains this string. */
   where = "";
   readonly #server = Bun.serve({
     port: 0,
@@ -56,13 +55,13 @@ class Way {
   }
 }
 
-/** Half of an answer, and no word of the other half. */
+/** Truncates the response body without signalling an error. */
 async function broken(answer: Response): Promise<Response> {
   const text = await answer.text();
   return new Response(text.slice(0, text.length / 2));
 }
 
-describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, () => {
   let cluster: TestCluster;
   let browser: Browser;
   const way = new Way();
@@ -87,7 +86,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
   });
   afterAll(() => Promise.all([browser?.close(), cluster?.close(), way.close()]));
 
-  test("answers hang, break off or come late: the page says how old it is, and goes on", async () => {
+  test("the page warns about stale data and recovers when responses hang or are truncated", async () => {
     const page = await browser.newPage();
     await page.goto(way.url);
     await row(page, "db0").waitFor();
@@ -111,7 +110,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("two people edit a task: the second one sees the difference, and decides", async () => {
+  test("concurrent edits of a task show a diff, and the user chooses a version", async () => {
     const dbrps = [{ db: "telegraf", rp: "autogen" }];
     const script = "stream|from().measurement('x')";
     await api(0, "POST", "/tasks", { id: "both", type: "stream", cluster: true, dbrps, script });
@@ -124,7 +123,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
       await page.keyboard.insertText(text);
     };
     await page.getByText("measurement").waitFor();
-    // The page cannot know yet what the other one saves.
+    // Block polling, so that the page does not see the other user's change.
     [way.trouble, way.where] = ["hangs", "script-format=raw"];
     await write(`// mine\n${script}`);
     await api(0, "PATCH", "/tasks/both", { script: `// theirs\n${script}` });
@@ -144,7 +143,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("a tab was in the background for an hour: it counts meanwhile, and is right when somebody looks", async () => {
+  test("a background tab keeps its count up to date, and refreshes when it is shown", async () => {
     const page = await browser.newPage();
     await page.clock.install();
     await page.goto(way.url);
@@ -170,7 +169,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("a member dies: the next one shows the same, and says who is gone", async () => {
+  test("when a member fails, the next one shows the same alerts and names the failed member", async () => {
     const page = await browser.newPage();
     await page.goto(`${way.url}/#alerts?q=night1`);
     await row(page, "night1").waitFor();
@@ -185,7 +184,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("a session ends: who signs in again is where he was", async () => {
+  test("signing in after the session expires returns to the same page", async () => {
     const { process } = cluster.at(2);
     await process.kill();
     process.launch = WITH_USERS;
@@ -198,7 +197,7 @@ describe.skipIf(missing !== undefined)(`a bad night ${missing ?? ""}`, () => {
       await page.getByLabel("Password").fill("secret");
       await page.getByRole("button", { name: "Sign in" }).click();
     };
-    // As a message leads there.
+    // Open the URL that a notification links to.
     await page.goto(`${way.url}/#event?topic=t&id=night2`);
     await signIn();
     await page.getByRole("heading", { name: "night2 is CRITICAL" }).waitFor();

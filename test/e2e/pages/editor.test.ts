@@ -1,4 +1,4 @@
-/** The editor in a real Chromium: from the first words of somebody new to an alert that is silenced. */
+/** Tests the editor in Chromium, from a new user's first rule to silencing its alert. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -30,7 +30,7 @@ async function api(method: string, path: string, body?: unknown): Promise<string
 const MINUTE_S = 60;
 const NOON_S = 1_766_232_000;
 
-/** A point a minute: three peaks to 95, two to 85. */
+/** One point per minute, with three peaks of 95 and two of 85. */
 function recording(tag: string): Uint8Array<ArrayBuffer> {
   const peaks = [95, 85, 95, 85, 95];
   const lines = Array.from({ length: 500 }, (_, i) => {
@@ -40,7 +40,7 @@ function recording(tag: string): Uint8Array<ArrayBuffer> {
   return new Uint8Array(gzipSync(lines.join("")));
 }
 
-/** Waits until the page shows this number of alerts, and the engine has finished. */
+/** Waits until the backtest has finished with this number of alerts. */
 const says = (page: Page, count: number): Promise<void> =>
   until(`${count} alerts`, async () => {
     const [shown, status] = await Promise.all([
@@ -56,7 +56,9 @@ const says = (page: Page, count: number): Promise<void> =>
     return shown === String(count) && status === "";
   });
 
-/** By keys, as people do: a browser that fills in by itself gives lines a style, which the policy reports. */
+/**
+ * Uses the keyboard, because `fill` adds inline styles that violate the content security policy.
+ */
 async function rewrite(page: Page, script: string): Promise<void> {
   await page.getByRole("textbox", { name: "Script" }).click();
   await page.keyboard.press("Control+a");
@@ -76,7 +78,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("somebody new writes a rule, tries it, saves it, is told, finds out where it went, and silences it", async () => {
+  test("a new user writes, backtests and saves a rule, then inspects and silences its alert", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/`);
     await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
@@ -94,7 +96,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     );
     expect(await barriers(page)).toEqual([]);
 
-    // The threshold is moved in the chart, and the script says so.
+    // Moving the threshold in the chart updates the script.
     const threshold = page.getByRole("slider", { name: "critical above" });
     await threshold.focus();
     for (let i = 0; i < 2; i++) await page.keyboard.press("Shift+ArrowDown");
@@ -125,7 +127,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("faults are marked with what to write instead; words are completed; changes are shown before they are saved", async () => {
+  test("the editor suggests fixes, completes names, and shows a diff before saving", async () => {
     const { page, faults } = await openPage(browser, daemon.url, { colorScheme: "dark" });
     const script = `stream
     |from()
@@ -159,7 +161,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.keyboard.press("Enter");
     await page.keyboard.type(".noRe");
     await page.getByRole("option", { name: /noRecoveries/ }).waitFor();
-    // A list that has just come takes no key yet: nobody saw it.
+    // CodeMirror ignores keys for a moment after the completion list opens.
     await until("it is taken", async () => {
       await page.keyboard.press("Tab");
       return (await text.textContent())?.includes(".noRecoveries()");
@@ -171,7 +173,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: "Save changes" }).waitFor({ state: "detached" });
     expect(await api("GET", "/tasks/old")).toContain(".noRecoveries()");
 
-    // Unsaved changes are there when the user comes back, and changes by others are not overwritten unseen.
+    // Unsaved edits survive navigation, and someone else's change is not silently overwritten.
     await rewrite(page, `// mine\n${script.replace("mesage", "message")}`);
     await page.getByRole("link", { name: "Alerts" }).click();
     await page.getByRole("heading", { level: 1 }).waitFor();
@@ -187,7 +189,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("names in data are text, below a path of a proxy, too", async () => {
+  test("tag values are escaped, and the editor works under a proxy's path prefix", async () => {
     const tag = HOSTILE.replace(/[ ,=]/g, "\\$&");
     writeFileSync(join(directory, "replay/zz.srpl"), recording(tag));
     await daemon.restart();

@@ -1,4 +1,4 @@
-/** Handlers in a real Chromium: people add, test, mend and delete one without a shell. */
+/** Creates, tests, edits and deletes a handler in Chromium. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
@@ -30,7 +30,7 @@ describe.skipIf(missing !== undefined)(`handlers ${missing ?? ""}`, () => {
   });
   afterAll(() => world?.close());
 
-  test("an alert that nobody hears leads to a handler, and one that refuses to what mends it", async () => {
+  test("an alert without a handler links to the form, where one is created, tested, fixed and deleted", async () => {
     const dbrps = [{ db: "t", rp: "a" }];
     await api("/tasks", { id: "disk", type: "stream", status: "enabled", dbrps, script: TASK });
     await api("/write?db=t&rp=a", "disk,host=db1 v=97");

@@ -1,4 +1,4 @@
-/** History in the pages after a restart, in a real Chromium: strips, an event's story, and the page of the history. */
+/** Tests level timelines, alert details and the History page after a restart, in Chromium. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -67,7 +67,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
       };
       return events.length === 6 && events.every(({ handlers }) => handlers.length > 0);
     });
-    // A kill may lose the last second.
+    // A kill can lose the last second of the history.
     await until("the history is on disk", async () => {
       const { kapacitor } = JSON.parse(await api("GET", "/debug/vars")) as Vars;
       const found = Object.values(kapacitor).find(({ name }) => name === "alert_history");
@@ -80,7 +80,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("after a restart an alert has its day, who was told, and its whole story", async () => {
+  test("after a restart, an alert still shows its level changes, notifications and timeline", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     const asked: string[] = [];
     page.on("request", (request) => {
@@ -90,10 +90,10 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     const row = page.locator(".event", { hasText: "db1 is full" });
     await row.getByText("5 changes").waitFor();
     expect(await row.locator(".outcomes").textContent()).toContain("file");
-    // Three times critical within the day.
+    // The alert was critical three times in the last 24 hours.
     const runs = await row.locator(".strip .critical").getAttribute("d");
     expect(runs?.match(/M/g)).toHaveLength(3);
-    // One request for all rows.
+    // All rows share one request.
     expect(asked).toHaveLength(1);
 
     await row.getByRole("link", { name: "db1 is full" }).click();
@@ -106,14 +106,14 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await page.getByRole("button", { name: "Show chart" }).click();
     const lane = page.locator(".lane.values");
     await lane.getByText("critical > 90").waitFor();
-    // From when it was raised until now.
+    // The chart covers the time since the alert fired.
     expect((await lane.locator("path").getAttribute("d"))?.split("L")).toHaveLength(5);
     expect(await barriers(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
   });
 
-  test("the history counts alerts, names the noisiest, and people mark moments in it", async () => {
+  test("the History page counts alerts, lists the noisiest, and manages marks", async () => {
     const { page, faults } = await openPage(browser, daemon.url, { colorScheme: "dark" });
     await page.goto(`${daemon.url}/`);
     await page.getByRole("link", { name: "History" }).click();

@@ -1,4 +1,6 @@
-/** "I have it" in a real Chromium: for one alert, for several, on the alert's page, and by keys alone. */
+/**
+ * Acknowledges alerts in Chromium: singly, in bulk, from the alert details, and with the keyboard.
+ */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
@@ -38,7 +40,7 @@ async function acks(): Promise<readonly Ack[]> {
 const holders = async (): Promise<readonly string[]> =>
   (await acks()).map(({ event, user }) => `${event} ${user}`).sort();
 
-describe.skipIf(missing !== undefined)(`who has it ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () => {
   beforeAll(async () => {
     world = await openPagesWorld(mkdtempSync(join(tmpdir(), "kapacitor-holding-")));
     ({ browser } = world);
@@ -59,7 +61,7 @@ describe.skipIf(missing !== undefined)(`who has it ${missing ?? ""}`, () => {
   });
   afterAll(() => world?.close());
 
-  test("the page names the critical alert that nobody has; who takes it says a name once", async () => {
+  test("the banner names the unacknowledged critical alert, and the user's name is requested once", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/`);
     const line = page.locator(".nobody");
@@ -75,7 +77,7 @@ describe.skipIf(missing !== undefined)(`who has it ${missing ?? ""}`, () => {
     expect(await holders()).toEqual(["db1 Anna"]);
     await row.getByRole("button", { name: "Unacknowledge" }).click();
     await line.waitFor();
-    // The browser knows the name.
+    // The browser has saved the name, so there is no second prompt.
     await row.getByRole("button", { name: "Acknowledge", exact: true }).click();
     await row.getByRole("button", { name: "Unacknowledge" }).waitFor();
     expect(await holders()).toEqual(["db1 Anna"]);
@@ -83,7 +85,7 @@ describe.skipIf(missing !== undefined)(`who has it ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("keys mark several, which are taken together; no row moves for it", async () => {
+  test("selected alerts are acknowledged together, and selecting moves no row", async () => {
     const { page, faults } = await openPage(browser, url, { colorScheme: "dark" });
     await page.addInitScript("localStorage.setItem('kapacitor-author', 'Ben')");
     await page.goto(`${url}/`);
@@ -106,10 +108,10 @@ describe.skipIf(missing !== undefined)(`who has it ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("who takes an alert is told which members may still notify", async () => {
+  test("acknowledging warns about members that could not be reached", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.addInitScript("localStorage.setItem('kapacitor-author', 'Anna')");
-    // As an owner's address stands in the answer while it is away.
+    // Simulate an unreachable topic owner.
     await page.route("**/alerts/acks", async (route) => {
       const response = await route.fetch();
       const answer = (await response.json()) as object;
@@ -125,7 +127,7 @@ describe.skipIf(missing !== undefined)(`who has it ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("on a phone the alert's page says who has it, takes a note, and hands it over", async () => {
+  test("on a phone, the alert details show the assignee, add a note and reassign the alert", async () => {
     const alerts = ["db2", "db3"].map((event) => ({ topic: "disk", event }));
     await api("/alerts/acks", { alerts, user: "Ben" });
     const { page, faults } = await openPage(browser, url, { viewport: PHONE });
@@ -155,7 +157,7 @@ describe.skipIf(missing !== undefined)(`who has it ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("an alert whose task is gone is ended on its page", async () => {
+  test("an orphaned alert can be resolved from its details", async () => {
     await api("/tasks", {
       id: "tape",
       type: "stream",

@@ -1,4 +1,4 @@
-/** The morning after in a real Chromium: what woke whom, and a change that opens in the editor. */
+/** Tests the on-call report and its rule suggestions in Chromium. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
@@ -25,7 +25,7 @@ stream
         .topic('cpu')
 `;
 
-/** Where it is three or four in the morning now. */
+/** Returns a time zone in which it is now between 03:00 and 04:00. */
 function nightZone(): string {
   const ahead = (27 - new Date().getUTCHours()) % 24;
   return ahead <= 12 ? `Etc/GMT-${ahead}` : `Etc/GMT+${24 - ahead}`;
@@ -61,7 +61,7 @@ interface Report {
 
 const zone = nightZone();
 
-describe.skipIf(missing !== undefined)(`the morning after ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`the on-call report ${missing ?? ""}`, () => {
   beforeAll(async () => {
     world = await openPagesWorld(mkdtempSync(join(tmpdir(), "kapacitor-morning-")));
     ({ browser } = world);
@@ -77,7 +77,7 @@ describe.skipIf(missing !== undefined)(`the morning after ${missing ?? ""}`, () 
   });
   afterAll(() => world?.close());
 
-  test("a quiet night says so", async () => {
+  test("a night without pages shows an empty state", async () => {
     const { page, faults } = await openPage(browser, url, { timezoneId: zone });
     await page.goto(`${url}/#oncall`);
     await page.getByRole("link", { name: "On-call report" }).click();
@@ -88,7 +88,7 @@ describe.skipIf(missing !== undefined)(`the morning after ${missing ?? ""}`, () 
     await page.close();
   });
 
-  test("short alerts woke somebody: the editor opens with the change that prevents them", async () => {
+  test("short alerts get a suggested for duration, which opens in the editor", async () => {
     for (const host of ["db1", "db2", "db3"]) await write(host, 97, 12);
     await write("db4", 99, 40);
     const reported = async (): Promise<Report["alerts"]> =>
@@ -123,13 +123,13 @@ describe.skipIf(missing !== undefined)(`the morning after ${missing ?? ""}`, () 
     await page.getByRole("button", { name: "Open in editor" }).click();
     const editor = page.locator(".cm-content");
     await editor.getByText(".for(2m)").waitFor();
-    // Nothing was saved yet.
+    // The change is only a draft.
     expect(await api("GET", "/tasks/cpu?script-format=raw")).toMatchObject({ script: SCRIPT });
     expect(faults.filter((fault) => !fault.includes("status of 400"))).toEqual([]);
     await page.close();
   });
 
-  test("long alerts that needed nobody: the editor opens with hours in which they may begin", async () => {
+  test("long alerts that needed no action get suggested hours, which open in the editor", async () => {
     const script = SCRIPT.replaceAll("cpu", "cert").replace("is busy", "is old");
     await api("POST", "/tasks", { id: "certificates", script, status: "enabled" });
     const night = { id: "night", kind: "oncall", options: { rota: "storage" } };

@@ -1,4 +1,4 @@
-/** "On call" in a real Chromium: who has what, and how turns change hands, planned and at once, also on a phone. */
+/** Tests the On call page and its planned and immediate swaps in Chromium. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
@@ -86,7 +86,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
   });
   afterAll(() => world?.close());
 
-  test("without a rota the page says what to do first", async () => {
+  test("without rotas, the page explains how to start", async () => {
     const { page, faults } = await openPage(browser, url);
     const nothing = { rotas: [], people: [], problems: [] };
     await page.route(/\/v1\/(oncall|people)/, (route) => route.fulfill({ json: nothing }));
@@ -108,7 +108,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
       expect((last?.y ?? 900) + (last?.height ?? 0)).toBeLessThan(900);
       expect(await page.locator(".day-heads .week").count()).toBe(4);
       await page.getByText(/^You are on call for network until/).waitFor();
-      // Her turns stand out, and nobody else's.
+      // Only the current user's shifts are highlighted.
       const mine = await page.locator(".turn.mine:not([aria-hidden])").allTextContents();
       expect(new Set(mine)).toEqual(new Set(["Anna"]));
       expect(await barriers(page)).toEqual([]);
@@ -118,7 +118,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     }
   });
 
-  test("who takes over at once presses twice, gets the alerts too, and can undo it", async () => {
+  test("taking over a shift takes two clicks, reassigns its alerts, and can be undone", async () => {
     await api("POST", "/tasks", {
       id: "disk",
       type: "stream",
@@ -152,7 +152,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("a planned swap takes two presses, and moves nobody else's turn", async () => {
+  test("a planned swap takes two clicks and changes no other shift", async () => {
     const { page, faults } = await openOnCall("Anna", { viewport: PHONE });
     const before = (await rotaNamed("web")).turns.map(({ who }) => who);
     await rowOf(page, "web")
@@ -169,11 +169,11 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("nobody is given a night: who is asked accepts, by keys alone", async () => {
+  test("a swap of the current shift must be accepted, which works with the keyboard", async () => {
     const { page } = await openOnCall("Anna");
     await page.getByRole("button", { name: "Find cover search" }).focus();
     await page.keyboard.press("Enter");
-    // The focus is at the first who could take it.
+    // The first candidate has the focus.
     await page.getByRole("button", { name: "Assign to Ben" }).waitFor();
     await page.keyboard.press("Enter");
     await page.getByText(/Ben has been asked/).waitFor();
@@ -190,7 +190,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     await Promise.all([page.close(), other.close()]);
   });
 
-  test("who may only look sees the turns, and no way to change them", async () => {
+  test("a read-only user sees the shifts but no edit controls", async () => {
     const { page, faults } = await openPage(browser, url);
     const session = { name: "guest", type: "normal", permissions: ["read"], authentication: true };
     await page.route("**/kapacitor/v1/sessions", (route) => route.fulfill({ json: session }));
@@ -212,7 +212,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("long names, large letters and a late server leave every page readable", async () => {
+  test("pages stay readable with long names, a large font and a slow server", async () => {
     const long = { id: "x".repeat(100), name: "Maximiliane".repeat(9) };
     const rota = { zone: "UTC", people: [long.id, "anna"], turn: "daily 09:00" };
     await api("PUT", `/people/${long.id}`, { name: long.name, zone: "UTC" });
@@ -242,7 +242,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     await api("DELETE", `/people/${long.id}`);
   });
 
-  test("on a phone four pages stay below the thumb, the others are behind More", async () => {
+  test("on a phone, the navigation shows four pages and lists the others under More", async () => {
     const { page, faults } = await openOnCall("Anna", { viewport: PHONE });
     const nav = page.getByRole("navigation", { name: "Pages" });
     const shown = await nav.getByRole("link").allTextContents();

@@ -1,4 +1,6 @@
-/** The common parts of page tests: one daemon, one browser, and a receiver that refuses requests to `/refuses`. */
+/**
+ * The fixture of UI tests: a daemon, a browser, and a receiver that rejects requests to `/refuses`.
+ */
 
 import { rmSync } from "node:fs";
 import type { Browser } from "playwright-core";
@@ -12,7 +14,7 @@ export interface PagesWorld {
   close(): Promise<void>;
 }
 
-/** `directory` goes with it. */
+/** Closing the fixture also deletes `directory`. */
 export async function openPagesWorld(directory: string): Promise<PagesWorld> {
   const receiver = Bun.serve({
     port: 0,

@@ -1,4 +1,4 @@
-/** The web pages of the compiled binary in a real Chromium: one daemon, one browser, and what people come for. */
+/** Tests the main workflows of the compiled binary's web UI in Chromium. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
@@ -28,7 +28,7 @@ async function api(method: string, path: string, body?: unknown): Promise<string
 
 const write = (line: string): Promise<string> => api("POST", "/write?db=t&rp=a", line);
 
-/** An alert with the text that the data gives it, in a topic of its own. */
+/** Defines a task that raises alerts in its own topic, with the field `text` as the message. */
 const defineTask = (id: string): Promise<string> =>
   api("POST", "/tasks", {
     id,
@@ -53,7 +53,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
   });
   afterAll(() => world?.close());
 
-  test("a new daemon says what to do first; an alert comes, tells where it went, and is silenced", async () => {
+  test("the empty state explains how to start; an alert appears, shows its notifications, and is silenced", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/`);
     await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
@@ -64,7 +64,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await defineHandler("disk", "oncall-phone", "/refuses");
     await write('disk,host=db1 v=97,text="db1: /var is full"');
 
-    // It comes by itself.
+    // The alert appears without a reload.
     await page.getByRole("heading", { name: "1 critical" }).waitFor();
     const row = page.locator(".event", { hasText: "db1: /var is full" });
     await row.getByText("oncall-phone").waitFor();
@@ -92,7 +92,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByRole("heading", { name: "Silenced 1" }).waitFor();
     await page.getByRole("button", { name: "Expire" }).click();
     await page.getByRole("heading", { name: "1 critical" }).waitFor();
-    // The handlers that the silence held back notify now, and the event is still a single one.
+    // The deferred notifications are sent now, but the timeline still shows a single event.
     await page.getByRole("link", { name: "db1: /var is full" }).click();
     await page.getByText("Notification to oncall-phone failed").first().waitFor();
     expect(await page.getByText("Firing.").count()).toBe(1);
@@ -100,7 +100,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("names and messages of others are text, whatever they hold", async () => {
+  test("user-provided names and messages are escaped", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await defineTask("odd");
     const tag = HOSTILE.replace(/[ ,=]/g, "\\$&");
@@ -125,7 +125,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("an alert that Prometheus sends leads to its runbook", async () => {
+  test("an alert from Prometheus links to its runbook", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     const runbook = "https://wiki.example/slow?team=web#first";
     const annotations = { summary: "web1 answers slowly", runbook_url: runbook };
@@ -141,7 +141,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("each page does its job without a fault or a barrier", async () => {
+  test("the Silences, Tasks, Handlers and Cluster pages work without console or accessibility errors", async () => {
     const { page, faults } = await openPage(browser, daemon.url, { colorScheme: "dark" });
     await api("POST", "/tasks", {
       id: "last",
@@ -169,7 +169,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: /^Extend / }).click();
     await page.getByRole("radio", { name: "1 day" }).check();
     expect(await barriers(page)).toEqual([]);
-    // End is there again when the longer silence is: the one before is over.
+    // Delay the response, to check that Expire only reappears for the extended silence.
     await page.route("**/alerts/silences/*", async (route) => {
       const response = await route.fetch();
       await Bun.sleep(300);
@@ -205,12 +205,12 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByRole("link", { name: "Cluster" }).click();
     await page.getByText("No problems found").waitFor();
     expect(await barriers(page)).toEqual([]);
-    // The endpoint may have been asked for in the moment in which its task was disabled.
+    // The endpoint may have been polled just as its task was disabled.
     expect(faults.filter((fault) => !fault.endsWith("/tasks/last/newest"))).toEqual([]);
     await page.close();
   });
 
-  test("of many tasks a page at a time is asked for, and any is found by its name", async () => {
+  test("the task list is paginated and searchable", async () => {
     const ids = Array.from({ length: 230 }, (_, i) => `many_${String(i).padStart(3, "0")}`);
     for (const id of ids) {
       const dbrps = [{ db: "t", rp: "a" }];
@@ -238,7 +238,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     for (const id of ids) await api("DELETE", `/tasks/${id}`);
   });
 
-  test("the manual has its looks, and its policy refuses nothing of it", async () => {
+  test("the manual is styled and does not violate its content security policy", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/docs/nodes/alert.md`);
     await page.getByRole("heading", { name: "alert", level: 1 }).waitFor();
@@ -250,7 +250,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("below a path of a reverse proxy, all is the same", async () => {
+  test("the UI works under a reverse proxy's path prefix", async () => {
     const proxy = Bun.serve({
       port: 0,
       hostname: "127.0.0.1",
@@ -271,7 +271,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await proxy.stop(true);
   });
 
-  test("the page says that the daemon is away, and goes on when it is back", async () => {
+  test("the page warns while the daemon is down, and recovers when it restarts", async () => {
     const { page } = await openPage(browser, daemon.url, { colorScheme: "dark" });
     await page.goto(`${daemon.url}/`);
     await page.locator(".event").first().waitFor();
@@ -286,7 +286,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("ten thousand alerts are a few rows in the document, and each can be found", async () => {
+  test("ten thousand alerts render only a few rows, and each can be found with the filter", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await defineTask("many");
     const lines = Array.from(
@@ -329,7 +329,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     expect(sizes.reduce((a, b) => a + b, html.length)).toBeLessThan(100_000);
   });
 
-  test("where the API wants users, the page does too, and shows what they may see", async () => {
+  test("with authentication enabled, users sign in and out", async () => {
     const { page } = await openPage(browser, daemon.url);
     const start = await daemon.stop();
     const path = join(directory, "kapacitor.conf");

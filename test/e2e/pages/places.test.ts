@@ -1,4 +1,4 @@
-/** The address says what is shown, Back leads to the place that one came from, and rows do not move under the pointer. */
+/** Tests view state in the URL, scroll restoration, and that rows do not move under the pointer. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
@@ -11,7 +11,7 @@ import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
 
 const missing = browserMissing();
 
-describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`navigation ${missing ?? ""}`, () => {
   let world: PagesWorld;
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-places-"));
   const api = async (path: string, body: string): Promise<void> => {
@@ -24,7 +24,7 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
 
   beforeAll(async () => {
     world = await openPagesWorld(directory);
-    // A topic each, so that none of them share a row.
+    // Use one topic per alert, so that no rows are folded.
     const script = `stream|from().measurement('m').groupBy('host')|alert().id('{{ index .Tags "host" }}')
       .message('{{ .ID }} is full').crit(lambda: "v" > 90.0).warn(lambda: "v" > 50.0).stateChangesOnly()`;
     const dbrps = [{ db: "t", rp: "a" }];
@@ -41,7 +41,7 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
   });
   afterAll(() => world?.close());
 
-  test("Back leads to the alert in the list, which is as it was; and others see the same at its address", async () => {
+  test("Back restores the list's position, and its URL shows the same view in another tab", async () => {
     const { page, faults } = await openPage(world.browser, world.daemon.url, {
       viewport: { width: 1200, height: 500 },
     });
@@ -49,7 +49,7 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
     await page.getByLabel("Filter").fill("warning");
     await page.getByRole("radio", { name: "topic" }).check({ force: true });
     const link = page.getByRole("link", { name: "h17 is full", exact: true });
-    // Rows far from the window do not exist, so the test scrolls as people do.
+    // The list is virtualized, so scroll in steps until the row exists.
     await until("the row is in the lower half of the window", async () => {
       const [box] = await link.evaluateAll((all) => all.map((one) => one.getBoundingClientRect()));
       if (box !== undefined && box.height > 0 && box.y < 400) return true;
@@ -81,7 +81,7 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
     await Promise.all([page.close(), other.page.close()]);
   });
 
-  test("the warning that the server is late does not move the row under the pointer", async () => {
+  test("the stale-data warning does not move the row under the pointer", async () => {
     const { page } = await openPage(world.browser, world.daemon.url);
     await page.goto(`${world.daemon.url}/`);
     const row = page.locator(".event", { hasText: "h10 is full" });
@@ -89,7 +89,7 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
     await page.waitForFunction("document.documentElement.style.overflowAnchor === 'none'");
     const top = await topOf(page, "h10 is full");
     await page.route("**/kapacitor/v1/**", () => {});
-    // The page measures right after the warning is drawn: a later rendering of the list would hide the jump.
+    // Measure right after the warning appears, because a later re-render would hide a jump.
     const after = await page.evaluate(`(async () => {
       const frame = () => new Promise(requestAnimationFrame);
       while (!document.body.textContent.includes("responding slowly")) await frame();
@@ -101,7 +101,7 @@ describe.skipIf(missing !== undefined)(`places ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("rows stay while the pointer is in the list; what is new is counted, and leads up", async () => {
+  test("rows keep their order under the pointer, and a button reveals new alerts", async () => {
     const { page, faults } = await openPage(world.browser, world.daemon.url);
     await page.goto(`${world.daemon.url}/`);
     const row = page.locator(".event", { hasText: "h5 is full" });

@@ -1,4 +1,4 @@
-/** A rule tried on the hours that a real InfluxDB holds: a quick look at once, then the exact count, unless somebody stops it. */
+/** Backtests against a real InfluxDB, which show an estimate first and then the exact count. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -30,7 +30,7 @@ let influx: Influxd;
 let daemon: LoneDaemon;
 let browser: Browser;
 
-/** A day of values, one a minute; each host has been busy twice, for an hour. */
+/** Writes one point per minute for a day. Each host is busy twice, for an hour each time. */
 async function fill(): Promise<void> {
   const now = Math.floor(Date.now() / MINUTE) * MINUTE;
   for (let host = 0; host < HOSTS; host++) {
@@ -56,7 +56,7 @@ async function tried(more: object): Promise<Response> {
   return fetch(`${daemon.url}/kapacitor/v1/backtests`, init);
 }
 
-describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`a backtest estimate ${missing ?? ""}`, () => {
   beforeAll(async () => {
     influx = await startInfluxd();
     await influx.query("CREATE DATABASE telegraf");
@@ -76,7 +76,7 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("finds the alerts that the exact count finds, on a fraction of the values", async () => {
+  test("finds the same alerts as the exact count from a fraction of the values", async () => {
     const [quick, exact] = await Promise.all(
       [{ quick: true }, {}].map(async (more) => {
         const { alerts } = (await (await tried(more)).json()) as {
@@ -97,13 +97,13 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     expect(quick?.values).toBeLessThan((exact?.values ?? 0) / 5);
   });
 
-  test("of fields that have no order there is none, and the exact count is there nevertheless", async () => {
+  test("is unavailable for string fields, but the exact count works", async () => {
     const script = SCRIPT.replace('"usage" > crit', `"state" == 'down' AND "usage" > crit`);
     expect((await tried({ script, quick: true })).status).toBe(500);
     expect((await tried({ script })).status).toBe(200);
   });
 
-  test("misses alerts of a minute, and the exact count takes its place by itself", async () => {
+  test("misses one-minute alerts, and is replaced by the exact count automatically", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/#editor`);
     await page.getByRole("textbox", { name: "Script" }).click();
@@ -118,7 +118,7 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("stays when the exact count fails, which can be asked for again", async () => {
+  test("stays visible when the exact count fails, which can be retried", async () => {
     const { page } = await openPage(browser, daemon.url);
     const refusal = { error: "16 backtests are waiting", message: "16 backtests are waiting" };
     let asked = 0;
@@ -137,14 +137,14 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("stands in the editor until the exact count has come, which can be stopped", async () => {
+  test("stays visible during the exact count, which can be stopped", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     const held = Promise.withResolvers<void>();
     let looks = 0;
     await page.route(/\/backtests$/, async (route) => {
       if ((route.request().postData() ?? "").includes('"quick"')) looks++;
       if ((route.request().postData() ?? "").includes('"name"')) await held.promise;
-      // Given up meanwhile.
+      // The request may have been aborted by now.
       await route.continue().catch(() => {});
     });
     await page.route(/\/backtests\/./, (route) => route.fulfill({ json: { read: 0.5 } }));
@@ -154,7 +154,7 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     await page.getByText("This is an estimate").waitFor();
     expect(await page.locator(".pages-count strong").textContent()).toBe(String(2 * HOSTS));
     await page.locator("progress[value='0.5']").waitFor();
-    // The thresholds over the curves hide none of them.
+    // The threshold layer is transparent.
     const over = page.locator(".day > svg.thresholds");
     expect(await over.evaluate((one) => getComputedStyle(one).backgroundColor)).toBe(
       "rgba(0, 0, 0, 0)",
@@ -164,7 +164,7 @@ describe.skipIf(missing !== undefined)(`a quick look ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: "Run exact count" }).click();
     await page.getByText("This is an estimate").waitFor({ state: "detached" });
     expect(await page.locator(".pages-count strong").textContent()).toBe(String(2 * HOSTS));
-    // Neither way asked for it anew.
+    // Stopping and restarting did not request a new estimate.
     expect(looks).toBe(1);
     expect(faults).toEqual([]);
     await page.close();

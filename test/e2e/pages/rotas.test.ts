@@ -1,4 +1,4 @@
-/** From nothing to a rota in a real Chromium: people with their ways and absences, and the rota as a sentence. */
+/** Creates and edits people and rotas in Chromium. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
@@ -49,13 +49,13 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
   });
   afterAll(() => world?.close());
 
-  test("a person gets two ways, one of which a test does not reach, and days off", async () => {
+  test("a person gets time off and two contact methods, one of which fails its test", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#person`);
     await page.getByRole("textbox", { name: "Name" }).fill("Anna Berg");
     expect(await page.getByRole("textbox", { name: "ID" }).inputValue()).toBe("anna-berg");
     await page.getByLabel("Contact method kind").selectOption("post");
-    // The server says what is wrong with it, beside it.
+    // The server's validation error appears next to the contact method.
     await save(page).click();
     const line = page.locator(".way-list > li").first();
     await line.getByRole("alert").waitFor();
@@ -89,7 +89,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("a rota is a sentence, and what it means is drawn at once", async () => {
+  test("the rota form previews its shifts as the user edits it", async () => {
     const { page, faults } = await openPage(browser, url, {
       viewport: PHONE,
       colorScheme: "dark",
@@ -127,7 +127,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("a night is rehearsed, and calendars follow the turns at an address that can end", async () => {
+  test("a rota sends test notifications, has a revocable calendar link, and gets a handler", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#rota?id=storage`);
     await page.getByRole("button", { name: "Send test notifications" }).click();
@@ -158,7 +158,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("who saves what another has changed meanwhile sees that first, and decides", async () => {
+  test("saving a rota that someone else has changed shows the conflict first", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#rota?id=web`);
     await page.getByLabel("1 day").check();
@@ -176,7 +176,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("what somebody needs stays, with the reason; then it goes", async () => {
+  test("a person cannot be deleted until their rota is", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#person?id=dana`);
     const remove = async (name: string): Promise<void> => {

@@ -1,4 +1,4 @@
-/** The pages of the server itself, in a real Chromium, for people who sign in: what each is there for, without a barrier. */
+/** Tests the pages of the Server section in Chromium, with authentication enabled. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -43,7 +43,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
       sections: "[auth]\n  enabled = true",
     };
     [daemon, browser] = await Promise.all([startLone(options), openBrowser()]);
-    // The first user can be made by anybody on this machine.
+    // The first user can be created from localhost without credentials.
     await fetch(`${daemon.url}/kapacitor/v1/users`, {
       method: "POST",
       body: JSON.stringify({ ...ADMIN, type: "admin" }),
@@ -62,7 +62,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await page.getByLabel("Password").fill(ADMIN.password);
     await page.getByRole("button", { name: "Sign in" }).click();
     await page.getByRole("link", { name: "Server" }).waitFor();
-    // The browser logs an error for the request that is refused before the sign-in.
+    // The browser logs an error for the 401 before the sign-in.
     watched.faults.length = 0;
   });
   afterAll(async () => {
@@ -70,11 +70,11 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("the log comes live, is filtered and held still, and its session ends with the page", async () => {
+  test("the log streams, can be filtered and paused, and stops streaming when the page closes", async () => {
     const { page, faults } = watched;
     await page.getByRole("link", { name: "Server" }).click();
     const lines = page.locator(".log li");
-    // Entries from before the page was opened are there at once.
+    // Earlier entries are shown immediately.
     await lines.filter({ hasText: "listening" }).first().waitFor();
     await lines.filter({ hasText: "created log session" }).waitFor();
     await api("POST", "/write?db=t&rp=a", "cpu v=1");
@@ -106,7 +106,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(faults).toEqual([]);
   });
 
-  test("what a task gets is recorded, replayed to it, and deleted after a question", async () => {
+  test("a task's input is recorded, replayed, and deleted after confirmation", async () => {
     const { page, faults } = watched;
     await page.getByRole("link", { name: "Server" }).click();
     await page.getByRole("link", { name: "Recordings" }).click();
@@ -137,7 +137,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(faults).toEqual([]);
   });
 
-  test("what the API has changed stands beside the file's word, and is taken back", async () => {
+  test("overrides are shown next to the file's values, and can be reset", async () => {
     const { page, faults } = watched;
     await api("POST", "/config/discord/", { set: { "embed-title": HOSTILE } });
     await api("POST", "/config/smtp/", { set: { password: "geheim" } });
@@ -163,7 +163,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(faults).toEqual([]);
   });
 
-  test("an administrator adds a user, changes what he may do, and removes him; others see no users", async () => {
+  test("an administrator creates, edits and removes a user; other users cannot see the page", async () => {
     const { page, faults } = watched;
     await page.getByRole("link", { name: "Server" }).click();
     await page.getByRole("link", { name: "Users" }).click();
@@ -201,11 +201,11 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(faults).toEqual([]);
   });
 
-  test("after a restart the page says why it wants a password again, and comes back to where it was", async () => {
+  test("after a restart, the user signs in again and returns to the same page", async () => {
     const { page } = watched;
     await page.getByRole("link", { name: "Users" }).click();
     await page.locator(".users li", { hasText: ADMIN.name }).waitFor();
-    // The page asks for the session first, so that it notices its end before another request is refused.
+    // Block other requests, so that the session request is the one that detects the expiry.
     const others = /\/kapacitor\/v1\/(?!sessions)/;
     await page.route(others, (route) => route.abort());
     await daemon.restart();

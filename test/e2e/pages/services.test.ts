@@ -1,4 +1,4 @@
-/** A service that is off is set up in the browser: on all members, with a test; those where it failed are named. */
+/** Enables and tests a notification service on all members from the web UI. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Browser } from "playwright-core";
@@ -41,7 +41,7 @@ describe.skipIf(missing !== undefined)(`services ${missing ?? ""}`, () => {
     await Promise.all([browser?.close(), cluster?.close(), receiver?.stop(true)]);
   });
 
-  test("from the form of a handler: a test says what is wrong, then all members that are there have it", async () => {
+  test("the form reports a failed test, and saves the settings on all reachable members", async () => {
     const { url } = cluster.at(0).process;
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#handlers?topic=disk`);
@@ -63,7 +63,7 @@ describe.skipIf(missing !== undefined)(`services ${missing ?? ""}`, () => {
     await page.getByText(`Not saved on ${missed}:`).waitFor();
     expect(received.length).toBe(1);
     expect((await slackOn(1))?.["enabled"]).toBe(true);
-    // The form shows later that there is an address, not which.
+    // The form shows that the secret is set, but not its value.
     await page.reload();
     await page.getByLabel("url").waitFor();
     expect(await page.getByLabel("url").inputValue()).toBe("");
@@ -73,7 +73,7 @@ describe.skipIf(missing !== undefined)(`services ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("the command does the same, and fails where a member did not take it", () => {
+  test("the CLI command fails if a member is unreachable", () => {
     const at = ["kapacitor", "-url", cluster.at(0).process.url, "config"];
     const { code, stderr } = cli(...at, "set", "-everywhere", "slack", "channel=#ops");
     expect(code).toBe(3);

@@ -1,4 +1,7 @@
-/** Ten tasks of people on call, each in at most three clicks from *Alerts*; keys and typing are none. */
+/**
+ * Common on-call workflows, each of which takes at most three clicks from the Alerts page. Typing
+ * does not count.
+ */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import type { Browser, Locator, Page } from "playwright-core";
@@ -57,7 +60,7 @@ async function silences(): Promise<readonly string[]> {
     .map(({ matchers }) => matchers.map(({ name, value }) => `${name}=${value}`).join(" "));
 }
 
-/** A silence of what somebody types. */
+/** Creates a silence from typed matchers. */
 async function silenceTyped(matchers: string): Promise<void> {
   await click(link("Silences"));
   await click(button("New silence"));
@@ -66,7 +69,7 @@ async function silenceTyped(matchers: string): Promise<void> {
   await button("New silence").waitFor();
 }
 
-describe.skipIf(missing !== undefined)(`ten tasks ${missing ?? ""}`, () => {
+describe.skipIf(missing !== undefined)(`in at most three clicks ${missing ?? ""}`, () => {
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([TestCluster.open({ members: 2 }), openBrowser()]);
     await api("/tasks", {
@@ -103,17 +106,17 @@ describe.skipIf(missing !== undefined)(`ten tasks ${missing ?? ""}`, () => {
     test(name, async () => {
       await work();
       expect(clicks).toBeLessThanOrEqual(CLICKS_MAX);
-      // There is no InfluxDB to try a rule on, which the page says.
+      // Backtests fail, because this cluster has no InfluxDB.
       expect(faults.filter((fault) => !fault.endsWith("/backtests"))).toEqual([]);
     });
   };
 
-  within("who was notified", async () => {
+  within("see who was notified", async () => {
     await click(link(/ is full$/).first());
     await page.getByText("ops was notified.").waitFor();
   });
 
-  within("share what one sees", async () => {
+  within("share the current view", async () => {
     await page.keyboard.press("/");
     await page.keyboard.type("host=db2");
     await until("the address has it", () => page.url().includes("q=host"));
@@ -152,7 +155,7 @@ describe.skipIf(missing !== undefined)(`ten tasks ${missing ?? ""}`, () => {
     expect((await silences()).length).toBe(before);
   });
 
-  within("what happened last night", async () => {
+  within("review last night", async () => {
     await click(link("History"));
     await click(page.getByRole("radio", { name: "last night" }));
     await page.getByRole("heading", { level: 1, name: /last night/ }).waitFor();

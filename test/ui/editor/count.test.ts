@@ -1,4 +1,4 @@
-/** The page counts a simple rule as the engine does, whatever the data and the thresholds are. */
+/** A property test that compares the browser's evaluation of simple rules with the engine's. */
 
 import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -16,7 +16,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const AROUND = { db: "db", rp: "rp", measurement: "cpu", tag: "host", tell: "t" };
 
-test("the page and the engine count alike", async () => {
+test("the browser and the engine count the same alerts", async () => {
   const data = fc.array(fc.tuple(fc.constantFrom("a", "b"), fc.integer({ min: 0, max: 9 })), {
     minLength: 1,
     maxLength: 60,

@@ -1,4 +1,4 @@
-/** A task that is being written: nobody's change is lost, and what is sent is what was chosen. */
+/** Tests conflict detection and save requests in the task editor. */
 
 import { describe, expect, test } from "bun:test";
 import type { ScriptVars } from "../../../src/ui/editor/answers.ts";
@@ -28,20 +28,30 @@ function task(script: string, second: string, more: Partial<SavedTask> = {}): Sa
 const opened = task("a", "10.5");
 const written = (text: string, vars: ScriptVars = {}) => ({ text, vars });
 
-describe("somebody else has saved the task", () => {
+describe("when someone else has saved the task", () => {
   test.each([
-    ["who has written nothing follows", task("b", "11"), written("a"), "follow"],
-    ["who has written must decide", task("b", "11"), written("mine"), "ask"],
-    ["the same from both is agreed", task("b", "11"), written("b"), "follow"],
-    ["only its state has changed", task("a", "11"), written("mine"), "follow"],
-    ["an answer of before the last save is no news", task("b", "10"), written("mine"), "none"],
-    ["fractions of a second count", task("b", "10.52"), written("mine"), "ask"],
-    ["nothing has changed", task("a", "10.5"), written("mine"), "none"],
+    [
+      "their version is adopted if there are no local edits",
+      task("b", "11"),
+      written("a"),
+      "follow",
+    ],
+    ["different local edits are a conflict", task("b", "11"), written("mine"), "ask"],
+    ["identical edits are not a conflict", task("b", "11"), written("b"), "follow"],
+    ["a status change is not a conflict", task("a", "11"), written("mine"), "follow"],
+    ["a response from before the last save is ignored", task("b", "10"), written("mine"), "none"],
+    [
+      "timestamps are compared with fractions of a second",
+      task("b", "10.52"),
+      written("mine"),
+      "ask",
+    ],
+    ["an unchanged task is ignored", task("a", "10.5"), written("mine"), "none"],
   ] as const)("%s", (_title, now, mine, want) => {
     expect(newsOf(opened, now, mine)).toBe(want);
   });
 
-  test("vars count like the script, in whatever order", () => {
+  test("variables are compared regardless of their order", () => {
     const vars = { x: float(1), y: float(2) };
     const before = task("a", "10", { vars });
     expect(hasChanged(before, written("a", { y: float(2), x: float(1) }))).toBe(false);
@@ -53,10 +63,10 @@ describe("somebody else has saved the task", () => {
   });
 });
 
-describe("what is sent", () => {
+describe("the save request", () => {
   const choices = { id: "cpu", runs: true, source: "my.db.autogen", isShared: true };
 
-  test("a new task is the cluster's, unless somebody wants it otherwise", () => {
+  test("creates a cluster task unless the user chooses this member only", () => {
     const { method, path, body } = saveRequest(undefined, written("s"), choices);
     expect([method, path]).toEqual(["POST", "/tasks"]);
     expect(body).toMatchObject({ cluster: true, status: "enabled" });
@@ -65,7 +75,7 @@ describe("what is sent", () => {
     expect(alone.body).toEqual({ id: "cpu", script: "s", vars: {}, status: "enabled" });
   });
 
-  test("a change names the version that it is a change of", () => {
+  test("is conditional on the base version", () => {
     const { method, path, body } = saveRequest(opened, written("s"), { ...choices, runs: false });
     expect([method, path]).toEqual([
       "PATCH",
@@ -74,7 +84,7 @@ describe("what is sent", () => {
     expect(body).toEqual({ script: "s", vars: {}, status: "disabled", cluster: true });
   });
 
-  test("a task of a template has no script of its own", () => {
+  test("omits the script of a task that uses a template", () => {
     const of = { ...opened, "template-id": "t", cluster: true };
     expect(saveRequest(of, written("s"), choices).body).toEqual({ vars: {}, status: "enabled" });
   });

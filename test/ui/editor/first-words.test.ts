@@ -1,4 +1,4 @@
-/** The tag that the form for new tasks proposes for groups. */
+/** Tests the default "Group by" tag of the starter form. */
 
 import { expect, test } from "bun:test";
 import { hostTagOf } from "../../../src/ui/editor/starter-wizard.tsx";
@@ -7,6 +7,6 @@ test.each([
   [{ dc: 3, host: 2, rack: 40 }, "host"],
   [{ dc: 3, pod: 400, rack: 40 }, "pod"],
   [{}, ""],
-])("of %j it is %p", (counts, tag) => {
+])("for the tag counts %j, the default is %p", (counts, tag) => {
   expect(hostTagOf({ tags: Object.keys(counts), "tag-values": counts })).toBe(tag);
 });

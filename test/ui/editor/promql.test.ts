@@ -1,4 +1,4 @@
-/** The editor's offers inside of a question in PromQL. */
+/** Tests completion inside a PromQL query. */
 
 import { expect, test } from "bun:test";
 import { promqlAt } from "../../../src/ui/editor/script/promql.ts";
@@ -20,4 +20,4 @@ test.each<[string, "label" | "metric" | undefined]>([
   [`${ASKS}'rate(up[5`, undefined],
   [`${ASKS}'up').every(1m)\n    |al`, undefined],
   ["stream|from().measurement('no", undefined],
-])("%j wants a %s", (text, wants) => expect(promqlAt(text)?.wants).toBe(wants));
+])("%j completes a %s", (text, wants) => expect(promqlAt(text)?.wants).toBe(wants));

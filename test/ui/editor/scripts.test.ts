@@ -1,4 +1,4 @@
-/** The words that the editor offers at a place, and their explanations. */
+/** Tests the editor's completions and hover documentation. */
 
 import { describe, expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
@@ -8,28 +8,28 @@ import { meaningOf, wordsAt } from "../../../src/ui/editor/script/help.ts";
 const language = tickLanguage(offlineEnvironment());
 const words = language.words();
 
-describe("offers", () => {
+describe("completions", () => {
   const offered = (text: string, sign: string): readonly string[] =>
     wordsAt(text, sign, words).map(({ name }) => name);
 
-  test("behind a bar are nodes", () => {
+  test("after a pipe are nodes", () => {
     expect(offered("stream\n    ", "|")).toContain("from");
     expect(offered("stream\n    ", "|")).not.toContain("stream");
   });
 
-  test("behind a dot are the node's properties, of a handler first its own", () => {
+  test("after a dot are properties, starting with those of the inline handler", () => {
     expect(offered("stream|from()\n", ".")).toContain("measurement");
     const alert = offered("stream|from().measurement('a|window()')|alert().slack()\n", ".");
     expect(alert.indexOf("channel")).toBeLessThan(alert.indexOf("crit"));
     expect(alert).not.toContain("period");
   });
 
-  test("in a lambda are functions, else what begins a statement", () => {
+  test("are functions in a lambda, and keywords at the start of a statement", () => {
     expect(offered("|alert().crit(lambda: ", "")).toContain("abs");
     expect(offered("var x = 5\n", "")).toContain("stream");
   });
 
-  test("a word is explained where it stands, and texts have no words", () => {
+  test("have hover documentation, except inside strings", () => {
     const text = "stream|from().where(lambda: abs(\"x\") > 1)|alert().message('alert')";
     const at = (word: string, from = 0): string | undefined =>
       meaningOf(text, text.indexOf(word, from), words)?.doc;

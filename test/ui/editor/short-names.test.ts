@@ -1,4 +1,4 @@
-/** Names beside the rows of a chart. */
+/** Tests the abbreviation of series names in the backtest chart. */
 
 import { expect, test } from "bun:test";
 import fc from "#test/support/fc.ts";
@@ -26,7 +26,7 @@ test.each([
   expect(shortNames(names, 9)).toEqual(shown);
 });
 
-test("no name is longer than its room, and none is empty", () => {
+test("abbreviated names fit the limit and are never empty", () => {
   const name = fc.string({ minLength: 1, maxLength: 30 });
   fc.assert(
     fc.property(fc.array(name, { minLength: 1 }), (names) => {

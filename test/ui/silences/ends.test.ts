@@ -1,4 +1,4 @@
-/** When silences end that begin at a given time. */
+/** Tests the end times of the silence duration presets. */
 
 import { expect, test } from "bun:test";
 import { LENGTHS } from "../../../src/ui/silences/draft.ts";
@@ -14,6 +14,6 @@ test.each([
   ["until Mon 09:00", at(21, 9), at(28, 9)],
   ["until Mon 09:00", at(22, 12), at(28, 9)],
   ["1 day", at(22, 12), at(23, 12)],
-])("%s, from %d on", (name, begin, end) => {
+])("%s, starting at %d", (name, begin, end) => {
   expect(LENGTHS.find((one) => one.name === name)?.end(begin)).toBe(end);
 });

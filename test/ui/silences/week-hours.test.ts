@@ -1,10 +1,10 @@
-/** Hours of plans as days and times. */
+/** Tests the conversion between weekly hours and the maintenance window form. */
 
 import { expect, test } from "bun:test";
 import { hoursText, readWeekHours } from "../../../src/ui/silences/week-hours.ts";
 
 test.each(["sun 02:00-04:00", "mon-wed 22:00-06:00, fri-sat 22:00-06:00"])(
-  "%s is chosen by days and times, and written alike",
+  "%s round-trips through the form",
   (text) => {
     const hours = readWeekHours(text);
     expect(hours === undefined ? "" : hoursText(hours)).toBe(text);

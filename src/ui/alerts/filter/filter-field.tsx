@@ -1,4 +1,4 @@
-/** The line in which alerts are looked for, with what could be typed next. */
+/** The filter input of the alert list, with autocompletion. */
 
 import type { Ref } from "preact";
 import { useId, useState } from "preact/hooks";
@@ -8,7 +8,7 @@ import { offersFor } from "./filter.ts";
 interface Props {
   readonly value: string;
   readonly alerts: readonly Alert[];
-  /** "3 of 40", or empty. */
+  /** The match count, such as "3 of 40". Empty if there is no filter. */
   readonly found: string;
   readonly field: Ref<HTMLInputElement>;
   readonly onChange: (value: string) => void;

@@ -1,13 +1,13 @@
 /**
- * The words by which people find alerts: `topic:disk dc=eu level!=info critical nobody text`. `topic:disk dc=eu level!=info
- * critical nobody text`. All words must hold; a value that no alert has is taken as a beginning.
+ * The filter syntax of the alert list, such as `topic:disk dc=eu critical text`. All terms must
+ * match. A value that no alert has exactly is treated as a prefix.
  */
 
 import { isUntaken } from "../../acks/holder.ts";
 import type { Alert } from "../alert.ts";
 import { partOf } from "../alert.ts";
 
-/** Finds open alerts that nobody has. */
+/** Matches unacknowledged alerts. */
 export const NOBODY = "nobody";
 
 type Test = (alert: Alert) => boolean;
@@ -17,19 +17,19 @@ export function filterOf(text: string, alerts: readonly Alert[]): Test {
   return (alert) => tests.every((test) => test(alert));
 }
 
-/** Values with spaces stand in quotes: `host="a b"`. */
+/** Splits a filter into terms. Values with spaces are quoted: `host="a b"`. */
 export function wordsOf(text: string): readonly string[] {
   return text.match(/(?:"[^"]*"|[^\s"])+|"/g) ?? [];
 }
 
-/** The filter with this word, or without it where it has it. */
+/** Adds the term to the filter, or removes it if it is already there. */
 export function toggled(filter: string, word: string): string {
   const words = wordsOf(filter);
   const next = words.includes(word) ? words.filter((one) => one !== word) : [...words, word];
   return next.join(" ");
 }
 
-/** A word that finds exactly this value. */
+/** Returns a filter term that matches exactly this value. */
 export function wordFor(name: string, value: string): string {
   return `${name}=${/[\s"]/.test(value) ? `"${value.replaceAll('"', "")}"` : value}`;
 }
@@ -52,13 +52,13 @@ function testOf(word: string, alerts: readonly Alert[]): Test {
 
 export interface Offer {
   readonly text: string;
-  /** The number of alerts that match after this completion. */
+  /** The number of alerts that the completed filter would match. */
   readonly count: number;
 }
 
 const OFFERS_MAX = 8;
 
-/** Completions of the last word of `before`. `from`: where that word begins. */
+/** Returns completions for the last term of `before`, and the index where that term starts. */
 export function offersFor(
   before: string,
   alerts: readonly Alert[],

@@ -1,11 +1,11 @@
-/** Fields that filter and group the list of alerts. */
+/** The filter and "Group by" controls of the alert list. */
 
 import type { RefObject } from "preact";
 import type { Alert } from "../alert.ts";
 import { groupKeys } from "../alert.ts";
 import { FilterField } from "./filter-field.tsx";
 
-/** Tags that one can group by. */
+/** The number of tags that are offered under "Group by". */
 const GROUPS = 2;
 
 interface Props {
@@ -13,7 +13,7 @@ interface Props {
   readonly by: string;
   readonly open: readonly Alert[];
   readonly all: readonly Alert[];
-  /** "2 of 9", where it leaves some out. */
+  /** The match count, such as "2 of 9". Empty if there is no filter. */
   readonly found: string;
   readonly field: RefObject<HTMLInputElement | null>;
   readonly change: (words: Readonly<Record<string, string>>) => void;

@@ -1,4 +1,4 @@
-/** In the place of the filter while alerts are marked: what can be done with all of them. */
+/** The toolbar of bulk actions, which replaces the filter while alerts are selected. */
 
 import { useState } from "preact/hooks";
 import { HandOver } from "../../acks/hand-over.tsx";
@@ -15,7 +15,7 @@ interface Props {
   readonly holding: Holding;
   readonly health: readonly Health[];
   readonly now: number;
-  /** Rows may go where they belong. */
+  /** Called after an action, so that the list can be sorted again. */
   readonly onDone: () => void;
 }
 

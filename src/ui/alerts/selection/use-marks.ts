@@ -1,13 +1,13 @@
-/** Alerts that somebody has marked, to do something with all of them. */
+/** The alerts that are selected for a bulk action. */
 
 import { useState } from "preact/hooks";
 import type { Alert } from "../alert.ts";
 
 export interface Marks {
-  /** As they are now; those that are over have left. */
+  /** The selected alerts that are still firing. */
   readonly alerts: readonly Alert[];
   readonly has: (alerts: readonly Alert[]) => boolean;
-  /** Marks all of them, or where all are marked none. */
+  /** Selects the alerts, or deselects them if all of them are selected. */
   readonly toggle: (alerts: readonly Alert[]) => void;
   readonly clear: () => void;
 }

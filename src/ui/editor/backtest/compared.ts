@@ -1,4 +1,4 @@
-/** A result is compared with the task as it is saved, with marked moments, and with the handlers that listen. */
+/** Loads the context of a backtest result: marks, the saved version's count, and the handlers. */
 
 import { useEffect, useState } from "preact/hooks";
 import type { Health } from "../../api/answers.ts";
@@ -26,7 +26,10 @@ interface Compared {
   readonly hasChanged: boolean;
 }
 
-/** The number of notifications that the saved script would have sent, for comparison. Its trial is mostly known already. */
+/**
+ * Returns the number of notifications that the saved script would have sent. Reuses the first
+ * backtest if it ran on the saved script.
+ */
 export function useSavedCount({
   saved,
   choice,

@@ -1,14 +1,13 @@
 /**
- * Counts in the browser how often a rule would have notified, so that a threshold can be dragged without requests to the server.
- *
- * This works for alerts that depend on the rule alone. For others, the events of the engine are shown.
+ * Evaluates a simple rule in the browser, so that dragging a threshold needs no requests. For other
+ * rules, the events from the server's backtest are used.
  */
 
 import { type LevelName, levelName, OK } from "#alert/level.ts";
 import { RuleJudge } from "#tasks/threshold-rules/rule.ts";
 import type { Report, Series, TriedAlert } from "../answers.ts";
 
-/** A time in which a group was not OK. */
+/** An interval in which a group was firing. */
 export interface Span {
   readonly group: string;
   readonly level: LevelName;
@@ -16,7 +15,7 @@ export interface Span {
   readonly to: number;
 }
 
-/** A notification that something is not OK. */
+/** A notification with a level other than OK. */
 export interface Page {
   readonly group: string;
   readonly at: number;
@@ -27,7 +26,7 @@ export interface Outcome {
   readonly spans: readonly Span[];
 }
 
-/** The rule over its series; only where `simple`. */
+/** Evaluates the rule over its series. Valid only if `alert.simple` is true. */
 export function counted(alert: TriedAlert): Outcome {
   const pages: Page[] = [];
   const spans: Span[] = [];
@@ -56,7 +55,7 @@ function judge(alert: TriedAlert, series: Series, pages: Page[], spans: Span[]):
   end(times.at(-1) ?? since);
 }
 
-/** The notifications that the engine would have sent. */
+/** Builds the result from the events of the server's backtest. */
 export function sent(alert: TriedAlert, { stop }: Pick<Report, "stop">): Outcome {
   const pages: Page[] = [];
   const spans: Span[] = [];
@@ -77,7 +76,7 @@ export function sent(alert: TriedAlert, { stop }: Pick<Report, "stop">): Outcome
   return { pages, spans };
 }
 
-/** Messages that something is not OK, also those that the answer does not list. */
+/** Counts notifications other than recoveries, including those omitted from `events`. */
 export function pagesSent({ counts }: TriedAlert): number {
   const { INFO = 0, WARNING = 0, CRITICAL = 0 } = counts;
   return INFO + WARNING + CRITICAL;

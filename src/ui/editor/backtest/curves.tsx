@@ -1,4 +1,4 @@
-/** The values that the rule judges, thin and grey, and in red while it would have alerted. */
+/** Plots the evaluated series in grey, and in the level's color where the rule would have fired. */
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import UPlot from "uplot";
@@ -8,9 +8,9 @@ import type { Series } from "../answers.ts";
 import type { Span } from "./count.ts";
 import { type Geometry, HOURS, inColumns, TOP } from "./geometry.ts";
 
-/** Distance at which a curve is the one that is pointed at, px. */
+/** The hover distance of a curve, in pixels. */
 const NEAR = 24;
-/** As many curves are drawn at full strength. */
+/** Up to this many curves are drawn fully opaque. */
 const CURVES_FULL = 12;
 
 interface Props {
@@ -29,7 +29,7 @@ export function Curves({ series, spans, geometry }: Props) {
   useEffect(() => {
     if (box.current === null) return undefined;
     const ink = inksOf(box.current);
-    // Many curves over one another would be a wall.
+    // Fade the curves when there are many, so that they remain distinguishable.
     const alpha = Math.min(1, Math.sqrt(CURVES_FULL / series.length));
     const { width, height, left, right, from, to, low, high } = geometry;
     const made = new UPlot(
@@ -76,7 +76,7 @@ export function Curves({ series, spans, geometry }: Props) {
     return () => made.destroy();
   }, [data, isDark]);
 
-  // Dragging changes this alone: the curves below stay as they are.
+  // Dragging a threshold redraws only this overlay, not the curves.
   useEffect(() => {
     if (told.current === null) return;
     const places = new Map(series.map(({ group }, i) => [group, i + 1]));
@@ -92,7 +92,7 @@ export function Curves({ series, spans, geometry }: Props) {
   );
 }
 
-/** The words that distinguish a series from the others. */
+/** Labels a series with its tag values, or with its name if it has no tags. */
 export function nameOf({ name, tags }: Series): string {
   const values = Object.values(tags);
   return values.length === 0 ? name : values.join(" ");
@@ -135,7 +135,7 @@ function drawSpans(canvas: HTMLCanvasElement, { spans, places, data, geometry }:
   pen.lineWidth = 2;
   pen.lineJoin = "round";
   const [times] = data;
-  /** The next point within a column may be its recovery already. */
+  /** Stop one column early, because the last column may already contain the recovery. */
   const column = (end - start) / (times.length / 2);
   for (const { group, from, to, level } of spans) {
     const values = data[places.get(group) ?? -1];
@@ -163,7 +163,7 @@ interface Inks extends Readonly<Record<LevelName, string>> {
   readonly curve: string;
 }
 
-/** A canvas knows no variables: the colours as they are now. */
+/** Resolves the theme's CSS variables, which a canvas cannot use directly. */
 function inksOf(near: HTMLElement): Inks {
   const probe = document.createElement("i");
   near.append(probe);

@@ -1,7 +1,4 @@
-/**
- * Past values with the rule's thresholds: the alerts that it would have raised, their series, and how that changes with a
- * threshold.
- */
+/** The backtest chart: the series, the draggable thresholds, and the resulting alerts. */
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { visible } from "../../components/name.tsx";
@@ -16,7 +13,7 @@ import { type Handle, withNumber } from "./tried-rule.ts";
 
 interface Props {
   readonly report: Report;
-  /** As its numbers are now. */
+  /** The rule with its current, possibly dragged, thresholds. */
   readonly alert: TriedAlert;
   readonly outcome: Outcome;
   readonly handles: readonly Handle[];
@@ -38,7 +35,7 @@ export function DayChart({ report, alert, outcome, handles, marks, onMove }: Pro
     observer.observe(box.current);
     return () => observer.disconnect();
   }, []);
-  // Dragging changes the rule, not what lies below it.
+  // Use the original thresholds, so that the axes do not move during a drag.
   const geometry = useMemo(
     () => geometryOf(width, report.alerts.find(({ node }) => node === alert.node) ?? alert, report),
     [width, report, alert.node],
@@ -61,7 +58,7 @@ export function DayChart({ report, alert, outcome, handles, marks, onMove }: Pro
             width={width}
             height={geometry.height}
           >
-            {/* Names stand above the curves. */}
+            {/* Labels of marks are drawn above the curves. */}
             {!geometry.isSmall &&
               marks.map(({ id, at, text }) => (
                 <text key={id} class="moment-name" x={geometry.x(at) + 5} y={12}>
@@ -89,7 +86,7 @@ export function DayChart({ report, alert, outcome, handles, marks, onMove }: Pro
   );
 }
 
-/** Nights and marked moments. */
+/** Draws the night shading and the marks. */
 function Ground({ geometry, marks }: { geometry: Geometry; marks: readonly Mark[] }) {
   const { width, height, bottom, from, to, x } = geometry;
   return (
@@ -113,10 +110,10 @@ function Ground({ geometry, marks }: { geometry: Geometry; marks: readonly Mark[
   );
 }
 
-/** Heights at which alerts are counted. */
+/** The number of alternative thresholds to evaluate. */
 const STEPS = 26;
 const BAR = 4;
-/** Counting more values than this would hold up dragging. */
+/** Skip the bars if they need more evaluations than this, which would make dragging lag. */
 const WORK_MAX = 4_000_000;
 
 interface CountsProps {
@@ -126,7 +123,7 @@ interface CountsProps {
   readonly now: Outcome;
 }
 
-/** Bars with the number of alerts for each other threshold; alerts at night are solid. */
+/** Bars with the alert count for alternative thresholds. The solid part is alerts at night. */
 function Counts({ alert, handle, geometry, now }: CountsProps) {
   const { low, high, right, width, y, isSmall } = geometry;
   const others = JSON.stringify([alert.levels, alert.held], (key, value: unknown) =>
@@ -182,7 +179,7 @@ interface LanesProps {
   readonly geometry: Geometry;
 }
 
-/** Shows when each series would have alerted, the noisiest first. */
+/** Shows when each series would have fired, noisiest first. */
 function Lanes({ names, outcome, geometry }: LanesProps) {
   const { width, left, right, x, isSmall } = geometry;
   const counts = new Map([...names.keys()].map((group) => [group, 0]));

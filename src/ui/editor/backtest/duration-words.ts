@@ -1,4 +1,4 @@
-/** Units of time in a word. */
+/** Formats a duration as a unit label, such as "min" or "× 5 min". */
 
 const UNITS: readonly (readonly [ms: number, word: string])[] = [
   [86_400_000, "d"],

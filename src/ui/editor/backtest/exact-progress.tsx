@@ -1,4 +1,4 @@
-/** The shown result was counted quickly: how far the exact count is, and a way to do without it. */
+/** Explains that a result is an estimate, with controls to start or stop the exact count. */
 
 import type { Steering, Tried } from "./use-backtest.ts";
 

@@ -1,13 +1,13 @@
-/** The places of times and values in the chart. All layers of the picture use them, so the layers match. */
+/** Maps times and values to chart coordinates. All layers of the chart share this mapping. */
 
 import type { Report, Series, TriedAlert } from "../answers.ts";
 
-/** Free above the highest value, px. */
+/** The padding above the plot, in pixels. */
 export const TOP = 10;
-/** The height of the hours below the curves, px. */
+/** The height of the time axis, in pixels. */
 export const HOURS = 26;
 const SMALL = 700;
-/** Part of the range that stays free above and below the values. */
+/** The padding above and below the values, as a fraction of their range. */
 const AIR = 0.04;
 
 export interface Geometry {
@@ -15,7 +15,7 @@ export interface Geometry {
   readonly isSmall: boolean;
   readonly left: number;
   readonly right: number;
-  /** The height of the curves with their hours. */
+  /** The height of the plot, including the time axis. */
   readonly height: number;
   readonly bottom: number;
   readonly from: number;
@@ -69,7 +69,7 @@ function rangeOf({ series, levels, held }: TriedAlert): readonly [number, number
   return least > most ? [0, 1] : [least, most];
 }
 
-/** Steps in which a threshold moves: round numbers, some two hundred over the range. */
+/** Returns a round step size that divides the value range into about 200 steps. */
 export function stepOf({ low, high }: Pick<Geometry, "low" | "high">): number {
   const rough = (high - low) / 200;
   const size = 10 ** Math.floor(Math.log10(rough));
@@ -77,15 +77,15 @@ export function stepOf({ low, high }: Pick<Geometry, "low" | "high">): number {
   return factor * size;
 }
 
-/** Without the traces of binary fractions. */
+/** Rounds to a multiple of `step`, without floating-point noise. */
 export function rounded(value: number, step: number): number {
   const digits = Math.max(0, -Math.floor(Math.log10(step)));
   return Number((Math.round(value / step) * step).toFixed(Math.min(digits, 15)));
 }
 
 /**
- * Series in columns of the width of a pixel: the first and second extreme of each, as often as there are any. So the picture
- * costs no more for more values.
+ * Downsamples each series to its minimum and maximum per pixel column, so that drawing time does
+ * not depend on the number of points.
  */
 export function inColumns(
   series: readonly Series[],
@@ -113,13 +113,13 @@ export function inColumns(
 const NIGHT_ENDS = 7;
 const NIGHT_BEGINS = 22;
 
-/** In the viewer's zone. */
+/** Uses the browser's time zone. */
 export function isAtNight(at: number): boolean {
   const hour = new Date(at).getHours();
   return hour < NIGHT_ENDS || hour >= NIGHT_BEGINS;
 }
 
-/** Longer stretches have too many nights to show. */
+/** Nights are not shaded if the range has more than this many. */
 const NIGHTS_MAX = 10;
 
 export function nightsIn(from: number, to: number): readonly (readonly [number, number])[] {

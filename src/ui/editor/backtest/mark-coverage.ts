@@ -1,4 +1,4 @@
-/** Moments that people marked in the history, and whether a rule would have sent notifications about them. */
+/** Checks whether a rule would have detected the marks in the history. */
 
 import { get } from "../../api/api.ts";
 import type { Outcome } from "./count.ts";
@@ -21,12 +21,15 @@ export async function marksBetween(start: string, stop: string): Promise<readonl
   return marks.map(({ id, time, text }) => ({ id, text, at: Date.parse(time) }));
 }
 
-/** A notification later than this is no news: people know it from others. */
+/** A notification counts as a detection up to this long after the mark. */
 const LATE_MS = 30 * 60_000;
-/** Marks are set by hand, when trouble is noticed: what came so long before may have been its beginning. */
+/** It also counts up to this long before, because people add marks when they notice a problem. */
 const EARLY_MS = 15 * 60_000;
 
-/** The time from a marked moment to the rule's notification, ms; negative when that came first, undefined when there was none. */
+/**
+ * Returns the delay from a mark to its notification in milliseconds. The delay is negative if the
+ * notification came first, and undefined if there was none.
+ */
 export function toldAfter({ at }: Mark, { pages, spans }: Outcome): number | undefined {
   const near = pages
     .map((page) => page.at - at)

@@ -1,4 +1,4 @@
-/** Chooses the data on which the script is tried: a recording, or the last hours from InfluxDB. */
+/** Selects the backtest data: a recording, or a recent time range from the database. */
 
 import { useEffect, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -102,7 +102,7 @@ export function PastSelect({ type, onChoose }: Props) {
   );
 }
 
-/** Explains how to get data when there is none on which the rule can be tried. */
+/** Shows a backtest error, and explains how to record data if there is none. */
 export function NoData({ problem, id }: { problem: string; id: string }) {
   return (
     <div class="no-data">

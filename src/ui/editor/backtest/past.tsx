@@ -1,4 +1,4 @@
-/** The lower half of the editor: what the rule would have done with past data. */
+/** The backtest panel below the script editor. */
 
 import { visible } from "../../components/name.tsx";
 import type { Report, TriedAlert } from "../answers.ts";
@@ -14,13 +14,13 @@ import type { PastChoice, Steering, Tried } from "./use-backtest.ts";
 interface Props {
   readonly type: "stream" | "batch";
   readonly tried: Tried & Steering;
-  /** The one that is shown, with its numbers as they are now. */
+  /** The selected alert node, with its current thresholds. */
   readonly alert: TriedAlert | undefined;
   readonly outcome: Outcome | undefined;
   readonly exact: number | undefined;
   readonly before: number | undefined;
   readonly status: string;
-  /** ID of the task; empty for a new one. */
+  /** The task ID. Empty for a new task. */
   readonly task: string;
   readonly onChoose: (choice: PastChoice) => void;
   readonly onNode: (node: string) => void;
@@ -90,7 +90,7 @@ export function Past(props: Props) {
   );
 }
 
-/** A rule that judged nothing is no quiet rule. */
+/** Distinguishes a rule that received no data from a rule that never fired. */
 function NothingJudged({ report: { measurements } }: { report: Report }) {
   return (
     <div class="no-data">

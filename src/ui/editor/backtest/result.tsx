@@ -1,4 +1,6 @@
-/** Says in words what the rule would have done: how often, at night, and whether it would have notified of what mattered. */
+/**
+ * Summarizes a backtest: how often the rule fired, how often at night, and which marks it detected.
+ */
 
 import { many, span } from "../../components/format.ts";
 import { Sign, Time } from "../../components/level-icon.tsx";
@@ -10,16 +12,16 @@ import { type Mark, toldAfter } from "./mark-coverage.ts";
 import { patienceOf } from "./tried-rule.ts";
 
 interface Props {
-  /** "In the last 24 hours". */
+  /** The start of the heading, such as "In the last 24 hours". */
   readonly when: string;
   readonly alert: TriedAlert;
   readonly outcome: Outcome;
-  /** The engine's own count, while nothing has changed since. */
+  /** The server's exact count. Undefined if the script has changed since. */
   readonly exact: number | undefined;
-  /** The count of the script as it is saved. */
+  /** The count for the saved version of the script. */
   readonly before: number | undefined;
   readonly marks: readonly Mark[];
-  /** A word on how new this is. */
+  /** Says whether the result is being recalculated or is out of date. */
   readonly status: string;
   readonly hearers: readonly string[];
   readonly onWrite: (name: string, value: number) => void;

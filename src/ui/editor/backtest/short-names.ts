@@ -1,6 +1,6 @@
-/** Names in little room: what all have in common is left out, so that the part that differs is seen. */
+/** Abbreviates names by dropping their common prefix and suffix. */
 
-/** As many as are given, each with at most `room` characters. */
+/** Returns the names in the same order, each with at most `room` characters. */
 export function shortNames(names: readonly string[], room: number): readonly string[] {
   if (names.every((name) => name.length <= room)) return names;
   const [from, to] = names.length < 2 ? [0, 0] : commonEnds(names);
@@ -9,13 +9,13 @@ export function shortNames(names: readonly string[], room: number): readonly str
     return `${from > 0 ? "…" : ""}${middle}${to > 0 ? "…" : ""}`;
   });
   const ways = [headOf, tailOf, endsOf].map((cut) => bare.map((name) => cut(name, room)));
-  // When several ways leave as many different names, the beginnings read best.
+  // Pick the truncation that keeps the most names distinct. On a tie, keep the start.
   return ways.reduce((best, way) => (kinds(way) > kinds(best) ? way : best));
 }
 
 const kinds = (names: readonly string[]): number => new Set(names).size;
 
-/** Characters that all begin and end with; words stay whole. */
+/** Returns the lengths of the common prefix and suffix, without splitting a word. */
 function commonEnds(names: readonly string[]): readonly [number, number] {
   const [first = ""] = names;
   const least = Math.min(...names.map(({ length }) => length));
@@ -27,7 +27,7 @@ function commonEnds(names: readonly string[]): readonly [number, number] {
   let to = 0;
   while (to < least - from && isSame((name) => name.charAt(name.length - 1 - to))) to++;
   while (to > 0 && !/[^\p{L}\p{N}]/u.test(first.charAt(first.length - to))) to--;
-  // One mark in place of a letter or two says less than they do.
+  // Replacing one or two characters with an ellipsis gains nothing.
   return [from > 2 ? from : 0, to > 2 ? to : 0];
 }
 

@@ -1,4 +1,4 @@
-/** A threshold as a line to drag; the arrow keys move it, too. */
+/** A threshold line that can be dragged or moved with the arrow keys. */
 
 import { useRef } from "preact/hooks";
 import { type Geometry, rounded, stepOf } from "./geometry.ts";
@@ -8,12 +8,12 @@ interface Props {
   readonly value: number;
   readonly pages: number;
   readonly geometry: Geometry;
-  /** Absent: it can only be looked at. */
+  /** Undefined if the threshold is read-only. */
   readonly onMove: ((value: number) => void) | undefined;
 }
 
 const FAST = 10;
-/** The line can be caught this far from it, px. */
+/** The hit area above and below the line, in pixels. */
 const REACH = 14;
 
 export function Grip({ label, value, pages, geometry, onMove }: Props) {

@@ -1,4 +1,4 @@
-/** The numbers of a rule by name, so that the text, the chart and the choices beside it speak of the same ones. */
+/** Gives each threshold of a rule a key that the script text, the chart and the controls share. */
 
 import {
   type LevelThreshold,
@@ -15,7 +15,7 @@ export interface Handle {
   readonly name: string;
   readonly label: string;
   readonly value: number;
-  /** Nobody knows where it stands: it can only be looked at. */
+  /** The threshold cannot be edited, because its position in the script is unknown. */
   readonly isFixed: boolean;
 }
 
@@ -26,7 +26,7 @@ function nameOf(place: NumberPlace | null): string {
   return "var" in place ? VAR + place.var : String(place.from);
 }
 
-/** The var that holds a number, if one does that has its value from outside. */
+/** Returns the name of the task variable that holds the threshold, if there is one. */
 export function varOf(name: string): string | undefined {
   return name.startsWith(VAR) ? name.slice(VAR.length) : undefined;
 }
@@ -34,7 +34,7 @@ export function varOf(name: string): string | undefined {
 const thresholdsOf = ({ held, levels }: TriedAlert): readonly Threshold[] =>
   held === null ? levels : [held, ...levels];
 
-/** Numbers that stand in the text. */
+/** Returns the positions of the thresholds that are literals in the script. */
 export function numbersOf(alert: TriedAlert): LiveNumbers {
   return new Map(
     thresholdsOf(alert).flatMap(({ place }) =>
@@ -43,7 +43,7 @@ export function numbersOf(alert: TriedAlert): LiveNumbers {
   );
 }
 
-/** The rule with other numbers. */
+/** Returns a copy of the rule with the given thresholds. */
 export function withNumbers(alert: TriedAlert, numbers: ReadonlyMap<string, number>): TriedAlert {
   const changed = <T extends Threshold>(one: T): T => {
     const value = numbers.get(nameOf(one.place));
@@ -60,7 +60,7 @@ export function withNumbers(alert: TriedAlert, numbers: ReadonlyMap<string, numb
 export const withNumber = (alert: TriedAlert, { name }: Handle, value: number): TriedAlert =>
   withNumbers(alert, new Map([[name, value]]));
 
-/** The chart's lines, the worst level last. */
+/** Returns the threshold lines of the chart, with the highest level last. */
 export function handlesOf({ held, levels, field }: TriedAlert): readonly Handle[] {
   const shown =
     held === null ? levels.filter((one) => one.place !== null || levels.length > 0) : [];
@@ -78,7 +78,7 @@ function handleOf({ place, value }: Threshold, label: string): Handle {
   return { name: nameOf(place), label, value, isFixed: place === null };
 }
 
-/** For how long it must be so, before the worst level is reached. */
+/** How long the condition must hold before the highest level fires. */
 export interface Patience {
   readonly name: string;
   readonly value: number;

@@ -1,17 +1,17 @@
-/** Tries the script on past data whenever it has changed and rests, and keeps what came out. */
+/** Runs a debounced backtest whenever the script changes, and keeps the last result. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { get, post, type Refusal } from "../../api/api.ts";
 import type { Report, ScriptVars } from "../answers.ts";
 
-/** The data on which the script is tried. */
+/** The input of a backtest. */
 export type PastData =
   | { readonly recording: string }
   | { readonly start: string; readonly stop: string };
 
 export interface PastChoice {
   readonly data: PastData;
-  /** As the beginning of a sentence: "In the last 24 hours". */
+  /** The start of a sentence, such as "In the last 24 hours". */
   readonly words: string;
 }
 
@@ -24,22 +24,22 @@ export interface Trial {
 }
 
 export interface Tried {
-  /** The last good one. */
+  /** The last successful report. */
   readonly report: Report | undefined;
   readonly trial: Trial | undefined;
-  /** The reason why the current script has no report; may be empty. */
+  /** The error of the last backtest, or an empty string. */
   readonly problem: string;
   readonly isRunning: boolean;
-  /** Counted on the lowest and highest values of short times: about right. */
+  /** The report is an estimate, computed from the minimum and maximum of each interval. */
   readonly isQuick: boolean;
-  /** The share of the data that is counted exactly, from 0 to 1; absent where it is not known. */
+  /** The progress of the exact count from 0 to 1, if it is known. */
   readonly share: number | undefined;
 }
 
 export interface Steering {
-  /** The quick count is enough, for these hours. */
+  /** Stops the exact count for the current time range, and keeps the estimate. */
   readonly stop: () => void;
-  /** The quick count is not enough. */
+  /** Restarts the exact count. */
   readonly goOn: () => void;
 }
 
@@ -52,19 +52,21 @@ const NOTHING: Tried = {
   share: undefined,
 };
 
-/** So often is asked how far it is, ms. */
+/** The polling interval for progress. */
 const SHARE_MS = 1000;
 
-/** Typing and dragging rest so long before the server is asked, ms. */
 const REST_MS = 500;
 
-/** The quick look is drawn before the exact count begins, which takes all processors, perhaps the browser's too, ms. */
+/**
+ * Delays the exact count so that the estimate renders first. The count uses every core, and the
+ * browser may be on the same machine.
+ */
 const LOOK_MS = 1000;
 
 interface How {
-  /** Asks for extremes alone. */
+  /** Requests an estimate. */
   readonly quick?: boolean;
-  /** To ask how far it is. */
+  /** An ID for polling the progress. */
   readonly name?: string;
 }
 
@@ -76,7 +78,7 @@ export function askFor(
   return post<Report>("/backtests", { ...trial, ...choice.data, ...how }, signal);
 }
 
-/** The text of a `.case` file: `kapacitor test` runs it. */
+/** Returns the contents of a `.case` file for `kapacitor test`. */
 export async function askForCase({ choice, ...trial }: Trial): Promise<string> {
   const answer = await post<{ readonly case: string }>("/backtests/case", {
     ...trial,
@@ -85,15 +87,15 @@ export async function askForCase({ choice, ...trial }: Trial): Promise<string> {
   return answer.case;
 }
 
-/** `undefined`: there is nothing to try at the moment; what came out before stays. */
+/** If the request is undefined, nothing runs and the previous result is kept. */
 export function useTried(trial: Trial | undefined): Tried & Steering {
   const [tried, setTried] = useState(NOTHING);
   const isFirst = useRef(true);
-  /** Hours whose every point the server has read: it has them for the next script, too. */
+  /** The time range that the server has fully read and cached, so it needs no estimate. */
   const known = useRef<PastChoice>(undefined);
   const [stopped, setStopped] = useState<PastChoice>();
   const isStopped = trial !== undefined && stopped === trial.choice;
-  /** Counts the requests to continue with the exact count, so that each one tries again, also after a failure. */
+  /** Part of the effect key, so that every restart runs again, even after a failure. */
   const [wanted, setWanted] = useState(0);
   const key = trial === undefined ? "" : JSON.stringify([trial, isStopped, wanted]);
   useEffect(() => {
@@ -104,14 +106,14 @@ export function useTried(trial: Trial | undefined): Tried & Steering {
     const change = (more: (before: Tried) => Partial<Tried>): void => {
       if (!signal.aborted) setTried((before) => ({ ...before, ...more(before) }));
     };
-    // Somebody stops the exact count, or wants it after all: the quick one is there.
+    // The estimate is already shown when the user stops or restarts the exact count.
     const isLookedAt = tried.isQuick && JSON.stringify(tried.trial) === JSON.stringify(trial);
     const run = async (): Promise<void> => {
       if (isLookedAt && isStopped) return change(() => ({ isRunning: false }));
       change(() => ({ isRunning: true, share: undefined }));
       const hasQuick = "start" in choice.data && known.current !== choice;
       if (hasQuick && !isLookedAt) {
-        // Where there is no quick look the exact one says what is wrong.
+        // Ignore errors here. The exact count will report them.
         const report = await askFor(trial, signal, { quick: true }).catch(() => undefined);
         if (report !== undefined) change(() => ({ report, trial, problem: "", isQuick: true }));
         if (isStopped && report !== undefined) return change(() => ({ isRunning: false }));
@@ -131,7 +133,7 @@ export function useTried(trial: Trial | undefined): Tried & Steering {
         change(() => ({ report, trial, problem: "", isRunning: false, isQuick: false }));
       } catch (error) {
         const problem = (error as Refusal).message;
-        // A result of other data says nothing of these.
+        // Keep the previous result only if it is for the same data.
         change(({ trial: last }) =>
           last?.choice === choice
             ? { trial: last, problem, isRunning: false }

@@ -1,4 +1,6 @@
-/** The look of the script's text, by the variables of the pages: they reach into the editor's shadow root. */
+/**
+ * The CodeMirror theme. It uses the UI's CSS variables, which are inherited into the shadow root.
+ */
 
 import { EditorView } from "@codemirror/view";
 

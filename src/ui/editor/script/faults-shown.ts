@@ -1,4 +1,4 @@
-/** Faults in the text: a wave below the word, and behind the line what is wrong and what to write instead. */
+/** Underlines errors in the script, and shows the message and a suggested fix after the line. */
 
 import { type EditorState, type Range, StateEffect, StateField } from "@codemirror/state";
 import { Decoration, type DecorationSet, EditorView, WidgetType } from "@codemirror/view";
@@ -20,7 +20,7 @@ export function showFaults(view: EditorView, faults: readonly Fault[]): void {
   view.dispatch({ effects: show.of(faults) });
 }
 
-/** The place of a fault in the text: its word, or the last character of its line. */
+/** Returns the range to underline: the word at the error, or the last character of its line. */
 export function placeOf(state: EditorState, { line, char }: Fault): { from: number; to: number } {
   const {
     text,
@@ -35,16 +35,16 @@ export function placeOf(state: EditorState, { line, char }: Fault): { from: numb
     : { from, to: from + word.length };
 }
 
-/** "did you mean message?" has the word in it. */
+/** Extracts the replacement from a hint such as "did you mean message?". */
 export function betterWord({ hint }: Fault): string | undefined {
   return /^did you mean (\w+)\?$/.exec(hint)?.[1];
 }
 
 const PARSER = /^parser: (unexpected .*?) line \d+ char \d+ in .*\. expected: (.*)$/s;
-/** Expected signs that help; more are a list of all there are. */
+/** A longer list of expected tokens is not helpful, so it is omitted. */
 const EXPECTED_MAX = 3;
 
-/** The fault, in fewer words than in a log. */
+/** Shortens an error message for inline display. */
 export function shortly({ message }: Fault): string {
   const [, found, expected = ""] = PARSER.exec(message) ?? [];
   if (found !== undefined) {
@@ -101,7 +101,7 @@ class Hint extends WidgetType {
   }
 }
 
-/** Writes the better word; false when none is known. */
+/** Applies the suggested fix. Returns false if there is none. */
 export function mend(view: EditorView, fault: Fault): boolean {
   const insert = betterWord(fault);
   if (insert === undefined) return false;

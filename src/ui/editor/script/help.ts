@@ -1,4 +1,4 @@
-/** Completion and help from the registries of nodes, properties and functions. */
+/** Autocompletion and hover documentation for nodes, properties and functions. */
 
 import {
   autocompletion,
@@ -23,12 +23,12 @@ const STARTS: readonly Word[] = [
 ];
 
 const BEFORE = /([|.@]?)[ \t]*([\p{L}_][\p{L}\p{N}_]*)?$/u;
-/** Texts and comments, in which other rules hold. */
+/** Matches string literals and comments, which completion ignores. */
 const QUOTED = /'''[\s\S]*?'''|'(?:[^'\\\n]|\\.)*'|\/\/.*/g;
 
 const blank = (text: string): string => text.replace(QUOTED, (quoted) => " ".repeat(quoted.length));
 
-/** Words that may stand behind a sign at the end of a text. */
+/** Returns the completions that are valid after `text` followed by the operator `sign`. */
 export function wordsAt(text: string, sign: string, words: Words): readonly Word[] {
   const before = blank(text);
   switch (sign) {
@@ -45,7 +45,7 @@ export function wordsAt(text: string, sign: string, words: Words): readonly Word
   }
 }
 
-/** Properties of the node whose chain it is, first those of a handler that was opened last. */
+/** Returns the properties of the current node, starting with those of its last inline handler. */
 function propertiesAt(before: string, { nodes }: Words): readonly Word[] {
   const chain = before.slice(before.lastIndexOf("|") + 1);
   const node = nodes.find(({ name }) => name === /^\s*(\w+)/.exec(chain)?.[1]);
@@ -67,7 +67,7 @@ function complete(words: () => Words | undefined) {
     if (sign === "" && word === "" && !context.explicit) return null;
     const text = context.state.doc.sliceString(0, context.pos - word.length - sign.length);
     const options = wordsAt(text, sign, known).map((one, i) => completionOf(one, sign, i));
-    // A word that is complete is not offered: Enter after it means a new line.
+    // Close the list once the word is complete, so that Enter inserts a new line.
     const isOpen = (typed: string): boolean =>
       /^\w*$/.test(typed) && !options.some(({ label }) => label === typed);
     if (!isOpen(word) && !context.explicit) return null;
@@ -82,7 +82,7 @@ function completionOf({ name, takes, doc }: Word, sign: string, index: number): 
   return {
     label: name,
     detail: doc,
-    // In the order of the registry, where none fits better.
+    // Keep the registry's order among equally good matches.
     boost: -Math.min(99, index / 10),
     apply(view: EditorView, _completion: Completion, from: number, to: number) {
       const insert = isCall ? `${name}()` : `${name} `;
@@ -96,7 +96,7 @@ function completionOf({ name, takes, doc }: Word, sign: string, index: number): 
   };
 }
 
-/** The meaning of a word at a place. */
+/** Returns the documentation of the identifier at an offset. */
 export function meaningOf(text: string, at: number, words: Words): Word | undefined {
   const name = text.slice(at).match(/^[\p{L}_][\p{L}\p{N}_]*/u)?.[0];
   if (name === undefined || blank(text).slice(at, at + 1) === " ") return undefined;

@@ -1,4 +1,4 @@
-/** The numbers of a script that the chart moves: marked in the text, found again however it is edited. */
+/** Tracks the threshold literals in the script across edits, so that the chart can update them. */
 
 import { type EditorState, StateEffect, StateField, type Text } from "@codemirror/state";
 import { Decoration, type DecorationSet, EditorView } from "@codemirror/view";
@@ -9,7 +9,7 @@ export interface Span {
   readonly to: number;
 }
 
-/** By a name that the caller gives them. */
+/** The ranges of the literals, by threshold key. */
 export type LiveNumbers = ReadonlyMap<string, Span>;
 
 const mark = StateEffect.define<LiveNumbers>();
@@ -26,7 +26,7 @@ const marks = StateField.define<DecorationSet>({
 function decorated(numbers: LiveNumbers): DecorationSet {
   const ranges = [...numbers]
     .filter(([, { from, to }]) => from < to)
-    // Digits that are typed at its ends belong to the number.
+    // Inclusive, so that digits typed at either end extend the number.
     .map(([name, { from, to }]) =>
       Decoration.mark({ class: "live", inclusive: true, name }).range(from, to),
     );
@@ -51,7 +51,7 @@ function spansIn(state: EditorState): Map<string, Span> {
   return found;
 }
 
-/** The marked numbers as they are now; those that are none at the moment are left out. */
+/** Returns the current values of the tracked literals, omitting any that are not valid numbers. */
 export function numbersIn(state: EditorState): ReadonlyMap<string, number> {
   const read = (doc: Text, { from, to }: Span): number => {
     const text = doc.sliceString(from, to).trim();
@@ -61,7 +61,7 @@ export function numbersIn(state: EditorState): ReadonlyMap<string, number> {
   return new Map(all.filter(([, value]) => Number.isFinite(value)));
 }
 
-/** Writes a number in the form that it has: floats stay floats. */
+/** Replaces a tracked literal. A float stays a float. */
 export function writeNumber(view: EditorView, name: string, value: number): void {
   const spans = spansIn(view.state);
   const span = spans.get(name);

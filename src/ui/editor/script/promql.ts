@@ -1,4 +1,4 @@
-/** Completion inside of a question in PromQL: metrics, and the labels that they have. */
+/** Completes metric and label names inside a PromQL query. */
 
 import type { Completion, CompletionContext, CompletionResult } from "@codemirror/autocomplete";
 import { labelsOf, type Metric, metricsKnown } from "../prom-names.ts";
@@ -7,7 +7,9 @@ const QUESTION = /queryProm\(\s*(?:'''((?:(?!''')[\s\S])*)|'((?:[^'\\]|\\[\s\S])
 const NAME = /[a-zA-Z_:][\w:]*/g;
 const GROUPING = /\b(?:by|without|on|ignoring|group_left|group_right)\s*$/;
 
-/** The kind of word that may stand at the end of a text that begins with a script: `undefined` outside of questions. */
+/**
+ * Returns the kind of name that is expected at the end of `before`, or undefined outside a query.
+ */
 export function promqlAt(before: string): { readonly wants: "metric" | "label" } | undefined {
   const [, long, short] = QUESTION.exec(before) ?? [];
   const asked = long ?? short;
@@ -20,7 +22,7 @@ export function promqlAt(before: string): { readonly wants: "metric" | "label" }
   return { wants: isLabel ? "label" : "metric" };
 }
 
-/** Place of the innermost bracket that is open at the end; -1: none is. */
+/** Returns the index of the innermost unclosed bracket, or -1. */
 function openBracket(text: string): number {
   const open: number[] = [];
   for (let i = 0; i < text.length; i++) {
@@ -30,7 +32,7 @@ function openBracket(text: string): number {
   return open.at(-1) ?? -1;
 }
 
-/** Metrics that the question around a place names. */
+/** Returns the metrics that are mentioned in the query around an offset. */
 function metricsAround(text: string, at: number, known: readonly Metric[]): readonly Metric[] {
   const from = text.lastIndexOf("queryProm(", at);
   const end = text.indexOf("\n", at);

@@ -1,8 +1,8 @@
 /**
- * The script's text with colours, completion, faults and live numbers.
+ * The CodeMirror editor for TICKscript.
  *
- * CodeMirror brings its styles along. A strict policy refuses style elements, but not sheets that a script makes, and those it
- * uses in a shadow root.
+ * Our content security policy blocks the style elements that CodeMirror injects. In a shadow root
+ * it uses constructed style sheets instead, which the policy allows.
  */
 
 import {
@@ -29,7 +29,7 @@ import {
 } from "./live-numbers.ts";
 import { tickSyntax } from "./tick-syntax.ts";
 
-/** The page's uses of the text beside reading it. */
+/** The operations that the page can perform on the editor. */
 export interface ScriptText {
   replace(text: string): void;
   mark(numbers: LiveNumbers): void;
@@ -39,12 +39,12 @@ export interface ScriptText {
 
 export interface Written {
   readonly text: string;
-  /** The marked numbers as they are written now. */
+  /** The current values of the tracked threshold literals. */
   readonly numbers: ReadonlyMap<string, number>;
 }
 
 interface Props {
-  /** As it is at the beginning. */
+  /** The initial text. */
   readonly text: string;
   readonly isFixed: boolean;
   readonly words: Words | undefined;
@@ -54,8 +54,8 @@ interface Props {
 }
 
 /**
- * Typing over a selection: left to themselves, browsers join the lines and give what stays a style of its own, which the
- * policy refuses.
+ * Handles typing over a selection. The browser's default handling adds inline styles, which violate
+ * the content security policy.
  */
 function replaceSelected({ inputType, data }: InputEvent, view: EditorView): boolean {
   const { from, to, empty } = view.state.selection.main;
@@ -67,7 +67,7 @@ function replaceSelected({ inputType, data }: InputEvent, view: EditorView): boo
   return true;
 }
 
-/** Otherwise the key goes on to the next field, but not out of an open list. */
+/** Tab accepts a completion, and moves the focus only when the completion list is closed. */
 const takeOffer = (view: EditorView): boolean =>
   acceptCompletion(view) || completionStatus(view.state) === "active";
 

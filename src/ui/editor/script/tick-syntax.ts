@@ -1,12 +1,12 @@
-/** The syntax colours of TICKscript: comments and keywords are grey, nodes strong. Mistakes are found by the server. */
+/** Syntax highlighting for TICKscript. Errors are detected by the server. */
 
 import { HighlightStyle, StreamLanguage, syntaxHighlighting } from "@codemirror/language";
 import { tags } from "@lezer/highlight";
 
 interface State {
-  /** Inside a text between triple quotes. */
+  /** Inside a triple-quoted string. */
   isLong: boolean;
-  /** A name now is that of a node. */
+  /** The next identifier is a node name. */
   isNode: boolean;
 }
 

@@ -1,11 +1,11 @@
-/** Two people have changed the same: the second one sees the other version, and decides. */
+/** Shows the version that someone else has saved, and lets the user choose which one to keep. */
 
 import { visible } from "../../components/name.tsx";
 import { yamlText } from "./yaml-text.ts";
 
 interface Props {
   readonly theirs: object;
-  /** There was none when the page was opened. */
+  /** The user was creating a new definition, but the ID is taken. */
   readonly isNew: boolean;
   readonly take: () => void;
   readonly keep: () => void;

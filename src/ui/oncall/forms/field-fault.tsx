@@ -1,12 +1,12 @@
-/** The server's refusal, next to the field that it names: "turn: …", "ways[1].after: …". */
+/** Shows a validation error such as "ways[1].after: …" next to the field that it refers to. */
 
 import { Sign } from "../../components/level-icon.tsx";
 import { visible } from "../../components/name.tsx";
 
 export interface Refused {
-  /** The key, as far as a field shows it; empty: the whole. */
+  /** The top-level key. Empty if the error applies to the whole definition. */
   readonly key: string;
-  /** The index in a list, as 1 in `ways[1]`; undefined for other fields. */
+  /** The list index, such as 1 in `ways[1]`. */
   readonly at: number | undefined;
   readonly text: string;
 }
@@ -18,7 +18,7 @@ export function refusedOf(message: string): Refused {
 
 interface Props {
   readonly refused: Refused | undefined;
-  /** Keys whose field this stands next to. */
+  /** The keys whose errors are shown here. */
   readonly of: readonly string[];
   readonly at?: number;
 }

@@ -1,4 +1,4 @@
-/** Saves a definition, unless somebody else has saved it meanwhile: then whoever writes decides. */
+/** Saves a person or rota, and detects edit conflicts. */
 
 import { useState } from "preact/hooks";
 import { get, part, put, type Refusal } from "../../api/api.ts";
@@ -13,11 +13,13 @@ interface Named {
 export interface Saving<T> {
   readonly isBusy: boolean;
   readonly refused: Refused | undefined;
-  /** The version that somebody else has saved since the page was opened. */
+  /** The conflicting version that someone else saved. */
   readonly theirs: T | undefined;
-  /** `base`: what the page began with; absent for a new one. `isSure`: whatever others have saved. */
+  /**
+   * `base` is the version that the edit started from, if any. `isSure` skips the conflict check.
+   */
   readonly save: (wanted: T, base: T | undefined, isSure?: boolean) => Promise<void>;
-  /** The page shows the newer version. */
+  /** Dismisses the conflict. */
   readonly forget: () => void;
 }
 
@@ -41,7 +43,7 @@ export function useSaving<T extends Named>(list: ListName, onSaved: (saved: T) =
   return { isBusy, refused, theirs, save, forget: () => setTheirs(undefined) };
 }
 
-/** From the whole list: that one is not there yet is no fault. */
+/** Fetches the whole list, because fetching a new ID would log a 404 in the console. */
 async function knownOf<T extends Named>(list: ListName, id: string): Promise<T | undefined> {
   const answer = await get<Readonly<Record<ListName, readonly T[]>>>(`/${list}`);
   return answer[list].find((one) => one.id === id);

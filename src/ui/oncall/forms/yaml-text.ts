@@ -1,13 +1,13 @@
-/** Definitions as files, to be copied: YAML in its plainest form, with quotes where it could be read as something else. */
+/** Formats a definition as YAML, quoting strings only where they would be ambiguous. */
 
-/** Letters, digits, and signs that mean nothing to YAML between them. */
+/** Strings that are safe as plain scalars. */
 const PLAIN = /^[\p{L}_][-\p{L}\p{N}_./@+]*(?:(?:,? |:)[-\p{L}\p{N}_./@+]+)*$/u;
-/** "3m", and days from one to another. */
+/** Durations such as "3m", and date ranges. */
 const TIMES = /^(?:\d+[smhdw]|\d{4}-\d\d-\d\d\/\d{4}-\d\d-\d\d)$/;
-/** Words that YAML 1.1 takes for something else. */
+/** Words that YAML 1.1 parses as booleans or null. */
 const MEANT = /^(?:y|n|yes|no|on|off|true|false|null)$/i;
 
-/** A list of maps has a line for each; all else stands in one. */
+/** A list of maps gets one line per item. Every other value is written on one line. */
 export function yamlText(definition: object): string {
   return Object.entries(definition)
     .filter(([, value]) => value !== undefined)
@@ -19,7 +19,7 @@ export function yamlText(definition: object): string {
     .join("\n");
 }
 
-/** Between brackets a comma ends a value. */
+/** Uses flow style, in which a string with a comma must be quoted. */
 function flow(value: unknown, isAlone = false): string {
   if (typeof value === "string") {
     const isPlain = PLAIN.test(value) && !MEANT.test(value) && (isAlone || !value.includes(","));
