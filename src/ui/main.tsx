@@ -3,24 +3,24 @@
 import { render } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { AlertsPage } from "./alerts/alerts-page.tsx";
-import type { Session } from "./api/answers.ts";
 import { get } from "./api/api.ts";
-import { forgetAnswers, usePolled, useReach } from "./api/polled.ts";
+import { clearResponseCache, useConnectionState, usePolled } from "./api/polled.ts";
+import type { Session } from "./api/responses.ts";
 import { CurrentUser } from "./api/user.ts";
 import { ClusterPage } from "./cluster/cluster-page.tsx";
-import { Loaded } from "./components/loaded.tsx";
-import type { Place } from "./components/route.ts";
-import { rememberWays } from "./components/scroll-restore.tsx";
-import { usePlace } from "./components/use-route.ts";
+import { LazyPage } from "./components/lazy-page.tsx";
+import type { Route } from "./components/route.ts";
+import { initScrollRestore } from "./components/scroll-restore.tsx";
+import { useRoute } from "./components/use-route.ts";
 import { ConfigPage } from "./config/config-page.tsx";
 import { EventPage } from "./event/event-page.tsx";
 import { HandlersPage } from "./handlers/handlers-page.tsx";
 import { HistoryPage } from "./history/history-page.tsx";
-import { Frame, Opening } from "./layout/frame.tsx";
+import { Layout, LoadingLayout } from "./layout/layout.tsx";
 import { SignIn } from "./layout/sign-in.tsx";
 import { LogPage } from "./log/log-page.tsx";
 import { OnCallPage } from "./oncall/oncall-page.tsx";
-import { MorningPage } from "./oncall-report/morning-page.tsx";
+import { OnCallReportPage } from "./oncall-report/report-page.tsx";
 import { RecordingsPage } from "./recordings/recordings-page.tsx";
 import { SilencesPage } from "./silences/silences-page.tsx";
 import { TaskPage } from "./tasks/task-page.tsx";
@@ -39,10 +39,10 @@ const loadRota = async () => (await import("./rota/rota-page.tsx")).RotaPage;
 const loadPerson = async () => (await import("./person/person-page.tsx")).PersonPage;
 
 function Pages() {
-  const place = usePlace();
-  const reach = useReach();
+  const route = useRoute();
+  const reach = useConnectionState();
   const session = usePolled("session", (signal) => get<Session>("/sessions", signal), USER_MS);
-  const { data: user, again } = session;
+  const { data: user, refresh } = session;
   /** Distinguishes an expired session from signing out. */
   const isIn = useRef(false);
   const isNamed = user !== undefined && user.name !== "";
@@ -58,60 +58,64 @@ function Pages() {
   const isOver = reach === "locked";
   const left = (): void => {
     isIn.current = false;
-    again();
+    refresh();
   };
   const signedIn = (): void => {
-    forgetAnswers();
-    again();
+    clearResponseCache();
+    refresh();
   };
-  if (isUnknown || isOver) return <SignIn isAgain={isOver || isIn.current} onDone={signedIn} />;
-  if (user === undefined && session.refusal === undefined && localStorage.getItem(LET_IN) === null)
-    return <Opening page={place.page} />;
+  if (isUnknown || isOver) return <SignIn isExpired={isOver || isIn.current} onDone={signedIn} />;
+  if (
+    user === undefined &&
+    session.loadError === undefined &&
+    localStorage.getItem(LET_IN) === null
+  )
+    return <LoadingLayout page={route.page} />;
   return (
     <CurrentUser.Provider value={user}>
-      <Frame page={place.page} user={user} onLeave={left}>
-        {pageOf(place, user)}
-      </Frame>
+      <Layout page={route.page} user={user} onSignOut={left}>
+        {pageOf(route, user)}
+      </Layout>
     </CurrentUser.Provider>
   );
 }
 
-function pageOf(place: Place, user: Session | undefined) {
-  switch (place.page) {
+function pageOf(route: Route, user: Session | undefined) {
+  switch (route.page) {
     case "alerts":
-      return <AlertsPage place={place} />;
+      return <AlertsPage route={route} />;
     case "event":
-      return <EventPage place={place} />;
+      return <EventPage route={route} />;
     case "oncall":
-      return <OnCallPage place={place} />;
+      return <OnCallPage route={route} />;
     case "morning":
-      return <MorningPage place={place} />;
+      return <OnCallReportPage route={route} />;
     case "rota":
-      return <Loaded key="rota" load={loadRota} place={place} />;
+      return <LazyPage key="rota" load={loadRota} route={route} />;
     case "person":
-      return <Loaded key="person" load={loadPerson} place={place} />;
+      return <LazyPage key="person" load={loadPerson} route={route} />;
     case "silences":
       return <SilencesPage />;
     case "tasks":
-      return <TasksPage place={place} />;
+      return <TasksPage route={route} />;
     case "handlers":
-      return <HandlersPage place={place} />;
+      return <HandlersPage route={route} />;
     case "history":
-      return <HistoryPage place={place} />;
+      return <HistoryPage route={route} />;
     case "cluster":
       return <ClusterPage />;
     case "log":
-      return <LogPage place={place} />;
+      return <LogPage route={route} />;
     case "recordings":
       return <RecordingsPage />;
     case "config":
-      return <ConfigPage place={place} />;
+      return <ConfigPage route={route} />;
     case "users":
       return <UsersPage self={user?.name ?? ""} />;
     case "editor":
-      return <Loaded key="editor" load={loadEditor} place={place} />;
+      return <LazyPage key="editor" load={loadEditor} route={route} />;
     case "task":
-      return <TaskPage place={place} />;
+      return <TaskPage route={route} />;
     default:
       return (
         <p class="none page">
@@ -124,7 +128,7 @@ function pageOf(place: Place, user: Session | undefined) {
   }
 }
 
-rememberWays();
+initScrollRestore();
 const root = document.getElementById("pages") ?? document.body;
 // Remove the placeholder from index.html.
 root.replaceChildren();

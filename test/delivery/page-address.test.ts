@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { alertAddress, topicAddress } from "#alert/page-url.ts";
-import { placeOf } from "../../src/ui/components/route.ts";
+import { parseRoute } from "../../src/ui/components/route.ts";
 import { bench, event, FakeKind, quiet, spec } from "../alert/support.ts";
 
 const PUBLIC = "https://kapacitor.example/monitoring";
@@ -50,12 +50,12 @@ test.each([
     const address = alertAddress(PUBLIC, topic, id);
     expect(address).toMatch(/^[\w:/.#?&=%+-]+$/);
     expect(address.split("#")[1]).not.toMatch(/[_*]/);
-    const { page, query } = placeOf(new URL(address).hash);
+    const { page, query } = parseRoute(new URL(address).hash);
     expect([page, query.get("topic"), query.get("id")]).toEqual(["event", topic, id]);
   },
 );
 
 test("a topic's alerts are found by a filter", () => {
-  const { page, query } = placeOf(new URL(topicAddress(PUBLIC, "my disks")).hash);
+  const { page, query } = parseRoute(new URL(topicAddress(PUBLIC, "my disks")).hash);
   expect([page, query.get("q")]).toEqual(["alerts", 'topic="my disks"']);
 });

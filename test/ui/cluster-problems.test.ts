@@ -1,7 +1,7 @@
 /** Tests the formatting of problems on the Cluster page. */
 
 import { expect, test } from "bun:test";
-import { adviceText, noticedBy, problemText } from "../../src/ui/cluster/problem.ts";
+import { adviceText, problemText, reportedBy } from "../../src/ui/cluster/problem.ts";
 
 const B = "b.example:9092";
 
@@ -17,7 +17,7 @@ test.each([
 
 test("the reporting member is named unless all members reported the problem", () => {
   const found = { to: B, check: "rpc", problem: "RPC fails", advice: "restart it" };
-  expect(noticedBy({ ...found, from: "a:9092" })).toBe("a:9092");
-  expect(noticedBy({ ...found, from: "all" })).toBe("");
+  expect(reportedBy({ ...found, from: "a:9092" })).toBe("a:9092");
+  expect(reportedBy({ ...found, from: "all" })).toBe("");
   expect(adviceText({ ...found, from: "all" })).toBe("Restart it.");
 });

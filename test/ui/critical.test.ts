@@ -1,9 +1,9 @@
 /** Tests the count of critical alerts in the document title, and announcements of new ones. */
 
 import { expect, test } from "bun:test";
-import type { EventList } from "../../src/ui/api/answers.ts";
+import type { EventList } from "../../src/ui/api/responses.ts";
 import { titleOf } from "../../src/ui/components/title.ts";
-import { criticalIn, News, newsWords } from "../../src/ui/layout/critical.ts";
+import { criticalIn, formatAnnouncement, NewAlertTracker } from "../../src/ui/layout/critical.ts";
 
 const list = (...ids: readonly string[]): EventList =>
   ({
@@ -17,8 +17,8 @@ const list = (...ids: readonly string[]): EventList =>
   }) as unknown as EventList;
 
 test("only alerts that are new since the last list and not silenced are announced", () => {
-  const news = new News();
-  const freshOf = (...ids: string[]) => news.of(criticalIn(list(...ids))).map(({ id }) => id);
+  const news = new NewAlertTracker();
+  const freshOf = (...ids: string[]) => news.update(criticalIn(list(...ids))).map(({ id }) => id);
   expect(freshOf("a", "quiet")).toEqual([]);
   expect(freshOf("a", "b", "quiet")).toEqual(["b"]);
   expect(freshOf("b")).toEqual([]);
@@ -34,7 +34,7 @@ test("the title names the page, and shows how many alerts are critical", () => {
 });
 
 test("a few new alerts are announced individually, and many as a count", () => {
-  const words = (...ids: string[]) => newsWords(criticalIn(list(...ids)));
+  const words = (...ids: string[]) => formatAnnouncement(criticalIn(list(...ids)));
   expect(words("a", "b")).toBe("critical: a is down. critical: b is down.");
   expect(words("a", "b", "c", "d")).toBe("4 new critical alerts.");
   expect(words()).toBe("");

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { topOf } from "../../src/ui/history/chart.tsx";
-import { asked, SPANS, spanOf, stepOf } from "../../src/ui/history/query.ts";
+import { buildQuery, SPANS, spanOf, stepOf } from "../../src/ui/history/query.ts";
 
 const at = (day: number, hour: number): number => new Date(2026, 11, day, hour).getTime();
 const night = spanOf(new URLSearchParams("days=night"));
@@ -20,7 +20,7 @@ describe("the time range", () => {
     expect(spanOf(new URLSearchParams()).name).toBe("7");
     expect(spanOf(new URLSearchParams("days=30")).name).toBe("30");
     const other = spanOf(new URLSearchParams("from=2026-12-01T00:00:00Z&to=2026-12-02T00:00:00Z"));
-    expect(asked(other, "", 0)).toBe(
+    expect(buildQuery(other, "", 0)).toBe(
       "since=2026-12-01T00:00:00.000Z&until=2026-12-02T00:00:00.000Z",
     );
     expect(SPANS.map((span) => stepOf(span, at(22, 14)))).toEqual(["5m", "10m", "1h", "4h"]);
@@ -28,7 +28,7 @@ describe("the time range", () => {
 });
 
 test("filter terms become the topic, level, match and text parameters", () => {
-  const words = asked(
+  const words = buildQuery(
     spanOf(new URLSearchParams()),
     `topic:disk dc!=eu critical "it's full" x=`,
     0,

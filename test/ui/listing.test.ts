@@ -1,18 +1,18 @@
 /** Tests the filtering, grouping, folding and freezing of rows in the alert list. */
 
 import { describe, expect, test } from "bun:test";
-import { type Alert, alertOf, faultsOf, unheard } from "../../src/ui/alerts/alert.ts";
-import { toggled } from "../../src/ui/alerts/filter/filter.ts";
+import { type Alert, alertOf, failingHandlers, findUnnotified } from "../../src/ui/alerts/alert.ts";
+import { toggleTerm } from "../../src/ui/alerts/filter/filter.ts";
 import {
+  countByLevel,
+  formatAnnouncement,
+  freezeRows,
   freshSince,
-  freshWords,
-  held,
   type Listing,
   levelsOf,
   listingOf,
-  tallyOf,
 } from "../../src/ui/alerts/listing.ts";
-import type { LevelName, ListedEvent } from "../../src/ui/api/answers.ts";
+import type { LevelName, ListedEvent } from "../../src/ui/api/responses.ts";
 
 function alert(id: string, level: LevelName = "CRITICAL", more: Partial<ListedEvent> = {}): Alert {
   return alertOf({
@@ -33,82 +33,85 @@ function alert(id: string, level: LevelName = "CRITICAL", more: Partial<ListedEv
 }
 
 const ALL = { filter: "", by: "", unfolded: new Set<string>() };
-const nothing = { own: [], open: [], silenced: [], recovered: [] };
+const nothing = { healthAlerts: [], firing: [], silenced: [], resolved: [] };
 const idsOf = ({ groups }: Listing) =>
   groups.flatMap(({ folds }) => folds.map(({ all }) => all.map(({ id }) => id).join("+")));
 
 describe("rows", () => {
   test("are filtered, grouped by tag and sorted by level", () => {
-    const open = [
+    const firing = [
       alert("a", "WARNING", { tags: { dc: "eu" } }),
       alert("b", "CRITICAL", { tags: { dc: "us" } }),
       alert("c", "CRITICAL", { tags: { dc: "eu" } }),
     ];
-    const listing = listingOf({ ...nothing, open }, { ...ALL, by: "dc", filter: "topic:disk" });
+    const listing = listingOf({ ...nothing, firing }, { ...ALL, by: "dc", filter: "topic:disk" });
     expect(listing.groups.map(({ name }) => name)).toEqual(["eu", "us"]);
     expect(idsOf(listing)).toEqual(["c", "a", "b"]);
-    expect(idsOf(listingOf({ ...nothing, open }, { ...ALL, filter: "dc=us" }))).toEqual(["b"]);
+    expect(idsOf(listingOf({ ...nothing, firing }, { ...ALL, filter: "dc=us" }))).toEqual(["b"]);
   });
 
   test("fold similar alerts until they are expanded", () => {
-    const open = Array.from({ length: 7 }, (_, i) => alert(`h${i}`));
-    const folded = listingOf({ ...nothing, open }, ALL);
+    const firing = Array.from({ length: 7 }, (_, i) => alert(`h${i}`));
+    const folded = listingOf({ ...nothing, firing }, ALL);
     expect(idsOf(folded)).toEqual(["h0+h1+h2+h3+h4+h5+h6"]);
     const unfolded = new Set(folded.groups[0]?.folds.map(({ key }) => key));
-    expect(idsOf(listingOf({ ...nothing, open }, { ...ALL, unfolded }))).toHaveLength(7);
+    expect(idsOf(listingOf({ ...nothing, firing }, { ...ALL, unfolded }))).toHaveLength(7);
   });
 });
 
 describe("while the list is frozen", () => {
-  const before = listingOf({ ...nothing, open: [alert("a", "WARNING"), alert("b", "INFO")] }, ALL);
+  const before = listingOf(
+    { ...nothing, firing: [alert("a", "WARNING"), alert("b", "INFO")] },
+    ALL,
+  );
 
   test("rows are updated in place, and new alerts are only counted", () => {
-    const alerts = { ...nothing, open: [alert("new"), alert("b"), alert("a", "WARNING")] };
-    const { listing, news } = held(before, listingOf(alerts, ALL), alerts);
+    const alerts = { ...nothing, firing: [alert("new"), alert("b"), alert("a", "WARNING")] };
+    const { listing, newCount: news } = freezeRows(before, listingOf(alerts, ALL), alerts);
     expect(idsOf(listing)).toEqual(["a", "b"]);
     expect(listing.groups[0]?.folds[1]?.first.level).toBe("CRITICAL");
     expect(news).toBe(1);
   });
 
   test("a resolved alert keeps its row and shows the level OK", () => {
-    const alerts = { ...nothing, recovered: [alert("a", "OK")], open: [alert("b", "INFO")] };
-    const { listing, news } = held(before, listingOf(alerts, ALL), alerts);
+    const alerts = { ...nothing, resolved: [alert("a", "OK")], firing: [alert("b", "INFO")] };
+    const { listing, newCount: news } = freezeRows(before, listingOf(alerts, ALL), alerts);
     expect(listing.groups[0]?.folds.map(({ first }) => first.level)).toEqual(["OK", "INFO"]);
-    expect([listing.recovered, news]).toEqual([[], 0]);
+    expect([listing.resolved, news]).toEqual([[], 0]);
   });
 
   test("new similar alerts do not fold the existing rows", () => {
-    const open = ["a", "b", "c", "d", "e", "f", "g"].map((id) => alert(id, "WARNING"));
-    const { listing, news } = held(before, listingOf({ ...nothing, open }, ALL), {
+    const firing = ["a", "b", "c", "d", "e", "f", "g"].map((id) => alert(id, "WARNING"));
+    const { listing, newCount: news } = freezeRows(before, listingOf({ ...nothing, firing }, ALL), {
       ...nothing,
-      open,
+      firing,
     });
     expect([idsOf(listing), news]).toEqual([["a", "b"], 5]);
   });
 });
 
 test("alerts are counted by level, and changes are highlighted except on the first load", () => {
-  const open = [alert("a"), alert("b", "WARNING"), alert("c", "WARNING")];
-  expect(tallyOf(open).map(({ count, name }) => `${count} ${name}`)).toEqual([
+  const firing = [alert("a"), alert("b", "WARNING"), alert("c", "WARNING")];
+  expect(countByLevel(firing).map(({ count, name }) => `${count} ${name}`)).toEqual([
     "1 critical",
     "2 warnings",
   ]);
-  expect(freshSince(undefined, open).size).toBe(0);
+  expect(freshSince(undefined, firing).size).toBe(0);
   const next = [alert("a", "WARNING"), alert("b", "WARNING"), alert("d")];
-  const fresh = freshSince(levelsOf(open), next);
+  const fresh = freshSince(levelsOf(firing), next);
   expect([...fresh]).toEqual([alert("a").key, alert("d").key]);
-  expect(freshWords(next, fresh)).toBe("warning: a is full. critical: d is full.");
-  expect(freshWords(next, new Set())).toBe("");
+  expect(formatAnnouncement(next, fresh)).toBe("warning: a is full. critical: d is full.");
+  expect(formatAnnouncement(next, new Set())).toBe("");
 });
 
 test("an alert that fired without a handler is still reported after one is added", () => {
-  const open = [
+  const firing = [
     alert("a", "CRITICAL", { handlers: [] }),
     alert("b", "CRITICAL", { topic: "cpu", handlers: [] }),
     alert("c", "WARNING", { handlers: [] }),
     alert("unknown"),
   ];
-  const { alone, early } = unheard(open, [{ topic: "disk" }]);
+  const { alone, early } = findUnnotified(firing, [{ topic: "disk" }]);
   expect([alone.map(({ id }) => id), early.map(({ id }) => id)]).toEqual([["b"], ["a"]]);
 });
 
@@ -122,7 +125,7 @@ test("a failing handler is listed once, with all its topics", () => {
   });
   const health = [one("disk", "phone", "failing"), one("cpu", "phone", "failing")];
   expect(
-    faultsOf([...health, one("net", "phone", "ok"), one("net", "ops", "failing")]).map(
+    failingHandlers([...health, one("net", "phone", "ok"), one("net", "ops", "failing")]).map(
       ({ handler, topics }) => [handler, topics],
     ),
   ).toEqual([
@@ -132,6 +135,6 @@ test("a failing handler is listed once, with all its topics", () => {
 });
 
 test("toggling a term adds it to the filter or removes it", () => {
-  expect(toggled("critical", 'host="a b"')).toBe('critical host="a b"');
-  expect(toggled('critical host="a b"', 'host="a b"')).toBe("critical");
+  expect(toggleTerm("critical", 'host="a b"')).toBe('critical host="a b"');
+  expect(toggleTerm('critical host="a b"', 'host="a b"')).toBe("critical");
 });

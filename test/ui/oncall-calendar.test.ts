@@ -2,23 +2,23 @@
 
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "#lib/random.ts";
-import type { Turn } from "../../src/ui/oncall/answers.ts";
 import {
   beginOf,
   calendarOf,
   clockChanges,
+  dayOffset,
   endOf,
   lanesOf,
-  placeIn,
 } from "../../src/ui/oncall/calendar.ts";
 import { loadsOf } from "../../src/ui/oncall/hours.ts";
-import { partsOf } from "../../src/ui/oncall/swapping.ts";
-import { momentOf } from "../../src/ui/oncall/zone.ts";
+import type { Shift } from "../../src/ui/oncall/responses.ts";
+import { swapPeriods } from "../../src/ui/oncall/swapping.ts";
+import { fromWallTime } from "../../src/ui/oncall/zone.ts";
 
 const ZONES = ["Europe/Berlin", "America/New_York", "UTC", "Asia/Kolkata", "Australia/Lord_Howe"];
 const HOUR = 3_600_000;
 const at = (text: string): number => Date.parse(text);
-const turn = (who: string, from: string, until: string, rota = "storage"): Turn => ({
+const turn = (who: string, from: string, until: string, rota = "storage"): Shift => ({
   who,
   rota,
   from: at(from),
@@ -37,7 +37,7 @@ describe("zones", () => {
       const wall = at("2026-01-01T00:00:00Z") + Math.floor(random.float() * 52_608) * (HOUR / 2);
       const plain = Temporal.Instant.fromEpochMilliseconds(wall).toZonedDateTimeISO("UTC");
       const expected = plain.toPlainDateTime().toZonedDateTime(zone).epochMilliseconds;
-      expect([zone, wall, momentOf(zone, wall)]).toEqual([zone, wall, expected]);
+      expect([zone, wall, fromWallTime(zone, wall)]).toEqual([zone, wall, expected]);
     }
   });
 });
@@ -48,9 +48,9 @@ describe("weeks", () => {
     expect(beginOf(calendar)).toBe(at("2027-03-14T23:00:00Z"));
     expect(endOf(calendar)).toBe(at("2027-04-11T22:00:00Z"));
     expect([...clockChanges(calendar)]).toEqual([[13, 1]]);
-    expect(placeIn(calendar, at("2027-03-28T22:00:00Z"))).toBe(14);
-    expect(placeIn(calendar, at("2026-01-01T00:00:00Z"))).toBe(0);
-    expect(placeIn(calendar, Number.POSITIVE_INFINITY)).toBe(28);
+    expect(dayOffset(calendar, at("2027-03-28T22:00:00Z"))).toBe(14);
+    expect(dayOffset(calendar, at("2026-01-01T00:00:00Z"))).toBe(0);
+    expect(dayOffset(calendar, Number.POSITIVE_INFINITY)).toBe(28);
   });
 
   test("show working days as one bar, with the off-hours rota in its own lane", () => {
@@ -82,8 +82,8 @@ describe("hours", () => {
     ];
     const loads = loadsOf([{ turns }, { turns }], people, calendar);
     // The shift is 19:00 to 19:00 in New York, of which 22:00 to 07:00 counts as night.
-    expect(loads.get("grace")).toEqual({ all: 24, hard: 9 });
-    expect(loads.get("ben")).toEqual({ all: 0, hard: 0 });
+    expect(loads.get("grace")).toEqual({ all: 24, offHours: 9 });
+    expect(loads.get("ben")).toEqual({ all: 0, offHours: 0 });
   });
 });
 
@@ -92,7 +92,7 @@ describe("swap periods", () => {
   const bar = { ...turn("anna", "2026-12-21T09:00:00Z", "2026-12-28T09:00:00Z"), word: "" };
 
   test("of the current shift start with the rest of the shift", () => {
-    expect(partsOf(bar, calendar)).toEqual([
+    expect(swapPeriods(bar, calendar)).toEqual([
       { name: "rest of shift (until Mon 09:00)", from: calendar.now, until: bar.until },
       {
         name: "next 4 h",
@@ -106,7 +106,7 @@ describe("swap periods", () => {
 
   test("of a future shift include its weekend", () => {
     const later = { ...bar, from: bar.until, until: at("2027-01-04T09:00:00Z") };
-    expect(partsOf(later, calendar)).toEqual([
+    expect(swapPeriods(later, calendar)).toEqual([
       { name: "whole shift", from: later.from, until: later.until },
       {
         name: "weekend",
@@ -117,7 +117,7 @@ describe("swap periods", () => {
   });
 
   test("have no end time if the shift extends beyond the calendar", () => {
-    const [all] = partsOf({ ...bar, until: endOf(calendar) }, calendar);
+    const [all] = swapPeriods({ ...bar, until: endOf(calendar) }, calendar);
     expect(all).toEqual({ name: "rest of shift", from: calendar.now });
   });
 });

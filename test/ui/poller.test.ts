@@ -7,9 +7,10 @@ import { Poller } from "../../src/ui/api/poller.ts";
 const EVERY_MS = 2_000;
 
 /** A poller with a virtual clock, a fake tab, and responses that the test controls. */
-class World {
+class Harness {
   readonly clock = new VirtualClock();
-  readonly asked: { readonly signal: AbortSignal; readonly answer: (text: string) => void }[] = [];
+  readonly requests: { readonly signal: AbortSignal; readonly result: (text: string) => void }[] =
+    [];
   readonly shown: string[] = [];
   isHidden = false;
   isAway = false;
@@ -20,16 +21,16 @@ class World {
       everyMs: EVERY_MS,
       inBackground,
       load: (signal) =>
-        new Promise((answer) => {
-          this.asked.push({ signal, answer });
+        new Promise((result) => {
+          this.requests.push({ signal, result });
         }),
-      answered: (answer) => this.shown.push("data" in answer ? answer.data : "refused"),
+      onResult: (result) => this.shown.push("data" in result ? result.data : "refused"),
       nowMs: () => this.clock.monoMs(),
       after: (ms, run) => this.clock.after(ms, run),
       isHidden: () => this.isHidden,
-      isAway: () => this.isAway,
+      isDisconnected: () => this.isAway,
     });
-    this.poller.ask();
+    this.poller.poll();
   }
 
   async pass(ms: number): Promise<void> {
@@ -39,57 +40,57 @@ class World {
     }
   }
 
-  async answer(text: string): Promise<void> {
-    this.asked.at(-1)?.answer(text);
+  async result(text: string): Promise<void> {
+    this.requests.at(-1)?.result(text);
     await this.pass(1);
   }
 }
 
 test("a hanging request is aborted and retried with a longer timeout", async () => {
-  const world = new World();
-  await world.answer("one");
-  await world.pass(EVERY_MS);
-  expect([world.asked.length, world.poller.lateMs]).toEqual([2, 0]);
-  await world.pass(8_500);
-  expect([world.asked.length, world.asked[1]?.signal.aborted]).toEqual([3, true]);
-  expect(world.poller.lateMs).toBeGreaterThan(10_000);
-  await world.pass(12_000);
-  expect(world.asked.length).toBe(3);
-  await world.answer("two");
-  expect(world.shown).toEqual(["one", "two"]);
+  const harness = new Harness();
+  await harness.result("one");
+  await harness.pass(EVERY_MS);
+  expect([harness.requests.length, harness.poller.staleMs]).toEqual([2, 0]);
+  await harness.pass(8_500);
+  expect([harness.requests.length, harness.requests[1]?.signal.aborted]).toEqual([3, true]);
+  expect(harness.poller.staleMs).toBeGreaterThan(10_000);
+  await harness.pass(12_000);
+  expect(harness.requests.length).toBe(3);
+  await harness.result("two");
+  expect(harness.shown).toEqual(["one", "two"]);
 });
 
 test("after a slow response, the next request follows within ten seconds", async () => {
-  const world = new World();
-  await world.pass(7_000);
-  await world.answer("late");
-  await world.pass(9_000);
-  expect(world.asked.length).toBe(1);
-  await world.pass(1_500);
-  expect(world.asked.length).toBe(2);
+  const harness = new Harness();
+  await harness.pass(7_000);
+  await harness.result("late");
+  await harness.pass(9_000);
+  expect(harness.requests.length).toBe(1);
+  await harness.pass(1_500);
+  expect(harness.requests.length).toBe(2);
 });
 
 test("a hidden tab polls only in background mode, and polls immediately when it is shown", async () => {
-  const [page, count] = [new World(), new World(true)];
-  for (const world of [page, count]) {
-    await world.answer("one");
-    world.isHidden = true;
-    world.poller.looked();
-    await world.pass(2 * EVERY_MS);
+  const [page, count] = [new Harness(), new Harness(true)];
+  for (const harness of [page, count]) {
+    await harness.result("one");
+    harness.isHidden = true;
+    harness.poller.handleVisibilityChange();
+    await harness.pass(2 * EVERY_MS);
   }
-  expect([page.asked.length, count.asked.length]).toEqual([1, 2]);
+  expect([page.requests.length, count.requests.length]).toEqual([1, 2]);
   page.isHidden = false;
-  page.poller.looked();
-  expect(page.asked.length).toBe(2);
+  page.poller.handleVisibilityChange();
+  expect(page.requests.length).toBe(2);
 });
 
 test("responses to superseded requests and after closing are ignored", async () => {
-  const world = new World();
-  world.poller.ask();
-  world.asked[0]?.answer("old");
-  await world.pass(1);
-  expect(world.shown).toEqual([]);
-  world.poller.close();
-  await world.answer("new");
-  expect(world.shown).toEqual([]);
+  const harness = new Harness();
+  harness.poller.poll();
+  harness.requests[0]?.result("old");
+  await harness.pass(1);
+  expect(harness.shown).toEqual([]);
+  harness.poller.close();
+  await harness.result("new");
+  expect(harness.shown).toEqual([]);
 });

@@ -2,9 +2,9 @@
 
 import { expect, test } from "bun:test";
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
-import { alertOf, withoutFaults } from "../../src/ui/alerts/alert.ts";
-import type { Health } from "../../src/ui/api/answers.ts";
-import { withRotasJoined } from "../../src/ui/handlers/rota-handlers.ts";
+import { alertOf, withoutHandlerFailures } from "../../src/ui/alerts/alert.ts";
+import type { HandlerHealth } from "../../src/ui/api/responses.ts";
+import { mergeRotaHandlers } from "../../src/ui/handlers/rota-handlers.ts";
 
 test("a person is listed once, regardless of how many contact methods were used", () => {
   const handlers = ["ops", "night:anna", "night:anna:2", "night:ben"];
@@ -13,7 +13,11 @@ test("a person is listed once, regardless of how many contact methods were used"
 });
 
 test("a rota is shown as one handler with the worst health of its people", () => {
-  const one = (handler: string, health: Health["health"], more: Partial<Health> = {}): Health => ({
+  const one = (
+    handler: string,
+    health: HandlerHealth["health"],
+    more: Partial<HandlerHealth> = {},
+  ): HandlerHealth => ({
     topic: "disk",
     handler,
     health,
@@ -22,7 +26,7 @@ test("a rota is shown as one handler with the worst health of its people", () =>
     ...more,
   });
   const refused = { reason: "status 400", waiting: 2 };
-  const joined = withRotasJoined([
+  const joined = mergeRotaHandlers([
     one("night:ben:2", "failing", refused),
     one("night:anna", "ok", { waiting: 1 }),
     one("ops", "ok"),
@@ -54,6 +58,6 @@ test("a health alert about a failing handler is hidden if the handler has its ow
       next: [],
     }),
   );
-  const left = withoutFaults(own, [failing as Health]);
+  const left = withoutHandlerFailures(own, [failing as HandlerHealth]);
   expect(left.map(({ id }) => id)).toEqual(["handler:cpu:mail", "rule:cpu"]);
 });

@@ -2,9 +2,9 @@
 
 import { describe, expect, test } from "bun:test";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import type { RotaDefinition, Turn } from "../../src/ui/oncall/answers.ts";
+import type { RotaDefinition, Shift } from "../../src/ui/oncall/responses.ts";
 import {
-  afterMs,
+  delayMs,
   idFor,
   inOrder,
   draftOf as personDraft,
@@ -61,7 +61,7 @@ describe("a rota", () => {
   });
 
   test("reports when its shifts first change, and for whom", () => {
-    const turn = (who: string, from: number, until: number): Turn => ({
+    const turn = (who: string, from: number, until: number): Shift => ({
       who,
       from,
       until,
@@ -109,7 +109,7 @@ describe("a person", () => {
       away: ["2027-04-02"],
       ways: [{ kind: "twilio", after: "3m" }, { kind: "ntfy" }],
     });
-    expect(inOrder(ways).map(([at, way]) => [at, afterMs(way)])).toEqual([
+    expect(inOrder(ways).map(([at, way]) => [at, delayMs(way)])).toEqual([
       [1, 0],
       [0, 180_000],
     ]);

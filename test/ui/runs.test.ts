@@ -1,8 +1,13 @@
 /** Tests the aggregation of task state across members. */
 
 import { expect, test } from "bun:test";
-import { elsewhere, everywhere, type MemberRuns, type Run } from "../../src/ui/tasks/runs.ts";
-import { stateEverywhere, type Task } from "../../src/ui/tasks/task.ts";
+import {
+  type MemberRuns,
+  type Run,
+  summarizeRuns,
+  tasksOnOtherMembers,
+} from "../../src/ui/tasks/runs.ts";
+import { clusterStateOf, type Task } from "../../src/ui/tasks/task.ts";
 
 function run(id: string, more: Partial<Run> = {}): Run {
   return {
@@ -41,7 +46,7 @@ test("counters cover all members, and standby members are not listed as running"
     member("b", [run("cpu", { points: 3, errors: 936 })]),
     member("c", [run("cpu", { points: 4, alerts: 1 })]),
   ];
-  expect(everywhere("cpu", members)).toEqual({
+  expect(summarizeRuns("cpu", members)).toEqual({
     isKnown: true,
     points: 7,
     alerts: 1,
@@ -49,19 +54,19 @@ test("counters cover all members, and standby members are not listed as running"
     on: ["b:9092", "c:9092"],
     onlyOn: undefined,
     failed: [],
-    silent: [],
+    unresponsive: [],
   });
 });
 
 test("a task is flagged as having no failover only if no other member can have it", () => {
   const own = member("a", [run("cpu", { cluster: false })]);
-  expect(everywhere("cpu", [own, member("b", [])]).onlyOn).toBe("a:9092");
-  expect(everywhere("cpu", [own]).onlyOn).toBeUndefined();
-  const unsure = everywhere("cpu", [own, member("b", [], false)]);
-  expect([unsure.onlyOn, unsure.silent]).toEqual([undefined, ["b:9092"]]);
+  expect(summarizeRuns("cpu", [own, member("b", [])]).onlyOn).toBe("a:9092");
+  expect(summarizeRuns("cpu", [own]).onlyOn).toBeUndefined();
+  const unsure = summarizeRuns("cpu", [own, member("b", [], false)]);
+  expect([unsure.onlyOn, unsure.unresponsive]).toEqual([undefined, ["b:9092"]]);
   const both = member("b", [run("cpu", { cluster: false })]);
-  expect(everywhere("cpu", [own, both]).onlyOn).toBeUndefined();
-  expect(everywhere("cpu", [member("a", [run("cpu")]), member("b", [])]).onlyOn).toBeUndefined();
+  expect(summarizeRuns("cpu", [own, both]).onlyOn).toBeUndefined();
+  expect(summarizeRuns("cpu", [member("a", [run("cpu")]), member("b", [])]).onlyOn).toBeUndefined();
 });
 
 test("a task that fails on one member is not shown as running", () => {
@@ -69,13 +74,13 @@ test("a task that fails on one member is not shown as running", () => {
     member("a", [run("cpu")]),
     member("b", [run("cpu", { executing: false, error: "no such file" })]),
   ];
-  const all = everywhere("cpu", members);
-  expect(stateEverywhere(task, all)).toEqual({ sign: "refused", word: "failing on 1" });
-  const alone = (points: number) => everywhere("cpu", [member("a", [run("cpu", { points })])]);
-  expect(stateEverywhere(task, alone(1)).word).toBe("running");
-  expect(stateEverywhere(task, alone(0)).word).toBe("no data yet");
+  const all = summarizeRuns("cpu", members);
+  expect(clusterStateOf(task, all)).toEqual({ icon: "refused", word: "failing on 1" });
+  const alone = (points: number) => summarizeRuns("cpu", [member("a", [run("cpu", { points })])]);
+  expect(clusterStateOf(task, alone(1)).word).toBe("running");
+  expect(clusterStateOf(task, alone(0)).word).toBe("no data yet");
   expect(
-    stateEverywhere({ ...task, executing: false }, everywhere("cpu", [member("a", [])])).sign,
+    clusterStateOf({ ...task, executing: false }, summarizeRuns("cpu", [member("a", [])])).icon,
   ).toBe("refused");
 });
 
@@ -86,7 +91,7 @@ test("tasks on other members are listed once each, sorted by ID", () => {
     member("b", [own("z"), own("mine")]),
     member("c", [own("z"), own("y")]),
   ];
-  expect(elsewhere(members).map(({ id, members: on }) => [id, on])).toEqual([
+  expect(tasksOnOtherMembers(members).map(({ id, members: on }) => [id, on])).toEqual([
     ["y", ["c:9092"]],
     ["z", ["b:9092", "c:9092"]],
   ]);

@@ -1,8 +1,8 @@
 /** The UI's model of an alert: its start and end, its level over time, and its notifications. */
 
-import type { Health, LevelName, ListedEvent, Told } from "../api/answers.ts";
+import type { HandlerHealth, HandlerOutcome, LevelName, ListedEvent } from "../api/responses.ts";
 import { durationMs } from "../components/format.ts";
-import type { Run } from "../components/level-timeline.tsx";
+import type { LevelInterval } from "../components/level-timeline.tsx";
 
 export interface Alert extends Omit<ListedEvent, "handlers"> {
   readonly key: string;
@@ -11,10 +11,10 @@ export interface Alert extends Omit<ListedEvent, "handlers"> {
   readonly beganMs: number;
   /** When the alert was resolved. Infinity while it is firing. */
   readonly endedMs: number;
-  readonly runs: readonly Run[];
-  readonly handlers: readonly Told[];
+  readonly runs: readonly LevelInterval[];
+  readonly handlers: readonly HandlerOutcome[];
   /** The topic had no handlers when the server processed the event. */
-  readonly hasNobody: boolean;
+  readonly hadNoHandler: boolean;
 }
 
 const RANKS: Readonly<Record<LevelName, number>> = { OK: 0, INFO: 1, WARNING: 2, CRITICAL: 3 };
@@ -34,26 +34,30 @@ export function alertOf(event: ListedEvent): Alert {
     title,
     beganMs,
     endedMs,
-    runs: runsOf(event, beganMs, endedMs),
+    runs: intervalsOf(event, beganMs, endedMs),
     handlers: event.handlers ?? [],
-    hasNobody: event.handlers?.length === 0,
+    hadNoHandler: event.handlers?.length === 0,
   };
 }
 
 /** Returns a copy of the alert with a fuller list of level changes. */
 export function withChanges(alert: Alert, changes: Alert["changes"]): Alert {
-  return { ...alert, changes, runs: runsOf({ ...alert, changes }, alert.beganMs, alert.endedMs) };
+  return {
+    ...alert,
+    changes,
+    runs: intervalsOf({ ...alert, changes }, alert.beganMs, alert.endedMs),
+  };
 }
 
 /**
  * Converts level changes to intervals. The time before the first known change gets the earliest
  * known level.
  */
-function runsOf(
+function intervalsOf(
   { changes, level }: Pick<ListedEvent, "changes" | "level">,
   beganMs: number,
   endedMs: number,
-): Run[] {
+): LevelInterval[] {
   const steps = changes.map(({ time, level: to }) => ({ at: Date.parse(time), level: to }));
   const first = steps[0];
   if (first === undefined) return level === "OK" ? [] : [{ level, from: beganMs, to: endedMs }];
@@ -66,7 +70,7 @@ function runsOf(
 }
 
 /** The topic of health alerts. */
-export const OWN_TOPIC = "kapacitor";
+export const HEALTH_TOPIC = "kapacitor";
 
 /** Returns the task ID for an inline topic such as `main:cpu:alert2`, or else the topic. */
 export function shortTopic(topic: string): string {
@@ -74,7 +78,7 @@ export function shortTopic(topic: string): string {
 }
 
 /** Returns the value that a filter term such as `dc=eu` is compared with. */
-export function partOf({ topic, id, level, tags, acknowledged }: Alert, name: string): string {
+export function propertyOf({ topic, id, level, tags, acknowledged }: Alert, name: string): string {
   if (name === "topic") return topic;
   if (name === "id") return id;
   if (name === "level") return level.toLowerCase();
@@ -83,7 +87,7 @@ export function partOf({ topic, id, level, tags, acknowledged }: Alert, name: st
 }
 
 /** Whether a notification was sent, or another member is responsible for sending it. */
-export function isHeard({ handlers }: Alert): boolean {
+export function wasNotified({ handlers }: Alert): boolean {
   return handlers.some(({ outcome }) => outcome === "told" || outcome === "elsewhere");
 }
 
@@ -91,12 +95,12 @@ export function isHeard({ handlers }: Alert): boolean {
  * Finds critical alerts that fired without a handler. The topics of `alone` still have none, and
  * the topics of `early` got one later.
  */
-export function unheard(
-  open: readonly Alert[],
+export function findUnnotified(
+  firing: readonly Alert[],
   handlers: readonly { readonly topic: string }[],
 ): { readonly alone: readonly Alert[]; readonly early: readonly Alert[] } {
   const heard = new Set(handlers.map(({ topic }) => topic));
-  const all = open.filter(({ level, hasNobody }) => level === "CRITICAL" && hasNobody);
+  const all = firing.filter(({ level, hadNoHandler }) => level === "CRITICAL" && hadNoHandler);
   return {
     alone: all.filter(({ topic }) => !heard.has(topic)),
     early: all.filter(({ topic }) => heard.has(topic)),
@@ -104,11 +108,11 @@ export function unheard(
 }
 
 /** A failing handler, merged across all topics that have a handler with its name. */
-export interface Fault extends Health {
+export interface FailingHandler extends HandlerHealth {
   readonly topics: readonly string[];
 }
 
-export function faultsOf(health: readonly Health[]): readonly Fault[] {
+export function failingHandlers(health: readonly HandlerHealth[]): readonly FailingHandler[] {
   const bad = health.filter((one) => one.health === "failing" || one.health === "broken");
   const alike = Map.groupBy(bad, ({ handler, health: how }) => JSON.stringify([handler, how]));
   return [...alike.values()].flatMap((all) => {
@@ -118,12 +122,15 @@ export function faultsOf(health: readonly Health[]): readonly Fault[] {
 }
 
 /** Further failing handlers are summarized in one line. */
-export const FAULTS_SHOWN = 3;
+export const FAILURES_SHOWN = 3;
 
 /** Removes health alerts about handlers that already have their own warning on the page. */
-export function withoutFaults(own: readonly Alert[], health: readonly Health[]): readonly Alert[] {
-  const named = faultsOf(health)
-    .slice(0, FAULTS_SHOWN)
+export function withoutHandlerFailures(
+  own: readonly Alert[],
+  health: readonly HandlerHealth[],
+): readonly Alert[] {
+  const named = failingHandlers(health)
+    .slice(0, FAILURES_SHOWN)
     .flatMap(({ handler, topics }) => topics.map((topic) => `handler:${topic}:${handler}`));
   return own.filter(({ id }) => !named.includes(id));
 }
@@ -140,12 +147,15 @@ export interface Fold {
 const FOLDED_MIN = 6;
 
 /** Returns rows sorted by level, then by size, then newest first. */
-export function foldAlike(alerts: readonly Alert[], open: ReadonlySet<string>): readonly Fold[] {
+export function foldSimilar(
+  alerts: readonly Alert[],
+  unfolded: ReadonlySet<string>,
+): readonly Fold[] {
   const alike = Map.groupBy(alerts, ({ topic, level }) => JSON.stringify([topic, level]));
   const folds = [...alike].flatMap(([key, all]): Fold[] => {
     const [first] = all;
     if (first === undefined) return [];
-    const isFolded = all.length >= FOLDED_MIN && !open.has(key);
+    const isFolded = all.length >= FOLDED_MIN && !unfolded.has(key);
     return isFolded
       ? [{ key, first, all }]
       : all.map((one) => ({ key: one.key, first: one, all: [one] }));

@@ -3,52 +3,58 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { DAY_MS } from "#lib/time-units.ts";
-import { useHolding } from "../acks/use-holding.tsx";
+import { useAckActions } from "../acks/use-ack-actions.tsx";
 import { remove } from "../api/api.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { many } from "../components/format.ts";
-import { useKeys } from "../components/keys.ts";
-import { OpenCount, Strip } from "../components/level-timeline.tsx";
-import { Asking, Stale } from "../components/loading.tsx";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { pluralize } from "../components/format.ts";
+import { FiringCountChart, LevelTimeline } from "../components/level-timeline.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
-import type { Place } from "../components/route.ts";
+import type { Route } from "../components/route.ts";
+import { useShortcuts } from "../components/shortcuts.ts";
 import { setTitle } from "../components/title.ts";
-import { changePlace } from "../components/use-route.ts";
+import { updateRoute } from "../components/use-route.ts";
 import { Windowed, WindowedGroups } from "../components/windowed.tsx";
 import { type Alert, shortTopic } from "./alert.ts";
-import type { Hours } from "./alert-row.tsx";
-import { type Draft, OpenRow, RecoveredRow, type RowParts, SilencedRow } from "./alert-rows.tsx";
-import { FirstUse, Quiet } from "./empty-state.tsx";
-import { Faults } from "./faults.tsx";
-import { toggled } from "./filter/filter.ts";
-import { Finder } from "./filter/finder.tsx";
-import { OwnTroubles } from "./health-alerts.tsx";
-import { Tally } from "./level-counts.tsx";
-import { allOf, freshWords, type Group } from "./listing.ts";
+import type { TimeRange } from "./alert-row.tsx";
+import {
+  FiringRow,
+  ResolvedRow,
+  type SharedRowProps,
+  type SilenceDraft,
+  SilencedRow,
+} from "./alert-rows.tsx";
+import { AllClear, FirstUse } from "./empty-state.tsx";
+import { toggleTerm } from "./filter/filter.ts";
+import { FilterBar } from "./filter/filter-bar.tsx";
+import { HandlerWarnings } from "./handler-warnings.tsx";
+import { HealthAlerts } from "./health-alerts.tsx";
+import { LevelCounts } from "./level-counts.tsx";
+import { allOf, formatAnnouncement, type Group } from "./listing.ts";
 import { type Alerts, useAlerts } from "./load-alerts.ts";
-import { Marked } from "./selection/marked.tsx";
-import { useMarks } from "./selection/use-marks.ts";
-import { Crosshair, Heads } from "./table-header.tsx";
-import { Nobody } from "./unacked-banner.tsx";
+import { BulkActions } from "./selection/bulk-actions.tsx";
+import { useSelection } from "./selection/use-selection.ts";
+import { Crosshair, TableHeader } from "./table-header.tsx";
+import { UnackedBanner } from "./unacked-banner.tsx";
 import { useListing } from "./use-listing.ts";
 
-export function AlertsPage({ place }: { place: Place }) {
+export function AlertsPage({ route }: { route: Route }) {
   const polled = useAlerts();
-  const { data, at, again } = polled;
+  const { data, at, refresh } = polled;
   useEffect(() => {
-    setTitle(data?.open.length === 0 ? "No firing alerts" : "Alerts");
+    setTitle(data?.firing.length === 0 ? "No firing alerts" : "Alerts");
   }, [data]);
-  if (data === undefined) return <Asking what="alerts" refusal={polled.refusal} />;
-  const isQuiet = data.open.length === 0;
-  const hasNothing = isQuiet && data.tasks?.tasks === 0 && data.recovered.length === 0;
+  if (data === undefined) return <Loading what="alerts" loadError={polled.loadError} />;
+  const isQuiet = data.firing.length === 0;
+  const hasNothing = isQuiet && data.tasks?.tasks === 0 && data.resolved.length === 0;
   const isNew = hasNothing && data.silenced.length === 0;
   return (
     <>
-      <Stale polled={polled} />
-      <OwnTroubles alerts={data} />
+      <StaleWarning polled={polled} />
+      <HealthAlerts alerts={data} />
       {isNew && <FirstUse />}
-      {isQuiet && !isNew && <Quiet alerts={data} now={at} />}
-      {!isNew && <AlertList alerts={data} now={at} again={again} place={place} />}
+      {isQuiet && !isNew && <AllClear alerts={data} now={at} />}
+      {!isNew && <AlertList alerts={data} now={at} refresh={refresh} route={route} />}
     </>
   );
 }
@@ -56,76 +62,84 @@ export function AlertsPage({ place }: { place: Place }) {
 interface ListProps {
   readonly alerts: Alerts;
   readonly now: number;
-  readonly again: () => void;
-  readonly place: Place;
+  readonly refresh: () => void;
+  readonly route: Route;
 }
 
-function AlertList({ alerts, now, again, place }: ListProps) {
-  const [filter, by] = [place.query.get("q") ?? "", place.query.get("by") ?? ""];
+function AlertList({ alerts, now, refresh, route }: ListProps) {
+  const [filter, by] = [route.query.get("q") ?? "", route.query.get("by") ?? ""];
   const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
-  const [draft, setDraft] = useState<Draft>();
-  const { problem, attempt } = useAttempts(again);
+  const [draft, setDraft] = useState<SilenceDraft>();
+  const { errorText, runAction } = useActionRunner(refresh);
   const list = useRef<HTMLElement>(null);
   const field = useRef<HTMLInputElement>(null);
-  const { listing, news, fresh, settle } = useListing(alerts, { filter, by, unfolded }, list);
+  const {
+    listing,
+    newCount: news,
+    fresh,
+    resort: settle,
+  } = useListing(alerts, { filter, by, unfolded }, list);
   useListKeys(list, field);
-  const holding = useHolding(again);
-  const marked = useMarks(alerts.open);
-  const isMarking = marked.alerts.length > 0;
+  const ackActions = useAckActions(refresh);
+  const selection = useSelection(alerts.firing);
+  const isSelecting = selection.alerts.length > 0;
 
-  const { open } = alerts;
-  const isQuiet = open.length === 0;
+  const { firing } = alerts;
+  const isQuiet = firing.length === 0;
   const all = useMemo(() => allOf(alerts), [alerts]);
   const shown = listing.groups.flatMap((group) => group.alerts);
-  const hours: Hours = { from: now - DAY_MS, to: now };
-  const change = (words: Readonly<Record<string, string>>): void => changePlace(place, words);
-  const parts: RowParts = {
+  const hours: TimeRange = { from: now - DAY_MS, to: now };
+  const change = (words: Readonly<Record<string, string>>): void => updateRoute(route, words);
+  const parts: SharedRowProps = {
     hours,
-    refine: (word) => change({ q: toggled(filter, word) }),
+    refine: (word) => change({ q: toggleTerm(filter, word) }),
     unfold: (key) => setUnfolded(new Set([...unfolded, key])),
   };
   const done = (): void => {
     setDraft(undefined);
     settle();
-    again();
+    refresh();
   };
-  const lead = (): void => {
+  const showNewAlerts = (): void => {
     settle();
     scrollTo({ top: 0 });
   };
-  const found = filter.trim() === "" ? "" : `${shown.length} of ${open.length}`;
-  const hasRows = !isQuiet || listing.recovered.length + listing.silenced.length > 0;
+  const found = filter.trim() === "" ? "" : `${shown.length} of ${firing.length}`;
+  const hasRows = !isQuiet || listing.resolved.length + listing.silenced.length > 0;
   return (
     <>
-      {!isQuiet && <Now {...{ alerts, now }} take={holding.take} />}
+      {!isQuiet && <Summary {...{ alerts, now }} take={ackActions.acknowledge} />}
       <div class="page">
-        <Problem text={problem} />
-        {holding.said}
+        <ErrorMessage text={errorText} />
+        {ackActions.feedback}
       </div>
       {!isQuiet && (
-        <div class={`above ${isMarking ? "marking" : ""}`}>
-          <Finder {...{ filter, by, open, all, found, field, change }} />
-          {isMarking && (
-            <Marked {...{ marks: marked, holding, now }} health={alerts.health} onDone={done} />
+        <div class={`above ${isSelecting ? "marking" : ""}`}>
+          <FilterBar {...{ filter, by, firing, all, found, field, change }} />
+          {isSelecting && (
+            <BulkActions {...{ selection, ackActions, now }} health={alerts.health} onDone={done} />
           )}
         </div>
       )}
       <p class="unseen" role="status">
-        {freshWords(open, fresh)}
+        {formatAnnouncement(firing, fresh)}
       </p>
       <section
-        class={`events ${isMarking ? "marking" : ""}`}
+        class={`events ${isSelecting ? "marking" : ""}`}
         aria-label="Alerts, most severe and newest first"
         ref={list}
       >
         {hasRows && (
-          <Heads name={isQuiet ? "" : "Firing alerts"} hours={hours}>
-            <OpenCount runs={(isQuiet ? all : shown).flatMap(({ runs }) => runs)} {...hours} />
-          </Heads>
+          <TableHeader name={isQuiet ? "" : "Firing alerts"} hours={hours}>
+            <FiringCountChart
+              runs={(isQuiet ? all : shown).flatMap(({ runs }) => runs)}
+              {...hours}
+            />
+          </TableHeader>
         )}
         {news > 0 && (
           <p class="news" role="status">
-            <button type="button" class="primary" onClick={lead}>
+            <button type="button" class="primary" onClick={showNewAlerts}>
               ↑ {news.toLocaleString("en")} new
             </button>
           </p>
@@ -144,9 +158,9 @@ function AlertList({ alerts, now, again, place }: ListProps) {
               {group.name !== undefined && <GroupHead {...{ group, by, hours }} />}
               <Windowed items={group.folds}>
                 {(fold) => (
-                  <OpenRow
+                  <FiringRow
                     key={fold.key}
-                    {...{ fold, open, marked, holding, draft, ...parts }}
+                    {...{ fold, firing, selection, ackActions, draft, ...parts }}
                     isFresh={fresh.has(fold.first.key)}
                     change={setDraft}
                     onDone={done}
@@ -156,7 +170,7 @@ function AlertList({ alerts, now, again, place }: ListProps) {
             </div>
           )}
         </WindowedGroups>
-        <Pale name="Silenced" items={listing.silenced}>
+        <DimmedSection name="Silenced" items={listing.silenced}>
           {(alert) => (
             <SilencedRow
               key={alert.key}
@@ -164,37 +178,37 @@ function AlertList({ alerts, now, again, place }: ListProps) {
               silence={alerts.silences.get(alert.silence)}
               covered={alerts.silenced.filter(({ silence }) => silence === alert.silence).length}
               end={(id) =>
-                attempt("Could not expire the silence", () => remove(`/alerts/silences/${id}`))
+                runAction("Could not expire the silence", () => remove(`/alerts/silences/${id}`))
               }
             />
           )}
-        </Pale>
-        <Pale name="Resolved" items={listing.recovered}>
-          {(alert) => <RecoveredRow key={alert.key} {...{ alert, ...parts }} />}
-        </Pale>
+        </DimmedSection>
+        <DimmedSection name="Resolved" items={listing.resolved}>
+          {(alert) => <ResolvedRow key={alert.key} {...{ alert, ...parts }} />}
+        </DimmedSection>
         <Crosshair hours={hours} />
       </section>
     </>
   );
 }
 
-interface NowProps {
+interface SummaryProps {
   readonly alerts: Alerts;
   readonly now: number;
   readonly take: (alerts: readonly Alert[]) => void;
 }
 
 /** The counts by level, and warnings about unacknowledged alerts and failing handlers. */
-function Now({ alerts, now, take }: NowProps) {
+function Summary({ alerts, now, take }: SummaryProps) {
   return (
     <section class="now">
       <h1 class="tally">
-        <Tally alerts={alerts.open} />
+        <LevelCounts alerts={alerts.firing} />
       </h1>
-      <Nobody {...{ open: alerts.open, now, take }} />
-      {alerts.isHealthKnown && <Faults health={alerts.health} open={alerts.open} />}
+      <UnackedBanner {...{ firing: alerts.firing, now, take }} />
+      {alerts.isHealthKnown && <HandlerWarnings health={alerts.health} firing={alerts.firing} />}
       {alerts.unlisted > 0 && (
-        <p class="aside">{many(alerts.unlisted, "lower-level alert")} not shown.</p>
+        <p class="aside">{pluralize(alerts.unlisted, "lower-level alert")} not shown.</p>
       )}
     </section>
   );
@@ -205,21 +219,21 @@ function groupName(name: string, by: string): string {
   return name || (by === "who" ? "Unacknowledged" : `No ${by} tag`);
 }
 
-function GroupHead({ group, by, hours }: { group: Group; by: string; hours: Hours }) {
+function GroupHead({ group, by, hours }: { group: Group; by: string; hours: TimeRange }) {
   const { name = "", alerts } = group;
   return (
     <div class="row group">
       <h2 class="tally">
         <Name>{groupName(name, by)}</Name>
-        {alerts.length > 1 && <Tally alerts={alerts} />}
+        {alerts.length > 1 && <LevelCounts alerts={alerts} />}
       </h2>
-      {alerts.length > 1 && <Strip runs={alerts.flatMap(({ runs }) => runs)} {...hours} />}
+      {alerts.length > 1 && <LevelTimeline runs={alerts.flatMap(({ runs }) => runs)} {...hours} />}
     </div>
   );
 }
 
 /** A dimmed section for silenced or resolved alerts. */
-function Pale(props: {
+function DimmedSection(props: {
   readonly name: string;
   readonly items: readonly Alert[];
   readonly children: (alert: Alert) => ComponentChildren;
@@ -254,7 +268,7 @@ function useListKeys(
   const silence = (): void => {
     focusedRow()?.querySelector<HTMLElement>("[aria-expanded]")?.click();
   };
-  useKeys({
+  useShortcuts({
     "/": () => field.current?.focus(),
     j: () => walk(1),
     k: () => walk(-1),

@@ -7,15 +7,15 @@
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { DAY_MS } from "#lib/time-units.ts";
-import type { Change, HistoryPage } from "../api/answers.ts";
-import { get, part } from "../api/api.ts";
-import { levelBefore } from "../event/past.ts";
+import { encodePart, get } from "../api/api.ts";
+import type { Change, HistoryPage } from "../api/responses.ts";
+import { levelBefore } from "../event/recent-history.ts";
 import { type Alert, withChanges } from "./alert.ts";
 
 /** Rows that become visible within this time share a request. */
-const TOGETHER_MS = 30;
+const BATCH_DELAY_MS = 30;
 /** The maximum number of alerts per request, which keeps the URL below 64 KB. */
-const ASKED_MAX = 100;
+const BATCH_SIZE = 100;
 /** In a folded row, only this many alerts have their history loaded. */
 const FOLDED_MAX = 50;
 /** The maximum number of pages per batch. More changes would not be visible in the timeline. */
@@ -24,39 +24,41 @@ const PAGES_MAX = 5;
 const FIELDS = ["topic", "id", "time", "level", "previousLevel"];
 
 /** Level changes by alert key, oldest first. */
-const known = new Map<string, readonly Change[]>();
-const asked = new Set<string>();
+const cache = new Map<string, readonly Change[]>();
+const requested = new Set<string>();
 const listeners = new Set<() => void>();
-let wanted: Alert[] = [];
+let queue: Alert[] = [];
 let isWaiting = false;
 
-function want(alerts: readonly Alert[]): void {
-  const news = alerts.filter(({ key }) => !asked.has(key));
-  for (const { key } of news) asked.add(key);
-  wanted.push(...news);
-  if (wanted.length === 0 || isWaiting) return;
+function enqueue(alerts: readonly Alert[]): void {
+  const news = alerts.filter(({ key }) => !requested.has(key));
+  for (const { key } of news) requested.add(key);
+  queue.push(...news);
+  if (queue.length === 0 || isWaiting) return;
   isWaiting = true;
-  setTimeout(() => void askAll(), TOGETHER_MS);
+  setTimeout(() => void flushQueue(), BATCH_DELAY_MS);
 }
 
-async function askAll(): Promise<void> {
+async function flushQueue(): Promise<void> {
   isWaiting = false;
-  const all = wanted;
-  wanted = [];
-  for (let at = 0; at < all.length; at += ASKED_MAX) {
-    const some = all.slice(at, at + ASKED_MAX);
+  const all = queue;
+  queue = [];
+  for (let at = 0; at < all.length; at += BATCH_SIZE) {
+    const some = all.slice(at, at + BATCH_SIZE);
     try {
-      await ask(some);
+      await loadChanges(some);
     } catch {
       // Fall back to the changes in the alert list, and retry when the row is next shown.
-      for (const { key } of some) asked.delete(key);
+      for (const { key } of some) requested.delete(key);
     }
   }
   for (const listen of listeners) listen();
 }
 
-async function ask(alerts: readonly Alert[]): Promise<void> {
-  const ids = [...new Set(alerts.map(({ id }) => id))].map((id) => `&id=${part(id)}`).join("");
+async function loadChanges(alerts: readonly Alert[]): Promise<void> {
+  const ids = [...new Set(alerts.map(({ id }) => id))]
+    .map((id) => `&id=${encodePart(id)}`)
+    .join("");
   const fields = FIELDS.map((field) => `&fields=${field}`).join("");
   const since = Date.now() - DAY_MS;
   const from = new Date(since).toISOString();
@@ -76,18 +78,18 @@ async function ask(alerts: readonly Alert[]): Promise<void> {
     const level = first === undefined ? "OK" : levelBefore(first, next);
     // The level at the start of the range is drawn, but is not counted as a change.
     const before = level === "OK" ? [] : [{ time: from, level, isOld: true }];
-    known.set(key, [...before, ...own.map(({ time, level }) => ({ time, level }))]);
+    cache.set(key, [...before, ...own.map(({ time, level }) => ({ time, level }))]);
   }
 }
 
 /** Merges the cached changes with newer ones from the alert list. */
-function joined(alert: Alert): Alert {
-  const before = known.get(alert.key);
+function withCachedChanges(alert: Alert): Alert {
+  const before = cache.get(alert.key);
   if (before === undefined) return alert;
   const last = before.at(-1)?.time ?? "";
   const news = alert.changes.filter(({ time }) => Date.parse(time) > Date.parse(last || "1970"));
   const all = news.length === 0 ? before : [...before, ...news];
-  if (news.length > 0) known.set(alert.key, all);
+  if (news.length > 0) cache.set(alert.key, all);
   return withChanges(alert, all);
 }
 
@@ -97,10 +99,10 @@ export function useChanges(alerts: readonly Alert[]): readonly Alert[] {
   useEffect(() => {
     const listen = (): void => setRound((before) => before + 1);
     listeners.add(listen);
-    want(alerts.slice(0, FOLDED_MAX));
+    enqueue(alerts.slice(0, FOLDED_MAX));
     return () => {
       listeners.delete(listen);
     };
   }, [alerts]);
-  return useMemo(() => alerts.map(joined), [alerts, round]);
+  return useMemo(() => alerts.map(withCachedChanges), [alerts, round]);
 }

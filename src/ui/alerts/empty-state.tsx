@@ -1,11 +1,11 @@
 /** The empty states of the Alerts page: no tasks yet, or no firing alerts. */
 
-import { many, span } from "../components/format.ts";
-import { Command, Mark, Sign } from "../components/level-icon.tsx";
-import { brief } from "../components/name.tsx";
-import type { Alerts, Watch } from "./load-alerts.ts";
+import { formatDuration, pluralize } from "../components/format.ts";
+import { Command, LevelIcon, StatusIcon } from "../components/level-icon.tsx";
+import { truncateMessage } from "../components/name.tsx";
+import type { Alerts, TaskSummary } from "./load-alerts.ts";
 
-const FIRST = `echo "stream|from().groupBy('host')|deadman(0.0, 5m).topic('hosts')" > hosts.tick
+const EXAMPLE_COMMANDS = `echo "stream|from().groupBy('host')|deadman(0.0, 5m).topic('hosts')" > hosts.tick
 kapacitor define hosts -tick hosts.tick -dbrp telegraf.autogen
 kapacitor enable hosts`;
 
@@ -17,7 +17,7 @@ export function FirstUse() {
         This task raises an alert when a host stops sending data. Run these commands on the
         Kapacitor server:
       </p>
-      <Command text={FIRST} />
+      <Command text={EXAMPLE_COMMANDS} />
       <p class="aside">
         Alerts appear here automatically. For more examples, see the{" "}
         <a class="link" href="docs/README.md">
@@ -33,14 +33,14 @@ export function FirstUse() {
  * An empty list could also mean that alerting is broken, so show the state of data, tasks and
  * handlers.
  */
-export function Quiet({ alerts, now }: { alerts: Alerts; now: number }) {
-  const { own, recovered, health, isHealthKnown, tasks, silenced, members } = alerts;
-  const [latest] = recovered;
+export function AllClear({ alerts, now }: { alerts: Alerts; now: number }) {
+  const { healthAlerts, resolved, health, isHealthKnown, tasks, silenced, members } = alerts;
+  const [latest] = resolved;
   const last =
     latest === undefined
       ? "No alerts in the last 24 hours."
-      : `The last alert was resolved ${span(now - latest.endedMs)} ago.`;
-  const quiet = silenced.length > 0 ? ` ${many(silenced.length, "alert")} silenced.` : "";
+      : `The last alert was resolved ${formatDuration(now - latest.endedMs)} ago.`;
+  const quiet = silenced.length > 0 ? ` ${pluralize(silenced.length, "alert")} silenced.` : "";
   if (tasks === undefined || !isHealthKnown) {
     return (
       <section class="now well">
@@ -54,65 +54,79 @@ export function Quiet({ alerts, now }: { alerts: Alerts; now: number }) {
   const bad = health.filter((one) => one.health === "failing" || one.health === "broken");
   const gone = members.filter(({ status }) => status !== "alive");
   const isWell =
-    own.length === 0 && gone.length === 0 && stopped.length === 0 && bad.length === 0 && points > 0;
+    healthAlerts.length === 0 &&
+    gone.length === 0 &&
+    stopped.length === 0 &&
+    bad.length === 0 &&
+    points > 0;
   return (
     <section class="now well">
       <h1 class="tally">
-        {isWell && <Mark level="OK" isNamed />}
+        {isWell && <LevelIcon level="OK" isNamed />}
         {isWell ? "All clear" : "No firing alerts"}
       </h1>
       <p class="lead">{last + quiet}</p>
       <dl class="proofs">
-        <Proof isGood={points > 0} name={points > 0 ? "Receiving data" : "No data received"}>
+        <StatusCheck isGood={points > 0} name={points > 0 ? "Receiving data" : "No data received"}>
           {points > 0
-            ? `${tasks.hasMore ? "More than " : ""}${many(points, "point")} since the tasks started`
+            ? `${tasks.hasMore ? "More than " : ""}${pluralize(points, "point")} since the tasks started`
             : "No task has received a point since it started. Check that your data sources write to this server."}
-        </Proof>
-        <Proof isGood={stopped.length === 0 && enabled > 0} name={rules(tasks)}>
+        </StatusCheck>
+        <StatusCheck isGood={stopped.length === 0 && enabled > 0} name={tasksLabel(tasks)}>
           {enabled === 0
             ? "All tasks are disabled, so no alerts can fire. To start a task, run: kapacitor enable TASK"
             : stopped.length === 0
-              ? `${enabled.toLocaleString("en")} of ${many(tasks.tasks, "task")}`
+              ? `${enabled.toLocaleString("en")} of ${pluralize(tasks.tasks, "task")}`
               : stopped
-                  .map(({ id, error }) => `${id}: ${brief(error || "not running")}`)
+                  .map(({ id, error }) => `${id}: ${truncateMessage(error || "not running")}`)
                   .join("; ")}
-        </Proof>
-        <Proof
+        </StatusCheck>
+        <StatusCheck
           isGood={bad.length === 0 && health.length > 0}
-          name={receivers(health.length, bad.length)}
+          name={handlersLabel(health.length, bad.length)}
         >
           {health.length === 0
             ? "Alerts appear only in the web UI. To send notifications, add a handler on the Handlers page."
             : bad.length === 0
-              ? `${many(health.length, "handler")}, none failing`
-              : bad.map(({ handler, reason }) => `${handler}: ${brief(reason)}`).join("; ")}
-        </Proof>
+              ? `${pluralize(health.length, "handler")}, none failing`
+              : bad
+                  .map(({ handler, reason }) => `${handler}: ${truncateMessage(reason)}`)
+                  .join("; ")}
+        </StatusCheck>
         {gone.length > 0 && (
-          <Proof isGood={false} name={`${many(gone.length, "member")} down`}>
+          <StatusCheck isGood={false} name={`${pluralize(gone.length, "member")} down`}>
             {`${gone.map((member) => member["api-address"]).join(", ")}. See the Cluster page for details.`}
-          </Proof>
+          </StatusCheck>
         )}
       </dl>
     </section>
   );
 }
 
-function rules({ enabled, failed, stopped }: Watch): string {
+function tasksLabel({ enabled, failed, stopped }: TaskSummary): string {
   if (enabled === 0) return "No tasks running";
   const not = Math.max(failed, stopped.length);
-  return not === 0 ? "Tasks running" : `${many(not, "task")} not running`;
+  return not === 0 ? "Tasks running" : `${pluralize(not, "task")} not running`;
 }
 
-function receivers(all: number, bad: number): string {
+function handlersLabel(all: number, bad: number): string {
   if (all === 0) return "No handlers";
-  return bad === 0 ? "Handlers healthy" : `${many(bad, "handler")} failing`;
+  return bad === 0 ? "Handlers healthy" : `${pluralize(bad, "handler")} failing`;
 }
 
-function Proof({ isGood, name, children }: { isGood: boolean; name: string; children: string }) {
+function StatusCheck({
+  isGood,
+  name,
+  children,
+}: {
+  isGood: boolean;
+  name: string;
+  children: string;
+}) {
   return (
     <div>
       <dt class={isGood ? "" : "refused"}>
-        <Sign name={isGood ? "told" : "refused"} />
+        <StatusIcon name={isGood ? "told" : "refused"} />
         {name}
       </dt>
       <dd>{children}</dd>

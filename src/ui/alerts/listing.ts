@@ -3,11 +3,11 @@
  * interacts with it.
  */
 
-import type { LevelName } from "../api/answers.ts";
-import { many } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
-import { type Alert, type Fold, foldAlike, partOf, rankOf } from "./alert.ts";
-import { filterOf } from "./filter/filter.ts";
+import type { LevelName } from "../api/responses.ts";
+import { pluralize } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { type Alert, type Fold, foldSimilar, propertyOf, rankOf } from "./alert.ts";
+import { compileFilter } from "./filter/filter.ts";
 import type { Alerts } from "./load-alerts.ts";
 
 export interface Group {
@@ -20,10 +20,10 @@ export interface Group {
 export interface Listing {
   readonly groups: readonly Group[];
   readonly silenced: readonly Alert[];
-  readonly recovered: readonly Alert[];
+  readonly resolved: readonly Alert[];
 }
 
-export interface Wanted {
+export interface ListOptions {
   readonly filter: string;
   /** The tag to group by. Empty for no grouping. */
   readonly by: string;
@@ -31,18 +31,18 @@ export interface Wanted {
   readonly unfolded: ReadonlySet<string>;
 }
 
-type Parts = Pick<Alerts, "open" | "silenced" | "recovered">;
+type AlertLists = Pick<Alerts, "firing" | "silenced" | "resolved">;
 
-export function allOf({ open, silenced, recovered }: Parts): readonly Alert[] {
-  return [...open, ...silenced, ...recovered];
+export function allOf({ firing, silenced, resolved }: AlertLists): readonly Alert[] {
+  return [...firing, ...silenced, ...resolved];
 }
 
-export function listingOf(alerts: Parts, { filter, by, unfolded }: Wanted): Listing {
-  const isWanted = filterOf(filter, allOf(alerts));
+export function listingOf(alerts: AlertLists, { filter, by, unfolded }: ListOptions): Listing {
+  const isWanted = compileFilter(filter, allOf(alerts));
   return {
-    groups: groupsOf(alerts.open.filter(isWanted), by, unfolded),
+    groups: groupsOf(alerts.firing.filter(isWanted), by, unfolded),
     silenced: alerts.silenced.filter(isWanted),
-    recovered: alerts.recovered.filter(isWanted),
+    resolved: alerts.resolved.filter(isWanted),
   };
 }
 
@@ -51,24 +51,24 @@ function groupsOf(
   by: string,
   unfolded: ReadonlySet<string>,
 ): readonly Group[] {
-  if (by === "") return [{ name: undefined, alerts: shown, folds: foldAlike(shown, unfolded) }];
-  const groups = [...Map.groupBy(shown, (alert) => partOf(alert, by))];
+  if (by === "") return [{ name: undefined, alerts: shown, folds: foldSimilar(shown, unfolded) }];
+  const groups = [...Map.groupBy(shown, (alert) => propertyOf(alert, by))];
   // When grouping by assignee, unacknowledged alerts come first.
   const calls = (name: string): number => (by === "who" && name === "" ? 1 : 0);
   const worst = (alerts: readonly Alert[]): number => Math.max(...alerts.map(rankOf));
   return groups
     .sort(([n, a], [m, b]) => calls(m) - calls(n) || worst(b) - worst(a) || b.length - a.length)
-    .map(([name, alerts]) => ({ name, alerts, folds: foldAlike(alerts, unfolded) }));
+    .map(([name, alerts]) => ({ name, alerts, folds: foldSimilar(alerts, unfolded) }));
 }
 
-export interface Held {
+export interface FrozenListing {
   readonly listing: Listing;
   /** The number of firing alerts that are not shown yet. */
-  readonly news: number;
+  readonly newCount: number;
 }
 
 /** Updates the alerts in the rows of `before` without adding, removing or moving a row. */
-export function held(before: Listing, now: Listing, alerts: Parts): Held {
+export function freezeRows(before: Listing, now: Listing, alerts: AlertLists): FrozenListing {
   const known = new Map(allOf(alerts).map((alert) => [alert.key, alert]));
   const renewed = (all: readonly Alert[]): readonly Alert[] =>
     all.map((alert) => known.get(alert.key) ?? alert);
@@ -81,10 +81,10 @@ export function held(before: Listing, now: Listing, alerts: Parts): Held {
     }),
   }));
   const rows = new Set(groups.flatMap((group) => group.alerts.map(({ key }) => key)));
-  const open = now.groups.flatMap((group) => group.alerts);
+  const firing = now.groups.flatMap((group) => group.alerts);
   return {
-    listing: { groups, silenced: before.silenced, recovered: before.recovered },
-    news: open.filter(({ key }) => !rows.has(key)).length,
+    listing: { groups, silenced: before.silenced, resolved: before.resolved },
+    newCount: firing.filter(({ key }) => !rows.has(key)).length,
   };
 }
 
@@ -95,7 +95,7 @@ const COUNTED = [
 ] as const satisfies readonly (readonly [LevelName, string, string])[];
 
 /** Counts alerts by level, most severe first. Levels without alerts are omitted. */
-export function tallyOf(alerts: readonly Alert[]) {
+export function countByLevel(alerts: readonly Alert[]) {
   return COUNTED.map(([level, one, more]) => {
     const count = alerts.filter((alert) => alert.level === level).length;
     return { level, count, name: count === 1 ? one : more };
@@ -107,22 +107,25 @@ export function tallyOf(alerts: readonly Alert[]) {
  */
 export function freshSince(
   before: ReadonlyMap<string, LevelName> | undefined,
-  open: readonly Alert[],
+  firing: readonly Alert[],
 ): ReadonlySet<string> {
   const isFresh = ({ key, level }: Alert): boolean =>
     before !== undefined && before.get(key) !== level;
-  return new Set(open.filter(isFresh).map(({ key }) => key));
+  return new Set(firing.filter(isFresh).map(({ key }) => key));
 }
 
 /** Screen readers announce up to this many alerts individually, and otherwise only the count. */
-const READ_MAX = 3;
+const ANNOUNCED_MAX = 3;
 
 /** Formats the screen reader announcement for new alerts. */
-export function freshWords(open: readonly Alert[], fresh: ReadonlySet<string>): string {
-  const news = fresh.size === 0 ? [] : open.filter(({ key }) => fresh.has(key));
-  if (news.length > READ_MAX) return `${many(news.length, "alert")} came or changed.`;
-  return news.map(({ level, title }) => `${level.toLowerCase()}: ${visible(title)}.`).join(" ");
+export function formatAnnouncement(firing: readonly Alert[], fresh: ReadonlySet<string>): string {
+  const newCount = fresh.size === 0 ? [] : firing.filter(({ key }) => fresh.has(key));
+  if (newCount.length > ANNOUNCED_MAX)
+    return `${pluralize(newCount.length, "alert")} came or changed.`;
+  return newCount
+    .map(({ level, title }) => `${level.toLowerCase()}: ${escapeHidden(title)}.`)
+    .join(" ");
 }
 
-export const levelsOf = (open: readonly Alert[]): ReadonlyMap<string, LevelName> =>
-  new Map(open.map(({ key, level }) => [key, level]));
+export const levelsOf = (firing: readonly Alert[]): ReadonlyMap<string, LevelName> =>
+  new Map(firing.map(({ key, level }) => [key, level]));

@@ -1,37 +1,37 @@
 /** Loads the data of the Alerts page. */
 
 import { useMemo } from "preact/hooks";
-import type { Cluster, EventList, Health, Member, Silence } from "../api/answers.ts";
 import { get } from "../api/api.ts";
 import { type Polled, usePolled } from "../api/polled.ts";
-import { ASKED_MAX, everywhere, loadRuns } from "../tasks/runs.ts";
+import type { Cluster, EventList, HandlerHealth, Member, Silence } from "../api/responses.ts";
+import { loadRuns, summarizeRuns, TASKS_PER_REQUEST_MAX } from "../tasks/runs.ts";
 import { TASK_QUERY, type Task, type TaskCounts } from "../tasks/task.ts";
-import { type Alert, alertOf, OWN_TOPIC } from "./alert.ts";
+import { type Alert, alertOf, HEALTH_TOPIC } from "./alert.ts";
 
 export interface Alerts {
   /** Firing health alerts. They are not included in the other lists. */
-  readonly own: readonly Alert[];
+  readonly healthAlerts: readonly Alert[];
   /** All handlers of health alerts send to the same receiver. */
   readonly hasOneReceiver: boolean;
   /** Firing alerts that are not silenced, most severe and newest first. */
-  readonly open: readonly Alert[];
+  readonly firing: readonly Alert[];
   readonly silenced: readonly Alert[];
-  readonly recovered: readonly Alert[];
+  readonly resolved: readonly Alert[];
   /** The number of alerts that the server omitted because of its limit. */
   readonly unlisted: number;
-  readonly health: readonly Health[];
+  readonly health: readonly HandlerHealth[];
   /** False until `health` has loaded. */
   readonly isHealthKnown: boolean;
   /** Active silences by ID. Loaded only if an alert is silenced. */
   readonly silences: ReadonlyMap<string, Silence>;
   /** Loaded only for the empty state. */
-  readonly tasks: Watch | undefined;
+  readonly tasks: TaskSummary | undefined;
   /** Loaded only for the empty state. */
   readonly members: readonly Member[];
 }
 
 /** A summary of all tasks, based on a sample. */
-export interface Watch extends TaskCounts {
+export interface TaskSummary extends TaskCounts {
   /** Enabled tasks that have failed or are not running. */
   readonly stopped: readonly Task[];
   /** The number of points that the sampled tasks have received. */
@@ -41,23 +41,23 @@ export interface Watch extends TaskCounts {
 }
 
 /** The number of tasks to sample, and of failed tasks to list. */
-const LOOKED_AT = ASKED_MAX;
-const NAMED = 20;
+const SAMPLE_SIZE = TASKS_PER_REQUEST_MAX;
+const FAILED_LISTED = 20;
 
-type Parts = Pick<Alerts, "own" | "open" | "silenced" | "recovered">;
+type AlertLists = Pick<Alerts, "healthAlerts" | "firing" | "silenced" | "resolved">;
 
 /** Memoizes the last result, so that an unchanged list does not cause a re-render. */
-let last: { readonly list: EventList; readonly parts: Parts } | undefined;
+let last: { readonly list: EventList; readonly parts: AlertLists } | undefined;
 
-function partsOf(list: EventList): Parts {
+function splitAlerts(list: EventList): AlertLists {
   if (last?.list === list) return last.parts;
   const all = list.events.map(alertOf);
-  const open = all.filter(({ level, silence }) => level !== "OK" && silence === "");
+  const firing = all.filter(({ level, silence }) => level !== "OK" && silence === "");
   const parts = {
-    own: open.filter(({ topic }) => topic === OWN_TOPIC),
-    open: open.filter(({ topic }) => topic !== OWN_TOPIC),
+    healthAlerts: firing.filter(({ topic }) => topic === HEALTH_TOPIC),
+    firing: firing.filter(({ topic }) => topic !== HEALTH_TOPIC),
     silenced: all.filter(({ level, silence }) => level !== "OK" && silence !== ""),
-    recovered: all.filter(({ level }) => level === "OK").sort((a, b) => b.endedMs - a.endedMs),
+    resolved: all.filter(({ level }) => level === "OK").sort((a, b) => b.endedMs - a.endedMs),
   };
   last = { list, parts };
   return parts;
@@ -66,32 +66,32 @@ function partsOf(list: EventList): Parts {
 const EVERY_MS = 2000;
 
 interface Handlers {
-  readonly handlers: readonly Health[];
+  readonly handlers: readonly HandlerHealth[];
   readonly "own-receivers": number;
 }
 
 /** Data that is loaded only when it is shown. */
-type Around = Pick<Alerts, "silences" | "tasks" | "members">;
+type Extras = Pick<Alerts, "silences" | "tasks" | "members">;
 
-const NOTHING: Around = { silences: new Map(), tasks: undefined, members: [] };
+const NOTHING: Extras = { silences: new Map(), tasks: undefined, members: [] };
 
 /** Returns the alert list as soon as it has loaded, without waiting for the other requests. */
 export function useAlerts(): Polled<Alerts> {
-  const polled = usePolled("alerts", listOf, EVERY_MS);
+  const polled = usePolled("alerts", loadEvents, EVERY_MS);
   const health = usePolled("health", (signal) => get<Handlers>("/alerts/health", signal), EVERY_MS);
   const list = polled.data;
-  const parts = list && partsOf(list);
-  const [isQuiet, isSilenced] = [parts?.open.length === 0, (parts?.silenced.length ?? 0) > 0];
+  const parts = list && splitAlerts(list);
+  const [isQuiet, isSilenced] = [parts?.firing.length === 0, (parts?.silenced.length ?? 0) > 0];
   const around = usePolled(
     `around alerts ${isQuiet} ${isSilenced}`,
-    (signal) => loadAround(isQuiet, isSilenced, signal),
+    (signal) => loadExtras(isQuiet, isSilenced, signal),
     EVERY_MS,
   );
   const data = useMemo((): Alerts | undefined => {
     if (list === undefined) return undefined;
     const { handlers = [], "own-receivers": receivers } = health.data ?? {};
     return {
-      ...partsOf(list),
+      ...splitAlerts(list),
       ...(around.data ?? NOTHING),
       unlisted: list.total - list.events.length,
       health: handlers,
@@ -99,23 +99,23 @@ export function useAlerts(): Polled<Alerts> {
       isHealthKnown: receivers !== undefined,
     };
   }, [list, health.data, around.data]);
-  const again = (): void => {
-    for (const one of [polled, health, around]) one.again();
+  const refresh = (): void => {
+    for (const one of [polled, health, around]) one.refresh();
   };
-  return { ...polled, data, refusal: polled.refusal ?? health.refusal, again };
+  return { ...polled, data, loadError: polled.loadError ?? health.loadError, refresh };
 }
 
-const listOf = (signal: AbortSignal): Promise<EventList> =>
+const loadEvents = (signal: AbortSignal): Promise<EventList> =>
   get("/alerts/events?min-level=INFO&recovered=1d", signal);
 
-async function loadAround(
+async function loadExtras(
   isQuiet: boolean,
   isSilenced: boolean,
   signal: AbortSignal,
-): Promise<Around> {
+): Promise<Extras> {
   const [silences, tasks, members] = await Promise.all([
     isSilenced ? activeSilences(signal) : [],
-    isQuiet ? tasksOf(signal) : undefined,
+    isQuiet ? loadTaskSummary(signal) : undefined,
     isQuiet ? get<Cluster>("/cluster", signal).then((cluster) => cluster.members) : [],
   ]);
   return { silences: new Map(silences.map((one) => [one.id, one])), tasks, members };
@@ -126,14 +126,14 @@ async function activeSilences(signal: AbortSignal): Promise<readonly Silence[]> 
   return (await get<{ readonly silences: readonly Silence[] }>(path, signal)).silences;
 }
 
-async function tasksOf(signal: AbortSignal): Promise<Watch> {
+async function loadTaskSummary(signal: AbortSignal): Promise<TaskSummary> {
   type Tasks = { readonly tasks: readonly Task[] };
   const [{ tasks, counts }, failed] = await Promise.all([
     get<Tasks & { readonly counts: TaskCounts }>(
-      `/tasks?limit=${LOOKED_AT}&counts=true${TASK_QUERY}`,
+      `/tasks?limit=${SAMPLE_SIZE}&counts=true${TASK_QUERY}`,
       signal,
     ),
-    get<Tasks>(`/tasks?failed=true&limit=${NAMED}${TASK_QUERY}`, signal),
+    get<Tasks>(`/tasks?failed=true&limit=${FAILED_LISTED}${TASK_QUERY}`, signal),
   ]);
   const enabled = tasks.filter(({ status }) => status === "enabled");
   const ids = enabled.map(({ id }) => id);
@@ -142,9 +142,11 @@ async function tasksOf(signal: AbortSignal): Promise<Watch> {
     ...counts,
     stopped: [
       ...failed.tasks.filter(({ status }) => status === "enabled"),
-      ...enabled.filter(({ executing, error }) => !executing && error === "").slice(0, NAMED),
+      ...enabled
+        .filter(({ executing, error }) => !executing && error === "")
+        .slice(0, FAILED_LISTED),
     ],
-    points: ids.reduce((sum, id) => sum + everywhere(id, members).points, 0),
+    points: ids.reduce((sum, id) => sum + summarizeRuns(id, members).points, 0),
     hasMore: tasks.length < counts.tasks,
   };
 }

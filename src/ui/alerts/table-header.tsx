@@ -3,19 +3,19 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { HOUR_MS } from "#lib/time-units.ts";
-import { clock } from "../components/format.ts";
-import type { Hours } from "./alert-row.tsx";
+import { formatTime } from "../components/format.ts";
+import type { TimeRange } from "./alert-row.tsx";
 
 /** The interval between axis labels, in hours. */
-const NAMED = 6;
+const LABEL_HOURS = 6;
 
-export function Heads({
+export function TableHeader({
   name,
   hours,
   children,
 }: {
   name: ComponentChildren;
-  hours: Hours;
+  hours: TimeRange;
   children: ComponentChildren;
 }) {
   const { from, to } = hours;
@@ -23,7 +23,7 @@ export function Heads({
   const at = new Date(to);
   at.setMinutes(0, 0, 0);
   for (; at.getTime() > from; at.setTime(at.getTime() - HOUR_MS)) {
-    if (at.getHours() % NAMED === 0) named.push(new Date(at));
+    if (at.getHours() % LABEL_HOURS === 0) named.push(new Date(at));
   }
   const time = (date: Date): string => `${String(date.getHours()).padStart(2, "0")}:00`;
   return (
@@ -52,7 +52,7 @@ export function Heads({
 /**
  * Helps to spot alerts that fired together. Updates the DOM directly to avoid re-rendering rows.
  */
-export function Crosshair({ hours }: { hours: Hours }) {
+export function Crosshair({ hours }: { hours: TimeRange }) {
   const line = useRef<HTMLDivElement>(null);
   const latest = useRef(hours);
   latest.current = hours;
@@ -71,7 +71,7 @@ export function Crosshair({ hours }: { hours: Hours }) {
       cross.style.height = `${Math.max(0, bottom - box.bottom)}px`;
       const { from, to } = latest.current;
       if (cross.firstElementChild !== null)
-        cross.firstElementChild.textContent = clock(from + share * (to - from));
+        cross.firstElementChild.textContent = formatTime(from + share * (to - from));
     };
     const leave = (): void => {
       cross.hidden = true;

@@ -1,38 +1,44 @@
 /** The banner about unacknowledged critical alerts and their next escalation. */
 
 import { receiverName } from "#alert/receiver-name.ts";
-import { dueIn, isUntaken, nextOf } from "../acks/holder.ts";
-import { many } from "../components/format.ts";
-import { Sign } from "../components/level-icon.tsx";
-import { brief, Name } from "../components/name.tsx";
+import { formatDue, isUnacknowledged, nextEscalation } from "../acks/ack-format.ts";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { Name, truncateMessage } from "../components/name.tsx";
 import type { Alert } from "./alert.ts";
 
 interface Props {
-  readonly open: readonly Alert[];
+  readonly firing: readonly Alert[];
   readonly now: number;
   readonly take: (alerts: readonly Alert[]) => void;
 }
 
-export function Nobody({ open, now, take }: Props) {
-  const calling = open.filter((alert) => alert.level === "CRITICAL" && isUntaken(alert));
-  const [first] = calling;
+export function UnackedBanner({ firing, now, take }: Props) {
+  const unacknowledged = firing.filter(
+    (alert) => alert.level === "CRITICAL" && isUnacknowledged(alert),
+  );
+  const [first] = unacknowledged;
   if (first === undefined) return null;
-  const next = nextOf(calling);
-  const isOne = calling.length === 1;
+  const next = nextEscalation(unacknowledged);
+  const isOne = unacknowledged.length === 1;
   return (
     <p class="fault nobody">
-      <Sign name="waiting" />
+      <StatusIcon name="waiting" />
       <span>
         <b>
-          {isOne ? <q>{brief(first.title)}</q> : many(calling.length, "critical alert")}{" "}
+          {isOne ? (
+            <q>{truncateMessage(first.title)}</q>
+          ) : (
+            pluralize(unacknowledged.length, "critical alert")
+          )}{" "}
           {isOne ? "is" : "are"} unacknowledged.
         </b>{" "}
         {next !== undefined && (
           <>
-            <Name>{receiverName(next.handler)}</Name> will be notified {dueIn(next, now)}.{" "}
+            <Name>{receiverName(next.handler)}</Name> will be notified {formatDue(next, now)}.{" "}
           </>
         )}
-        <button type="button" class="link" onClick={() => take(calling)}>
+        <button type="button" class="link" onClick={() => take(unacknowledged)}>
           {isOne ? "Acknowledge" : "Acknowledge all"}
         </button>
       </span>

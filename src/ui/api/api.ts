@@ -7,10 +7,10 @@ import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 const ROOT = "kapacitor/v1";
 
 /** CSRF protection: the server accepts the session cookie only together with this header. */
-const OF_A_PAGE = { "X-Kapacitor-Page": "1" };
+const CSRF_HEADER = { "X-Kapacitor-Page": "1" };
 
 /** An error response from the server. The status is 0 if there was no response. */
-export class Refusal extends Error {
+export class ApiError extends Error {
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -29,18 +29,18 @@ export const patch = <T>(path: string, body: unknown): Promise<T> => send<T>("PA
 export const remove = (path: string): Promise<void> => send<void>("DELETE", path);
 
 /** Encodes a name as a path segment or query value. */
-export const part = encodeURIComponent;
+export const encodePart = encodeURIComponent;
 
 /** `there`: the server responds. `away`: it does not. `locked`: it requires authentication. */
-export type Reach = "there" | "away" | "locked";
+export type ConnectionState = "there" | "away" | "locked";
 
 /** The connection state. Listeners are called when it changes. */
 export const connection = {
-  reach: "there" as Reach,
-  listeners: new Set<(reach: Reach) => void>(),
+  reach: "there" as ConnectionState,
+  listeners: new Set<(reach: ConnectionState) => void>(),
 };
 
-export function heard(reach: Reach): void {
+export function setConnectionState(reach: ConnectionState): void {
   if (connection.reach === reach) return;
   connection.reach = reach;
   for (const listener of connection.listeners) listener(reach);
@@ -58,21 +58,21 @@ export function warn(text: string): void {
 }
 
 /** The server may return a cached response up to this age. */
-const SHARED_MS = 1000;
+const CACHE_MAX_AGE_MS = 1000;
 /** After a write, reads bypass the server's cache, so that users see their own changes. */
 let changedAt = Number.NEGATIVE_INFINITY;
 
 /** Responses with an ETag, by path. A 304 returns the same object, which avoids a re-render. */
-const marked = new Map<string, { readonly etag: string; readonly answer: unknown }>();
+const etagCache = new Map<string, { readonly etag: string; readonly answer: unknown }>();
 
 /** Treats invalid JSON, such as a truncated response or a proxy's error page, as no response. */
-function parsed(text: string): unknown {
+function parseResponse(text: string): unknown {
   if (text === "") return undefined;
   try {
     return JSON.parse(text);
   } catch {
-    heard("away");
-    throw new Refusal(0, "Kapacitor is not responding");
+    setConnectionState("away");
+    throw new ApiError(0, "Kapacitor is not responding");
   }
 }
 
@@ -85,9 +85,9 @@ async function send<T>(
   body?: unknown,
   signal?: AbortSignal,
 ): Promise<T> {
-  const isQuestion = method === "GET";
-  const known = isQuestion ? marked.get(path) : undefined;
-  const maySeeOld = isQuestion && performance.now() - changedAt > SHARED_MS;
+  const isRead = method === "GET";
+  const known = isRead ? etagCache.get(path) : undefined;
+  const allowsCached = isRead && performance.now() - changedAt > CACHE_MAX_AGE_MS;
   let response: Response;
   let text: string;
   try {
@@ -95,8 +95,8 @@ async function send<T>(
       method,
       cache: "no-store",
       headers: {
-        ...OF_A_PAGE,
-        ...(maySeeOld ? { "Cache-Control": `max-age=${SHARED_MS / 1000}` } : {}),
+        ...CSRF_HEADER,
+        ...(allowsCached ? { "Cache-Control": `max-age=${CACHE_MAX_AGE_MS / 1000}` } : {}),
         ...(body === undefined ? {} : { "Content-Type": "application/json" }),
         ...(known === undefined ? {} : { "If-None-Match": known.etag }),
       },
@@ -106,25 +106,25 @@ async function send<T>(
     // Reading the body fails if the connection drops.
     text = await response.text();
   } catch {
-    if (signal?.aborted === true) throw new Refusal(0, "request canceled");
-    heard("away");
-    throw new Refusal(0, "Kapacitor is not responding");
+    if (signal?.aborted === true) throw new ApiError(0, "request canceled");
+    setConnectionState("away");
+    throw new ApiError(0, "Kapacitor is not responding");
   }
-  if (!isQuestion) changedAt = performance.now();
+  if (!isRead) changedAt = performance.now();
   if (GATEWAY.has(response.status)) {
-    heard("away");
-    throw new Refusal(0, "Kapacitor is not responding");
+    setConnectionState("away");
+    throw new ApiError(0, "Kapacitor is not responding");
   }
   const isLocked = response.status === 401;
   // A failed sign-in does not change the connection state.
-  if (path !== "/sessions" || method === "GET") heard(isLocked ? "locked" : "there");
+  if (path !== "/sessions" || method === "GET") setConnectionState(isLocked ? "locked" : "there");
   if (response.status === 304 && known !== undefined) return known.answer as T;
-  if (!response.ok) throw new Refusal(response.status, reasonIn(text) ?? response.statusText);
-  if (!isQuestion && DEFINITION.test(path))
+  if (!response.ok) throw new ApiError(response.status, errorIn(text) ?? response.statusText);
+  if (!isRead && DEFINITION.test(path))
     warn(textOfHeader(response.headers.get(WARNING_HEADER) ?? ""));
-  const answer = parsed(text) as T;
+  const answer = parseResponse(text) as T;
   const etag = response.headers.get("ETag");
-  if (etag !== null) marked.set(path, { etag, answer });
+  if (etag !== null) etagCache.set(path, { etag, answer });
   return answer;
 }
 
@@ -132,33 +132,33 @@ async function send<T>(
  * Streams a response line by line. Always rejects with an `ApiError` when the stream ends, fails or
  * is aborted.
  */
-export async function follow(
+export async function streamLines(
   path: string,
   signal: AbortSignal,
   onLine: (line: string) => void,
 ): Promise<void> {
   try {
-    const headers = { ...OF_A_PAGE, Accept: "application/json" };
+    const headers = { ...CSRF_HEADER, Accept: "application/json" };
     const response = await fetch(`${ROOT}${path}`, { cache: "no-store", headers, signal });
-    if (response.status === 401) heard("locked");
+    if (response.status === 401) setConnectionState("locked");
     if (!response.ok || response.body === null) {
-      const reason = reasonIn(await response.text());
-      throw new Refusal(response.status, reason ?? response.statusText);
+      const reason = errorIn(await response.text());
+      throw new ApiError(response.status, reason ?? response.statusText);
     }
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = "";
-    for (let part = await reader.read(); !part.done; part = await reader.read()) {
-      const lines = (rest + part.value).split("\n");
+    for (let encodePart = await reader.read(); !encodePart.done; encodePart = await reader.read()) {
+      const lines = (rest + encodePart.value).split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) onLine(line);
     }
   } catch (error) {
-    if (error instanceof Refusal) throw error;
+    if (error instanceof ApiError) throw error;
   }
-  throw new Refusal(0, signal.aborted ? "request canceled" : "Kapacitor is not responding");
+  throw new ApiError(0, signal.aborted ? "request canceled" : "Kapacitor is not responding");
 }
 
-function reasonIn(text: string): string | undefined {
+function errorIn(text: string): string | undefined {
   try {
     const { error } = JSON.parse(text) as { readonly error?: string };
     return error;

@@ -1,46 +1,46 @@
 /** Hooks that poll the API. */
 
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { connection, type Reach, Refusal } from "./api.ts";
+import { ApiError, type ConnectionState, connection } from "./api.ts";
 import { Poller } from "./poller.ts";
 
 export interface Polled<T> {
   /** The last successful response. It is kept while requests fail. */
   readonly data: T | undefined;
   /** The error of the last request, if it failed. */
-  readonly refusal: Refusal | undefined;
+  readonly loadError: ApiError | undefined;
   /** When `data` was received. */
   readonly at: number;
   /** Polls immediately. */
-  readonly again: () => void;
+  readonly refresh: () => void;
 }
 
-type State<T> = Omit<Polled<T>, "again">;
+type State<T> = Omit<Polled<T>, "refresh">;
 
-const NOTHING = { data: undefined, refusal: undefined, at: 0 };
+const NOTHING = { data: undefined, loadError: undefined, at: 0 };
 
 /** Caches the last responses, so that a page renders immediately when the user returns to it. */
-const known = new Map<string, State<unknown>>();
-const KNOWN_MAX = 50;
+const cache = new Map<string, State<unknown>>();
+const CACHE_MAX = 50;
 
 function keep(key: string, state: State<unknown>): void {
-  known.delete(key);
-  known.set(key, state);
-  const [oldest] = known.keys();
-  if (known.size > KNOWN_MAX && oldest !== undefined) known.delete(oldest);
+  cache.delete(key);
+  cache.set(key, state);
+  const [oldest] = cache.keys();
+  if (cache.size > CACHE_MAX && oldest !== undefined) cache.delete(oldest);
 }
 
 /** Call when the user changes, so that nobody sees another user's data. */
-export function forgetAnswers(): void {
-  known.clear();
+export function clearResponseCache(): void {
+  cache.clear();
 }
 
 /** The pollers of the current page. */
 const pollers = new Set<Poller<unknown>>();
 
 /** Returns the age of the oldest data whose refresh is overdue, or 0 if there is none. */
-export function lateMs(): number {
-  return Math.max(0, ...[...pollers].map((poller) => poller.lateMs));
+export function staleMs(): number {
+  return Math.max(0, ...[...pollers].map((poller) => poller.staleMs));
 }
 
 /**
@@ -53,7 +53,7 @@ export function usePolled<T>(
   everyMs: number,
   inBackground = false,
 ): Polled<T> {
-  const before = (): State<T> => (known.get(key) as State<T> | undefined) ?? NOTHING;
+  const before = (): State<T> => (cache.get(key) as State<T> | undefined) ?? NOTHING;
   const [state, setState] = useState<State<T> & { readonly key: string }>({ key, ...before() });
   const latest = useRef(load);
   latest.current = load;
@@ -63,17 +63,17 @@ export function usePolled<T>(
     const poller = new Poller<T>({
       everyMs,
       inBackground,
-      goodMs: known.get(key)?.at,
+      lastSuccessMs: cache.get(key)?.at,
       load: (signal) => latest.current(signal),
-      answered(answer, at) {
-        if ("data" in answer) {
-          const good = { data: answer.data, refusal: undefined, at };
+      onResult(result, at) {
+        if ("data" in result) {
+          const good = { data: result.data, loadError: undefined, at };
           keep(key, good);
           setState({ key, ...good });
           return;
         }
-        const refusal = asRefusal(answer.error);
-        setState((last) => ({ ...(last.key === key ? last : { key, ...before() }), refusal }));
+        const loadError = toApiError(result.error);
+        setState((last) => ({ ...(last.key === key ? last : { key, ...before() }), loadError }));
       },
       nowMs: Date.now,
       after(delayMs, run) {
@@ -81,17 +81,17 @@ export function usePolled<T>(
         return () => clearTimeout(timer);
       },
       isHidden: () => document.hidden,
-      isAway: () => connection.reach === "away",
+      isDisconnected: () => connection.reach === "away",
     });
-    const look = (): void => poller.looked();
-    const follow = (reach: Reach): void => {
-      if (reach !== "locked") poller.reached(reach === "there");
+    const look = (): void => poller.handleVisibilityChange();
+    const follow = (reach: ConnectionState): void => {
+      if (reach !== "locked") poller.handleConnectionChange(reach === "there");
     };
     pollers.add(poller as Poller<unknown>);
     connection.listeners.add(follow);
-    ask.current = () => poller.ask();
+    ask.current = () => poller.poll();
     document.addEventListener("visibilitychange", look);
-    poller.ask();
+    poller.poll();
     return () => {
       poller.close();
       pollers.delete(poller as Poller<unknown>);
@@ -100,12 +100,12 @@ export function usePolled<T>(
     };
   }, [key, everyMs, inBackground]);
 
-  const again = useCallback(() => ask.current(), []);
-  const { data, refusal, at } = state.key === key ? state : before();
-  return { data, refusal, at, again };
+  const refresh = useCallback(() => ask.current(), []);
+  const { data, loadError, at } = state.key === key ? state : before();
+  return { data, loadError, at, refresh };
 }
 
-export function useReach(): Reach {
+export function useConnectionState(): ConnectionState {
   const [reach, setReach] = useState(connection.reach);
   useEffect(() => {
     connection.listeners.add(setReach);
@@ -117,6 +117,6 @@ export function useReach(): Reach {
   return reach;
 }
 
-function asRefusal(error: unknown): Refusal {
-  return error instanceof Refusal ? error : new Refusal(-1, String(error));
+function toApiError(error: unknown): ApiError {
+  return error instanceof ApiError ? error : new ApiError(-1, String(error));
 }

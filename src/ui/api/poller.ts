@@ -10,86 +10,85 @@ const SHARE_MAX = 0.25;
 /** The upper bound for that wait. */
 const PAUSE_MAX_MS = 10_000;
 /** The retry interval while the server is unreachable. */
-const AWAY_MS = 1_000;
+const RETRY_MS = 1_000;
 /** The initial request timeout. It doubles after each request that times out. */
-const LIMIT_MS = 8_000;
-const LIMIT_MAX_MS = 60_000;
+const TIMEOUT_MS = 8_000;
+const TIMEOUT_MAX_MS = 60_000;
 /** How long a refresh may be overdue before the page warns about stale data. */
 const GRACE_MS = 3_000;
 
-export interface PollerParts<T> {
+export interface PollerDeps<T> {
   readonly everyMs: number;
   /** Keep polling while the tab is hidden. */
   readonly inBackground: boolean;
   /** When the cached data was received, if there is any. */
-  readonly goodMs?: number | undefined;
+  readonly lastSuccessMs?: number | undefined;
   readonly load: (signal: AbortSignal) => Promise<T>;
   /** Called with each result and the time at which it arrived. */
-  readonly answered: (
-    answer: { readonly data: T } | { readonly error: unknown },
+  readonly onResult: (
+    result: { readonly data: T } | { readonly error: unknown },
     atMs: number,
   ) => void;
   readonly nowMs: () => number;
   readonly after: (delayMs: number, run: () => void) => () => void;
   readonly isHidden: () => boolean;
-  readonly isAway: () => boolean;
+  readonly isDisconnected: () => boolean;
 }
 
 export class Poller<T> {
-  readonly #parts: PollerParts<T>;
+  readonly #deps: PollerDeps<T>;
   #cancelNext = (): void => {};
   #request: AbortController | undefined;
-  #limitMs = LIMIT_MS;
-  #goodMs: number;
-  #isOver = false;
+  #timeoutMs = TIMEOUT_MS;
+  #lastSuccessMs: number;
+  #isClosed = false;
 
-  constructor(parts: PollerParts<T>) {
-    this.#parts = parts;
-    this.#goodMs = parts.goodMs ?? parts.nowMs();
+  constructor(deps: PollerDeps<T>) {
+    this.#deps = deps;
+    this.#lastSuccessMs = deps.lastSuccessMs ?? deps.nowMs();
   }
 
   /** The age of the data if a refresh is overdue, or else 0. */
-  get lateMs(): number {
-    const ageMs = this.#parts.nowMs() - this.#goodMs;
-    return ageMs > this.#parts.everyMs + GRACE_MS ? ageMs : 0;
+  get staleMs(): number {
+    const ageMs = this.#deps.nowMs() - this.#lastSuccessMs;
+    return ageMs > this.#deps.everyMs + GRACE_MS ? ageMs : 0;
   }
 
   /** Polls immediately, and discards any request in flight. */
-  ask(): void {
-    if (this.#isOver) return;
+  poll(): void {
+    if (this.#isClosed) return;
     this.#cancelNext();
     this.#request?.abort();
     void this.#run();
   }
 
   /** Call when the tab is hidden or shown. */
-  looked(): void {
-    if (!this.#parts.isHidden()) this.ask();
-    else if (!this.#parts.inBackground) this.#cancelNext();
+  handleVisibilityChange(): void {
+    if (!this.#deps.isHidden()) this.poll();
+    else if (!this.#deps.inBackground) this.#cancelNext();
   }
 
   /** Call when any request finds that the server went down or came back. */
-  reached(isThere: boolean): void {
-    if (this.#request !== undefined || (this.#parts.isHidden() && !this.#parts.inBackground))
-      return;
-    if (isThere) this.ask();
-    else this.#next(AWAY_MS);
+  handleConnectionChange(isThere: boolean): void {
+    if (this.#request !== undefined || (this.#deps.isHidden() && !this.#deps.inBackground)) return;
+    if (isThere) this.poll();
+    else this.#schedule(RETRY_MS);
   }
 
   close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#cancelNext();
     this.#request?.abort();
   }
 
   async #run(): Promise<void> {
-    const { load, answered, nowMs, after } = this.#parts;
+    const { load, onResult, nowMs, after } = this.#deps;
     const request = new AbortController();
     this.#request = request;
     const startMs = nowMs();
     const { promise: late, resolve: giveUp } = Promise.withResolvers<"late">();
-    const cancelLimit = after(this.#limitMs, () => giveUp("late"));
-    const answer = await Promise.race([
+    const cancelLimit = after(this.#timeoutMs, () => giveUp("late"));
+    const result = await Promise.race([
       load(request.signal).then(
         (data) => ({ data }),
         (error: unknown) => ({ error }),
@@ -97,28 +96,28 @@ export class Poller<T> {
       late,
     ]);
     cancelLimit();
-    if (this.#isOver || this.#request !== request) return;
+    if (this.#isClosed || this.#request !== request) return;
     this.#request = undefined;
-    if (answer === "late") {
+    if (result === "late") {
       request.abort();
-      this.#limitMs = Math.min(LIMIT_MAX_MS, 2 * this.#limitMs);
-      this.#next(0);
+      this.#timeoutMs = Math.min(TIMEOUT_MAX_MS, 2 * this.#timeoutMs);
+      this.#schedule(0);
       return;
     }
-    if ("data" in answer) {
-      this.#goodMs = startMs;
-      this.#limitMs = LIMIT_MS;
+    if ("data" in result) {
+      this.#lastSuccessMs = startMs;
+      this.#timeoutMs = TIMEOUT_MS;
     }
-    answered(answer, nowMs());
-    const { everyMs, isAway } = this.#parts;
+    onResult(result, nowMs());
+    const { everyMs, isDisconnected } = this.#deps;
     const share = Math.min(PAUSE_MAX_MS, (nowMs() - startMs) / SHARE_MAX);
-    this.#next(isAway() ? AWAY_MS : Math.max(everyMs, share));
+    this.#schedule(isDisconnected() ? RETRY_MS : Math.max(everyMs, share));
   }
 
-  #next(delayMs: number): void {
+  #schedule(delayMs: number): void {
     this.#cancelNext();
-    const { after, isHidden, inBackground } = this.#parts;
+    const { after, isHidden, inBackground } = this.#deps;
     if (isHidden() && !inBackground) return;
-    this.#cancelNext = after(delayMs, () => this.ask());
+    this.#cancelNext = after(delayMs, () => this.poll());
   }
 }

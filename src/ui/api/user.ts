@@ -2,7 +2,7 @@
 
 import { createContext } from "preact";
 import { useContext, useState } from "preact/hooks";
-import type { Session } from "./answers.ts";
+import type { Session } from "./responses.ts";
 
 export const CurrentUser = createContext<Session | undefined>(undefined);
 
@@ -13,7 +13,7 @@ export function useUserName(): string {
 }
 
 /** Whether the user has write access. Edit controls are hidden from other users. */
-export function useMayChange(): boolean {
+export function useCanEdit(): boolean {
   const user = useContext(CurrentUser);
   if (user === undefined || !user.authentication || user.type === "admin") return true;
   return user.permissions.some((permission) => permission === "api" || permission === "all");

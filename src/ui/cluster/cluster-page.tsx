@@ -1,15 +1,15 @@
 /** The Cluster page: the members and the results of the health checks. */
 
 import { useCallback, useEffect, useState } from "preact/hooks";
-import type { Cluster } from "../api/answers.ts";
-import { get, type Refusal } from "../api/api.ts";
+import { type ApiError, get } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { many } from "../components/format.ts";
-import { Command, Sign } from "../components/level-icon.tsx";
-import { Asking } from "../components/loading.tsx";
-import { visible } from "../components/name.tsx";
+import type { Cluster } from "../api/responses.ts";
+import { pluralize } from "../components/format.ts";
+import { Command, StatusIcon } from "../components/level-icon.tsx";
+import { Loading } from "../components/loading.tsx";
+import { escapeHidden } from "../components/name.tsx";
 import { setTitle } from "../components/title.ts";
-import { adviceText, noticedBy, type Problem, problemText } from "./problem.ts";
+import { adviceText, type Problem, problemText, reportedBy } from "./problem.ts";
 
 const EVERY_MS = 3000;
 
@@ -21,27 +21,27 @@ interface Report {
 }
 
 export function ClusterPage() {
-  const { data, refusal } = usePolled(
+  const { data, loadError } = usePolled(
     "cluster-page",
     (signal) => get<Cluster>("/cluster", signal),
     EVERY_MS,
   );
   const [report, setReport] = useState<Report>();
-  const [said, setSaid] = useState("");
-  const examine = useCallback(async (): Promise<void> => {
-    setSaid("Running health checks. This takes a few seconds.");
+  const [statusText, setStatusText] = useState("");
+  const runChecks = useCallback(async (): Promise<void> => {
+    setStatusText("Running health checks. This takes a few seconds.");
     try {
       setReport(await get<Report>("/cluster/doctor"));
-      setSaid("");
+      setStatusText("");
     } catch (error) {
-      setSaid(`Could not run the health checks: ${(error as Refusal).message}.`);
+      setStatusText(`Could not run the health checks: ${(error as ApiError).message}.`);
     }
   }, []);
   useEffect(() => {
     setTitle("Cluster");
-    void examine();
-  }, [examine]);
-  if (data === undefined) return <Asking what="cluster members" refusal={refusal} />;
+    void runChecks();
+  }, [runChecks]);
+  if (data === undefined) return <Loading what="cluster members" loadError={loadError} />;
   const { members } = data;
   const versions = new Map(report?.members.map(({ id, version }) => [id, version]));
   const alive = members.filter(({ status }) => status === "alive").length;
@@ -51,28 +51,34 @@ export function ClusterPage() {
         <h1>Cluster</h1>
         <p class="aside">
           {alive === members.length
-            ? many(alive, "member")
+            ? pluralize(alive, "member")
             : `${alive} of ${members.length} members are up`}
         </p>
         <p class="go">
-          <button type="button" class="act" disabled={said.startsWith("Running")} onClick={examine}>
+          <button
+            type="button"
+            class="act"
+            disabled={statusText.startsWith("Running")}
+            onClick={runChecks}
+          >
             Run checks again
           </button>
         </p>
       </div>
       <div role="status">
-        {said !== "" && <p class="aside">{visible(said)}</p>}
-        {said === "" && report?.ok === true && (
+        {statusText !== "" && <p class="aside">{escapeHidden(statusText)}</p>}
+        {statusText === "" && report?.ok === true && (
           <p class="state-word">
-            <Sign name="told" /> No problems found in {many(report.checks.length, "check")}.
+            <StatusIcon name="told" /> No problems found in{" "}
+            {pluralize(report.checks.length, "check")}.
           </p>
         )}
         {report?.problems.map((one) => (
           <p class="fault" key={`${one.from} ${one.to} ${one.check} ${one.problem}`}>
-            <Sign name="refused" />
+            <StatusIcon name="refused" />
             <span>
               <strong>{problemText(one)}</strong> {adviceText(one)}
-              {noticedBy(one) !== "" && <span class="faint"> Reported by {noticedBy(one)}.</span>}
+              {reportedBy(one) !== "" && <span class="faint"> Reported by {reportedBy(one)}.</span>}
             </span>
           </p>
         ))}
@@ -81,7 +87,7 @@ export function ClusterPage() {
         {members.map(({ id, status, ...member }) => (
           <li key={id}>
             <span class={`state-word ${status === "alive" ? "told" : "refused"}`}>
-              <Sign name={status === "alive" ? "told" : "refused"} />
+              <StatusIcon name={status === "alive" ? "told" : "refused"} />
               {status}
             </span>
             <div>

@@ -1,6 +1,6 @@
 /** Formats the problems that the cluster doctor reports. */
 
-import { visible } from "../components/name.tsx";
+import { escapeHidden } from "../components/name.tsx";
 
 export interface Problem {
   /** The API addresses of the members that reported the problem, or `all`. */
@@ -17,16 +17,16 @@ const ALL = "all";
 export function problemText({ to, problem }: Problem): string {
   const text = problem.replace(/^it (?=[a-z])/, `${to} `);
   const isNamed = to === ALL || text.includes(to);
-  return visible(`${isNamed ? beginning(text) : `${to}: ${text}`}.`);
+  return escapeHidden(`${isNamed ? capitalize(text) : `${to}: ${text}`}.`);
 }
 
-export const adviceText = ({ advice }: Problem): string => visible(`${beginning(advice)}.`);
+export const adviceText = ({ advice }: Problem): string => escapeHidden(`${capitalize(advice)}.`);
 
 /** Returns who reported the problem. Empty if all members did, or only the affected one. */
-export const noticedBy = ({ from, to }: Problem): string =>
-  from === ALL || from === to ? "" : visible(from);
+export const reportedBy = ({ from, to }: Problem): string =>
+  from === ALL || from === to ? "" : escapeHidden(from);
 
 /** Capitalizes the first word, unless it is an address. */
-function beginning(text: string): string {
+function capitalize(text: string): string {
   return /^[a-z]+(?: |$)/.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
 }

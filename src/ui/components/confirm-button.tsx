@@ -1,63 +1,69 @@
 /** A button that asks for confirmation before a destructive action. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { useFocusKept } from "./focus-back.ts";
-import { visible } from "./name.tsx";
+import { useFocusFallback } from "./focus.ts";
+import { escapeHidden } from "./name.tsx";
 
 interface Props {
   /** The verb on the button, such as "Delete". */
-  readonly does: string;
+  readonly action: string;
   /** The object of the action, for screen readers. */
-  readonly what: string;
+  readonly target: string;
   /** The consequence, shown next to the confirmation buttons. */
-  readonly asks?: string;
+  readonly warning?: string;
   /** Acts without asking, for low-impact actions. */
-  readonly isSmall?: boolean;
-  readonly onSure: () => void;
+  readonly skipsConfirmation?: boolean;
+  readonly onConfirm: () => void;
 }
 
-export function Sure({ does, what, asks = "", isSmall = false, onSure }: Props) {
-  const [isAsking, setAsking] = useState(false);
-  useFocusKept();
+export function ConfirmButton({
+  action: does,
+  target: what,
+  warning: asks = "",
+  skipsConfirmation: isSmall = false,
+  onConfirm: onSure,
+}: Props) {
+  const [isConfirming, setConfirming] = useState(false);
+  useFocusFallback();
   const first = useRef<HTMLButtonElement>(null);
   const no = useRef<HTMLButtonElement>(null);
-  const wasAsking = useRef(false);
+  const wasConfirming = useRef(false);
   // Focus Cancel while confirming, and the original button afterwards.
   useEffect(() => {
-    if (isAsking) no.current?.focus();
-    else if (wasAsking.current) first.current?.focus();
-    wasAsking.current = isAsking;
-  }, [isAsking]);
-  if (!isAsking) {
+    if (isConfirming) no.current?.focus();
+    else if (wasConfirming.current) first.current?.focus();
+    wasConfirming.current = isConfirming;
+  }, [isConfirming]);
+  if (!isConfirming) {
     return (
       <button
         type="button"
         class="act"
         ref={first}
-        onClick={() => (isSmall ? onSure() : setAsking(true))}
+        onClick={() => (isSmall ? onSure() : setConfirming(true))}
       >
         {does}
-        <span class="unseen"> {visible(what)}</span>
+        <span class="unseen"> {escapeHidden(what)}</span>
       </button>
     );
   }
-  const answer = (isSure: boolean) => (): void => {
-    setAsking(false);
-    if (isSure) onSure();
+  const response = (isConfirmed: boolean) => (): void => {
+    setConfirming(false);
+    if (isConfirmed) onSure();
   };
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset cannot stand in a line of buttons
     <span
       class="sure"
       role="group"
-      aria-label={`${does} ${visible(what)}?`}
-      onKeyDown={({ key }) => key === "Escape" && setAsking(false)}
+      aria-label={`${does} ${escapeHidden(what)}?`}
+      onKeyDown={({ key }) => key === "Escape" && setConfirming(false)}
     >
-      {asks !== "" && <span>{visible(asks)}</span>}
-      <button type="button" class="act danger" onClick={answer(true)}>
+      {asks !== "" && <span>{escapeHidden(asks)}</span>}
+      <button type="button" class="act danger" onClick={response(true)}>
         Yes, {does.toLowerCase()}
       </button>
-      <button type="button" class="link" ref={no} onClick={answer(false)}>
+      <button type="button" class="link" ref={no} onClick={response(false)}>
         Cancel
       </button>
     </span>

@@ -5,7 +5,7 @@ import { MINUTE_MS } from "#lib/time-units.ts";
 const DAY_MINUTES = 1440;
 
 /** Formats a duration with at most two units: "31 min", "5 h 2 min", "2 d 4 h". */
-export function span(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms < MINUTE_MS) return `${Math.max(0, Math.round(ms / 1000))} s`;
   const minutes = Math.round(ms / MINUTE_MS);
   if (minutes < 60) return `${minutes} min`;
@@ -14,8 +14,8 @@ export function span(ms: number): string {
 }
 
 /** Formats a duration with one unit: "3 h". */
-export function about(ms: number): string {
-  return span(ms).split(" ").slice(0, 2).join(" ");
+export function formatRoughDuration(ms: number): string {
+  return formatDuration(ms).split(" ").slice(0, 2).join(" ");
 }
 
 function two(count: number, per: number, big: string, small: string): string {
@@ -24,14 +24,14 @@ function two(count: number, per: number, big: string, small: string): string {
 }
 
 /** "1 alert", "2,000 alerts". */
-export function many(count: number, one: string, more = `${one}s`): string {
+export function pluralize(count: number, one: string, more = `${one}s`): string {
   return `${count.toLocaleString("en")} ${count === 1 ? one : more}`;
 }
 
 const digits = (value: number): string => String(value).padStart(2, "0");
 
 /** Formats a local time as "03:12", with the date unless it is today. */
-export function clock(at: number, withSeconds = false): string {
+export function formatTime(at: number, withSeconds = false): string {
   const date = new Date(at);
   const time = `${digits(date.getHours())}:${digits(date.getMinutes())}`;
   const shown = withSeconds ? `${time}:${digits(date.getSeconds())}` : time;
@@ -43,32 +43,32 @@ export function clock(at: number, withSeconds = false): string {
 }
 
 /** Returns "CET", or "UTC+05:30" for a time zone without an abbreviation. */
-export function zoneShort(at: number): string {
+export function zoneAbbreviation(at: number): string {
   const parts = new Intl.DateTimeFormat("en-GB", { timeZoneName: "short" }).formatToParts(at);
   const name = parts.find(({ type }) => type === "timeZoneName")?.value ?? "";
   return name.replace("GMT", "UTC");
 }
 
 /** Returns the browser's time zone, such as "Europe/Berlin (CET)". */
-export function zoneWords(at: number): string {
+export function formatZone(at: number): string {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
-  const short = zoneShort(at);
+  const short = zoneAbbreviation(at);
   return timeZone === short ? short : `${timeZone} (${short})`;
 }
 
 /** Formats a local time as the value of a `datetime-local` input. */
-export function fieldTime(at: number): string {
+export function formatTimeField(at: number): string {
   const zone = new Date(at).getTimezoneOffset() * MINUTE_MS;
   return new Date(at - zone).toISOString().slice(0, 16);
 }
 
 /** Formats a future time: "08:00" today, or "Wed 08:00" within six days. */
-export function coming(at: number): string {
+export function formatFutureTime(at: number): string {
   const date = new Date(at);
   const today = new Date();
   const left = at - today.getTime();
   if (date.toDateString() === today.toDateString() || left < 0 || left > WEEK_LESS_MS) {
-    return clock(at);
+    return formatTime(at);
   }
   const day = date.toLocaleDateString("en-GB", { weekday: "short" });
   return `${day} ${digits(date.getHours())}:${digits(date.getMinutes())}`;

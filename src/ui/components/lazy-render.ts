@@ -6,14 +6,14 @@ import { useEffect, useRef, useState } from "preact/hooks";
 /** Content within this distance of the viewport is rendered. */
 const MARGIN = "800px";
 
-export interface Near<E extends HTMLElement> {
+export interface LazyRender<E extends HTMLElement> {
   readonly box: RefObject<E | null>;
   readonly isNear: boolean;
   /** The last measured height in pixels, or 0 if the content has not been measured. */
   readonly height: number;
 }
 
-export function useNear<E extends HTMLElement>(isNearAtFirst: boolean): Near<E> {
+export function useLazyRender<E extends HTMLElement>(isNearAtFirst: boolean): LazyRender<E> {
   const box = useRef<E>(null);
   const [isNear, setNear] = useState(isNearAtFirst);
   const height = useRef(0);

@@ -1,11 +1,11 @@
 /** Small shared components: level and status icons, timestamps, and copyable commands. */
 
 import { useState } from "preact/hooks";
-import type { LevelName } from "../api/answers.ts";
-import { clock, zoneShort } from "./format.ts";
+import type { LevelName } from "../api/responses.ts";
+import { formatTime, zoneAbbreviation } from "./format.ts";
 
 /** Set `isNamed` if adjacent text names the level, to hide the icon from screen readers. */
-export function Mark({ level, isNamed = false }: { level: LevelName; isNamed?: boolean }) {
+export function LevelIcon({ level, isNamed = false }: { level: LevelName; isNamed?: boolean }) {
   const name = level.toLowerCase();
   return isNamed ? (
     <span class={`mark ${name}`} aria-hidden="true" />
@@ -14,7 +14,7 @@ export function Mark({ level, isNamed = false }: { level: LevelName; isNamed?: b
   );
 }
 
-const SIGNS = {
+const ICON_PATHS = {
   told: "M1.5 6.5 4.5 9.5 10.5 2.5",
   refused: "M2 2 10 10M10 2 2 10",
   held: "M2 6H10",
@@ -25,12 +25,12 @@ const SIGNS = {
   note: "M2 3H10M2 6H10M2 9H6.5",
 } as const;
 
-export type SignName = keyof typeof SIGNS;
+export type StatusIconName = keyof typeof ICON_PATHS;
 
-export function Sign({ name }: { name: SignName }) {
+export function StatusIcon({ name }: { name: StatusIconName }) {
   return (
     <svg class={`sign ${name}`} viewBox="0 0 12 12" aria-hidden="true">
-      <path d={SIGNS[name]} />
+      <path d={ICON_PATHS[name]} />
     </svg>
   );
 }
@@ -41,17 +41,17 @@ export function Time({ at, text, seconds }: { at: number; text?: string; seconds
   const utc = new Date(at).toISOString();
   return (
     <time dateTime={utc} title={titleOf(at, utc)}>
-      {text ?? clock(at, seconds)}
+      {text ?? formatTime(at, seconds)}
     </time>
   );
 }
 
 function titleOf(at: number, utc: string): string {
-  const [zone, universal] = [zoneShort(at), `${utc.slice(0, 19).replace("T", " ")} UTC`];
-  return zone === "UTC" ? universal : `${clock(at, true)} ${zone}, ${universal}`;
+  const [zone, universal] = [zoneAbbreviation(at), `${utc.slice(0, 19).replace("T", " ")} UTC`];
+  return zone === "UTC" ? universal : `${formatTime(at, true)} ${zone}, ${universal}`;
 }
 
-const SAID_MS = 1500;
+const FEEDBACK_MS = 1500;
 
 /** Shows a command with a Copy button. */
 export function Command({ text }: { text: string }) {
@@ -63,7 +63,7 @@ export function Command({ text }: { text: string }) {
       () => false,
     );
     setWord(isDone === true ? "Copied" : "Copy manually");
-    setTimeout(() => setWord("Copy"), SAID_MS);
+    setTimeout(() => setWord("Copy"), FEEDBACK_MS);
   };
   return (
     <div class="command">

@@ -1,11 +1,11 @@
 /** Draws an alert's level over time. Higher levels are taller and darker. */
 
-import type { LevelName } from "../api/answers.ts";
+import type { LevelName } from "../api/responses.ts";
 
 export const LEVELS: readonly LevelName[] = ["OK", "INFO", "WARNING", "CRITICAL"];
 
 /** A time interval with one level, in milliseconds since the epoch. */
-export interface Run {
+export interface LevelInterval {
   readonly level: LevelName;
   readonly from: number;
   readonly to: number;
@@ -16,11 +16,11 @@ const TALL: Readonly<Record<LevelName, number>> = { OK: 1.5, INFO: 7, WARNING: 1
 /** The thickness of the solid top edge of a translucent bar, in pixels. */
 const EDGE = 3;
 /** The number of time buckets. Even the shortest interval is one bucket wide. */
-const LEAST = 180;
+const BUCKETS = 180;
 const WIDTH = 1000;
 
 /** Maps a time to an x coordinate between 0 and `WIDTH`. */
-function place(at: number, from: number, to: number): number {
+function xOf(at: number, from: number, to: number): number {
   const share = (at - from) / (to - from);
   return Math.round(Math.min(1, Math.max(0, share)) * WIDTH * 10) / 10;
 }
@@ -28,17 +28,21 @@ function place(at: number, from: number, to: number): number {
 /** More intervals than this are downsampled to the highest level in each bucket. */
 const RUNS_MAX = 50;
 
-function worstOf(runs: readonly Run[], from: number, to: number): readonly Run[] {
-  const ranks = new Uint8Array(LEAST);
+function downsample(
+  runs: readonly LevelInterval[],
+  from: number,
+  to: number,
+): readonly LevelInterval[] {
+  const ranks = new Uint8Array(BUCKETS);
   for (const run of runs) {
     if (run.to < from) continue;
-    const first = Math.min(LEAST - 1, Math.floor((place(run.from, from, to) / WIDTH) * LEAST));
-    const last = Math.max(first + 1, Math.round((place(run.to, from, to) / WIDTH) * LEAST));
+    const first = Math.min(BUCKETS - 1, Math.floor((xOf(run.from, from, to) / WIDTH) * BUCKETS));
+    const last = Math.max(first + 1, Math.round((xOf(run.to, from, to) / WIDTH) * BUCKETS));
     const rank = LEVELS.indexOf(run.level);
     for (let i = first; i < last; i++) ranks[i] = Math.max(ranks[i] ?? 0, rank);
   }
-  const step = (to - from) / LEAST;
-  const found: Run[] = [];
+  const step = (to - from) / BUCKETS;
+  const found: LevelInterval[] = [];
   ranks.forEach((rank, i) => {
     const level = LEVELS[rank] ?? "OK";
     const start = ranks[i - 1] === rank ? found.pop()?.from : undefined;
@@ -47,20 +51,20 @@ function worstOf(runs: readonly Run[], from: number, to: number): readonly Run[]
   return found;
 }
 
-interface StripProps {
-  readonly runs: readonly Run[];
+interface LevelTimelineProps {
+  readonly runs: readonly LevelInterval[];
   readonly from: number;
   readonly to: number;
 }
 
-export function Strip({ runs: all, from, to }: StripProps) {
-  const runs = all.length > RUNS_MAX ? worstOf(all, from, to) : all;
+export function LevelTimeline({ runs: all, from, to }: LevelTimelineProps) {
+  const runs = all.length > RUNS_MAX ? downsample(all, from, to) : all;
   const blocks = (level: LevelName, height: number): string =>
     runs
       .filter((run) => run.level === level && run.to >= from)
       .map((run) => {
-        const start = Math.min(place(run.from, from, to), WIDTH - WIDTH / LEAST);
-        const end = Math.max(place(run.to, from, to), start + WIDTH / LEAST);
+        const start = Math.min(xOf(run.from, from, to), WIDTH - WIDTH / BUCKETS);
+        const end = Math.max(xOf(run.to, from, to), start + WIDTH / BUCKETS);
         return `M${start} ${HEIGHT - TALL[level]}H${end}v${height}H${start}Z`;
       })
       .join("");
@@ -87,12 +91,20 @@ export function Strip({ runs: all, from, to }: StripProps) {
 const STEPS = 144;
 
 /** A stacked chart of the number of firing alerts over time, with critical at the bottom. */
-export function OpenCount({ runs, from, to }: { runs: readonly Run[]; from: number; to: number }) {
+export function FiringCountChart({
+  runs,
+  from,
+  to,
+}: {
+  runs: readonly LevelInterval[];
+  from: number;
+  to: number;
+}) {
   const counts = Array.from({ length: STEPS }, () => LEVELS.map(() => 0));
   for (const run of runs) {
     if (run.to < from) continue;
-    const first = Math.min(STEPS - 1, Math.floor((place(run.from, from, to) / WIDTH) * STEPS));
-    const last = Math.max(first + 1, Math.ceil((place(run.to, from, to) / WIDTH) * STEPS));
+    const first = Math.min(STEPS - 1, Math.floor((xOf(run.from, from, to) / WIDTH) * STEPS));
+    const last = Math.max(first + 1, Math.ceil((xOf(run.to, from, to) / WIDTH) * STEPS));
     const rank = LEVELS.indexOf(run.level);
     for (const at of counts.slice(first, last)) at[rank] = (at[rank] ?? 0) + 1;
   }

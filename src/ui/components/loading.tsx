@@ -1,33 +1,33 @@
 /** The loading, error and stale-data states of a page. */
 
-import type { Refusal } from "../api/api.ts";
+import type { ApiError } from "../api/api.ts";
 import type { Polled } from "../api/polled.ts";
-import { Sign, Time } from "./level-icon.tsx";
-import { visible } from "./name.tsx";
+import { StatusIcon, Time } from "./level-icon.tsx";
+import { escapeHidden } from "./name.tsx";
 
-interface AskingProps {
+interface LoadingProps {
   readonly what: string;
-  readonly refusal: Refusal | undefined;
+  readonly loadError: ApiError | undefined;
   /** The permission that the page requires. */
-  readonly right?: string;
+  readonly permission?: string;
 }
 
-export function Asking({ what, refusal, right = "read" }: AskingProps) {
-  if (refusal === undefined || refusal.status === 0)
+export function Loading({ what, loadError, permission: right = "read" }: LoadingProps) {
+  if (loadError === undefined || loadError.status === 0)
     return <p class="none page">Loading {what}…</p>;
   return (
     <div class="page none" role="alert">
       <h1 class="unseen">{what}</h1>
       <p class="fault">
-        <Sign name="refused" />
+        <StatusIcon name="refused" />
         <strong>
-          {refusal.status === 403
+          {loadError.status === 403
             ? `You do not have permission to view ${what}.`
             : `Could not load ${what}.`}
         </strong>
       </p>
-      <p>{visible(refusal.message)}</p>
-      {refusal.status === 403 && (
+      <p>{escapeHidden(loadError.message)}</p>
+      {loadError.status === 403 && (
         <p>
           An administrator can grant the permission with:{" "}
           <code>kapacitor user grant NAME {right}</code>
@@ -38,17 +38,17 @@ export function Asking({ what, refusal, right = "read" }: AskingProps) {
 }
 
 /** Warns when a refresh returns an error. The layout has its own banner for no response at all. */
-export function Stale({ polled }: { polled: Pick<Polled<unknown>, "refusal" | "at"> }) {
-  const { refusal, at } = polled;
-  if (refusal === undefined || refusal.status === 0) return null;
+export function StaleWarning({ polled }: { polled: Pick<Polled<unknown>, "loadError" | "at"> }) {
+  const { loadError, at } = polled;
+  if (loadError === undefined || loadError.status === 0) return null;
   return (
     <p class="fault page" role="alert">
-      <Sign name="refused" />
+      <StatusIcon name="refused" />
       <span>
         <strong>
           Last updated at <Time at={at} />.
         </strong>{" "}
-        Refresh failed: {visible(refusal.message)}
+        Refresh failed: {escapeHidden(loadError.message)}
       </span>
     </p>
   );

@@ -3,13 +3,13 @@
  * so the UI works under any path prefix.
  */
 
-export interface Place {
+export interface Route {
   /** Defaults to `alerts`. */
   readonly page: string;
   readonly query: URLSearchParams;
 }
 
-export function placeOf(hash: string): Place {
+export function parseRoute(hash: string): Route {
   const [page = "", query = ""] = hash.replace(/^#/, "").split(/\?(.*)/s);
   return { page: page === "" ? "alerts" : page, query: new URLSearchParams(query) };
 }
@@ -22,6 +22,9 @@ export function linkTo(page: string, query: Readonly<Record<string, string>> = {
 }
 
 /** Builds a link to the same page with updated parameters. Empty parameters are removed. */
-export function changed({ page, query }: Place, words: Readonly<Record<string, string>>): string {
+export function linkWithParams(
+  { page, query }: Route,
+  words: Readonly<Record<string, string>>,
+): string {
   return linkTo(page, { ...Object.fromEntries(query), ...words });
 }

@@ -1,7 +1,7 @@
 /** Restores the scroll position and the focused link when the user navigates back to a list. */
 
 import type { ComponentChildren } from "preact";
-import { placeOf } from "./route.ts";
+import { parseRoute } from "./route.ts";
 
 /** Stored in `history.state` for each history entry. */
 interface Step {
@@ -10,16 +10,16 @@ interface Step {
   readonly from: string;
 }
 
-interface Left {
+interface SavedPosition {
   readonly scrolled: number;
   /** The link that the user followed. `top` is its offset from the top of the viewport. */
   readonly link: string;
   readonly top: number;
 }
 
-const left = new Map<number, Left>();
+const positions = new Map<number, SavedPosition>();
 /** Lists load asynchronously, so keep trying to restore the position for this long. */
-const PATIENCE_MS = 3000;
+const RESTORE_TIMEOUT_MS = 3000;
 /**
  * Rows get their real height only near the viewport, so wait until the link is stable for this many
  * frames.
@@ -31,7 +31,7 @@ const stepNow = (): Step | null => history.state as Step | null;
 let last = "";
 
 /** Call once at startup. */
-export function rememberWays(): void {
+export function initScrollRestore(): void {
   history.scrollRestoration = "manual";
   last = location.hash;
   if (stepNow() === null) begin("");
@@ -50,7 +50,7 @@ function leave({ target }: MouseEvent): void {
   last = location.hash;
   if (link === null || step === null) return;
   const { top } = link.getBoundingClientRect();
-  left.set(step.step, { scrolled: scrollY, link: link.getAttribute("href") ?? "", top });
+  positions.set(step.step, { scrolled: scrollY, link: link.getAttribute("href") ?? "", top });
 }
 
 function arrive(): void {
@@ -59,14 +59,14 @@ function arrive(): void {
     begin(last);
     scrollTo(0, 0);
   } else {
-    const place = left.get(step.step);
-    if (place !== undefined) void restore(place);
+    const position = positions.get(step.step);
+    if (position !== undefined) void restore(position);
   }
   last = location.hash;
 }
 
-async function restore({ scrolled, link, top }: Left): Promise<void> {
-  const until = performance.now() + PATIENCE_MS;
+async function restore({ scrolled, link, top }: SavedPosition): Promise<void> {
+  const until = performance.now() + RESTORE_TIMEOUT_MS;
   const moved = new AbortController();
   const { signal } = moved;
   for (const event of ["wheel", "touchstart", "keydown", "pointerdown", "hashchange"])
@@ -89,9 +89,9 @@ async function restore({ scrolled, link, top }: Left): Promise<void> {
 }
 
 /** Goes back in the history if the user came from `page`, which keeps its filter and position. */
-export function WayBack({ page, children }: { page: string; children: ComponentChildren }) {
+export function BackLink({ page, children }: { page: string; children: ComponentChildren }) {
   const from = stepNow()?.from ?? "";
-  const isKnown = from !== "" && placeOf(from).page === page;
+  const isKnown = from !== "" && parseRoute(from).page === page;
   const back = (event: Event): void => {
     if (!isKnown) return;
     event.preventDefault();

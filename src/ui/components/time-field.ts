@@ -1,7 +1,7 @@
 /** Parses `datetime-local` inputs with the same parser as CLI flags and files. */
 
 import { parseTypedTime, TimeError } from "#lib/input/time.ts";
-import { ownZone } from "../oncall/zone.ts";
+import { browserZone } from "../oncall/zone.ts";
 
 interface FieldTime {
   /** NaN if the field is empty or invalid. */
@@ -9,7 +9,7 @@ interface FieldTime {
   readonly error: string;
 }
 
-export function parseTimeField(value: string, zone = ownZone()): FieldTime {
+export function parseTimeField(value: string, zone = browserZone()): FieldTime {
   if (value === "") return { ms: Number.NaN, error: "" };
   try {
     return { ms: parseTypedTime(value, { zone }).ms, error: "" };
@@ -22,7 +22,7 @@ export function parseTimeField(value: string, zone = ownZone()): FieldTime {
 /**
  * Returns whether the input is empty or valid. An invalid input shows an error and blocks its form.
  */
-export function checkTimeField(input: HTMLInputElement, zone = ownZone()): boolean {
+export function checkTimeField(input: HTMLInputElement, zone = browserZone()): boolean {
   const { error } = parseTimeField(input.value, zone);
   input.setCustomValidity(error);
   if (error !== "") input.reportValidity();

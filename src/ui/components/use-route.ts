@@ -4,14 +4,14 @@
  */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { changed, type Place, placeOf } from "./route.ts";
+import { linkWithParams, parseRoute, type Route } from "./route.ts";
 
 const listeners = new Set<(hash: string) => void>();
 /** The retry delay for `replaceState`, which some browsers limit to 100 calls in 30 seconds. */
-const AGAIN_MS = 1000;
+const RETRY_MS = 1000;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-export function usePlace(): Place {
+export function useRoute(): Route {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {
     const move = (): void => {
@@ -25,12 +25,12 @@ export function usePlace(): Place {
       listeners.delete(setHash);
     };
   }, []);
-  return useMemo(() => placeOf(hash), [hash]);
+  return useMemo(() => parseRoute(hash), [hash]);
 }
 
 /** Updates query parameters without adding a history entry. */
-export function changePlace(place: Place, words: Readonly<Record<string, string>>): void {
-  const hash = changed(place, words);
+export function updateRoute(route: Route, words: Readonly<Record<string, string>>): void {
+  const hash = linkWithParams(route, words);
   write(hash);
   for (const listener of listeners) listener(hash);
 }
@@ -40,6 +40,6 @@ function write(hash: string): void {
   try {
     history.replaceState(history.state, "", hash);
   } catch {
-    timer = setTimeout(() => write(hash), AGAIN_MS);
+    timer = setTimeout(() => write(hash), RETRY_MS);
   }
 }

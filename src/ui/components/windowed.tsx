@@ -4,7 +4,7 @@
  */
 
 import type { ComponentChildren } from "preact";
-import { useNear } from "./lazy-render.ts";
+import { useLazyRender } from "./lazy-render.ts";
 
 const BLOCK = 40;
 /** The estimated height of a row that has not been rendered yet. */
@@ -38,7 +38,7 @@ function Block<T>(
   props: Props<T> & { readonly isFirst: boolean; readonly class: string | undefined },
 ) {
   const { items, children, isFirst } = props;
-  const { box, isNear, height } = useNear<HTMLOListElement>(isFirst);
+  const { box, isNear, height } = useLazyRender<HTMLOListElement>(isFirst);
   if (isNear) {
     return (
       <ol ref={box} class={props.class}>
@@ -85,7 +85,7 @@ interface GroupBlockProps {
 }
 
 function GroupBlock({ isFirst, rows, children }: GroupBlockProps) {
-  const { box, isNear, height } = useNear<HTMLDivElement>(isFirst);
+  const { box, isNear, height } = useLazyRender<HTMLDivElement>(isFirst);
   if (isNear) return <div ref={box}>{children()}</div>;
   const space = height > 0 ? height : rows * ROW_PX;
   return <div ref={box} aria-hidden="true" style={{ height: `${space}px` }} />;

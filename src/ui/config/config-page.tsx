@@ -3,29 +3,39 @@
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { usePolled } from "../api/polled.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { Sure } from "../components/confirm-button.tsx";
-import { many } from "../components/format.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ConfirmButton } from "../components/confirm-button.tsx";
+import { pluralize } from "../components/format.ts";
 import { Command } from "../components/level-icon.tsx";
-import { Asking, Stale } from "../components/loading.tsx";
-import { Name, visible } from "../components/name.tsx";
-import type { Place } from "../components/route.ts";
+import { Loading, StaleWarning } from "../components/loading.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
+import type { Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
-import { changePlace } from "../components/use-route.ts";
-import { type Element, isChanged, load, type Reset, reset, resetOf, shown } from "./section.ts";
+import { updateRoute } from "../components/use-route.ts";
+import {
+  type ConfigElement,
+  formatValue,
+  isChanged,
+  load,
+  type Reset,
+  reset,
+  resetOf,
+} from "./section.ts";
 
 const EVERY_MS = 10_000;
 
-export function ConfigPage({ place }: { place: Place }) {
+export function ConfigPage({ route }: { route: Route }) {
   const polled = usePolled("config", load, EVERY_MS);
-  const { data, again } = polled;
-  const filter = place.query.get("q") ?? "";
-  const { problem, attempt } = useAttempts(again);
+  const { data, refresh } = polled;
+  const filter = route.query.get("q") ?? "";
+  const { errorText, runAction } = useActionRunner(refresh);
   useEffect(() => {
     setTitle("Configuration");
   }, []);
   if (data === undefined)
-    return <Asking what="the configuration" refusal={polled.refusal} right="config_api" />;
+    return (
+      <Loading what="the configuration" loadError={polled.loadError} permission="config_api" />
+    );
   const changed = data.filter(isChanged);
   const wanted = filter.trim().toLowerCase();
   const found = data.filter(
@@ -33,29 +43,29 @@ export function ConfigPage({ place }: { place: Place }) {
       `${section} ${name}`.toLowerCase().includes(wanted) ||
       (wanted !== "" && Object.keys(options).some((option) => option.includes(wanted))),
   );
-  const takeBack = (what: string, one: Reset): void =>
-    void attempt(`Could not reset ${what}`, () => reset(one));
+  const resetOverride = (what: string, one: Reset): void =>
+    void runAction(`Could not reset ${what}`, () => reset(one));
   const parts = [
     ["Enabled", found.filter(({ isOn }) => isOn)],
     ["Disabled", found.filter(({ isOn }) => !isOn)],
   ] as const;
   return (
     <section class="now">
-      <Stale polled={polled} />
+      <StaleWarning polled={polled} />
       <div class="heading">
         <h1>Configuration</h1>
         <p class="aside">
           {changed.length === 0
             ? "No overrides"
-            : `${many(changed.length, "section")} overridden through the API`}
+            : `${pluralize(changed.length, "section")} overridden through the API`}
         </p>
       </div>
-      <Problem text={problem} />
+      <ErrorMessage text={errorText} />
       {changed.length > 0 && (
         <>
           <ol class="lines overrides">
             {changed.map((one) => (
-              <Changes key={titleOf(one)} one={one} onReset={takeBack} />
+              <Changes key={titleOf(one)} one={one} onReset={resetOverride} />
             ))}
           </ol>
           <p class="aside settings-search">To reset the first override with the CLI:</p>
@@ -69,7 +79,7 @@ export function ConfigPage({ place }: { place: Place }) {
           value={filter}
           placeholder="Search sections and options"
           spellcheck={false}
-          onInput={({ currentTarget }) => changePlace(place, { q: currentTarget.value })}
+          onInput={({ currentTarget }) => updateRoute(route, { q: currentTarget.value })}
         />
       </label>
       {found.length === 0 && <p class="none">No sections or options match your search.</p>}
@@ -95,11 +105,11 @@ export function ConfigPage({ place }: { place: Place }) {
   );
 }
 
-const titleOf = ({ section, name }: Element): string =>
+const titleOf = ({ section, name }: ConfigElement): string =>
   name === "" ? section : `${section} ${name}`;
 
 interface ChangesProps {
-  readonly one: Element;
+  readonly one: ConfigElement;
   readonly onReset: (what: string, reset: Reset) => void;
 }
 
@@ -112,7 +122,11 @@ function Changes({ one, onReset }: ChangesProps) {
           <Name>{title}</Name>
         </b>
         <span class="aside">Added through the API</span>
-        <Sure does="Remove" what={title} onSure={() => onReset(title, resetOf(one, ""))} />
+        <ConfirmButton
+          action="Remove"
+          target={title}
+          onConfirm={() => onReset(title, resetOf(one, ""))}
+        />
       </li>
     );
   }
@@ -127,12 +141,16 @@ function Changes({ one, onReset }: ChangesProps) {
               <Name>{what}</Name>
             </b>
             <div>
-              <Name>{shown(one.options[option], isSecret)}</Name>
+              <Name>{formatValue(one.options[option], isSecret)}</Name>
               <small>
-                File value: <Name>{shown(before, isSecret)}</Name>
+                File value: <Name>{formatValue(before, isSecret)}</Name>
               </small>
             </div>
-            <Sure does="Reset" what={what} onSure={() => onReset(what, resetOf(one, option))} />
+            <ConfirmButton
+              action="Reset"
+              target={what}
+              onConfirm={() => onReset(what, resetOf(one, option))}
+            />
           </li>
         );
       })}
@@ -141,15 +159,15 @@ function Changes({ one, onReset }: ChangesProps) {
 }
 
 /** Shows the CLI command that resets the first override. */
-function FirstCommand({ one }: { one: Element | undefined }) {
+function FirstCommand({ one }: { one: ConfigElement | undefined }) {
   if (one === undefined) return null;
-  const place = one.name === "" ? one.section : `${one.section}/${one.name}`;
+  const path = one.name === "" ? one.section : `${one.section}/${one.name}`;
   const option = Object.keys(one.file)[0] ?? "";
-  const words = ["kapacitor", "config", "reset", place, ...(option === "" ? [] : [option])];
+  const words = ["kapacitor", "config", "reset", path, ...(option === "" ? [] : [option])];
   return <Command text={words.map(shellWord).join(" ")} />;
 }
 
-function Table({ one }: { one: Element }) {
+function Table({ one }: { one: ConfigElement }) {
   return (
     <details class="settings">
       <summary>
@@ -159,9 +177,9 @@ function Table({ one }: { one: Element }) {
       <dl class="facts">
         {Object.entries(one.options).map(([option, value]) => (
           <>
-            <dt>{visible(option)}</dt>
+            <dt>{escapeHidden(option)}</dt>
             <dd class={Object.hasOwn(one.file, option) ? "overridden" : ""}>
-              <Name>{shown(value, one.redacted.includes(option))}</Name>
+              <Name>{formatValue(value, one.redacted.includes(option))}</Name>
               {Object.hasOwn(one.file, option) && <span class="faint"> (overridden)</span>}
             </dd>
           </>

@@ -1,10 +1,10 @@
 /** Loads the configuration and resets overrides. */
 
-import { get, part, post } from "../api/api.ts";
+import { encodePart, get, post } from "../api/api.ts";
 
 type Options = Readonly<Record<string, unknown>>;
 
-interface Answer {
+interface ConfigResponse {
   readonly sections: Readonly<
     Record<
       string,
@@ -22,7 +22,7 @@ interface Answer {
 }
 
 /** A TOML table: a section, or one element of a section that is an array of tables. */
-export interface Element {
+export interface ConfigElement {
   readonly section: string;
   /** Empty if the section is a single table. */
   readonly name: string;
@@ -35,8 +35,8 @@ export interface Element {
   readonly isOn: boolean;
 }
 
-export async function load(signal?: AbortSignal): Promise<readonly Element[]> {
-  const { sections } = await get<Answer>("/config?overrides=true", signal);
+export async function load(signal?: AbortSignal): Promise<readonly ConfigElement[]> {
+  const { sections } = await get<ConfigResponse>("/config?overrides=true", signal);
   return Object.entries(sections).flatMap(([section, { elements }]) =>
     elements.map(({ link, options, redacted, file = {}, added = false }) => ({
       section,
@@ -50,7 +50,7 @@ export async function load(signal?: AbortSignal): Promise<readonly Element[]> {
   );
 }
 
-export const isChanged = ({ file, isAdded }: Element): boolean =>
+export const isChanged = ({ file, isAdded }: ConfigElement): boolean =>
   isAdded || Object.keys(file).length > 0;
 
 /**
@@ -61,16 +61,16 @@ export interface Reset {
   readonly body: Readonly<Record<string, readonly string[]>>;
 }
 
-export function resetOf({ section, name, isAdded }: Element, option: string): Reset {
+export function resetOf({ section, name, isAdded }: ConfigElement, option: string): Reset {
   return isAdded
-    ? { path: `/config/${part(section)}`, body: { remove: [name] } }
-    : { path: `/config/${part(section)}/${part(name)}`, body: { delete: [option] } };
+    ? { path: `/config/${encodePart(section)}`, body: { remove: [name] } }
+    : { path: `/config/${encodePart(section)}/${encodePart(name)}`, body: { delete: [option] } };
 }
 
 export const reset = ({ path, body }: Reset): Promise<unknown> => post(path, body);
 
 /** Formats an option's value. For a secret, shows only whether it is set. */
-export function shown(value: unknown, isSecret: boolean): string {
+export function formatValue(value: unknown, isSecret: boolean): string {
   if (isSecret) return value === true ? "configured" : "not set";
   if (value === null || value === "") return "–";
   return typeof value === "string" ? value : JSON.stringify(value);

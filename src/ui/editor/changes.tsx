@@ -1,6 +1,6 @@
 /** Renders a line diff. */
 
-import { visible } from "../components/name.tsx";
+import { escapeHidden } from "../components/name.tsx";
 
 const CLASSES: Readonly<Record<string, string>> = { "+": "added", "-": "removed" };
 
@@ -10,7 +10,7 @@ export function Changes({ lines }: { lines: readonly string[] }) {
     <pre class="changes">
       {lines.map((line, i) => (
         <span key={String(i)} class={CLASSES[line.charAt(0)] ?? ""}>
-          {visible(line)}
+          {escapeHidden(line)}
           {"\n"}
         </span>
       ))}

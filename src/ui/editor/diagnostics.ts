@@ -2,41 +2,43 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { get, post } from "../api/api.ts";
-import type { Vetted, Words } from "./answers.ts";
+import type { ScriptVocabulary, VetResult } from "./responses.ts";
 
-const REST_MS = 200;
+const DEBOUNCE_MS = 200;
 
-export interface VettedText extends Vetted {
+export interface VetResultWithText extends VetResult {
   /** The script that was validated. */
   readonly text: string;
 }
 
 /** Returns undefined until the first response, and for an empty script. */
-export function useVetted(text: string): VettedText | undefined {
-  const [vetted, setVetted] = useState<VettedText>();
+export function useDiagnostics(text: string): VetResultWithText | undefined {
+  const [vetResult, setVetResult] = useState<VetResultWithText>();
   useEffect(() => {
     if (text.trim() === "") return undefined;
-    const gone = new AbortController();
+    const controller = new AbortController();
     const look = async (): Promise<void> => {
-      const found = await post<Vetted>("/scripts/vet", { script: text }, gone.signal).catch(
-        () => undefined,
-      );
-      if (found !== undefined && !gone.signal.aborted) setVetted({ ...found, text });
+      const found = await post<VetResult>(
+        "/scripts/vet",
+        { script: text },
+        controller.signal,
+      ).catch(() => undefined);
+      if (found !== undefined && !controller.signal.aborted) setVetResult({ ...found, text });
     };
-    const timer = setTimeout(look, vetted === undefined ? 0 : REST_MS);
+    const timer = setTimeout(look, vetResult === undefined ? 0 : DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
-      gone.abort();
+      controller.abort();
     };
   }, [text]);
-  return text.trim() === "" ? undefined : vetted;
+  return text.trim() === "" ? undefined : vetResult;
 }
 
 /** Loads the completion data once, because it does not change while the server runs. */
-export function useWords(): Words | undefined {
-  const [words, setWords] = useState<Words>();
+export function useVocabulary(): ScriptVocabulary | undefined {
+  const [words, setWords] = useState<ScriptVocabulary>();
   useEffect(() => {
-    get<Words>("/scripts/words").then(setWords, () => {});
+    get<ScriptVocabulary>("/scripts/words").then(setWords, () => {});
   }, []);
   return words;
 }

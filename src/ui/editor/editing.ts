@@ -1,7 +1,7 @@
 /** Detects changes and edit conflicts in a task, and builds the request that saves it. */
 
 import { diffLines } from "#lib/diff-lines.ts";
-import type { Dbrp, Fault, Report, ScriptVars, TriedAlert } from "./answers.ts";
+import type { BacktestAlert, BacktestReport, Dbrp, Diagnostic, ScriptVars } from "./responses.ts";
 
 export interface SavedTask {
   readonly id: string;
@@ -38,7 +38,7 @@ export function hasChanged(opened: SavedTask | undefined, { text, vars }: Writte
  * does not conflict with local edits. `ask`: both sides changed, so the user must choose. `none`:
  * it is not newer than the base version.
  */
-export function newsOf(
+export function syncActionFor(
   opened: SavedTask | undefined,
   now: SavedTask | undefined,
   written: Written,
@@ -125,11 +125,12 @@ export function saveRequest(
 
 /** Returns the status line for a backtest result that is out of date, or else an empty string. */
 export function statusOf(
-  fault: Fault | undefined,
+  diagnostic: Diagnostic | undefined,
   isRunning: boolean,
-  alert: TriedAlert | undefined,
+  alert: BacktestAlert | undefined,
 ): string {
-  if (fault !== undefined) return `Line ${fault.line} has an error. Showing the previous result.`;
+  if (diagnostic !== undefined)
+    return `Line ${diagnostic.line} has an error. Showing the previous result.`;
   if (!isRunning) return "";
   if (alert?.simple !== true) return "Running…";
   const more = alert["series-left-out"];
@@ -137,7 +138,7 @@ export function statusOf(
 }
 
 /** Returns the dbrp of the backtest's first measurement, such as `telegraf.autogen`. */
-export function sourceOf(report: Report | undefined): string {
+export function sourceOf(report: BacktestReport | undefined): string {
   const [first = "telegraf.autogen."] = report?.measurements ?? [];
   return first.split(".").slice(0, 2).join(".");
 }

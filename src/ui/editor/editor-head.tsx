@@ -1,15 +1,15 @@
 /** The editor's heading and toolbar. */
 
-import { many } from "../components/format.ts";
+import { pluralize } from "../components/format.ts";
 import { Time } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
-import type { Fault } from "./answers.ts";
 import type { SavedTask } from "./editing.ts";
+import type { Diagnostic } from "./responses.ts";
 
 interface Props {
   /** Undefined for a new task. */
   readonly opened: SavedTask | undefined;
-  readonly faults: readonly Fault[];
+  readonly faults: readonly Diagnostic[];
   readonly hasChanged: boolean;
   readonly isEmpty: boolean;
   readonly isSaving: boolean;
@@ -51,7 +51,7 @@ export function EditorHead(props: Props) {
             disabled={isEmpty || isSaving}
             onClick={save}
           >
-            {faults.length === 0 ? "Save" : many(faults.length, "error")}
+            {faults.length === 0 ? "Save" : pluralize(faults.length, "error")}
           </button>
         </p>
       </div>

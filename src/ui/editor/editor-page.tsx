@@ -2,29 +2,29 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { get, part, post, type Refusal } from "../api/api.ts";
+import { type ApiError, encodePart, get, post } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { Problem } from "../components/attempt.tsx";
-import { many } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
-import { linkTo, type Place } from "../components/route.ts";
+import { ErrorMessage } from "../components/action-runner.tsx";
+import { pluralize } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import type { NodeStats } from "../tasks/task.ts";
-import type { Fault, ScriptVars } from "./answers.ts";
-import { useSavedCount } from "./backtest/compared.ts";
-import { Past } from "./backtest/past.tsx";
-import { askForCase, type Trial } from "./backtest/use-backtest.ts";
+import { BacktestPanel } from "./backtest/backtest-panel.tsx";
+import { useSavedCount } from "./backtest/context.ts";
+import { type BacktestRequest, fetchTestCase } from "./backtest/use-backtest.ts";
 import { Conflict } from "./conflict.tsx";
-import { useVetted, useWords, type VettedText } from "./diagnostics.ts";
+import { useDiagnostics, useVocabulary, type VetResultWithText } from "./diagnostics.ts";
 import { type SavedTask, sourceOf, statusOf } from "./editing.ts";
 import { EditorHead } from "./editor-head.tsx";
-import { Rail } from "./pipeline-gutter.tsx";
+import { PipelineGutter } from "./pipeline-gutter.tsx";
+import type { Diagnostic, ScriptVars } from "./responses.ts";
 import { SaveForm } from "./save-form.tsx";
 import { ScriptEditor, type ScriptText } from "./script/script-editor.tsx";
-import { FirstWords } from "./starter-wizard.tsx";
+import { StarterWizard } from "./starter-wizard.tsx";
 import { usePageStyles } from "./styles.ts";
 import { type Editing, useEditing } from "./use-editing.ts";
-import { type TrialNow, useTrial } from "./use-trial.ts";
+import { type LiveBacktest, useLiveBacktest } from "./use-live-backtest.ts";
 import { VarsForm } from "./vars-form.tsx";
 
 interface RunningTask extends SavedTask {
@@ -33,55 +33,57 @@ interface RunningTask extends SavedTask {
 
 const EVERY_MS = 3000;
 
-export function EditorPage({ place }: { place: Place }) {
+export function EditorPage({ route }: { route: Route }) {
   usePageStyles();
-  const id = place.query.get("id") ?? "";
-  const path = `/tasks/${part(id)}?script-format=raw`;
+  const id = route.query.get("id") ?? "";
+  const path = `/tasks/${encodePart(id)}?script-format=raw`;
   const load = (signal: AbortSignal) =>
     id === "" ? Promise.resolve(null) : get<RunningTask>(path, signal);
-  const { data: task, refusal, again } = usePolled(`editor ${id}`, load, EVERY_MS);
+  const { data: task, loadError, refresh } = usePolled(`editor ${id}`, load, EVERY_MS);
   useEffect(() => {
-    setTitle(id === "" ? "New task" : visible(id));
+    setTitle(id === "" ? "New task" : escapeHidden(id));
   }, [id]);
   if (task === undefined) {
     return (
       <p class="none page">
-        {refusal === undefined ? "Loading task…" : `Could not load the task: ${refusal.message}. `}
+        {loadError === undefined
+          ? "Loading task…"
+          : `Could not load the task: ${loadError.message}. `}
         <a class="link" href="#tasks">
           All tasks
         </a>
       </p>
     );
   }
-  return <Editor key={id} task={task ?? undefined} again={again} />;
+  return <Editor key={id} task={task ?? undefined} refresh={refresh} />;
 }
 
 const NO_VARS: ScriptVars = {};
-const NO_FAULTS: readonly Fault[] = [];
+const NO_DIAGNOSTICS: readonly Diagnostic[] = [];
 
-function Editor({ task, again }: { task: RunningTask | undefined; again: () => void }) {
+function Editor({ task, refresh }: { task: RunningTask | undefined; refresh: () => void }) {
   const script = useRef<ScriptText>(null);
   const editing = useEditing(task, (text) => script.current?.replace(text));
   const { opened, text, vars, isChanged, theirs } = editing;
   const [proposed, setProposed] = useState("");
   const [isSaving, setSaving] = useState(false);
-  const [problem, setProblem] = useState("");
-  const vetted = useVetted(text);
-  const faults = vetted?.faults ?? NO_FAULTS;
-  const now = useTrial(editing, vetted, script, proposed);
-  const { tried, choice, exact, node } = now;
+  const [errorText, setErrorText] = useState("");
+  const vetResult = useDiagnostics(text);
+  const faults = vetResult?.faults ?? NO_DIAGNOSTICS;
+  const now = useLiveBacktest(editing, vetResult, script, proposed);
+  const { backtest, choice, exact, node } = now;
   const hasChanged = opened !== undefined && isChanged;
-  const before = useSavedCount({ saved: opened, choice, tried, node, hasChanged });
+  const before = useSavedCount({ saved: opened, choice, backtest, node, hasChanged });
 
-  const attempt = (work: () => Promise<void>): void =>
+  const runAction = (work: () => Promise<void>): void =>
     void work().then(
-      () => setProblem(""),
-      (error: Refusal) => setProblem(error.message),
+      () => setErrorText(""),
+      (error: ApiError) => setErrorText(error.message),
     );
-  const [fault] = faults;
+  const [diagnostic] = faults;
   const save = (): void => {
-    if (fault === undefined) setSaving(true);
-    else script.current?.goTo(fault);
+    if (diagnostic === undefined) setSaving(true);
+    else script.current?.goTo(diagnostic);
   };
   useSaveKey(save);
   return (
@@ -90,56 +92,56 @@ function Editor({ task, again }: { task: RunningTask | undefined; again: () => v
         {...{ opened, faults, isSaving, save }}
         hasChanged={hasChanged}
         isEmpty={text.trim() === ""}
-        onFormat={() => attempt(async () => replaceWith(script.current, await formatted(text)))}
+        onFormat={() => runAction(async () => replaceWith(script.current, await formatted(text)))}
         onCase={
-          exact === undefined || now.trial === undefined
+          exact === undefined || now.backtestRequest === undefined
             ? undefined
-            : () => attempt(() => saveCase(now.trial))
+            : () => runAction(() => saveCase(now.backtestRequest))
         }
       />
-      <Problem text={problem} />
+      <ErrorMessage text={errorText} />
       {theirs !== undefined && <Conflict theirs={theirs} editing={editing} />}
       {isSaving && (
         <SaveForm
           written={{ text, vars }}
           saved={opened}
           proposed={proposed}
-          isPlaced={(vetted?.dbrps.length ?? 0) > 0}
-          source={sourceOf(tried.report)}
-          verdict={
+          declaresDbrp={(vetResult?.dbrps.length ?? 0) > 0}
+          source={sourceOf(backtest.report)}
+          summary={
             exact === undefined || choice === undefined
               ? "This script has not been backtested yet."
-              : `${choice.words} this rule would have fired ${many(exact, "time")}.`
+              : `${choice.words} this rule would have fired ${pluralize(exact, "time")}.`
           }
           onClose={() => setSaving(false)}
-          onConflict={again}
+          onConflict={refresh}
           onSaved={(task) => {
             setSaving(false);
             editing.saved(task);
             if (opened === undefined) location.hash = linkTo("task", { id: task.id });
-            else again();
+            else refresh();
           }}
         />
       )}
       {opened === undefined && text.trim() === "" && (
-        <FirstWords
+        <StarterWizard
           onWrite={(made, name) => {
             setProposed(name);
             script.current?.replace(made);
           }}
         />
       )}
-      <VarsForm declared={vetted?.vars ?? NO_VARS} given={vars} onChange={editing.setVars} />
+      <VarsForm declared={vetResult?.vars ?? NO_VARS} given={vars} onChange={editing.setVars} />
       <Work
-        {...{ editing, now, script, vetted }}
+        {...{ editing, now, script, vetResult }}
         stats={text === task?.script ? task.stats : null}
       />
-      {vetted !== undefined && (
-        <Past
-          type={vetted.type === "batch" ? "batch" : "stream"}
-          {...{ tried, exact, alert: now.alert, outcome: now.outcome }}
+      {vetResult !== undefined && (
+        <BacktestPanel
+          type={vetResult.type === "batch" ? "batch" : "stream"}
+          {...{ backtest, exact, alert: now.alert, outcome: now.outcome }}
           before={hasChanged ? before : undefined}
-          status={statusOf(fault, tried.isRunning && !tried.isQuick, now.alert)}
+          status={statusOf(diagnostic, backtest.isRunning && !backtest.isEstimate, now.alert)}
           task={opened?.id ?? ""}
           onChoose={now.setChoice}
           onNode={now.setNode}
@@ -152,23 +154,23 @@ function Editor({ task, again }: { task: RunningTask | undefined; again: () => v
 
 interface WorkProps {
   readonly editing: Editing;
-  readonly now: TrialNow;
+  readonly now: LiveBacktest;
   readonly script: RefObject<ScriptText | null>;
-  readonly vetted: VettedText | undefined;
+  readonly vetResult: VetResultWithText | undefined;
   /** The statistics of the running task. Null if the script has been edited. */
   readonly stats: RunningTask["stats"];
 }
 
 /** The script editor with the pipeline gutter beside it. */
-function Work({ editing, now, script, vetted, stats }: WorkProps) {
-  const words = useWords();
+function Work({ editing, now, script, vetResult, stats }: WorkProps) {
+  const words = useVocabulary();
   const { text, opened } = editing;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keys
     <section class="work" aria-label="Script and pipeline" tabIndex={0}>
       <ScriptEditor
         {...{ text, words }}
-        faults={vetted?.faults ?? NO_FAULTS}
+        faults={vetResult?.faults ?? NO_DIAGNOSTICS}
         isFixed={(opened?.["template-id"] ?? "") !== ""}
         onReady={(ready) => {
           script.current = ready;
@@ -178,11 +180,11 @@ function Work({ editing, now, script, vetted, stats }: WorkProps) {
           now.setNumbers(written.numbers);
         }}
       />
-      <Rail
-        nodes={vetted?.nodes ?? []}
+      <PipelineGutter
+        nodes={vetResult?.nodes ?? []}
         lines={text.split("\n").length}
         stats={stats?.["node-stats"]}
-        faulty={new Set(now.tried.report?.errors.map((one) => one.node))}
+        faulty={new Set(now.backtest.report?.errors.map((one) => one.node))}
       />
     </section>
   );
@@ -196,8 +198,9 @@ function replaceWith(script: ScriptText | null, text: string): void {
   if (script !== null) script.replace(text);
 }
 
-async function saveCase(trial: Trial | undefined): Promise<void> {
-  if (trial !== undefined) download(`${trial.id}.case`, await askForCase(trial));
+async function saveCase(backtestRequest: BacktestRequest | undefined): Promise<void> {
+  if (backtestRequest !== undefined)
+    download(`${backtestRequest.id}.case`, await fetchTestCase(backtestRequest));
 }
 
 function download(name: string, text: string): void {

@@ -4,9 +4,9 @@
  */
 
 import { useRef } from "preact/hooks";
-import { many } from "../components/format.ts";
+import { pluralize } from "../components/format.ts";
 import type { NodeStats } from "../tasks/task.ts";
-import type { ScriptNode } from "./answers.ts";
+import type { ScriptNode } from "./responses.ts";
 
 interface Props {
   readonly nodes: readonly ScriptNode[];
@@ -28,7 +28,7 @@ interface Placed extends ScriptNode {
   readonly y: number;
 }
 
-export function Rail({ nodes, lines, stats, faulty }: Props) {
+export function PipelineGutter({ nodes, lines, stats, faulty }: Props) {
   const rates = useRates(stats);
   const placed = placeNodes(nodes);
   if (placed.length === 0) return null;
@@ -87,7 +87,7 @@ const countOf = (stats: NodeStats | undefined): number =>
 /** Uses compact notation, such as `2K groups`, to fit the column. */
 const groupsText = (groups: number): string =>
   groups < 1000
-    ? many(groups, "group")
+    ? pluralize(groups, "group")
     : `${groups.toLocaleString("en", { notation: "compact" })} groups`;
 
 /** Formats the points per second, the number of groups, and the time per point. */

@@ -1,6 +1,6 @@
 /** Lazily loads and caches the metric and label names of Prometheus data sources. */
 
-import { get, part } from "../api/api.ts";
+import { encodePart, get } from "../api/api.ts";
 
 export interface Metric {
   readonly name: string;
@@ -17,37 +17,37 @@ interface Database {
 export interface Metrics {
   readonly metrics: readonly Metric[];
   /** The errors of data sources that could not be queried, or an empty string. */
-  readonly problem: string;
+  readonly errorText: string;
 }
 
-let asked: Promise<Metrics> | undefined;
+let cached: Promise<Metrics> | undefined;
 const labels = new Map<string, Promise<readonly string[]>>();
 
 /** Rejects with an `ApiError`. */
-export function metricsKnown(): Promise<Metrics> {
-  asked ??= get<{ readonly databases: readonly Database[] }>("/prometheus/metrics").then(
+export function loadMetrics(): Promise<Metrics> {
+  cached ??= get<{ readonly databases: readonly Database[] }>("/prometheus/metrics").then(
     ({ databases }) => ({
       metrics: databases.flatMap(({ name, metrics }, i) =>
         metrics.map((metric) => ({ name: metric, database: i === 0 ? "" : name })),
       ),
-      problem: databases.flatMap(({ error }) => (error === "" ? [] : error)).join("; "),
+      errorText: databases.flatMap(({ error }) => (error === "" ? [] : error)).join("; "),
     }),
   );
   // Do not cache a failed or partial result.
-  const again = (): void => {
-    asked = undefined;
+  const invalidate = (): void => {
+    cached = undefined;
   };
-  asked.then(({ problem }) => problem === "" || again(), again);
-  return asked;
+  cached.then(({ errorText }) => errorText === "" || invalidate(), invalidate);
+  return cached;
 }
 
 /** Returns an empty list if the request fails. */
-export function labelsOf({ name, database }: Metric): Promise<readonly string[]> {
-  const path = `/prometheus/labels?metric=${part(name)}&database=${part(database)}`;
+export function loadLabels({ name, database }: Metric): Promise<readonly string[]> {
+  const path = `/prometheus/labels?metric=${encodePart(name)}&database=${encodePart(database)}`;
   let found = labels.get(path);
   if (found === undefined) {
     found = get<{ readonly labels: readonly string[] }>(path).then(
-      (answer) => answer.labels,
+      (response) => response.labels,
       () => [],
     );
     labels.set(path, found);

@@ -4,11 +4,11 @@
  */
 
 import { useRef, useState } from "preact/hooks";
-import type { Cluster } from "../api/answers.ts";
-import { get, patch, post, type Refusal } from "../api/api.ts";
+import { type ApiError, get, patch, post } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { Problem } from "../components/attempt.tsx";
-import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import type { Cluster } from "../api/responses.ts";
+import { ErrorMessage } from "../components/action-runner.tsx";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { Changes } from "./changes.tsx";
 import { differences, type SavedTask, saveRequest, type Written } from "./editing.ts";
 
@@ -20,11 +20,11 @@ interface Props {
   readonly saved: SavedTask | undefined;
   readonly proposed: string;
   /** The script declares a dbrp, so the form does not need to ask for one. */
-  readonly isPlaced: boolean;
+  readonly declaresDbrp: boolean;
   /** The dbrp of the backtest data, which is used as the default. */
   readonly source: string;
   /** A one-sentence summary of the backtest. */
-  readonly verdict: string;
+  readonly summary: string;
   readonly onSaved: (task: SavedTask) => void;
   /** Called if the save is rejected because someone else changed the task. */
   readonly onConflict: () => void;
@@ -32,18 +32,26 @@ interface Props {
 }
 
 export function SaveForm(props: Props) {
-  const { written, saved, isPlaced, verdict, onSaved, onConflict, onClose } = props;
+  const {
+    written,
+    saved,
+    declaresDbrp: isPlaced,
+    summary: verdict,
+    onSaved,
+    onConflict,
+    onClose,
+  } = props;
   const [id, setId] = useState(saved?.id ?? props.proposed);
   const [source, setSource] = useState(props.source);
   const [runs, setRuns] = useState(saved === undefined || saved.status === "enabled");
   const [isShared, setShared] = useState(saved === undefined || saved.cluster === true);
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
-  useFocusBack();
+  useRestoreFocus();
   const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), MEMBERS_MS);
   const hasOthers = (cluster.data?.members.length ?? 1) > 1;
   // Focus the ID field or the submit button, so that Ctrl+S can be followed by Enter.
-  useFirstFocus(() => form.current?.querySelector<HTMLElement>("input.field, .primary"));
+  useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field, .primary"));
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     const choices = { id, runs, source: isPlaced ? "" : source, isShared: hasOthers && isShared };
@@ -56,9 +64,9 @@ export function SaveForm(props: Props) {
       const { text: script, vars } = written;
       onSaved({ id, "template-id": saved?.["template-id"] ?? "", script, vars, ...known });
     } catch (error) {
-      const { status, message } = error as Refusal;
+      const { status, message } = error as ApiError;
       if (status === 409) onConflict();
-      setProblem(
+      setErrorText(
         status === 409
           ? "Not saved: someone else changed this task. See the conflict above."
           : message,
@@ -103,7 +111,7 @@ export function SaveForm(props: Props) {
       )}
       {hasOthers && saved?.cluster !== true && <Members isShared={isShared} onChange={setShared} />}
       <p class="aside">{verdict}</p>
-      <Problem text={problem} />
+      <ErrorMessage text={errorText} />
       <div class="go">
         <label class="check">
           <input type="checkbox" checked={runs} onChange={() => setRuns(!runs)} />

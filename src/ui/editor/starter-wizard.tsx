@@ -5,8 +5,8 @@ import type { Rule } from "#tasks/threshold-rules/rule.ts";
 import { writePromRule } from "#tasks/threshold-rules/to-prom-script.ts";
 import { writeRule } from "#tasks/threshold-rules/to-script.ts";
 import { get } from "../api/api.ts";
-import { visible } from "../components/name.tsx";
-import { labelsOf, type Metrics, metricsKnown } from "./prom-names.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { loadLabels, loadMetrics, type Metrics } from "./prom-names.ts";
 
 /** A measurement that the server is currently receiving. */
 interface Source {
@@ -53,15 +53,19 @@ const FIRST = {
 /** A field name in a lambda cannot end with a backslash. */
 const NAMED = String.raw`.*[^\\]`;
 
-interface RuleWords {
+interface RuleFields {
   readonly field: string;
-  readonly way: string;
+  readonly direction: string;
   readonly limit: string;
   readonly minutes: string;
 }
 
-function ruleOf({ field, way, limit, minutes }: RuleWords): Rule {
-  const bad = { operator: way === "below" ? "<" : ">", value: Number(limit), place: null } as const;
+function ruleOf({ field, direction, limit, minutes }: RuleFields): Rule {
+  const bad = {
+    operator: direction === "below" ? "<" : ">",
+    value: Number(limit),
+    place: null,
+  } as const;
   const lasting = { operator: ">=", value: Number(minutes), place: null } as const;
   const isHeld = lasting.value > 0;
   return {
@@ -77,17 +81,17 @@ interface Props {
   readonly onWrite: (script: string, id: string) => void;
 }
 
-export function FirstWords({ onWrite }: Props) {
-  const [words, setWords] = useState({
+export function StarterWizard({ onWrite }: Props) {
+  const [values, setValues] = useState({
     ...FIRST,
     limit: "90",
     minutes: "0",
     tell: "",
-    way: "above",
+    direction: "above",
   });
   const isTouched = useRef(false);
   const [isProm, setProm] = useState(false);
-  const { metrics, problem, labels } = useMetrics(isProm, words.measurement);
+  const { metrics, errorText, labels } = useMetrics(isProm, values.measurement);
   /** Selects a measurement, and fills in its default field and tag. */
   const choose = (measurement: string, all: readonly Source[]): void => {
     const from = all.find((one) => one.measurement === measurement);
@@ -95,40 +99,40 @@ export function FirstWords({ onWrite }: Props) {
       from === undefined
         ? {}
         : { db: from.db, rp: from.rp, field: numbersOf(from)[0] ?? "", tag: hostTagOf(from) };
-    setWords((before) => ({ ...before, ...proposed, measurement }));
+    setValues((before) => ({ ...before, ...proposed, measurement }));
   };
   const { known, topics } = useKnown((found) => {
     const first = found.find((one) => numbersOf(one).length > 0);
     if (first !== undefined && !isTouched.current) choose(first.measurement, found);
   });
-  const field = (name: keyof typeof words, label: string, more: object = {}) => (
+  const field = (name: keyof typeof values, label: string, more: object = {}) => (
     <label>
       <span>{label}</span>
       <input
         class="field"
-        value={words[name]}
+        value={values[name]}
         spellcheck={false}
         onInput={({ currentTarget: { value } }) => {
           isTouched.current = true;
           if (name === "measurement" && !isProm) choose(value, known);
-          else setWords((before) => ({ ...before, [name]: value }));
+          else setValues((before) => ({ ...before, [name]: value }));
         }}
         {...more}
       />
     </label>
   );
-  const from = known.find((one) => one.measurement === words.measurement);
+  const from = known.find((one) => one.measurement === values.measurement);
   const write = (event: Event): void => {
     event.preventDefault();
-    const { db, rp, measurement, tag, tell } = words;
-    const id = `${measurement}${isProm ? "" : `_${words.field}`}`.replace(
+    const { db, rp, measurement, tag, tell } = values;
+    const id = `${measurement}${isProm ? "" : `_${values.field}`}`.replace(
       /[^-._\p{L}\p{N}]/gu,
       "_",
     );
     if (isProm) {
       const { database = "" } = metrics.find(({ name }) => name === measurement) ?? {};
       const around = { database, metric: measurement, label: tag, tell: tell || measurement };
-      onWrite(writePromRule(ruleOf(words), around), id);
+      onWrite(writePromRule(ruleOf(values), around), id);
       return;
     }
     const surroundings = {
@@ -138,7 +142,7 @@ export function FirstWords({ onWrite }: Props) {
       tag,
       tell: tell === "" ? measurement : tell,
     };
-    onWrite(writeRule(ruleOf(words), surroundings), id);
+    onWrite(writeRule(ruleOf(values), surroundings), id);
   };
   const number = { type: "number", step: "any", required: true };
   return (
@@ -156,7 +160,7 @@ export function FirstWords({ onWrite }: Props) {
               onChange={() => {
                 isTouched.current = true;
                 setProm(one);
-                setWords((before) => ({ ...before, measurement: "", tag: "" }));
+                setValues((before) => ({ ...before, measurement: "", tag: "" }));
                 const [first] = known;
                 if (!one && first !== undefined) choose(first.measurement, known);
               }}
@@ -165,9 +169,9 @@ export function FirstWords({ onWrite }: Props) {
           </label>
         ))}
       </fieldset>
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="fault" role="status">
-          <span>{visible(problem)}</span>
+          <span>{escapeHidden(errorText)}</span>
         </p>
       )}
       <div class="sentence">
@@ -185,15 +189,15 @@ export function FirstWords({ onWrite }: Props) {
           })}
         <fieldset class="choice">
           <legend>Condition</legend>
-          {["above", "below"].map((way) => (
-            <label key={way}>
+          {["above", "below"].map((direction) => (
+            <label key={direction}>
               <input
                 type="radio"
                 name="way"
-                checked={words.way === way}
-                onChange={() => setWords((before) => ({ ...before, way }))}
+                checked={values.direction === direction}
+                onChange={() => setValues((before) => ({ ...before, direction }))}
               />
-              <span>{way}</span>
+              <span>{direction}</span>
             </label>
           ))}
         </fieldset>
@@ -201,7 +205,7 @@ export function FirstWords({ onWrite }: Props) {
         {field("minutes", "For (minutes)", { ...number, min: 0 })}
         {field("tag", "Group by", { placeholder: "no grouping", list: "tags" })}
         {field("tell", "Send alerts to", {
-          placeholder: words.measurement,
+          placeholder: values.measurement,
           title:
             "A topic, URL or email address, such as cpu, https://example.com/alerts or me@example.com",
           list: "topics",
@@ -210,15 +214,15 @@ export function FirstWords({ onWrite }: Props) {
           Generate script
         </button>
       </div>
-      <Offers
+      <Suggestions
         id="measurements"
         names={
           isProm ? metrics.map(({ name }) => name) : known.map(({ measurement }) => measurement)
         }
       />
-      <Offers id="fields" names={from === undefined ? [] : numbersOf(from)} />
-      <Offers id="tags" names={isProm ? labels : (from?.tags ?? [])} />
-      <Offers id="topics" names={topics} />
+      <Suggestions id="fields" names={from === undefined ? [] : numbersOf(from)} />
+      <Suggestions id="tags" names={isProm ? labels : (from?.tags ?? [])} />
+      <Suggestions id="topics" names={topics} />
     </form>
   );
 }
@@ -240,7 +244,7 @@ function useKnown(onFound: (found: readonly Source[]) => void) {
   return { known, topics };
 }
 
-const NO_METRICS: Metrics = { metrics: [], problem: "" };
+const NO_METRICS: Metrics = { metrics: [], errorText: "" };
 
 /**
  * Loads the Prometheus metric names and the labels of one metric, but only when they are needed.
@@ -250,15 +254,15 @@ function useMetrics(isWanted: boolean, name: string) {
   const [labels, setLabels] = useState<readonly string[]>([]);
   useEffect(() => {
     if (!isWanted) return setFound(NO_METRICS);
-    const failed = ({ message }: Error): Metrics => ({ metrics: [], problem: message });
-    void metricsKnown().catch(failed).then(setFound);
+    const failed = ({ message }: Error): Metrics => ({ metrics: [], errorText: message });
+    void loadMetrics().catch(failed).then(setFound);
   }, [isWanted]);
   const metric = found.metrics.find((one) => one.name === name);
   useEffect(() => {
     setLabels([]);
     if (metric === undefined) return undefined;
     let isGone = false;
-    void labelsOf(metric).then((names) => isGone || setLabels(names));
+    void loadLabels(metric).then((names) => isGone || setLabels(names));
     return () => {
       isGone = true;
     };
@@ -266,7 +270,7 @@ function useMetrics(isWanted: boolean, name: string) {
   return { ...found, labels };
 }
 
-function Offers({ id, names }: { id: string; names: readonly string[] }) {
+function Suggestions({ id, names }: { id: string; names: readonly string[] }) {
   return (
     <datalist id={id}>
       {[...new Set(names)].map((name) => (

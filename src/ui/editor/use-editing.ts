@@ -1,9 +1,9 @@
 /** Tracks the local edits of a task against the server's version. */
 
 import { useEffect, useState } from "preact/hooks";
-import type { ScriptVars } from "./answers.ts";
 import { draftOf, dropDraft, keepDraft } from "./drafts.ts";
-import { hasChanged, newsOf, type SavedTask, type Written } from "./editing.ts";
+import { hasChanged, type SavedTask, syncActionFor, type Written } from "./editing.ts";
+import type { ScriptVars } from "./responses.ts";
 
 export interface Editing extends Written {
   /** The base version. Undefined for a new task. */
@@ -35,7 +35,7 @@ export function useEditing(now: SavedTask | undefined, replace: (text: string) =
     else dropDraft(key);
   }, [isChanged, text, vars, opened]);
 
-  const news = newsOf(opened, now, written);
+  const news = syncActionFor(opened, now, written);
   const takeTheirs = (): void => {
     if (now === undefined) return;
     setOpened(now);

@@ -1,7 +1,7 @@
 /** The form for a task's variables. */
 
 import { Name } from "../components/name.tsx";
-import type { ScriptVar, ScriptVars } from "./answers.ts";
+import type { ScriptVar, ScriptVars } from "./responses.ts";
 
 interface Props {
   /** The variables that the script declares. */

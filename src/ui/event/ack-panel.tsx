@@ -2,63 +2,63 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { HandOver } from "../acks/hand-over.tsx";
-import type { Holding } from "../acks/use-holding.tsx";
-import { visible } from "../components/name.tsx";
-import type { Held } from "./ack-state.ts";
-import type { Loaded } from "./load-event.ts";
+import { ReassignButton } from "../acks/reassign-button.tsx";
+import type { AckActions } from "../acks/use-ack-actions.tsx";
+import { escapeHidden } from "../components/name.tsx";
+import type { AckState } from "./ack-state.ts";
+import type { EventData } from "./load-event.ts";
 
 interface Props {
-  readonly held: Held;
-  readonly data: Loaded;
+  readonly ackState: AckState;
+  readonly data: EventData;
   readonly now: number;
-  readonly holding: Holding;
+  readonly ackActions: AckActions;
   /** Extra buttons for the same row. */
   readonly children: ComponentChildren;
 }
 
-export function Who({ held, data, now, holding, children }: Props) {
-  const { state, question, answer, more } = held;
+export function AckPanel({ ackState, data, now, ackActions, children }: Props) {
+  const { state, title, headline, detail } = ackState;
   const { alert, health } = data;
-  const said = useRef<HTMLParagraphElement>(null);
+  const statusRef = useRef<HTMLParagraphElement>(null);
   // The pressed button has unmounted, so move the focus to the new status.
   useEffect(() => {
-    if (document.activeElement === document.body) said.current?.focus({ preventScroll: true });
+    if (document.activeElement === document.body) statusRef.current?.focus({ preventScroll: true });
   }, [state]);
-  const take = (): void => holding.take([alert]);
-  const isMine = alert.acknowledged?.user === holding.name;
+  const acknowledge = (): void => ackActions.acknowledge([alert]);
+  const isMine = alert.acknowledged?.user === ackActions.name;
   return (
     <section class="answer" aria-labelledby="who-title">
-      <h2 id="who-title">{question}</h2>
-      <p ref={said} tabIndex={-1}>
-        <strong>{visible(answer)}</strong>
-        {visible(more)}
+      <h2 id="who-title">{title}</h2>
+      <p ref={statusRef} tabIndex={-1}>
+        <strong>{escapeHidden(headline)}</strong>
+        {escapeHidden(detail)}
       </p>
       {state !== "over" && (
         <div class="go">
           {state === "waiting" && (
-            <button type="button" class="primary" onClick={take}>
+            <button type="button" class="primary" onClick={acknowledge}>
               Acknowledge
             </button>
           )}
           {(state === "others" || state === "asked") && (
-            <button type="button" class="act" onClick={take}>
+            <button type="button" class="act" onClick={acknowledge}>
               {isMine ? "Keep assigned to me" : "Assign to me"}
             </button>
           )}
-          <HandOver
+          <ReassignButton
             {...{ alerts: [alert], health, now }}
-            hand={(handler) => holding.hand([alert], handler)}
+            hand={(handler) => ackActions.reassign([alert], handler)}
           />
           {children}
           {isMine && (
-            <button type="button" class="link" onClick={() => holding.giveBack([alert])}>
+            <button type="button" class="link" onClick={() => ackActions.unacknowledge([alert])}>
               Unacknowledge
             </button>
           )}
         </div>
       )}
-      {holding.said}
+      {ackActions.feedback}
     </section>
   );
 }

@@ -1,42 +1,42 @@
 /** Describes an alert's acknowledgement and its effect on escalation. */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
-import { dueIn, heldWhen, listed } from "../acks/holder.ts";
+import { formatAckTime, formatDue, formatList } from "../acks/ack-format.ts";
 import type { Alert } from "../alerts/alert.ts";
-import type { Acknowledgement } from "../api/answers.ts";
-import { clock, span } from "../components/format.ts";
+import type { Acknowledgement } from "../api/responses.ts";
+import { formatDuration, formatTime } from "../components/format.ts";
 import { type Receiver, receiversOf } from "./delivery-explanation.ts";
-import type { Known } from "./timeline.ts";
+import type { AlertContext } from "./timeline.ts";
 
-export interface Held {
+export interface AckState {
   /** `others`: acknowledged by another user. `asked`: reassigned. `over`: resolved. */
   readonly state: "waiting" | "mine" | "others" | "asked" | "over";
-  readonly question: string;
-  readonly answer: string;
-  readonly more: string;
+  readonly title: string;
+  readonly headline: string;
+  readonly detail: string;
 }
 
 /** Returns undefined for a resolved alert that was not acknowledged. `name` is the current user. */
-export function whoHasIt(
+export function ackStateOf(
   alert: Alert,
-  known: Known,
+  known: AlertContext,
   { name, now }: { readonly name: string; readonly now: number },
-): Held | undefined {
-  const question = "Acknowledgement";
+): AckState | undefined {
+  const title = "Acknowledgement";
   const { acknowledged: ack } = alert;
-  const quiet = quietHandlers(known);
-  if (alert.level === "OK") return over(alert, known.ack, quiet);
+  const quiet = skippedHandlers(known);
+  if (alert.level === "OK") return resolvedState(alert, known.ack, quiet);
   if (ack === null) {
     const [next] = known.next;
     const coming =
       next === undefined
         ? ""
-        : ` ${receiverName(next.handler)} will be notified ${dueIn(next, now)}.`;
+        : ` ${receiverName(next.handler)} will be notified ${formatDue(next, now)}.`;
     return {
       state: "waiting",
-      question,
-      answer: `Unacknowledged.${coming}`,
-      more: notified(receiversOf(known)),
+      title,
+      headline: `Unacknowledged.${coming}`,
+      detail: notified(receiversOf(known)),
     };
   }
   const isMine = name !== "" && ack.user === name;
@@ -45,43 +45,45 @@ export function whoHasIt(
     const { handler, since } = ack.asked;
     return {
       state: "asked",
-      question,
-      answer: `Reassigned to ${receiverName(handler)} at ${clock(Date.parse(since))}.`,
-      more: `The alert stays assigned to ${who} until someone else acknowledges it.`,
+      title,
+      headline: `Reassigned to ${receiverName(handler)} at ${formatTime(Date.parse(since))}.`,
+      detail: `The alert stays assigned to ${who} until someone else acknowledges it.`,
     };
   }
   return {
     state: isMine ? "mine" : "others",
-    question,
-    answer: `Acknowledged by ${who} ${ack.until === null ? `at ${clock(Date.parse(ack.since))}` : heldWhen(ack)}.`,
-    more:
+    title,
+    headline: `Acknowledged by ${who} ${ack.until === null ? `at ${formatTime(Date.parse(ack.since))}` : formatAckTime(ack)}.`,
+    detail:
       quiet.length === 0
         ? ""
-        : `${listed(receiverNames(quiet))} will not be notified unless the level increases.`,
+        : `${formatList(receiverNames(quiet))} will not be notified unless the level increases.`,
   };
 }
 
-function over(
+function resolvedState(
   { beganMs }: Alert,
   ack: Acknowledgement | undefined,
   quiet: readonly string[],
-): Held | undefined {
+): AckState | undefined {
   if (ack === undefined || ack.ended === "given back") return undefined;
-  const after = span(Math.max(0, Date.parse(ack.since) - beganMs));
+  const after = formatDuration(Math.max(0, Date.parse(ack.since) - beganMs));
   return {
     state: "over",
-    question: "Acknowledgement",
-    answer: `Acknowledged by ${ack.user} after ${after}.`,
-    more:
-      quiet.length === 0 ? "" : `The alert did not escalate to ${listed(receiverNames(quiet))}.`,
+    title: "Acknowledgement",
+    headline: `Acknowledged by ${ack.user} after ${after}.`,
+    detail:
+      quiet.length === 0
+        ? ""
+        : `The alert did not escalate to ${formatList(receiverNames(quiet))}.`,
   };
 }
 
 /** Returns the escalation handlers that have not sent this alert. */
-function quietHandlers(known: Known): readonly string[] {
+function skippedHandlers(known: AlertContext): readonly string[] {
   const told = new Set(
     receiversOf(known)
-      .filter(({ sign }) => sign === "told")
+      .filter(({ icon }) => icon === "told")
       .map(({ handler }) => handler),
   );
   return known.defined
@@ -90,8 +92,8 @@ function quietHandlers(known: Known): readonly string[] {
 }
 
 function notified(receivers: readonly Receiver[]): string {
-  const told = receivers.filter(({ sign }) => sign === "told").map(({ handler }) => handler);
+  const told = receivers.filter(({ icon }) => icon === "told").map(({ handler }) => handler);
   if (told.length === 0) return "";
   const names = receiverNames(told);
-  return `${listed(names)} ${names.length === 1 ? "was" : "were"} notified.`;
+  return `${formatList(names)} ${names.length === 1 ? "was" : "were"} notified.`;
 }

@@ -1,37 +1,37 @@
 /** Explains the outcome of an alert's notifications, overall and for each handler. */
 
 import { receiverName, receiverNames } from "#alert/receiver-name.ts";
-import { listed } from "../acks/holder.ts";
-import { clock } from "../components/format.ts";
-import type { SignName } from "../components/level-icon.tsx";
-import { short } from "../components/name.tsx";
-import { mendLink } from "../handlers/edit-link.ts";
+import { formatList } from "../acks/ack-format.ts";
+import { formatTime } from "../components/format.ts";
+import type { StatusIconName } from "../components/level-icon.tsx";
+import { truncateName } from "../components/name.tsx";
+import { editLink } from "../handlers/edit-link.ts";
 import {
-  capital,
-  episode,
-  type Known,
-  laterHandlers,
-  lineOf,
-  refusal,
-  silenceWords,
+  type AlertContext,
+  capitalize,
+  entryOf,
+  formatFailure,
+  formatSilence,
+  latestOccurrence,
+  pendingHandlers,
 } from "./timeline.ts";
 
 /** One handler's outcome since the alert started firing. */
 export interface Receiver {
   readonly handler: string;
-  readonly sign: SignName;
+  readonly icon: StatusIconName;
   /** The status, such as "notified at 02:30" or "not notified". */
   readonly word: string;
   readonly more: string;
 }
 
-export function receiversOf(known: Known): readonly Receiver[] {
-  const all = episode(known.evaluations);
+export function receiversOf(known: AlertContext): readonly Receiver[] {
+  const all = latestOccurrence(known.evaluations);
   // Ignore recoveries, so that a handler that sent only the recovery does not count as notified.
   const raised = all.filter(({ level }) => level !== "OK");
   const steps = (raised.length === 0 ? all : raised).flatMap((one) => one.steps);
   // Pending escalations are listed separately.
-  const later = laterHandlers(steps);
+  const later = pendingHandlers(steps);
   const names = [...new Set(steps.map(({ handler }) => handler))];
   const heard = names.filter((name) => name !== "" && !later.has(name));
   return heard.map((handler) => {
@@ -39,117 +39,134 @@ export function receiversOf(known: Known): readonly Receiver[] {
     const told = own.find(({ verdict }) => verdict === "sent");
     const last = own.at(-1);
     if (told !== undefined || last === undefined) {
-      const word = told === undefined ? "" : `notified at ${clock(Date.parse(told.at))}`;
+      const word = told === undefined ? "" : `notified at ${formatTime(Date.parse(told.at))}`;
       const isWorse = last !== undefined && last.verdict === "failed";
-      const more = isWorse ? `A later notification: ${refusal(last.reason).join(" ")}` : "";
-      return { handler, sign: "told", word, more };
+      const more = isWorse ? `A later notification: ${formatFailure(last.reason).join(" ")}` : "";
+      return { handler, icon: "told", word, more };
     }
-    const { sign, what, more } = lineOf(last, known);
-    const isRefused = sign === "refused";
-    return { handler, sign, word: isRefused ? "not notified" : what.replace(/\.$/, ""), more };
+    const { icon, what, more } = entryOf(last, known);
+    const isRefused = icon === "refused";
+    return { handler, icon, word: isRefused ? "not notified" : what.replace(/\.$/, ""), more };
   });
 }
 
-export interface Answer {
-  readonly question: string;
+export interface Explanation {
+  readonly title: string;
   /** A notification failed, is delayed, or was suppressed. */
-  readonly isTrouble: boolean;
-  readonly answer: string;
+  readonly isProblem: boolean;
+  readonly headline: string;
   /** The receiver's error message. */
   readonly quote: string;
-  readonly more: string;
+  readonly detail: string;
   /** A CLI command for further investigation, or an empty string. */
   readonly command: string;
-  readonly mend?: { readonly does: string; readonly link: string };
+  readonly fix?: { readonly label: string; readonly link: string };
 }
 
-const ORDER: readonly SignName[] = ["refused", "held", "waiting", "moved", "told"];
+const ORDER: readonly StatusIconName[] = ["refused", "held", "waiting", "moved", "told"];
 
 /** Returns the single most important fact about the alert's notifications. */
-export function answerOf(topic: string, known: Known, quote: (word: string) => string): Answer {
+export function explainDelivery(
+  topic: string,
+  known: AlertContext,
+  quote: (word: string) => string,
+): Explanation {
   const why = "Notification problem";
   const receivers = receiversOf(known);
-  const of = (sign: SignName): readonly Receiver[] => receivers.filter((one) => one.sign === sign);
+  const of = (icon: StatusIconName): readonly Receiver[] =>
+    receivers.filter((one) => one.icon === icon);
   const [refused] = of("refused");
   const told = of("told");
   const names = receiverNames(told.map(({ handler }) => handler));
-  const toldWords =
+  const notifiedText =
     names.length === 0
       ? "Nobody else was notified."
-      : `${listed(names)} ${names.length === 1 ? "was" : "were"} notified.`;
-  const answer = (given: Partial<Answer> & { readonly answer: string }): Answer => {
-    const { question = why } = given;
-    return { quote: "", more: "", command: "", ...given, question, isTrouble: question === why };
+      : `${formatList(names)} ${names.length === 1 ? "was" : "were"} notified.`;
+  const explain = (given: Partial<Explanation> & { readonly headline: string }): Explanation => {
+    const { title: question = why } = given;
+    return {
+      quote: "",
+      detail: "",
+      command: "",
+      ...given,
+      title: question,
+      isProblem: question === why,
+    };
   };
   if (known.evaluations.length === 0) {
-    return answer({
-      question: "Notifications",
-      answer: "No record on this member",
-      more: "The history has expired, or another member sends the notifications for this topic. Check the logs of the topic's owners.",
+    return explain({
+      title: "Notifications",
+      headline: "No record on this member",
+      detail:
+        "The history has expired, or another member sends the notifications for this topic. Check the logs of the topic's owners.",
       command: `kapacitorctl topic owners ${quote(topic)}`,
     });
   }
   if (refused !== undefined) {
     const refusing = receiverName(refused.handler);
     const words = /“(.*)”/s.exec(refused.more)?.[1] ?? "";
-    return answer({
-      answer: words === "" ? `${refusing} was not notified` : `Notification to ${refusing} failed:`,
+    return explain({
+      headline:
+        words === "" ? `${refusing} was not notified` : `Notification to ${refusing} failed:`,
       quote: words,
-      more: words === "" ? `${refused.more} ${toldWords}` : toldWords,
-      mend: { does: `Edit ${short(refusing)}`, link: mendLink(topic, refused.handler) },
+      detail: words === "" ? `${refused.more} ${notifiedText}` : notifiedText,
+      fix: { label: `Edit ${truncateName(refusing)}`, link: editLink(topic, refused.handler) },
     });
   }
   const steps = known.evaluations.at(-1)?.steps ?? [];
   const inhibited = steps.find(({ stage }) => stage === "inhibit");
   if (inhibited !== undefined)
-    return answer({ answer: "Inhibited by another alert", more: `${capital(inhibited.reason)}.` });
-  if (receivers.length === 0 && laterHandlers(steps).size > 0)
-    return answer({ question: "Notifications", answer: "None sent yet" });
+    return explain({
+      headline: "Inhibited by another alert",
+      detail: `${capitalize(inhibited.reason)}.`,
+    });
+  if (receivers.length === 0 && pendingHandlers(steps).size > 0)
+    return explain({ title: "Notifications", headline: "None sent yet" });
   if (receivers.length === 0 && known.defined.length + known.health.length > 0) {
     const names = [
       ...new Set(
         [...known.defined, ...known.health.map(({ handler: id }) => ({ id }))].map(({ id }) => id),
       ),
     ];
-    return answer({
-      answer: "Nobody was notified",
-      more: `${listed(names)} ${names.length === 1 ? "was" : "were"} added after this alert fired, and will be notified of the next level change.`,
+    return explain({
+      headline: "Nobody was notified",
+      detail: `${formatList(names)} ${names.length === 1 ? "was" : "were"} added after this alert fired, and will be notified of the next level change.`,
     });
   }
   if (receivers.length === 0) {
-    return answer({
-      answer: "This topic has no handlers",
-      more: "Its alerts appear only in the web UI. Add a handler to send notifications.",
-      mend: { does: "Add handler", link: mendLink(topic) },
+    return explain({
+      headline: "This topic has no handlers",
+      detail: "Its alerts appear only in the web UI. Add a handler to send notifications.",
+      fix: { label: "Add handler", link: editLink(topic) },
     });
   }
-  const next = [...receivers].sort((a, b) => ORDER.indexOf(a.sign) - ORDER.indexOf(b.sign))[0];
+  const next = [...receivers].sort((a, b) => ORDER.indexOf(a.icon) - ORDER.indexOf(b.icon))[0];
   if (told.length > 0 || next === undefined) {
-    return answer({
-      question: "Notifications",
-      answer: `Sent to ${listed(names)}`,
-      more: told
-        .map(({ word }) => capital(word))
+    return explain({
+      title: "Notifications",
+      headline: `Sent to ${formatList(names)}`,
+      detail: told
+        .map(({ word }) => capitalize(word))
         .join(", ")
         .concat("."),
     });
   }
   const silenced = steps.find(({ stage }) => stage === "silence");
   if (silenced !== undefined) {
-    return answer({
-      answer: silenced.reason.startsWith("silence ")
+    return explain({
+      headline: silenced.reason.startsWith("silence ")
         ? "Muted by a silence"
         : "This member does not send notifications",
-      more: silenceWords(silenced.reason, known),
+      detail: formatSilence(silenced.reason, known),
     });
   }
-  if (next.sign === "held")
-    return answer({ answer: "No handler matched this alert", more: next.more });
-  if (next.sign === "waiting")
-    return answer({ answer: `Queued for ${receiverName(next.handler)}`, more: next.more });
-  return answer({
-    answer: "Sent by another member",
-    more: "See that member's web UI for the receiver's response.",
+  if (next.icon === "held")
+    return explain({ headline: "No handler matched this alert", detail: next.more });
+  if (next.icon === "waiting")
+    return explain({ headline: `Queued for ${receiverName(next.handler)}`, detail: next.more });
+  return explain({
+    headline: "Sent by another member",
+    detail: "See that member's web UI for the receiver's response.",
     command: `kapacitorctl topic owners ${quote(topic)}`,
   });
 }

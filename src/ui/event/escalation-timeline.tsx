@@ -4,19 +4,19 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { receiverName } from "#alert/receiver-name.ts";
 import type { Alert } from "../alerts/alert.ts";
-import type { LevelName } from "../api/answers.ts";
-import type { Refusal } from "../api/api.ts";
-import { clock } from "../components/format.ts";
-import { Mark, Sign, type SignName, Time } from "../components/level-icon.tsx";
-import { Name, visible } from "../components/name.tsx";
+import type { ApiError } from "../api/api.ts";
+import type { LevelName } from "../api/responses.ts";
+import { formatTime } from "../components/format.ts";
+import { LevelIcon, StatusIcon, type StatusIconName, Time } from "../components/level-icon.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { Lanes } from "./lanes.tsx";
-import { hoursWith, type Step as ToCome } from "./planned.ts";
-import type { Line, Told } from "./timeline.ts";
+import { extendRange, type Step as ToCome } from "./pending-escalations.ts";
+import type { Timeline, TimelineEntry } from "./timeline.ts";
 import { loadValues, type Values } from "./values.tsx";
 
 interface Props {
   readonly alert: Alert;
-  readonly told: Told;
+  readonly told: Timeline;
   readonly now: number;
   /** Pending escalations, earliest first. */
   readonly next: readonly ToCome[];
@@ -27,19 +27,19 @@ interface Props {
   readonly children: ComponentChildren;
 }
 
-export function Happened({ alert, told, now, next, task, showAll, children }: Props) {
-  const { lines, hours, hasMore, isForgotten } = told;
+export function EscalationTimeline({ alert, told, now, next, task, showAll, children }: Props) {
+  const { lines, hours, hasMore, isTruncated } = told;
   const [values, setValues] = useState<Values>();
   return (
     <div>
       <h2 class="caption">Timeline</h2>
       {lines.length > 0 && (
         <Lanes
-          {...{ runs: alert.runs, lines, values, now, next, ...hoursWith(next, hours, now) }}
+          {...{ runs: alert.runs, lines, values, now, next, ...extendRange(next, hours, now) }}
         />
       )}
       {values === undefined && task !== "" && lines.length > 0 && (
-        <AskValues ask={() => loadValues(task, alert, hours)} onFound={setValues} />
+        <ShowChartButton ask={() => loadValues(task, alert, hours)} onFound={setValues} />
       )}
       <ol class="steps" aria-label="Timeline">
         {hasMore && (
@@ -53,10 +53,10 @@ export function Happened({ alert, told, now, next, task, showAll, children }: Pr
             </p>
           </li>
         )}
-        {isForgotten && (
+        {isTruncated && (
           <li>
             <span />
-            <Sign name="held" />
+            <StatusIcon name="held" />
             <p class="faint">Earlier events are no longer in the history.</p>
           </li>
         )}
@@ -69,7 +69,7 @@ export function Happened({ alert, told, now, next, task, showAll, children }: Pr
         {next.map(({ handler, when, more }) => (
           <li key={`next ${handler}`} class="next">
             <span>{when}</span>
-            <Sign name="waiting" />
+            <StatusIcon name="waiting" />
             <p>
               <Name>{receiverName(handler)}</Name>
               {more !== "" && `, ${more}`}
@@ -88,60 +88,63 @@ export function Happened({ alert, told, now, next, task, showAll, children }: Pr
   );
 }
 
-interface AskProps {
+interface ShowChartProps {
   readonly ask: () => Promise<Values | undefined>;
   readonly onFound: (values: Values) => void;
 }
 
-function AskValues({ ask, onFound }: AskProps) {
-  const [isAsking, setAsking] = useState(false);
-  const [problem, setProblem] = useState("");
+function ShowChartButton({ ask, onFound }: ShowChartProps) {
+  const [isLoading, setLoading] = useState(false);
+  const [errorText, setErrorText] = useState("");
   const run = async (): Promise<void> => {
-    setAsking(true);
+    setLoading(true);
     try {
       const found = await ask();
-      if (found === undefined) setProblem("InfluxDB has no data for this period.");
+      if (found === undefined) setErrorText("InfluxDB has no data for this period.");
       else onFound(found);
     } catch (error) {
-      setProblem(`Could not load the data: ${(error as Refusal).message}.`);
+      setErrorText(`Could not load the data: ${(error as ApiError).message}.`);
     }
-    setAsking(false);
+    setLoading(false);
   };
   return (
     <p class="ask-values">
-      {isAsking ? (
+      {isLoading ? (
         "Querying InfluxDB…"
       ) : (
         <button type="button" class="link" onClick={run}>
           Show chart
         </button>
       )}{" "}
-      <span role="status">{visible(problem)}</span>
+      <span role="status">{escapeHidden(errorText)}</span>
     </p>
   );
 }
 
 /** Shows the time only if it differs from that of the previous entry. */
-function Step({ line, before }: { line: Line; before: Line | undefined }) {
-  const isNew = before === undefined || clock(before.at, true) !== clock(line.at, true);
+function Step({ line, before }: { line: TimelineEntry; before: TimelineEntry | undefined }) {
+  const isNew = before === undefined || formatTime(before.at, true) !== formatTime(line.at, true);
   return (
     <li class={isNew ? "new" : ""}>
       <span>{isNew && <Time at={line.at} seconds />}</span>
-      {isLevel(line.sign) ? <Mark level={line.sign} isNamed /> : <Sign name={line.sign} />}
-      <p class={line.sign === "refused" ? "refused" : ""}>
+      {isLevel(line.icon) ? (
+        <LevelIcon level={line.icon} isNamed />
+      ) : (
+        <StatusIcon name={line.icon} />
+      )}
+      <p class={line.icon === "refused" ? "refused" : ""}>
         {line.what !== "" && (
           <b>
-            {line.handler !== "" && <Name>{receiverName(line.handler)}</Name>} {visible(
-              line.what,
-            )}{" "}
+            {line.handler !== "" && <Name>{receiverName(line.handler)}</Name>}{" "}
+            {escapeHidden(line.what)}{" "}
           </b>
         )}
-        <span>{visible(line.more)}</span>
+        <span>{escapeHidden(line.more)}</span>
       </p>
     </li>
   );
 }
 
-function isLevel(sign: SignName | LevelName): sign is LevelName {
-  return sign === sign.toUpperCase();
+function isLevel(icon: StatusIconName | LevelName): icon is LevelName {
+  return icon === icon.toUpperCase();
 }

@@ -2,22 +2,22 @@
 
 import { receiverName } from "#alert/receiver-name.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
-import type { Planned } from "../api/answers.ts";
-import { clock } from "../components/format.ts";
-import { Sign, type SignName } from "../components/level-icon.tsx";
-import { type Run, Strip } from "../components/level-timeline.tsx";
+import type { PendingEscalation } from "../api/responses.ts";
+import { formatTime } from "../components/format.ts";
+import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
+import { type LevelInterval, LevelTimeline } from "../components/level-timeline.tsx";
 import { Name } from "../components/name.tsx";
-import type { Line } from "./timeline.ts";
+import type { TimelineEntry } from "./timeline.ts";
 import { ValueLane, type Values } from "./values.tsx";
 
 interface Props {
-  readonly runs: readonly Run[];
-  readonly lines: readonly Line[];
+  readonly runs: readonly LevelInterval[];
+  readonly lines: readonly TimelineEntry[];
   readonly from: number;
   readonly to: number;
   readonly now: number;
   /** Pending escalations, drawn to the right of "now". */
-  readonly next: readonly Planned[];
+  readonly next: readonly PendingEscalation[];
   /** Undefined until the user opens the chart of values. */
   readonly values?: Values | undefined;
 }
@@ -62,7 +62,7 @@ export function Lanes({ runs, lines, from, to, now, next, values }: Props) {
       <div class="lane hours">
         {named.map((at) => (
           <span key={at} style={{ left: left(at) }}>
-            {clock(at, isShort).replace(/^.*, /, "")}
+            {formatTime(at, isShort).replace(/^.*, /, "")}
           </span>
         ))}
         {planned.length > 0 && (
@@ -79,7 +79,7 @@ export function Lanes({ runs, lines, from, to, now, next, values }: Props) {
       )}
       <span>Level</span>
       <div class="lane">
-        <Strip
+        <LevelTimeline
           runs={runs.map((run) => ({ ...run, to: Math.min(run.to, now) }))}
           {...{ from, to }}
         />
@@ -92,14 +92,14 @@ export function Lanes({ runs, lines, from, to, now, next, values }: Props) {
               .filter((line) => line.handler === handler)
               .map((line) => (
                 <span key={line.at} class="at" style={{ left: left(line.at) }}>
-                  <Sign name={line.sign as SignName} />
+                  <StatusIcon name={line.icon as StatusIconName} />
                 </span>
               ))}
             {planned
               .filter((one) => one.handler === handler)
               .map((one) => (
                 <span key={one.at} class="at" style={{ left: left(Date.parse(one.at)) }}>
-                  <Sign name="waiting" />
+                  <StatusIcon name="waiting" />
                 </span>
               ))}
           </div>

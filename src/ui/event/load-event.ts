@@ -2,11 +2,22 @@
 
 import { isOfRota } from "#alert/receiver-name.ts";
 import { type Alert, alertOf } from "../alerts/alert.ts";
-import type { Acknowledgement, EventList, Health, LevelName, Silence } from "../api/answers.ts";
-import { get, part } from "../api/api.ts";
-import { type Defined, type Evaluation, joined, type Known } from "./timeline.ts";
+import { encodePart, get } from "../api/api.ts";
+import type {
+  Acknowledgement,
+  EventList,
+  HandlerHealth,
+  LevelName,
+  Silence,
+} from "../api/responses.ts";
+import {
+  type AlertContext,
+  type Evaluation,
+  type HandlerSettings,
+  mergeEvaluations,
+} from "./timeline.ts";
 
-export interface Loaded extends Omit<Known, "members" | "values"> {
+export interface EventData extends Omit<AlertContext, "members" | "values"> {
   readonly alert: Alert;
   readonly details: string;
   /** All firing alerts, for counting how many a new silence would match. */
@@ -28,22 +39,26 @@ function withoutRotas(evaluation: Evaluation): Evaluation {
   return { ...evaluation, steps };
 }
 
-export async function loadEvent(topic: string, id: string, signal: AbortSignal): Promise<Loaded> {
-  const path = `/alerts/topics/${part(topic)}`;
+export async function loadEvent(
+  topic: string,
+  id: string,
+  signal: AbortSignal,
+): Promise<EventData> {
+  const path = `/alerts/topics/${encodePart(topic)}`;
   const [{ state }, list, trace, silences, health, handlers, { acks }] = await Promise.all([
-    get<{ readonly state: State }>(`${path}/events/${part(id)}`, signal),
+    get<{ readonly state: State }>(`${path}/events/${encodePart(id)}`, signal),
     get<EventList>("/alerts/events?min-level=INFO&recovered=1d", signal),
     get<{ readonly evaluations: readonly Evaluation[] }>(
-      `${path}/events/${part(id)}/trace`,
+      `${path}/events/${encodePart(id)}/trace`,
       signal,
     ),
     get<{ readonly silences: readonly Silence[] }>("/alerts/silences", signal),
-    get<{ readonly handlers: readonly Health[] }>("/alerts/health", signal),
-    get<{ readonly handlers: readonly Defined[] }>(`${path}/handlers`, signal).catch(
+    get<{ readonly handlers: readonly HandlerHealth[] }>("/alerts/health", signal),
+    get<{ readonly handlers: readonly HandlerSettings[] }>(`${path}/handlers`, signal).catch(
       () => undefined,
     ),
     get<{ readonly acks: readonly Acknowledgement[] }>(
-      `/alerts/acks?topic=${part(topic)}&event=${part(id)}`,
+      `/alerts/acks?topic=${encodePart(topic)}&event=${encodePart(id)}`,
       signal,
     ),
   ]);
@@ -69,7 +84,7 @@ export async function loadEvent(topic: string, id: string, signal: AbortSignal):
     next: alert.next,
     details: state.details,
     others,
-    evaluations: joined(trace.evaluations.toReversed().map(withoutRotas)),
+    evaluations: mergeEvaluations(trace.evaluations.toReversed().map(withoutRotas)),
     silences: silences.silences,
     health: health.handlers.filter((one) => one.topic === topic || one.shownIn === topic),
     defined: handlers?.handlers ?? [],

@@ -4,36 +4,36 @@ import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { receiverName } from "#alert/receiver-name.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { dueIn } from "../acks/holder.ts";
+import { formatDue } from "../acks/ack-format.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import type { Planned } from "../api/answers.ts";
-import { many, span } from "../components/format.ts";
-import { Command, Mark, Sign, Time } from "../components/level-icon.tsx";
-import { Strip } from "../components/level-timeline.tsx";
-import { Name, visible } from "../components/name.tsx";
+import type { PendingEscalation } from "../api/responses.ts";
+import { formatDuration, pluralize } from "../components/format.ts";
+import { Command, LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
+import { LevelTimeline } from "../components/level-timeline.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import type { Answer, Receiver } from "./delivery-explanation.ts";
-import type { Loaded } from "./load-event.ts";
-import { DAYS, type Past } from "./past.ts";
+import type { Explanation, Receiver } from "./delivery-explanation.ts";
+import type { EventData } from "./load-event.ts";
+import { DAYS, type RecentHistory } from "./recent-history.ts";
 
 /** Longer messages are collapsed, so that the actions stay visible. */
 const TITLE_MAX = 160;
 
-type Alert = Loaded["alert"];
+type Alert = EventData["alert"];
 
 export function State({ alert, now }: { alert: Alert; now: number }) {
   const { level, beganMs, endedMs } = alert;
   return (
     <p class="state">
-      <Mark level={level} isNamed />
+      <LevelIcon level={level} isNamed />
       {level === "OK" ? (
         <span>
-          Resolved at <Time at={endedMs} />, after {span(endedMs - beganMs)}
+          Resolved at <Time at={endedMs} />, after {formatDuration(endedMs - beganMs)}
         </span>
       ) : (
         <span>
-          {level.charAt(0) + level.slice(1).toLowerCase()} for {span(now - beganMs)}, since{" "}
-          <Time at={beganMs} />
+          {level.charAt(0) + level.slice(1).toLowerCase()} for {formatDuration(now - beganMs)},
+          since <Time at={beganMs} />
         </span>
       )}
     </p>
@@ -60,20 +60,27 @@ export function Title({ text }: { text: string }) {
 /**
  * Explains the outcome of the notifications. `isSecond` is set below the Acknowledgement section.
  */
-export function Why({ answer, isSecond }: { answer: Answer; isSecond: boolean }) {
+export function DeliveryExplanation({
+  explanation,
+  isSecond,
+}: {
+  explanation: Explanation;
+  isSecond: boolean;
+}) {
   return (
     <section class={`answer ${isSecond ? "second" : ""}`} aria-labelledby="why-title">
-      <h2 id="why-title">{answer.question}</h2>
+      <h2 id="why-title">{explanation.title}</h2>
       <p>
         <strong>
-          {visible(answer.answer)} {answer.quote !== "" && <q>{visible(answer.quote)}</q>}
+          {escapeHidden(explanation.headline)}{" "}
+          {explanation.quote !== "" && <q>{escapeHidden(explanation.quote)}</q>}
         </strong>
-        {visible(answer.more)}
+        {escapeHidden(explanation.detail)}
       </p>
-      {answer.command !== "" && <Command text={answer.command} />}
-      {answer.mend !== undefined && (
-        <a class="primary" href={answer.mend.link}>
-          {visible(answer.mend.does)}
+      {explanation.command !== "" && <Command text={explanation.command} />}
+      {explanation.fix !== undefined && (
+        <a class="primary" href={explanation.fix.link}>
+          {escapeHidden(explanation.fix.label)}
         </a>
       )}
     </section>
@@ -82,7 +89,7 @@ export function Why({ answer, isSecond }: { answer: Answer; isSecond: boolean })
 
 interface ReceiversProps {
   readonly receivers: readonly Receiver[];
-  readonly next: readonly Planned[];
+  readonly next: readonly PendingEscalation[];
   readonly now: number;
 }
 
@@ -91,23 +98,23 @@ export function Receivers({ receivers, next, now }: ReceiversProps) {
   if (receivers.length + next.length === 0) return null;
   return (
     <ul class="receivers" aria-label="Recipients">
-      {receivers.map(({ handler, sign, word, more }) => (
+      {receivers.map(({ handler, icon, word, more }) => (
         <li key={handler}>
-          <Sign name={sign} />
+          <StatusIcon name={icon} />
           <b>
             <Name>{receiverName(handler)}</Name>
           </b>
-          <span class={sign}>{word}</span>
-          {more !== "" && <p>{visible(more)}</p>}
+          <span class={icon}>{word}</span>
+          {more !== "" && <p>{escapeHidden(more)}</p>}
         </li>
       ))}
       {next.map((one) => (
         <li key={`next ${one.handler}`} class="next">
-          <Sign name="waiting" />
+          <StatusIcon name="waiting" />
           <b>
             <Name>{receiverName(one.handler)}</Name>
           </b>
-          <span>{dueIn(one, now)}</span>
+          <span>{formatDue(one, now)}</span>
         </li>
       ))}
     </ul>
@@ -117,7 +124,7 @@ export function Receivers({ receivers, next, now }: ReceiversProps) {
 interface FactsProps {
   readonly alert: Alert;
   readonly details: string;
-  readonly past: Past | undefined;
+  readonly past: RecentHistory | undefined;
 }
 
 export function Facts({ alert, details, past }: FactsProps) {
@@ -142,7 +149,7 @@ export function Facts({ alert, details, past }: FactsProps) {
           <dd>
             <details>
               <summary>Payload</summary>
-              <pre class="details">{visible(details)}</pre>
+              <pre class="details">{escapeHidden(details)}</pre>
             </details>
           </dd>
         </>
@@ -154,7 +161,7 @@ export function Facts({ alert, details, past }: FactsProps) {
           </dt>
           <dd>
             <a class="link" href={url} rel="noreferrer">
-              {visible(url)}
+              {escapeHidden(url)}
             </a>
           </dd>
         </Fragment>
@@ -176,8 +183,8 @@ export function Facts({ alert, details, past }: FactsProps) {
         <>
           <dt>Last {DAYS} days</dt>
           <dd>
-            {past.count === 0 ? "Fired before this period" : many(past.count, "time")}
-            <Strip {...past} />
+            {past.count === 0 ? "Fired before this period" : pluralize(past.count, "time")}
+            <LevelTimeline {...past} />
           </dd>
         </>
       )}

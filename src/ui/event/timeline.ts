@@ -1,9 +1,15 @@
 /** Builds the timeline of an alert from its trace. */
 
 import { DAY_MS } from "#lib/time-units.ts";
-import type { Acknowledgement, Health, LevelName, Planned, Silence } from "../api/answers.ts";
-import { clock } from "../components/format.ts";
-import type { SignName } from "../components/level-icon.tsx";
+import type {
+  Acknowledgement,
+  HandlerHealth,
+  LevelName,
+  PendingEscalation,
+  Silence,
+} from "../api/responses.ts";
+import { formatTime } from "../components/format.ts";
+import type { StatusIconName } from "../components/level-icon.tsx";
 import { withoutRepeats } from "./repeats.ts";
 
 export interface TraceStep {
@@ -24,7 +30,7 @@ export interface Evaluation {
   readonly steps: readonly TraceStep[];
 }
 
-export interface Defined {
+export interface HandlerSettings {
   readonly id: string;
   readonly kind: string;
   readonly match: string;
@@ -34,17 +40,17 @@ export interface Defined {
   readonly repeat?: string;
 }
 
-export interface Known {
+export interface AlertContext {
   /** Oldest first. */
   readonly evaluations: readonly Evaluation[];
   readonly silences: readonly Silence[];
   /** The health of the topic's handlers. */
-  readonly health: readonly Health[];
-  readonly defined: readonly Defined[];
+  readonly health: readonly HandlerHealth[];
+  readonly defined: readonly HandlerSettings[];
   /** The current or last acknowledgement of this occurrence of the alert. */
   readonly ack: Acknowledgement | undefined;
   /** Pending escalations. */
-  readonly next: readonly Planned[];
+  readonly next: readonly PendingEscalation[];
   /** API addresses by member ID. */
   readonly members: ReadonlyMap<string, string>;
   /** Formatted field values, by `evaluationKey`. */
@@ -52,21 +58,21 @@ export interface Known {
 }
 
 /** Identifies an evaluation in both the trace and the history. */
-export function momentOf({ time, level }: Pick<Evaluation, "time" | "level">): string {
+export function evaluationKey({ time, level }: Pick<Evaluation, "time" | "level">): string {
   return `${level} ${time}`;
 }
 
-export interface Line {
+export interface TimelineEntry {
   readonly at: number;
-  readonly sign: SignName | LevelName;
+  readonly icon: StatusIconName | LevelName;
   readonly handler: string;
   readonly what: string;
   readonly more: string;
 }
 
 /** An entry for the outcome at one handler. */
-interface StepLine extends Line {
-  readonly sign: SignName;
+interface StepLine extends TimelineEntry {
+  readonly icon: StatusIconName;
 }
 
 const RANK: readonly LevelName[] = ["OK", "INFO", "WARNING", "CRITICAL"];
@@ -75,7 +81,7 @@ const RANK: readonly LevelName[] = ["OK", "INFO", "WARNING", "CRITICAL"];
  * Merges evaluations of the same event. A deferred event, for example after a silence, is evaluated
  * again with a slightly later timestamp.
  */
-export function joined(evaluations: readonly Evaluation[]): readonly Evaluation[] {
+export function mergeEvaluations(evaluations: readonly Evaluation[]): readonly Evaluation[] {
   const found: Evaluation[] = [];
   for (const one of evaluations) {
     const at = found.findIndex(
@@ -89,22 +95,24 @@ export function joined(evaluations: readonly Evaluation[]): readonly Evaluation[
   return found;
 }
 
-export function linesOf(known: Known): readonly Line[] {
+export function entriesOf(known: AlertContext): readonly TimelineEntry[] {
   const lines = known.evaluations.flatMap((evaluation) => {
     const { steps, time } = evaluation;
     const dataAt = Date.parse(time);
     const first = steps[0];
     // Prefer the processing time, because the data timestamp may be much older.
     const at = first === undefined ? dataAt : Math.min(...steps.map((step) => Date.parse(step.at)));
-    const told = steps.filter((step) => !isSettled(step, steps)).map((step) => lineOf(step, known));
-    const values = known.values.get(momentOf(evaluation)) ?? "";
+    const told = steps
+      .filter((step) => !isSettled(step, steps))
+      .map((step) => entryOf(step, known));
+    const values = known.values.get(evaluationKey(evaluation)) ?? "";
     return [raisedLine(evaluation, { at, dataAt, values }), ...withoutRepeats(told)];
   });
   return [...lines, ...ackLines(known.ack)].sort((a, b) => a.at - b.at);
 }
 
 /** Returns the entries for the acknowledgement, its notes, and any reassignment. */
-function ackLines(ack: Acknowledgement | undefined): readonly Line[] {
+function ackLines(ack: Acknowledgement | undefined): readonly TimelineEntry[] {
   if (ack === undefined) return [];
   const { user, since, until, comment, asked, ended } = ack;
   const at = Date.parse(since);
@@ -115,17 +123,19 @@ function ackLines(ack: Acknowledgement | undefined): readonly Line[] {
         ? "The acknowledgement ended when the level increased."
         : until === null
           ? ""
-          : `Until ${clock(Date.parse(until))}.`;
+          : `Until ${formatTime(Date.parse(until))}.`;
   const notes = comment.split("\n").filter((one) => one !== "");
   return [
-    { at, sign: "has", handler: "", what: `Acknowledged by ${user}.`, more },
-    ...notes.map((note): Line => ({ at, sign: "note", handler: "", what: "", more: note })),
+    { at, icon: "has", handler: "", what: `Acknowledged by ${user}.`, more },
+    ...notes.map(
+      (note): TimelineEntry => ({ at, icon: "note", handler: "", what: "", more: note }),
+    ),
     ...(asked === null
       ? []
       : [
           {
             at: Date.parse(asked.since),
-            sign: "moved" as const,
+            icon: "moved" as const,
             handler: asked.handler,
             what: "was asked to take over.",
             more: `Reassigned by ${user}.`,
@@ -142,7 +152,7 @@ function isSettled(step: TraceStep, steps: readonly TraceStep[]): boolean {
   const { verdict, handler } = step;
   if (isElsewhere(step)) return steps.some((one) => one.handler === handler && isSent(one));
   const isNews = (step: TraceStep): boolean =>
-    step.handler === handler && (step.verdict !== "passed" || step.stage === LATER);
+    step.handler === handler && (step.verdict !== "passed" || step.stage === ESCALATION_STAGE);
   return verdict === "passed" && handler !== "" && steps.some(isNews);
 }
 
@@ -152,11 +162,13 @@ const isElsewhere = ({ stage, reason }: TraceStep): boolean =>
   stage === "own" && reason.startsWith("another owner");
 
 /** The trace stage at which a handler waits for its escalation delay. */
-const LATER = "answer";
+const ESCALATION_STAGE = "answer";
 
 /** Returns the handlers that are still waiting for their escalation delay. */
-export function laterHandlers(steps: readonly TraceStep[]): ReadonlySet<string> {
-  const waiting = steps.filter(({ stage }) => stage === LATER).map(({ handler }) => handler);
+export function pendingHandlers(steps: readonly TraceStep[]): ReadonlySet<string> {
+  const waiting = steps
+    .filter(({ stage }) => stage === ESCALATION_STAGE)
+    .map(({ handler }) => handler);
   return new Set(
     waiting.filter((name) => !steps.some((one) => one.handler === name && isSent(one))),
   );
@@ -168,13 +180,13 @@ const LATE_MS = 60_000;
 function raisedLine(
   { level, previousLevel }: Evaluation,
   { at, dataAt, values }: { readonly at: number; readonly dataAt: number; readonly values: string },
-): Line {
+): TimelineEntry {
   const [now, before] = [RANK.indexOf(level), RANK.indexOf(previousLevel)];
   const word = level.toLowerCase();
-  const late = at - dataAt > LATE_MS ? `Data timestamp: ${clock(dataAt)}.` : "";
-  const line = (what: string, more: string): Line => ({
+  const late = at - dataAt > LATE_MS ? `Data timestamp: ${formatTime(dataAt)}.` : "";
+  const line = (what: string, more: string): TimelineEntry => ({
     at,
-    sign: level,
+    icon: level,
     handler: "",
     what,
     more: [more, values, late].filter((one) => one !== "").join(" "),
@@ -185,12 +197,12 @@ function raisedLine(
   return line(now > before ? "Level increased." : "Level decreased.", `Now ${word}.`);
 }
 
-export function lineOf(step: TraceStep, known: Known): StepLine {
+export function entryOf(step: TraceStep, known: AlertContext): StepLine {
   const { handler, reason, verdict, stage } = step;
   const at = Date.parse(step.at);
-  const line = (sign: SignName, what: string, more = ""): StepLine => ({
+  const line = (icon: StatusIconName, what: string, more = ""): StepLine => ({
     at,
-    sign,
+    icon,
     handler,
     what,
     more,
@@ -198,36 +210,37 @@ export function lineOf(step: TraceStep, known: Known): StepLine {
   const by = step.member === undefined ? "" : (known.members.get(step.member) ?? "another member");
   if (verdict === "sent") return line("told", "notified.", by === "" ? "" : `Sent by ${by}.`);
   if (verdict === "failed") {
-    const [what, more] = refusal(reason);
+    const [what, more] = formatFailure(reason);
     // A superseded notification is not a failure.
-    const sign = reason.startsWith("superseded") ? "held" : "refused";
-    return line(sign, what, by === "" ? more : `${more} Attempted by ${by}.`);
+    const icon = reason.startsWith("superseded") ? "held" : "refused";
+    return line(icon, what, by === "" ? more : `${more} Attempted by ${by}.`);
   }
   if (verdict === "passed" && handler === "") return line("moved", "Note.", reason);
   if (verdict === "passed") return line("waiting", "queued.", waitingFor(handler, known));
-  if (stage === "silence") return line("held", "not notified.", silenceWords(reason, known));
-  if (stage === "match") return line("held", "did not match.", matchWords(handler, reason, known));
-  if (stage === "inhibit") return line("held", "Inhibited.", `${capital(reason)}.`);
+  if (stage === "silence") return line("held", "not notified.", formatSilence(reason, known));
+  if (stage === "match")
+    return line("held", "did not match.", formatMismatch(handler, reason, known));
+  if (stage === "inhibit") return line("held", "Inhibited.", `${capitalize(reason)}.`);
   if (isElsewhere(step) && reason.endsWith("has sent it"))
     return line("told", "notified.", "Sent by another member.");
   return isElsewhere(step)
-    ? line("moved", "handled by another member.", `${capital(reason)}.`)
-    : line("held", handler === "" ? "Not notified." : "not notified.", `${capital(reason)}.`);
+    ? line("moved", "handled by another member.", `${capitalize(reason)}.`)
+    : line("held", handler === "" ? "Not notified." : "not notified.", `${capitalize(reason)}.`);
 }
 
 /** The server's error for a handler whose configuration section is disabled. */
-export const SWITCHED_OFF = "service is not enabled";
+export const SERVICE_DISABLED = "service is not enabled";
 
 /**
  * Formats the reason of a failed step. `failed: …` carries the receiver's error, and the other
  * prefixes say why the notification left the queue.
  */
-export function refusal(reason: string): readonly [what: string, more: string] {
+export function formatFailure(reason: string): readonly [what: string, more: string] {
   const [, why = "", words = ""] = /^(\w+)(?:: (.*))?$/s.exec(reason) ?? [];
   const said = words === "" ? "" : `Last error: “${words}”.`;
   switch (why) {
     case "failed":
-      if (words === SWITCHED_OFF)
+      if (words === SERVICE_DISABLED)
         return [
           "not notified.",
           "The service is disabled. The notification will be sent when it is enabled.",
@@ -245,11 +258,11 @@ export function refusal(reason: string): readonly [what: string, more: string] {
     case "passedOn":
       return ["handled by another member.", ""];
     default:
-      return ["not notified.", `${capital(reason)}.`];
+      return ["not notified.", `${capitalize(reason)}.`];
   }
 }
 
-function waitingFor(handler: string, { health }: Known): string {
+function waitingFor(handler: string, { health }: AlertContext): string {
   const one = health.find((each) => each.handler === handler);
   if (one?.health === "failing") return `Retrying. Last error: “${one.reason}”.`;
   if (one?.health === "slow") return "The receiver is rate limiting notifications.";
@@ -257,18 +270,18 @@ function waitingFor(handler: string, { health }: Known): string {
   return "";
 }
 
-export function silenceWords(reason: string, { silences }: Known): string {
-  if (!reason.startsWith("silence ")) return `${capital(reason)}.`;
+export function formatSilence(reason: string, { silences }: AlertContext): string {
+  if (!reason.startsWith("silence ")) return `${capitalize(reason)}.`;
   const id = reason.replace(/^silence /, "");
   const silence = silences.find((one) => one.id === id);
   if (silence === undefined) return "A silence matched this alert.";
   const { author, comment, ends } = silence;
 
   const why = comment === "" ? "" : ` (“${comment}”)`;
-  return `Silenced by ${author}${why} until ${clock(Date.parse(ends))}.`;
+  return `Silenced by ${author}${why} until ${formatTime(Date.parse(ends))}.`;
 }
 
-function matchWords(handler: string, reason: string, { defined }: Known): string {
+function formatMismatch(handler: string, reason: string, { defined }: AlertContext): string {
   const match = defined.find(({ id }) => id === handler)?.match ?? "";
   if (reason !== "the match expression is false") return `The match expression failed: ${reason}.`;
   return match === ""
@@ -276,40 +289,40 @@ function matchWords(handler: string, reason: string, { defined }: Known): string
     : `The match expression is false: ${match}`;
 }
 
-export function capital(text: string): string {
+export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** The time range of a chart, in milliseconds since the epoch. */
-export interface Hours {
+export interface TimeRange {
   readonly from: number;
   readonly to: number;
 }
 
 /** The visible part of the timeline. */
-export interface Told {
-  readonly lines: readonly Line[];
-  readonly hours: Hours;
+export interface Timeline {
+  readonly lines: readonly TimelineEntry[];
+  readonly hours: TimeRange;
   /** There are earlier entries that the user can expand. */
   readonly hasMore: boolean;
   /** The start of the alert is no longer in the history. */
-  readonly isForgotten: boolean;
+  readonly isTruncated: boolean;
 }
 
-interface Look {
+interface TimelineOptions {
   readonly now: number;
   /** Show all entries instead of only the last 24 hours. */
   readonly isWhole: boolean;
 }
 
-export function toldOf(
+export function buildTimeline(
   { beganMs, endedMs }: { readonly beganMs: number; readonly endedMs: number },
-  known: Known,
-  { now, isWhole }: Look,
-): Told {
+  known: AlertContext,
+  { now, isWhole }: TimelineOptions,
+): Timeline {
   const evaluations = isWhole ? known.evaluations : latest(known.evaluations, now);
   const hasMore = evaluations.length < known.evaluations.length;
-  const lines = linesOf({ ...known, evaluations });
+  const lines = entriesOf({ ...known, evaluations });
   const times = [beganMs, Math.min(endedMs, now), ...lines.map(({ at }) => at)];
   const [first, last] = [Math.min(...times), Math.max(...times)];
   const room = Math.max(1000, (last - first) * 0.04);
@@ -318,19 +331,19 @@ export function toldOf(
     lines,
     hours: { from: first - room, to: last + room },
     hasMore,
-    isForgotten: !hasMore && earliest !== undefined && earliest.previousLevel !== "OK",
+    isTruncated: !hasMore && earliest !== undefined && earliest.previousLevel !== "OK",
   };
 }
 
 /** Returns the evaluations of the last 24 hours, and at least the whole latest occurrence. */
 export function latest(evaluations: readonly Evaluation[], now: number): readonly Evaluation[] {
-  const begun = evaluations.length - episode(evaluations).length;
+  const begun = evaluations.length - latestOccurrence(evaluations).length;
   const today = evaluations.findIndex(({ time }) => Date.parse(time) > now - DAY_MS);
   return evaluations.slice(today < 0 ? begun : Math.min(begun, today));
 }
 
 /** Returns the evaluations since the alert last started firing. */
-export function episode(evaluations: readonly Evaluation[]): readonly Evaluation[] {
+export function latestOccurrence(evaluations: readonly Evaluation[]): readonly Evaluation[] {
   const start = evaluations.findLastIndex(
     ({ level, previousLevel }) => previousLevel === "OK" && level !== "OK",
   );

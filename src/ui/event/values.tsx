@@ -2,8 +2,8 @@
 
 import type { LevelThreshold } from "#tasks/threshold-rules/rule.ts";
 import type { Alert } from "../alerts/alert.ts";
-import { get, part, post } from "../api/api.ts";
-import type { Report, ScriptVars, Series, TriedAlert } from "../editor/answers.ts";
+import { encodePart, get, post } from "../api/api.ts";
+import type { BacktestAlert, BacktestReport, ScriptVars, Series } from "../editor/responses.ts";
 
 export interface Values {
   readonly field: string;
@@ -26,8 +26,8 @@ export async function loadValues(
   alert: Alert,
   { from, to }: { readonly from: number; readonly to: number },
 ): Promise<Values | undefined> {
-  const { script, vars, dbrps } = await get<TaskScript>(`/tasks/${part(task)}`);
-  const report = await post<Report>("/backtests", {
+  const { script, vars, dbrps } = await get<TaskScript>(`/tasks/${encodePart(task)}`);
+  const report = await post<BacktestReport>("/backtests", {
     id: task,
     script,
     vars,
@@ -35,16 +35,16 @@ export async function loadValues(
     start: new Date(Math.max(from, to - LENGTH_MAX_MS)).toISOString(),
     stop: new Date(to).toISOString(),
   });
-  const isOf = ({ topic, events }: TriedAlert): boolean =>
+  const isOf = ({ topic, events }: BacktestAlert): boolean =>
     topic === alert.topic || events.some(({ id }) => id === alert.id);
-  const tried = report.alerts.find(isOf) ?? report.alerts[0];
-  const series = tried && seriesOf(tried, alert);
-  if (tried === undefined || series === undefined || series.times.length === 0) return undefined;
-  return { field: tried.field, levels: tried.levels, series };
+  const backtest = report.alerts.find(isOf) ?? report.alerts[0];
+  const series = backtest && seriesOf(backtest, alert);
+  if (backtest === undefined || series === undefined || series.times.length === 0) return undefined;
+  return { field: backtest.field, levels: backtest.levels, series };
 }
 
 /** Finds the series that raised the alert, falling back to one with matching tags. */
-function seriesOf({ events, series }: TriedAlert, alert: Alert): Series | undefined {
+function seriesOf({ events, series }: BacktestAlert, alert: Alert): Series | undefined {
   const group = events.find(({ id }) => id === alert.id)?.group;
   const tags = alert.tags ?? {};
   const hasTags = (one: Series): boolean =>

@@ -5,9 +5,9 @@ import type { Definition } from "../components/commands.ts";
 import { type Kind, optionText, readOption, typeLabel } from "./kinds.ts";
 
 /** The text of each option's input, by option name. */
-export type Typed = Readonly<Record<string, string>>;
+export type OptionInputs = Readonly<Record<string, string>>;
 
-export function typedOf({ options }: Definition): Typed {
+export function inputsOf({ options }: Definition): OptionInputs {
   return Object.fromEntries(
     Object.entries(options ?? {}).map(([name, value]) => [name, optionText(value)]),
   );
@@ -15,22 +15,22 @@ export function typedOf({ options }: Definition): Typed {
 
 /** Builds the definition to save, dropping options that do not belong to the selected kind. */
 export function definitionOf(
-  words: Definition,
+  draft: Definition,
   kind: Kind | undefined,
-  typed: Typed,
-): Definition | { readonly problem: string } {
+  typed: OptionInputs,
+): Definition | { readonly errorText: string } {
   const options: Record<string, unknown> = {};
   for (const { name, takes } of kind?.options ?? []) {
     try {
       const value = readOption(takes, typed[name] ?? "");
       if (value !== undefined) options[name] = value;
     } catch {
-      return { problem: `${name} must be a JSON ${typeLabel(takes)}` };
+      return { errorText: `${name} must be a JSON ${typeLabel(takes)}` };
     }
   }
-  const { topic, id, match = "", group, keep } = words;
-  const steps = { after: stepOf(words.after), repeat: stepOf(words.repeat) };
-  return { topic, id, kind: words.kind, match, options, group, keep, ...steps };
+  const { topic, id, match = "", group, keep } = draft;
+  const steps = { after: stepOf(draft.after), repeat: stepOf(draft.repeat) };
+  return { topic, id, kind: draft.kind, match, options, group, keep, ...steps };
 }
 
 function stepOf(typed: string | undefined): string | undefined {
@@ -39,22 +39,33 @@ function stepOf(typed: string | undefined): string | undefined {
 }
 
 /** Options that identify a handler's destination, in order of preference. */
-const PLACES = ["channel", "to", "rota", "topic", "url", "path", "prog", "room", "chat-id", "call"];
+const DESTINATION_OPTIONS = [
+  "channel",
+  "to",
+  "rota",
+  "topic",
+  "url",
+  "path",
+  "prog",
+  "room",
+  "chat-id",
+  "call",
+];
 
 /**
  * Summarizes a handler's destination and match, such as `slack #ops`. Secrets in URLs are redacted.
  */
-export function receiverWords({ kind, options, match = "" }: Definition): string {
-  const name = PLACES.find((one) => optionText(options?.[one]) !== "");
-  const place = name === undefined ? "" : ` ${optionText(redactValue(options?.[name]))}`;
-  return `${kind}${place}${match === "" ? "" : `, when ${match}`}`;
+export function formatReceiver({ kind, options, match = "" }: Definition): string {
+  const name = DESTINATION_OPTIONS.find((one) => optionText(options?.[one]) !== "");
+  const destination = name === undefined ? "" : ` ${optionText(redactValue(options?.[name]))}`;
+  return `${kind}${destination}${match === "" ? "" : `, when ${match}`}`;
 }
 
 /**
  * Formats the escalation settings, such as "after 15m if unacknowledged, then every 1h". Empty if
  * there are none.
  */
-export function stepWords({ after, repeat }: Pick<Definition, "after" | "repeat">): string {
+export function formatEscalation({ after, repeat }: Pick<Definition, "after" | "repeat">): string {
   const first = after === undefined ? "" : `after ${after} if unacknowledged`;
   const then =
     repeat === undefined

@@ -3,7 +3,7 @@
 import { shortTopic } from "../alerts/alert.ts";
 import { linkTo } from "../components/route.ts";
 
-export function mendLink(topic: string, id = ""): string {
+export function editLink(topic: string, id = ""): string {
   const task = shortTopic(topic);
   return task === topic ? linkTo("handlers", { topic, id }) : linkTo("editor", { id: task });
 }

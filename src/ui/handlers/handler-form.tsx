@@ -1,12 +1,12 @@
 /** The form that creates or edits a handler. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { part, post, put, type Refusal } from "../api/api.ts";
+import { type ApiError, encodePart, post, put } from "../api/api.ts";
 import { type Definition, handlerCommand } from "../components/commands.ts";
-import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
-import { visible } from "../components/name.tsx";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { definitionOf, type Typed, typedOf } from "./draft.ts";
+import { definitionOf, inputsOf, type OptionInputs } from "./draft.ts";
 import { type Kind, loadKinds, type Option, typeLabel } from "./kinds.ts";
 
 interface Props {
@@ -19,33 +19,33 @@ interface Props {
 }
 
 export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
-  useFocusBack();
+  useRestoreFocus();
   const isNew = from.id === "";
   const [kinds, setKinds] = useState<readonly Kind[]>([]);
-  const [words, setWords] = useState(from);
-  const [typed, setTyped] = useState(() => typedOf(from));
-  const [problem, setProblem] = useState("");
+  const [draft, setDraft] = useState(from);
+  const [typed, setTyped] = useState(() => inputsOf(from));
+  const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
-  useFirstFocus(() => form.current?.querySelector<HTMLElement>("select"));
+  useInitialFocus(() => form.current?.querySelector<HTMLElement>("select"));
   useEffect(() => {
-    loadKinds().then(setKinds, ({ message }: Error) => setProblem(message));
+    loadKinds().then(setKinds, ({ message }: Error) => setErrorText(message));
   }, []);
-  const kind = kinds.find(({ name }) => name === words.kind);
-  const definition = definitionOf({ ...words, id: words.id || words.kind }, kind, typed);
+  const kind = kinds.find(({ name }) => name === draft.kind);
+  const definition = definitionOf({ ...draft, id: draft.id || draft.kind }, kind, typed);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    if ("problem" in definition) return setProblem(definition.problem);
-    const path = `/alerts/topics/${part(definition.topic)}/handlers`;
+    if ("errorText" in definition) return setErrorText(definition.errorText);
+    const path = `/alerts/topics/${encodePart(definition.topic)}/handlers`;
     try {
       if (isNew) await post(path, definition);
-      else await put(`${path}/${part(from.id)}`, definition);
+      else await put(`${path}/${encodePart(from.id)}`, definition);
       onDone(event.submitter?.getAttribute("name") === "test" ? definition : undefined);
     } catch (error) {
-      setProblem((error as Refusal).message);
+      setErrorText((error as ApiError).message);
     }
   };
   // The options cannot be parsed until the kind's schema has loaded.
-  const isOpen = kind === undefined || words.topic.trim() === "";
+  const isIncomplete = kind === undefined || draft.topic.trim() === "";
   return (
     <form
       class="silence handler"
@@ -53,9 +53,9 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
       onSubmit={submit}
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
-      <Whom
-        {...{ words, kinds, topics, isNew }}
-        change={(more) => setWords({ ...words, ...more })}
+      <CommonFields
+        {...{ draft, kinds, topics, isNew }}
+        change={(more) => setDraft({ ...draft, ...more })}
       />
       {kind !== undefined && (
         <Options
@@ -64,23 +64,23 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
           onType={(name, text) => setTyped({ ...typed, [name]: text })}
         />
       )}
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="covers refused" role="alert">
-          Could not save the handler: {visible(problem)}
+          Could not save the handler: {escapeHidden(errorText)}
         </p>
       )}
       <div class="go">
-        <button type="submit" class="primary" disabled={isOpen}>
+        <button type="submit" class="primary" disabled={isIncomplete}>
           {isNew ? "Create handler" : "Save"}
         </button>
-        <button type="submit" class="act" name="test" disabled={isOpen}>
+        <button type="submit" class="act" name="test" disabled={isIncomplete}>
           {isNew ? "Create and test" : "Save and test"}
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel
         </button>
-        {!isOpen && !("problem" in definition) && (
-          <code>{visible(handlerCommand(definition))}</code>
+        {!isIncomplete && !("errorText" in definition) && (
+          <code>{escapeHidden(handlerCommand(definition))}</code>
         )}
       </div>
     </form>
@@ -96,23 +96,23 @@ const MATCHES = [
   ["level() != OK", "No recoveries"],
 ] as const;
 
-interface WhomProps {
-  readonly words: Definition;
+interface CommonFieldsProps {
+  readonly draft: Definition;
   readonly kinds: readonly Kind[];
   readonly topics: readonly string[];
   readonly isNew: boolean;
-  readonly change: (words: Partial<Definition>) => void;
+  readonly change: (draft: Partial<Definition>) => void;
 }
 
 /** The fields that all kinds of handler have. */
-function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
+function CommonFields({ draft, kinds, topics, isNew, change }: CommonFieldsProps) {
   return (
     <>
       <label class="why by">
         Kind
         <select
           class="field"
-          value={words.kind}
+          value={draft.kind}
           onChange={({ currentTarget }) => change({ kind: currentTarget.value })}
         >
           <option value="">Select…</option>
@@ -129,7 +129,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
             Topic
             <input
               class="field"
-              value={words.topic}
+              value={draft.topic}
               placeholder="topic"
               list="known-topics"
               spellcheck={false}
@@ -145,8 +145,8 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
             Handler ID
             <input
               class="field"
-              value={words.id}
-              placeholder={words.kind || "name"}
+              value={draft.id}
+              placeholder={draft.kind || "name"}
               spellcheck={false}
               onInput={({ currentTarget }) => change({ id: currentTarget.value })}
             />
@@ -157,7 +157,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
         Match
         <input
           class="field"
-          value={words.match ?? ""}
+          value={draft.match ?? ""}
           placeholder="Optional, such as level() >= WARNING"
           list="usual-matches"
           spellcheck={false}
@@ -175,7 +175,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
           Delay
           <input
             class="field"
-            value={words.after ?? ""}
+            value={draft.after ?? ""}
             placeholder="0s"
             spellcheck={false}
             onInput={({ currentTarget }) => change({ after: currentTarget.value })}
@@ -185,7 +185,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
           Repeat interval
           <input
             class="field"
-            value={words.repeat ?? ""}
+            value={draft.repeat ?? ""}
             placeholder="never"
             spellcheck={false}
             onInput={({ currentTarget }) => change({ repeat: currentTarget.value })}
@@ -201,7 +201,7 @@ function Whom({ words, kinds, topics, isNew, change }: WhomProps) {
 
 interface OptionsProps {
   readonly kind: Kind;
-  readonly typed: Typed;
+  readonly typed: OptionInputs;
   readonly onType: (name: string, text: string) => void;
 }
 

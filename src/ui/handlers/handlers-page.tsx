@@ -3,27 +3,29 @@
 import { useEffect, useState } from "preact/hooks";
 import { redactValue } from "#lib/http/redact-url.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import type { Health } from "../api/answers.ts";
-import { get, part, post, type Refusal, remove } from "../api/api.ts";
+import { type ApiError, encodePart, get, post, remove } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
+import type { HandlerHealth } from "../api/responses.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import type { Definition } from "../components/commands.ts";
-import { Sure } from "../components/confirm-button.tsx";
-import { many } from "../components/format.ts";
-import { Sign, type SignName } from "../components/level-icon.tsx";
-import { Asking, Stale } from "../components/loading.tsx";
-import { Name, visible } from "../components/name.tsx";
-import { linkTo, type Place } from "../components/route.ts";
+import { ConfirmButton } from "../components/confirm-button.tsx";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
+import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
-import { receiverWords, stepWords } from "./draft.ts";
-import { mendLink } from "./edit-link.ts";
+import { formatEscalation, formatReceiver } from "./draft.ts";
+import { editLink } from "./edit-link.ts";
 import { HandlerForm } from "./handler-form.tsx";
-import { withRotasJoined } from "./rota-handlers.ts";
+import { mergeRotaHandlers } from "./rota-handlers.ts";
 import { ServiceForm } from "./service-form.tsx";
 
 const EVERY_MS = 5000;
 
-const SHOWN: Readonly<Record<Health["health"], readonly [sign: SignName, word: string]>> = {
+const SHOWN: Readonly<
+  Record<HandlerHealth["health"], readonly [icon: StatusIconName, word: string]>
+> = {
   failing: ["refused", "failing"],
   broken: ["refused", "misconfigured"],
   slow: ["waiting", "rate limited"],
@@ -34,27 +36,27 @@ const SHOWN: Readonly<Record<Health["health"], readonly [sign: SignName, word: s
 const ORDER = Object.keys(SHOWN);
 
 interface Loaded {
-  readonly handlers: readonly Health[];
+  readonly handlers: readonly HandlerHealth[];
   /** The definitions of topic handlers. Inline handlers are not included. */
   readonly defined: ReadonlyMap<string, Definition>;
   readonly topics: readonly string[];
   /** Topics that have events but no handlers. */
-  readonly lonely: readonly string[];
+  readonly unhandled: readonly string[];
 }
 
 async function load(signal: AbortSignal): Promise<Loaded> {
   const [{ handlers }, { topics }, known] = await Promise.all([
-    get<{ readonly handlers: readonly Health[] }>("/alerts/health", signal),
+    get<{ readonly handlers: readonly HandlerHealth[] }>("/alerts/health", signal),
     get<{ readonly topics: readonly { readonly id: string }[] }>("/alerts/topics", signal),
     get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers", signal),
   ]);
-  const heard = new Set(handlers.flatMap(({ topic, shownIn = topic }) => [topic, shownIn]));
-  const rank = ({ health }: Health): number => ORDER.indexOf(health);
+  const handled = new Set(handlers.flatMap(({ topic, shownIn = topic }) => [topic, shownIn]));
+  const rank = ({ health }: HandlerHealth): number => ORDER.indexOf(health);
   return {
-    handlers: withRotasJoined([...handlers].sort((a, b) => rank(a) - rank(b))),
+    handlers: mergeRotaHandlers([...handlers].sort((a, b) => rank(a) - rank(b))),
     defined: new Map(known.handlers.map((one) => [keyOf(one.topic, one.id), one])),
     topics: topics.map(({ id }) => id).filter((id) => shortTopic(id) === id),
-    lonely: topics.map(({ id }) => id).filter((id) => !heard.has(id)),
+    unhandled: topics.map(({ id }) => id).filter((id) => !handled.has(id)),
   };
 }
 
@@ -64,10 +66,10 @@ const keyOf = (topic: string, handler: string): string => JSON.stringify([topic,
  * `?topic=cpu&id=ops` edits a handler, and without `id` creates one. `&rota=storage` prefills an
  * `oncall` handler. `?service=slack` opens the settings of a service.
  */
-export function HandlersPage({ place: { query } }: { place: Place }) {
+export function HandlersPage({ route: { query } }: { route: Route }) {
   const polled = usePolled("handlers", load, EVERY_MS);
-  const { data, again } = polled;
-  const { problem, attempt } = useAttempts(again);
+  const { data, refresh } = polled;
+  const { errorText, runAction } = useActionRunner(refresh);
   /** The key of the handler that was just saved with "Save and test". */
   const [tested, setTested] = useState<string>();
   const [topic, id] = [query.get("topic"), query.get("id") ?? ""];
@@ -75,8 +77,8 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
   useEffect(() => {
     setTitle("Handlers");
   }, []);
-  if (data === undefined) return <Asking what="handlers" refusal={polled.refusal} />;
-  const { handlers, lonely, defined } = data;
+  if (data === undefined) return <Loading what="handlers" loadError={polled.loadError} />;
+  const { handlers, unhandled, defined } = data;
   const opened =
     topic === null
       ? undefined
@@ -86,10 +88,10 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
   };
   return (
     <section class="now">
-      <Stale polled={polled} />
+      <StaleWarning polled={polled} />
       <div class="heading">
         <h1>Handlers</h1>
-        {handlers.length > 0 && <p class="aside">{many(handlers.length, "handler")}</p>}
+        {handlers.length > 0 && <p class="aside">{pluralize(handlers.length, "handler")}</p>}
         {opened === undefined && (
           <span class="go">
             <a class={handlers.length === 0 ? "primary" : "act"} href="#handlers?topic=">
@@ -98,7 +100,7 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
           </span>
         )}
       </div>
-      <Problem text={problem} />
+      <ErrorMessage text={errorText} />
       {service !== "" && <ServiceForm key={service} name={service} onClose={close} />}
       {opened !== undefined && (
         <HandlerForm
@@ -108,7 +110,7 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
           onCancel={close}
           onDone={(handler) => {
             setTested(handler && keyOf(handler.topic, handler.id));
-            again();
+            refresh();
             close();
           }}
         />
@@ -127,28 +129,28 @@ export function HandlersPage({ place: { query } }: { place: Place }) {
             isTested={tested === keyOf(one.topic, one.handler)}
             defined={defined.get(keyOf(one.topic, one.handler))}
             onDelete={() =>
-              attempt(`Could not delete ${one.handler}`, () =>
+              runAction(`Could not delete ${one.handler}`, () =>
                 remove(pathOf(one.topic, one.handler)),
               )
             }
           />
         ))}
       </ol>
-      {lonely.length > 0 && (
+      {unhandled.length > 0 && (
         <>
           <h2 class="part">
-            Topics without handlers <span class="faint">{lonely.length}</span>
+            Topics without handlers <span class="faint">{unhandled.length}</span>
           </h2>
           <p class="aside lonely">
             Alerts in these topics appear only in the web UI:{" "}
-            {lonely.slice(0, 50).map((one) => (
+            {unhandled.slice(0, 50).map((one) => (
               <span key={one}>
-                <a class="link word" href={mendLink(one)}>
+                <a class="link word" href={editLink(one)}>
                   <Name>{shortTopic(one)}</Name>
                 </a>{" "}
               </span>
             ))}
-            {lonely.length > 50 && `and ${lonely.length - 50} more`}
+            {unhandled.length > 50 && `and ${unhandled.length - 50} more`}
           </p>
         </>
       )}
@@ -163,10 +165,10 @@ function proposed(rota: string | null): Pick<Definition, "kind" | "options"> {
 }
 
 const pathOf = (topic: string, handler: string): string =>
-  `/alerts/topics/${part(topic)}/handlers/${part(handler)}`;
+  `/alerts/topics/${encodePart(topic)}/handlers/${encodePart(handler)}`;
 
 interface LineProps {
-  readonly one: Health;
+  readonly one: HandlerHealth;
   readonly defined: Definition | undefined;
   /** Send a test as soon as the row is shown. */
   readonly isTested: boolean;
@@ -175,25 +177,31 @@ interface LineProps {
 
 function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
   const { topic, handler, health, waiting, reason } = one;
-  const [sign, word] = SHOWN[health];
-  const steps = defined === undefined ? "" : stepWords(defined);
+  const [icon, word] = SHOWN[health];
+  const steps = defined === undefined ? "" : formatEscalation(defined);
   const [isOpen, setOpen] = useState(false);
-  const [said, setSaid] = useState<{ readonly sign: SignName; readonly text: string }>();
+  const [testResult, setTestResult] = useState<{
+    readonly icon: StatusIconName;
+    readonly text: string;
+  }>();
   const test = async (): Promise<void> => {
-    setSaid({ sign: "waiting", text: "Sending test…" });
+    setTestResult({ icon: "waiting", text: "Sending test…" });
     try {
       const body = { topic, handler };
       const { success, message } = await post<{ success: boolean; message: string }>(
         "/alerts/tests",
         body,
       );
-      setSaid(
+      setTestResult(
         success
-          ? { sign: "told", text: "Test notification sent." }
-          : { sign: "refused", text: `Test failed: ${message}` },
+          ? { icon: "told", text: "Test notification sent." }
+          : { icon: "refused", text: `Test failed: ${message}` },
       );
     } catch (error) {
-      setSaid({ sign: "refused", text: `Could not send the test: ${(error as Refusal).message}` });
+      setTestResult({
+        icon: "refused",
+        text: `Could not send the test: ${(error as ApiError).message}`,
+      });
     }
   };
   useEffect(() => {
@@ -201,8 +209,8 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
   }, [isTested]);
   return (
     <li>
-      <span class={`state-word ${sign}`}>
-        <Sign name={sign} />
+      <span class={`state-word ${icon}`}>
+        <StatusIcon name={icon} />
         {word}
       </span>
       <div>
@@ -214,36 +222,42 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
           {defined !== undefined && (
             <>
               {" "}
-              → <Name>{receiverWords(defined)}</Name>
+              → <Name>{formatReceiver(defined)}</Name>
             </>
           )}
           {steps !== "" && `, ${steps}`}
         </span>
-        {reason !== "" && <small class="refused">{visible(reason)}</small>}
-        {said !== undefined && (
-          <small class={said.sign} role="status">
-            {visible(said.text)}
+        {reason !== "" && <small class="refused">{escapeHidden(reason)}</small>}
+        {testResult !== undefined && (
+          <small class={testResult.icon} role="status">
+            {escapeHidden(testResult.text)}
           </small>
         )}
         {isOpen && (
           <>
             <Queue topic={topic} handler={handler} defined={defined} />
-            {defined !== undefined && <Sure does="Delete" what={handler} onSure={onDelete} />}
+            {defined !== undefined && (
+              <ConfirmButton action="Delete" target={handler} onConfirm={onDelete} />
+            )}
           </>
         )}
       </div>
-      <span class="counts">{waiting > 0 && `${many(waiting, "notification")} queued`}</span>
+      <span class="counts">{waiting > 0 && `${pluralize(waiting, "notification")} queued`}</span>
       <span class="go">
         <button
           type="button"
           class="link"
           aria-expanded={isOpen}
-          aria-label={`Details of ${visible(handler)}`}
+          aria-label={`Details of ${escapeHidden(handler)}`}
           onClick={() => setOpen(!isOpen)}
         >
           {isOpen ? "Hide" : "Details"}
         </button>
-        <a class="link" href={mendLink(topic, handler)} aria-label={`Edit ${visible(handler)}`}>
+        <a
+          class="link"
+          href={editLink(topic, handler)}
+          aria-label={`Edit ${escapeHidden(handler)}`}
+        >
           Edit
         </a>
         <button type="button" class="act" onClick={test}>
@@ -254,7 +268,7 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
   );
 }
 
-interface QueueAnswer {
+interface QueueResponse {
   readonly kind: string;
   readonly sent: number;
   readonly failed: number;
@@ -273,13 +287,13 @@ interface QueueProps {
 
 function Queue({ topic, handler, defined }: QueueProps) {
   const path = `${pathOf(topic, handler)}/queue`;
-  const { data: queue, refusal } = usePolled(
+  const { data: queue, loadError } = usePolled(
     path,
-    (signal) => get<QueueAnswer>(path, signal),
+    (signal) => get<QueueResponse>(path, signal),
     EVERY_MS,
   );
   if (queue === undefined)
-    return <small>{refusal === undefined ? "Loading…" : visible(refusal.message)}</small>;
+    return <small>{loadError === undefined ? "Loading…" : escapeHidden(loadError.message)}</small>;
   const facts: readonly (readonly [name: string, value: string])[] = [
     ["Kind", queue.kind],
     ["Sent", String(queue.sent)],

@@ -1,14 +1,14 @@
 /** Merges the per-person handlers of a rota into one row, which shows their worst health. */
 
 import { isOfRota, receiverName } from "#alert/receiver-name.ts";
-import type { Health } from "../api/answers.ts";
+import type { HandlerHealth } from "../api/responses.ts";
 
 /** `handlers` must be sorted with the worst health first. */
-export function withRotasJoined(handlers: readonly Health[]): readonly Health[] {
+export function mergeRotaHandlers(handlers: readonly HandlerHealth[]): readonly HandlerHealth[] {
   const topics = Map.groupBy(handlers, ({ topic }) => topic);
   const namesIn = (topic: string): readonly string[] =>
     (topics.get(topic) ?? []).map(({ handler }) => handler);
-  const joined = new Map<string, Health>();
+  const joined = new Map<string, HandlerHealth>();
   for (const one of handlers) {
     const { topic, handler, reason, waiting } = one;
     const rota = namesIn(topic).find((name) => isOfRota(name, [handler]));

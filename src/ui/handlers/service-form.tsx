@@ -1,21 +1,21 @@
 /** The form that configures a service on all members and sends a test. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Refusal } from "../api/api.ts";
-import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
-import { Sign } from "../components/level-icon.tsx";
-import { visible } from "../components/name.tsx";
+import type { ApiError } from "../api/api.ts";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import type { Element } from "../config/section.ts";
+import type { ConfigElement } from "../config/section.ts";
 import { optionText, typeLabel } from "./kinds.ts";
 import {
-  isRare,
+  isAdvanced,
   loadService,
-  type NotTaken,
+  type MemberFailure,
   type Setting,
   saveService,
   settingsOf,
-  tryService,
+  testService,
 } from "./service.ts";
 
 interface Props {
@@ -25,33 +25,33 @@ interface Props {
 
 /** The result of saving. */
 interface Saved {
-  readonly failed: readonly NotTaken[];
+  readonly failed: readonly MemberFailure[];
   /** The test's error. Empty on success, and undefined while the test is running. */
   readonly test?: string;
 }
 
 export function ServiceForm({ name, onClose }: Props) {
-  useFocusBack();
-  const [element, setElement] = useState<Element>();
+  useRestoreFocus();
+  const [element, setElement] = useState<ConfigElement>();
   const [typed, setTyped] = useState<ReadonlyMap<Setting, string>>(new Map());
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const [saved, setSaved] = useState<Saved>();
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {
-    loadService(name).then(setElement, ({ message }: Error) => setProblem(message));
+    loadService(name).then(setElement, ({ message }: Error) => setErrorText(message));
   }, [name]);
-  useFirstFocus(() => form.current?.querySelector<HTMLElement>(".options input"), [element]);
+  useInitialFocus(() => form.current?.querySelector<HTMLElement>(".options input"), [element]);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (element === undefined) return;
-    setProblem("");
+    setErrorText("");
     setSaved(undefined);
     try {
       const failed = await saveService(element, typed);
       setSaved({ failed });
-      setSaved({ failed, test: await tryService(name) });
+      setSaved({ failed, test: await testService(name) });
     } catch (error) {
-      setProblem((error as Refusal).message);
+      setErrorText((error as ApiError).message);
     }
   };
   const settings = element === undefined ? [] : settingsOf(element);
@@ -75,19 +75,19 @@ export function ServiceForm({ name, onClose }: Props) {
       onKeyDown={({ key }) => key === "Escape" && onClose()}
     >
       <p class="covers">
-        <b>{visible(name)}</b> settings apply to all handlers of this kind, on all members.{" "}
+        <b>{escapeHidden(name)}</b> settings apply to all handlers of this kind, on all members.{" "}
         <a href={`docs/configuration.md#${encodeURIComponent(name)}`}>Documentation</a>
       </p>
-      {fields(settings.filter((one) => !isRare(one)))}
-      {settings.some(isRare) && (
+      {fields(settings.filter((one) => !isAdvanced(one)))}
+      {settings.some(isAdvanced) && (
         <details class="covers">
           <summary>Advanced options</summary>
-          {fields(settings.filter(isRare))}
+          {fields(settings.filter(isAdvanced))}
         </details>
       )}
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="covers refused" role="alert">
-          Could not save the settings: {visible(problem)}
+          Could not save the settings: {escapeHidden(errorText)}
         </p>
       )}
       {saved !== undefined && <Outcome name={name} {...saved} />}
@@ -98,7 +98,7 @@ export function ServiceForm({ name, onClose }: Props) {
         <button type="button" class="link" onClick={onClose}>
           Close
         </button>
-        <code>{visible(`kapacitor config set -everywhere ${name} enabled=true …`)}</code>
+        <code>{escapeHidden(`kapacitor config set -everywhere ${name} enabled=true …`)}</code>
       </div>
     </form>
   );
@@ -115,21 +115,21 @@ function Outcome({ name, failed, test }: Saved & { readonly name: string }) {
     <div class="covers" role="status">
       {failed.length === 0 && (
         <p class="state-word told">
-          <Sign name="told" /> Saved on all members.
+          <StatusIcon name="told" /> Saved on all members.
         </p>
       )}
       {failed.map(({ member, error }) => (
         <p key={member} class="fault">
-          <Sign name="refused" />
+          <StatusIcon name="refused" />
           <span>
-            <strong>Not saved on {visible(member)}:</strong> {visible(error)}
+            <strong>Not saved on {escapeHidden(member)}:</strong> {escapeHidden(error)}
           </span>
         </p>
       ))}
       {test === undefined && <p class="aside">Sending test…</p>}
       {test === "" && (
         <p class="state-word told">
-          <Sign name="told" /> Test notification sent.{" "}
+          <StatusIcon name="told" /> Test notification sent.{" "}
           <a class="link" href={linkTo("handlers", { topic: "" })}>
             Add handler
           </a>
@@ -137,9 +137,9 @@ function Outcome({ name, failed, test }: Saved & { readonly name: string }) {
       )}
       {test !== undefined && test !== "" && (
         <p class="fault">
-          <Sign name="refused" />
+          <StatusIcon name="refused" />
           <span>
-            <strong>Test of {visible(name)} failed:</strong> {visible(test)}
+            <strong>Test of {escapeHidden(name)} failed:</strong> {escapeHidden(test)}
           </span>
         </p>
       )}

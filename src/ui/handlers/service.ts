@@ -1,7 +1,7 @@
 /** Loads, saves and tests the configuration of a notification service. */
 
-import { part, post } from "../api/api.ts";
-import { type Element, load } from "../config/section.ts";
+import { encodePart, post } from "../api/api.ts";
+import { type ConfigElement, load } from "../config/section.ts";
 import { readOption } from "./kinds.ts";
 
 export interface Setting {
@@ -14,12 +14,12 @@ export interface Setting {
 }
 
 /** Options that are shown under "Advanced options". */
-const RARE =
+const ADVANCED =
   /^(?:ssl-|insecure-|global$|state-changes-only$|default$|idle-|timeout$|max-|parse-mode)/;
 
-export const isRare = ({ name }: Setting): boolean => RARE.test(name);
+export const isAdvanced = ({ name }: Setting): boolean => ADVANCED.test(name);
 
-export async function loadService(name: string): Promise<Element> {
+export async function loadService(name: string): Promise<ConfigElement> {
   const found = (await load()).filter(({ section }) => section === name);
   const [first] = found;
   if (first === undefined)
@@ -27,7 +27,7 @@ export async function loadService(name: string): Promise<Element> {
   return found.find(({ isOn }) => isOn) ?? first;
 }
 
-export function settingsOf({ options, redacted }: Element): readonly Setting[] {
+export function settingsOf({ options, redacted }: ConfigElement): readonly Setting[] {
   return Object.entries(options)
     .filter(([name]) => name !== "enabled")
     .map(([name, value]) => {
@@ -43,7 +43,7 @@ function takesOf(value: unknown): Setting["takes"] {
   return typeof value === "number" ? "number" : "value";
 }
 
-export interface NotTaken {
+export interface MemberFailure {
   readonly member: string;
   readonly error: string;
 }
@@ -53,24 +53,24 @@ export interface NotTaken {
  * Rejects with an `ApiError`.
  */
 export async function saveService(
-  { section, name }: Element,
+  { section, name }: ConfigElement,
   typed: ReadonlyMap<Setting, string>,
-): Promise<readonly NotTaken[]> {
+): Promise<readonly MemberFailure[]> {
   const changed = [...typed].map(([{ name: option, takes }, text]) => [
     option,
     takes === "text" ? text : (readOption(takes, text) ?? null),
   ]);
-  const { failed } = await post<{ readonly failed: readonly NotTaken[] }>(
-    `/config/${part(section)}/${part(name)}?everywhere=true`,
+  const { failed } = await post<{ readonly failed: readonly MemberFailure[] }>(
+    `/config/${encodePart(section)}/${encodePart(name)}?everywhere=true`,
     { set: { ...Object.fromEntries(changed), enabled: true } },
   );
   return failed;
 }
 
 /** Sends a test from this member. Returns the error, or an empty string on success. */
-export async function tryService(name: string): Promise<string> {
+export async function testService(name: string): Promise<string> {
   const { success, message } = await post<{ readonly success: boolean; readonly message: string }>(
-    `/service-tests/${part(name)}`,
+    `/service-tests/${encodePart(name)}`,
     {},
   );
   return success ? "" : message || "no error message";

@@ -1,9 +1,9 @@
 /** A bar chart of the alerts that fired over time, by highest level, with the marks. */
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-import type { HistorySummary, NamedMoment } from "../api/answers.ts";
-import { clock, durationMs, many } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
+import type { HistoryMark, HistorySummary } from "../api/responses.ts";
+import { durationMs, formatTime, pluralize } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
 
 const LEVELS = ["CRITICAL", "WARNING", "INFO"] as const;
 /** The height of the view box. Each bar is one unit wide. */
@@ -18,7 +18,7 @@ const LAST_ON_PHONE = 0.82;
 
 interface Props {
   readonly summary: HistorySummary;
-  readonly marks: readonly NamedMoment[];
+  readonly marks: readonly HistoryMark[];
 }
 
 export function Chart({ summary, marks }: Props) {
@@ -47,7 +47,7 @@ export function Chart({ summary, marks }: Props) {
   const label =
     peak === undefined
       ? "No alerts fired."
-      : `${many(summary.alerts, "alert")} fired, with a peak of ${largest} at ${clock(Date.parse(peak.time))}.`;
+      : `${pluralize(summary.alerts, "alert")} fired, with a peak of ${largest} at ${formatTime(Date.parse(peak.time))}.`;
   return (
     <figure class="over-time">
       <span class="most">{peak === undefined ? "" : most.toLocaleString("en")}</span>
@@ -80,9 +80,9 @@ export function Chart({ summary, marks }: Props) {
               key={id}
               class={`moment ${at > 70 ? "late" : ""}`}
               style={{ left: `${at}%` }}
-              title={clock(Date.parse(time))}
+              title={formatTime(Date.parse(time))}
             >
-              <span dir="auto">{visible(text)}</span>
+              <span dir="auto">{escapeHidden(text)}</span>
             </span>
           );
         })}

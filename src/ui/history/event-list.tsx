@@ -3,18 +3,18 @@
 import { useEffect, useState } from "preact/hooks";
 import { receiverNames } from "#alert/receiver-name.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import type { HistoryEvent, HistoryPage, NamedMoment } from "../api/answers.ts";
-import { get, type Refusal } from "../api/api.ts";
-import { Mark, Sign, Time } from "../components/level-icon.tsx";
-import { Name, short, visible } from "../components/name.tsx";
+import { type ApiError, get } from "../api/api.ts";
+import type { HistoryEvent, HistoryMark, HistoryPage } from "../api/responses.ts";
+import { LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
+import { escapeHidden, Name, truncateName } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 
 const PAGE = 50;
 
 interface Props {
   /** The query string that selects the events. */
-  readonly asked: string;
-  readonly marks: readonly NamedMoment[];
+  readonly query: string;
+  readonly marks: readonly HistoryMark[];
   /** The list is reloaded whenever this value changes. */
   readonly round: number;
 }
@@ -24,34 +24,34 @@ interface Found {
   readonly next: string;
 }
 
-export function Happened({ asked, marks, round }: Props) {
+export function HistoryEvents({ query, marks, round }: Props) {
   const [found, setFound] = useState<Found>({ events: [], next: "" });
   const [more, setMore] = useState(0);
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   useEffect(() => {
     let isOver = false;
-    const ask = async (): Promise<void> => {
+    const load = async (): Promise<void> => {
       const events: HistoryEvent[] = [];
       let next = "";
       // Reload the earlier pages too, because they may have changed.
       for (let page = 0; page <= more; page++) {
-        const answer = await get<HistoryPage>(
-          `/alerts/history?${asked}&limit=${PAGE}&after=${next}`,
+        const response = await get<HistoryPage>(
+          `/alerts/history?${query}&limit=${PAGE}&after=${next}`,
         );
-        events.push(...answer.events);
-        next = answer.next;
+        events.push(...response.events);
+        next = response.next;
         if (next === "") break;
       }
       if (!isOver) setFound({ events, next });
     };
-    ask().then(
-      () => setProblem(""),
-      (error: Refusal) => setProblem(error.message),
+    load().then(
+      () => setErrorText(""),
+      (error: ApiError) => setErrorText(error.message),
     );
     return () => {
       isOver = true;
     };
-  }, [asked, more, round]);
+  }, [query, more, round]);
   const first = found.next === "" ? 0 : Date.parse(found.events.at(-1)?.time ?? "");
   const rows = [
     ...found.events.map((event) => ({ at: Date.parse(event.time), event, mark: undefined })),
@@ -62,10 +62,10 @@ export function Happened({ asked, marks, round }: Props) {
   return (
     <section>
       <h2 class="part">Events</h2>
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="fault" role="alert">
-          <Sign name="refused" />
-          {visible(problem)}
+          <StatusIcon name="refused" />
+          {escapeHidden(errorText)}
         </p>
       )}
       <ol class="lines happened">
@@ -99,15 +99,15 @@ function Line({ event }: { event: HistoryEvent }) {
   const last = [...new Map(handlers.map((one) => [one.handler, one])).values()];
   const names = (outcome: string): string =>
     receiverNames(last.filter((one) => one.outcome === outcome).map((one) => one.handler))
-      .map(short)
+      .map(truncateName)
       .join(", ");
   const [told, failed] = [names("told"), names("failed")];
   return (
     <>
       <div class="what-changed">
-        <Mark level={level} />
+        <LevelIcon level={level} />
         <a class="plain" href={linkTo("event", { topic, id })} dir="auto">
-          {visible(message.trim() === "" ? id : message)}
+          {escapeHidden(message.trim() === "" ? id : message)}
         </a>
         <small>
           <Name>{shortTopic(topic)}</Name>
@@ -115,7 +115,7 @@ function Line({ event }: { event: HistoryEvent }) {
       </div>
       <span class="counts">
         {told !== "" && <Name>{told}</Name>}
-        {failed !== "" && <small class="refused">{visible(failed)} failed</small>}
+        {failed !== "" && <small class="refused">{escapeHidden(failed)} failed</small>}
       </span>
     </>
   );

@@ -2,8 +2,8 @@
 
 import { tickString } from "#lib/formats/tick-text.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-import { wordsOf } from "../alerts/filter/filter.ts";
-import { part } from "../api/api.ts";
+import { splitTerms } from "../alerts/filter/filter.ts";
+import { encodePart } from "../api/api.ts";
 
 export interface Span {
   /** The value of the `days` parameter. */
@@ -73,12 +73,12 @@ const STEPS = [
 const BARS_MAX = 200;
 
 /** Builds the query string that the event list and the summary share. */
-export function asked(span: Span, filter: string, now: number): string {
+export function buildQuery(span: Span, filter: string, now: number): string {
   const from = span.from(now);
   const to = span.to?.(now);
   const iso = (at: number): string => new Date(at).toISOString();
   const until = to === undefined ? "" : `&until=${iso(to)}`;
-  return `since=${iso(from)}${until}${wordsAsked(filter)}`;
+  return `since=${iso(from)}${until}${filterParams(filter)}`;
 }
 
 /** Returns the bucket size of the chart. */
@@ -90,23 +90,23 @@ export function stepOf(span: Span, now: number): string {
 const LEVELS: ReadonlySet<string> = new Set(["ok", "info", "warning", "critical"]);
 
 /** Translates a filter such as `topic:disk host=db1 critical text` to query parameters. */
-function wordsAsked(filter: string): string {
+function filterParams(filter: string): string {
   const conditions: string[] = [];
-  const found = wordsOf(filter).map((word) => {
+  const found = splitTerms(filter).map((word) => {
     const [, name, how, given = ""] = /^([^\s=!:"]+)(!=|=|:)(.*)$/s.exec(word) ?? [];
     const value = given.replaceAll('"', "");
     const plain = word.replaceAll('"', "");
     if (name === undefined) {
       if (plain === "") return "";
-      return LEVELS.has(plain.toLowerCase()) ? `&level=${plain}` : `&text=${part(plain)}`;
+      return LEVELS.has(plain.toLowerCase()) ? `&level=${plain}` : `&text=${encodePart(plain)}`;
     }
     // Ignore an incomplete term.
     if (value === "") return "";
-    if (how !== "!=" && (name === "topic" || name === "id")) return `&${name}=${part(value)}`;
-    if (how !== "!=" && name === "level") return `&level=${part(value)}`;
+    if (how !== "!=" && (name === "topic" || name === "id")) return `&${name}=${encodePart(value)}`;
+    if (how !== "!=" && name === "level") return `&level=${encodePart(value)}`;
     conditions.push(`"${name}" ${how === "!=" ? "!=" : "=="} ${tickString(value)}`);
     return "";
   });
-  const match = conditions.length === 0 ? "" : `&match=${part(conditions.join(" AND "))}`;
+  const match = conditions.length === 0 ? "" : `&match=${encodePart(conditions.join(" AND "))}`;
   return found.join("") + match;
 }

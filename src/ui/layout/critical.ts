@@ -1,8 +1,8 @@
 /** Tracks critical alerts for the document title and for announcements. */
 
-import type { EventList } from "../api/answers.ts";
-import { many } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
+import type { EventList } from "../api/responses.ts";
+import { pluralize } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
 
 export interface CriticalAlert {
   readonly key: string;
@@ -19,10 +19,10 @@ export function criticalIn(list: EventList): readonly CriticalAlert[] {
 }
 
 /** Finds the alerts that were not in the previous list. The first list yields none. */
-export class News {
+export class NewAlertTracker {
   #known: ReadonlySet<string> | undefined;
 
-  of(alerts: readonly CriticalAlert[]): readonly CriticalAlert[] {
+  update(alerts: readonly CriticalAlert[]): readonly CriticalAlert[] {
     const known = this.#known;
     this.#known = new Set(alerts.map(({ key }) => key));
     return known === undefined ? [] : alerts.filter(({ key }) => !known.has(key));
@@ -30,9 +30,9 @@ export class News {
 }
 
 /** Screen readers announce up to this many alerts individually, and otherwise only the count. */
-const READ_MAX = 3;
+const ANNOUNCED_MAX = 3;
 
-export function newsWords(fresh: readonly CriticalAlert[]): string {
-  if (fresh.length > READ_MAX) return `${many(fresh.length, "new critical alert")}.`;
-  return fresh.map(({ message, id }) => `critical: ${visible(message || id)}.`).join(" ");
+export function formatAnnouncement(fresh: readonly CriticalAlert[]): string {
+  if (fresh.length > ANNOUNCED_MAX) return `${pluralize(fresh.length, "new critical alert")}.`;
+  return fresh.map(({ message, id }) => `critical: ${escapeHidden(message || id)}.`).join(" ");
 }

@@ -17,7 +17,7 @@ const PAGES = [
 const FIRST = 4;
 
 /** Maps each subpage to its entry in the navigation. */
-export const ABOVE: Readonly<Record<string, string>> = {
+export const PARENT_PAGES: Readonly<Record<string, string>> = {
   event: "alerts",
   task: "tasks",
   editor: "tasks",
@@ -60,7 +60,7 @@ function More({ page }: { page: string }) {
     return () => document.removeEventListener("pointerdown", leave);
   }, []);
   const rarer = PAGES.slice(FIRST);
-  const isHere = rarer.some(([name]) => name === page || name === ABOVE[page]);
+  const isHere = rarer.some(([name]) => name === page || name === PARENT_PAGES[page]);
   return (
     <details
       class={isHere ? "more here" : "more"}
@@ -86,5 +86,5 @@ function More({ page }: { page: string }) {
 
 function currentOf(name: string, page: string) {
   if (name === page) return { "aria-current": "page" as const };
-  return ABOVE[page] === name ? { "aria-current": true as const } : {};
+  return PARENT_PAGES[page] === name ? { "aria-current": true as const } : {};
 }

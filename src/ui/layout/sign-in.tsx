@@ -1,19 +1,19 @@
 /** The sign-in page. The password is sent once and exchanged for an HttpOnly session cookie. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { heard, post, type Refusal } from "../api/api.ts";
+import { type ApiError, post, setConnectionState } from "../api/api.ts";
 import { setTitle } from "../components/title.ts";
 
 interface Props {
   /** The user's previous session has expired. */
-  readonly isAgain: boolean;
+  readonly isExpired: boolean;
   readonly onDone: () => void;
 }
 
-export function SignIn({ isAgain, onDone }: Props) {
+export function SignIn({ isExpired, onDone }: Props) {
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => {
     setTitle("Sign in");
@@ -23,17 +23,17 @@ export function SignIn({ isAgain, onDone }: Props) {
     event.preventDefault();
     try {
       await post("/sessions", { name, password });
-      heard("there");
+      setConnectionState("there");
       onDone();
     } catch (error) {
       setPassword("");
-      setProblem(wordsFor(error as Refusal));
+      setErrorText(formatError(error as ApiError));
     }
   };
   return (
     <main class="door">
       <h1>Sign in to Kapacitor</h1>
-      {isAgain && (
+      {isExpired && (
         <p role="status">
           Your session has expired, for example because Kapacitor restarted. Sign in again to
           continue where you left off.
@@ -62,9 +62,9 @@ export function SignIn({ isAgain, onDone }: Props) {
             onInput={({ currentTarget }) => setPassword(currentTarget.value)}
           />
         </label>
-        {problem !== "" && (
+        {errorText !== "" && (
           <p class="refused" role="alert">
-            {problem}
+            {errorText}
           </p>
         )}
         <button type="submit" class="primary">
@@ -79,7 +79,7 @@ export function SignIn({ isAgain, onDone }: Props) {
   );
 }
 
-function wordsFor({ status, message }: Refusal): string {
+function formatError({ status, message }: ApiError): string {
   if (status === 401) return "Incorrect username or password.";
   if (status === 501)
     return "Authentication is not set up. Set enabled = true in [auth], and create a user.";

@@ -4,14 +4,14 @@
  */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { EventList } from "../api/answers.ts";
 import { get, warn, warning } from "../api/api.ts";
-import { lateMs, usePolled } from "../api/polled.ts";
-import { span } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
+import { staleMs, usePolled } from "../api/polled.ts";
+import type { EventList } from "../api/responses.ts";
+import { formatDuration } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { setCritical } from "../components/title.ts";
-import { type CriticalAlert, criticalIn, News, newsWords } from "./critical.ts";
+import { type CriticalAlert, criticalIn, formatAnnouncement, NewAlertTracker } from "./critical.ts";
 
 const EVERY_MS = 10_000;
 const SWITCH = "kapacitor.notify";
@@ -19,14 +19,14 @@ const SWITCH = "kapacitor.notify";
 const SHOWN_MAX = 3;
 
 /** Returns the screen reader announcement for new critical alerts. */
-export function useCriticalNews(): string {
+export function useCriticalAlerts(): string {
   const { data } = usePolled(
     "critical",
     (signal) => get<EventList>("/alerts/events?min-level=CRITICAL", signal),
     EVERY_MS,
     true,
   );
-  const news = useRef(new News());
+  const news = useRef(new NewAlertTracker());
   const [words, setWords] = useState("");
   // Clear the count when the user signs out.
   useEffect(() => () => setCritical(0), []);
@@ -35,8 +35,8 @@ export function useCriticalNews(): string {
     const alerts = criticalIn(data);
     setCritical(alerts.length);
     showIcon(alerts.length > 0);
-    const fresh = news.current.of(alerts);
-    setWords(newsWords(fresh));
+    const fresh = news.current.update(alerts);
+    setWords(formatAnnouncement(fresh));
     if (document.hidden && mayNotify()) fresh.slice(0, SHOWN_MAX).forEach(notify);
   }, [data]);
   return words;
@@ -84,23 +84,23 @@ export function NotifySwitch() {
 }
 
 /** Shows the age of the page's data while a refresh is overdue. */
-export function Late() {
+export function StaleBanner() {
   const [late, setLate] = useState(0);
   useEffect(() => {
-    const timer = setInterval(() => setLate(lateMs()), 1000);
+    const timer = setInterval(() => setLate(staleMs()), 1000);
     return () => clearInterval(timer);
   }, []);
   if (late === 0) return null;
   return (
     <p class="away" role="status">
-      <strong>This data is {span(late)} old.</strong> Kapacitor is responding slowly. Retrying
-      automatically.
+      <strong>This data is {formatDuration(late)} old.</strong> Kapacitor is responding slowly.
+      Retrying automatically.
     </p>
   );
 }
 
 /** Shows the server's warning about a change that was saved. */
-export function Warned() {
+export function WarningBanner() {
   const [text, setText] = useState(warning.text);
   useEffect(() => {
     warning.listeners.add(setText);
@@ -111,7 +111,7 @@ export function Warned() {
   if (text === "") return null;
   return (
     <p class="away" role="status">
-      <strong>Saved with a warning:</strong> {visible(text)}{" "}
+      <strong>Saved with a warning:</strong> {escapeHidden(text)}{" "}
       <button type="button" class="link" onClick={() => warn("")}>
         Close
       </button>

@@ -14,7 +14,7 @@ export interface LogLine {
   /** A successful HTTP request. These are hidden by default, because the UI itself causes many. */
   readonly isRequest: boolean;
   /** The message and fields in lower case, for the filter. */
-  readonly found: string;
+  readonly searchText: string;
 }
 
 /** Returns undefined for invalid JSON, such as a partial line at the end of the stream. */
@@ -38,7 +38,7 @@ export function readLine(id: number, text: string): LogLine | undefined {
     at: Date.parse(String(ts)),
     isRequest: msg === "http request" && Number(rest["status"]) < 400,
     level: LEVELS.find((level) => level === lvl) ?? "info",
-    found: [message, ...words].join(" ").toLowerCase(),
+    searchText: [message, ...words].join(" ").toLowerCase(),
   };
 }
 
@@ -58,7 +58,7 @@ export function newest(lines: readonly LogLine[]): readonly LogLine[] {
   });
 }
 
-export interface Wanted {
+export interface LogFilter {
   /** The minimum level. */
   readonly level: LogLevel;
   readonly withRequests: boolean;
@@ -68,7 +68,7 @@ export interface Wanted {
 
 export function matching(
   lines: readonly LogLine[],
-  { level, withRequests, text }: Wanted,
+  { level, withRequests, text }: LogFilter,
 ): readonly LogLine[] {
   const words = text.toLowerCase().split(/\s+/);
   const least = LEVELS.indexOf(level);
@@ -76,6 +76,6 @@ export function matching(
     (line) =>
       LEVELS.indexOf(line.level) >= least &&
       (withRequests || !line.isRequest) &&
-      words.every((word) => line.found.includes(word)),
+      words.every((word) => line.searchText.includes(word)),
   );
 }

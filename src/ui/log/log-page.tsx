@@ -2,14 +2,14 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { many } from "../components/format.ts";
-import { useKeys } from "../components/keys.ts";
-import { Sign, Time } from "../components/level-icon.tsx";
-import { Name, visible } from "../components/name.tsx";
-import type { Place } from "../components/route.ts";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon, Time } from "../components/level-icon.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
+import type { Route } from "../components/route.ts";
+import { useShortcuts } from "../components/shortcuts.ts";
 import { setTitle } from "../components/title.ts";
-import { changePlace } from "../components/use-route.ts";
-import { LINES_MAX, type LogLevel, type LogLine, matching, type Wanted } from "./log-line.ts";
+import { updateRoute } from "../components/use-route.ts";
+import { LINES_MAX, type LogFilter, type LogLevel, type LogLine, matching } from "./log-line.ts";
 import { useLog } from "./use-log.ts";
 
 const CHOICES: readonly (readonly [level: LogLevel, name: string])[] = [
@@ -19,14 +19,14 @@ const CHOICES: readonly (readonly [level: LogLevel, name: string])[] = [
   ["error", "errors"],
 ];
 
-export function LogPage({ place }: { place: Place }) {
-  const { query } = place;
+export function LogPage({ route }: { route: Route }) {
+  const { query } = route;
   const level = CHOICES.find(([one]) => one === query.get("level"))?.[0] ?? "info";
   const [filter, withRequests] = [query.get("q") ?? "", query.get("requests") === "yes"];
   const [isPaused, setPaused] = useState(false);
-  const { lines, waiting, refusal, clear } = useLog(level === "debug", isPaused);
+  const { lines, waiting, loadError, clear } = useLog(level === "debug", isPaused);
   const field = useRef<HTMLInputElement>(null);
-  useKeys({ "/": () => field.current?.focus(), p: () => setPaused(!isPaused) });
+  useShortcuts({ "/": () => field.current?.focus(), p: () => setPaused(!isPaused) });
   useEffect(() => {
     setTitle("Log");
   }, []);
@@ -39,8 +39,8 @@ export function LogPage({ place }: { place: Place }) {
         <h1>Log</h1>
         <p class="aside" role="status">
           {isPaused
-            ? `Paused${more > 0 ? `, ${many(more, "new line")}` : ""}`
-            : refusal === undefined
+            ? `Paused${more > 0 ? `, ${pluralize(more, "new line")}` : ""}`
+            : loadError === undefined
               ? "Live"
               : "Disconnected"}
         </p>
@@ -57,12 +57,12 @@ export function LogPage({ place }: { place: Place }) {
           </button>
         </p>
       </div>
-      <Finder {...{ place, field, wanted }} />
-      {refusal !== undefined && refusal.status !== 0 && (
+      <FilterBar {...{ route, field, wanted }} />
+      {loadError !== undefined && loadError.status !== 0 && (
         <p class="fault" role="alert">
-          <Sign name="refused" />
+          <StatusIcon name="refused" />
           <span>
-            <strong>Could not stream the log:</strong> {visible(refusal.message)}
+            <strong>Could not stream the log:</strong> {escapeHidden(loadError.message)}
           </span>
         </p>
       )}
@@ -70,7 +70,7 @@ export function LogPage({ place }: { place: Place }) {
         <p class="none">
           {lines.length === 0
             ? "No log entries yet. New entries appear as they are written."
-            : `None of the last ${many(lines.length, "line")} match the filter.`}
+            : `None of the last ${pluralize(lines.length, "line")} match the filter.`}
         </p>
       )}
       <ol class="log">
@@ -80,22 +80,22 @@ export function LogPage({ place }: { place: Place }) {
       </ol>
       {shown.length >= LINES_MAX && (
         <p class="none">
-          This page shows the last {many(LINES_MAX, "line")} only. Older lines are in the server’s
-          log file.
+          This page shows the last {pluralize(LINES_MAX, "line")} only. Older lines are in the
+          server’s log file.
         </p>
       )}
     </section>
   );
 }
 
-interface FinderProps {
-  readonly place: Place;
+interface FilterBarProps {
+  readonly route: Route;
   readonly field: RefObject<HTMLInputElement | null>;
-  readonly wanted: Wanted;
+  readonly wanted: LogFilter;
 }
 
 /** The filter controls, whose values are kept in the URL. */
-function Finder({ place, field, wanted }: FinderProps) {
+function FilterBar({ route, field, wanted }: FilterBarProps) {
   const { level, withRequests, text } = wanted;
   return (
     <div class="log-finder">
@@ -107,7 +107,7 @@ function Finder({ place, field, wanted }: FinderProps) {
           value={text}
           placeholder="Search the log"
           spellcheck={false}
-          onInput={({ currentTarget }) => changePlace(place, { q: currentTarget.value })}
+          onInput={({ currentTarget }) => updateRoute(route, { q: currentTarget.value })}
           onKeyDown={({ key, currentTarget }) =>
             key === "Escape" && currentTarget.closest("main")?.focus()
           }
@@ -121,7 +121,7 @@ function Finder({ place, field, wanted }: FinderProps) {
               type="radio"
               name="level"
               checked={one === level}
-              onChange={() => changePlace(place, { level: one })}
+              onChange={() => updateRoute(route, { level: one })}
             />
             <span>{name}</span>
           </label>
@@ -131,7 +131,7 @@ function Finder({ place, field, wanted }: FinderProps) {
         <input
           type="checkbox"
           checked={withRequests}
-          onChange={() => changePlace(place, { requests: withRequests ? "" : "yes" })}
+          onChange={() => updateRoute(route, { requests: withRequests ? "" : "yes" })}
         />{" "}
         Include successful HTTP requests
       </label>
@@ -146,7 +146,7 @@ function Line({ line }: { line: LogLine }) {
     <li class={level}>
       <Time at={at} seconds />
       <span class="level">
-        {level === "error" && <Sign name="refused" />}
+        {level === "error" && <StatusIcon name="refused" />}
         {level}
       </span>
       <p>
@@ -154,7 +154,7 @@ function Line({ line }: { line: LogLine }) {
         {fields.map(([key, value]) => (
           <span key={key}>
             {" "}
-            <i>{visible(key)}=</i>
+            <i>{escapeHidden(key)}=</i>
             <Name>{value}</Name>
           </span>
         ))}

@@ -4,12 +4,12 @@
  */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { follow, type Refusal } from "../api/api.ts";
+import { type ApiError, streamLines } from "../api/api.ts";
 import { LINES_MAX, type LogLine, newest, readLine } from "./log-line.ts";
 
 /** New lines are rendered in batches at this interval. */
 const SHOW_MS = 250;
-const AGAIN_MS = 1000;
+const RECONNECT_MS = 1000;
 
 export interface LiveLog {
   /** Newest first. */
@@ -17,11 +17,11 @@ export interface LiveLog {
   /** The lines that arrived while paused. */
   readonly waiting: readonly LogLine[];
   /** The error that interrupted the stream, if any. */
-  readonly refusal: Refusal | undefined;
+  readonly loadError: ApiError | undefined;
   readonly clear: () => void;
 }
 
-const keyOf = ({ at, found }: LogLine): string => `${at} ${found}`;
+const keyOf = ({ at, searchText }: LogLine): string => `${at} ${searchText}`;
 
 /**
  * Always streams from `info` upwards, or from `debug` with `withDebug`, and leaves filtering to the
@@ -33,7 +33,7 @@ export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
   const count = useRef(0);
   const [shown, setShown] = useState<readonly LogLine[]>([]);
   const [arrived, setArrived] = useState(0);
-  const [refusal, setRefusal] = useState<Refusal>();
+  const [loadError, setRefusal] = useState<ApiError>();
 
   useEffect(() => {
     const session = new AbortController();
@@ -41,7 +41,7 @@ export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
     let fresh: LogLine[] = [];
     /** Each stream starts with recent lines, so skip those that we already have. */
     let known: ReadonlySet<string> = new Set();
-    const take = (): void => {
+    const flush = (): void => {
       clearTimeout(timer);
       timer = undefined;
       kept.current = newest([...fresh.toReversed(), ...kept.current]);
@@ -55,23 +55,23 @@ export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
       fresh.push(line);
       setRefusal(undefined);
       // Timers are throttled in a hidden tab, so also flush by size.
-      if (fresh.length >= LINES_MAX) take();
-      else timer ??= setTimeout(take, SHOW_MS);
+      if (fresh.length >= LINES_MAX) flush();
+      else timer ??= setTimeout(flush, SHOW_MS);
     };
     const path = `/logs/live?last=${LINES_MAX}&lvl=${withDebug ? "debug" : "info"}%2B`;
     const run = async (): Promise<void> => {
       while (!session.signal.aborted) {
         known = new Set(kept.current.map(keyOf));
-        await follow(path, session.signal, onLine).catch((error: unknown) => {
-          if (!session.signal.aborted) setRefusal(error as Refusal);
+        await streamLines(path, session.signal, onLine).catch((error: unknown) => {
+          if (!session.signal.aborted) setRefusal(error as ApiError);
         });
-        await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+        await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));
       }
     };
     void run();
     return () => {
       session.abort();
-      take();
+      flush();
     };
   }, [withDebug]);
 
@@ -85,5 +85,5 @@ export function useLog(withDebug: boolean, isPaused: boolean): LiveLog {
   };
   const last = shown[0]?.id ?? 0;
   const waiting = isPaused ? kept.current.filter(({ id }) => id > last) : [];
-  return { lines: shown, waiting, refusal, clear };
+  return { lines: shown, waiting, loadError, clear };
 }

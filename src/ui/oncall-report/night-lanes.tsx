@@ -1,9 +1,9 @@
 /** Charts a night with one lane per person. A block lasts from a page until its acknowledgement. */
 
-import { clock, span } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
-import type { NightAlert } from "./answers.ts";
-import type { Span } from "./past.ts";
+import { formatDuration, formatTime } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
+import type { Span } from "./ranges.ts";
+import type { NightAlert } from "./responses.ts";
 
 const MARK_MS = 2 * 3_600_000;
 
@@ -47,13 +47,13 @@ export function NightLanes({
       <div class="lane hours">
         {hours.map((at) => (
           <span key={at} style={{ left: part(at - from) }}>
-            {clock(at).slice(-5)}
+            {formatTime(at).slice(-5)}
           </span>
         ))}
       </div>
       {lanesOf(alerts, now).map(({ name, awake }) => (
         <>
-          <span>{visible(name)}</span>
+          <span>{escapeHidden(name)}</span>
           <div class="lane line">
             {awake.map((one, i) => (
               <>
@@ -63,7 +63,7 @@ export function NightLanes({
                 />
                 {hasRoom(one, awake[i + 1]) && (
                   <span class="took" style={{ left: part(one.to - from) }}>
-                    {span(one.to - one.from)}
+                    {formatDuration(one.to - one.from)}
                   </span>
                 )}
               </>

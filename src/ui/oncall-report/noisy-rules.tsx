@@ -1,37 +1,44 @@
 /** Lists the rules that page people at night, each with a suggested change. */
 
-import { get, part } from "../api/api.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { clock, many } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
+import { encodePart, get } from "../api/api.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { formatTime, pluralize } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { keepDraft } from "../editor/drafts.ts";
 import type { SavedTask } from "../editor/editing.ts";
-import type { NoisyRule, RuleChange } from "./answers.ts";
+import type { NoisyRule, RuleChange } from "./responses.ts";
 
 /** With more alerts than this, the ticks are scaled down. */
 const TICKS_MAX = 100;
 
-export function NoisyRules({ rules, again }: { rules: readonly NoisyRule[]; again: () => void }) {
-  const { problem, attempt } = useAttempts(again);
+export function NoisyRules({
+  rules,
+  refresh,
+}: {
+  rules: readonly NoisyRule[];
+  refresh: () => void;
+}) {
+  const { errorText, runAction } = useActionRunner(refresh);
   if (rules.length === 0) return null;
   return (
     <>
       <h2 class="part">Noisy rules</h2>
-      <Problem text={problem} />
+      <ErrorMessage text={errorText} />
       <ul class="lines cause">
         {rules.map(({ task, woke, last, change, why }) => (
           <li key={task}>
             <span>
               <a class="plain" href={linkTo("task", { id: task })}>
-                {visible(task)}
+                {escapeHidden(task)}
               </a>
               <small>
-                paged at night {many(woke, "time")} in 30 days, last at {clock(Date.parse(last))}
+                paged at night {pluralize(woke, "time")} in 30 days, last at{" "}
+                {formatTime(Date.parse(last))}
               </small>
             </span>
             {change === null ? (
-              <span class="pale">{visible(why)}</span>
+              <span class="pale">{escapeHidden(why)}</span>
             ) : (
               <Spared {...{ change, why }} />
             )}
@@ -42,7 +49,9 @@ export function NoisyRules({ rules, again }: { rules: readonly NoisyRule[]; agai
                 type="button"
                 class="act"
                 onClick={() =>
-                  attempt(`Could not open ${task} in the editor`, () => openWith(task, change.edit))
+                  runAction(`Could not open ${task} in the editor`, () =>
+                    openWith(task, change.edit),
+                  )
                 }
               >
                 Open in editor
@@ -67,14 +76,14 @@ function Spared({ change: { leaves, of, words }, why }: { change: RuleChange; wh
         ))}
       </span>
       <b>{words}</b> would leave {leaves === 0 ? "none" : leaves} of {of}
-      {why !== "" && <small>{visible(why)}</small>}
+      {why !== "" && <small>{escapeHidden(why)}</small>}
     </span>
   );
 }
 
 /** Opens the change as an unsaved draft in the editor, where it is backtested. */
 async function openWith(id: string, edit: RuleChange["edit"]): Promise<void> {
-  const opened = await get<SavedTask>(`/tasks/${part(id)}?script-format=raw`);
+  const opened = await get<SavedTask>(`/tasks/${encodePart(id)}?script-format=raw`);
   const { script, vars } = opened;
   if (edit !== null) {
     const text = script.slice(0, edit.from) + edit.text + script.slice(edit.to);

@@ -2,8 +2,8 @@
 
 import { DAY_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
-import type { Rota, Turn } from "./answers.ts";
-import { momentOf, wallAt, weekday } from "./zone.ts";
+import type { Rota, Shift } from "./responses.ts";
+import { fromWallTime, toWallTime, weekday } from "./zone.ts";
 
 export const WEEKS = 4;
 
@@ -16,10 +16,10 @@ export interface Calendar {
 
 /** The calendar starts on Monday of the current week. */
 export function calendarOf(zone: string, now: number): Calendar {
-  const today = Math.floor(wallAt(zone, now) / DAY_MS);
+  const today = Math.floor(toWallTime(zone, now) / DAY_MS);
   const monday = today - weekday(today * DAY_MS);
   const days = Array.from({ length: WEEKS * 7 + 1 }, (_, i) =>
-    momentOf(zone, (monday + i) * DAY_MS),
+    fromWallTime(zone, (monday + i) * DAY_MS),
   );
   return { zone, now, days };
 }
@@ -28,7 +28,7 @@ export const beginOf = ({ days }: Calendar): number => days[0] ?? 0;
 export const endOf = ({ days }: Calendar): number => days.at(-1) ?? 0;
 
 /** Returns the offset of a time in days. Every day has the same width, even if it has 23 hours. */
-export function placeIn({ days }: Calendar, at: number): number {
+export function dayOffset({ days }: Calendar, at: number): number {
   const next = days.findIndex((day) => day > at);
   if (next === 0) return 0;
   if (next === -1) return days.length - 1;
@@ -46,7 +46,7 @@ export function clockChanges({ zone, days }: Calendar): ReadonlyMap<number, numb
 }
 
 /** One or more consecutive shifts of the same person, drawn as one bar. */
-export interface Bar extends Turn {
+export interface Bar extends Shift {
   /** The label of the lane, such as "08–18" or "nights". */
   readonly word: string;
 }
@@ -57,7 +57,7 @@ export interface Bar extends Turn {
 const APART_MS = DAY_MS;
 
 /** Whether a shift is intentionally empty: outside the rota's hours, or before the rota existed. */
-export function isLeftOut(id: string, { who, rota, instead }: Turn): boolean {
+export function isLeftOut(id: string, { who, rota, instead }: Shift): boolean {
   return who === "" && rota === id && instead === "";
 }
 
@@ -67,33 +67,33 @@ export function lanesOf({
   hours,
   turns,
 }: Pick<Rota, "id" | "hours" | "turns">): readonly (readonly Bar[])[] {
-  const shown = turns.filter((turn) => !isLeftOut(id, turn));
+  const shown = turns.filter((shift) => !isLeftOut(id, shift));
   const known = Map.groupBy(shown, ({ rota }) => rota);
   const own = known.get(id) ?? [];
   known.delete(id);
-  const others = [...known].map(([rota, all]) => joined(all, rota));
+  const others = [...known].map(([rota, all]) => mergeShifts(all, rota));
   if (own.length === 0) return others;
-  return [joined(own, hours === undefined ? "" : hoursWord(hours)), ...others];
+  return [mergeShifts(own, hours === undefined ? "" : hoursLabel(hours)), ...others];
 }
 
-function joined(turns: readonly Turn[], word: string): readonly Bar[] {
+function mergeShifts(turns: readonly Shift[], word: string): readonly Bar[] {
   const bars: Bar[] = [];
-  for (const turn of turns) {
+  for (const shift of turns) {
     const last = bars.at(-1);
     const goesOn =
       last !== undefined &&
-      turn.from - last.until < APART_MS &&
-      last.who === turn.who &&
-      last.instead === turn.instead &&
-      last.swap === turn.swap;
-    if (goesOn) bars[bars.length - 1] = { ...last, until: turn.until };
-    else bars.push({ ...turn, word });
+      shift.from - last.until < APART_MS &&
+      last.who === shift.who &&
+      last.instead === shift.instead &&
+      last.swap === shift.swap;
+    if (goesOn) bars[bars.length - 1] = { ...last, until: shift.until };
+    else bars.push({ ...shift, word });
   }
   return bars;
 }
 
 /** Returns a label such as "08–18" if all days have the same whole hours. */
-function hoursWord(hours: string): string {
+function hoursLabel(hours: string): string {
   const [, from, until] = /^[^,]*\b(\d\d?):00 ?- ?(\d\d?):00$/.exec(hours) ?? [];
   return from === undefined ? "active hours" : `${from}–${until}`;
 }

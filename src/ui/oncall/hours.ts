@@ -2,15 +2,15 @@
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
-import type { Person, Rota } from "./answers.ts";
 import type { Calendar } from "./calendar.ts";
 import { beginOf, endOf } from "./calendar.ts";
+import type { Person, Rota } from "./responses.ts";
 import { weekday } from "./zone.ts";
 
 export interface Load {
   readonly all: number;
   /** Hours between 22:00 and 07:00 or on a weekend, in the person's time zone. */
-  readonly hard: number;
+  readonly offHours: number;
 }
 
 const MORNING = 7;
@@ -35,18 +35,18 @@ export function loadsOf(
   const begin = beginOf(calendar);
   return new Map(
     people.map(({ id, zone }) => {
-      const hard = hardIn(zone);
-      const share = new Float64Array(hard.length);
+      const offHours = hardIn(zone);
+      const share = new Float64Array(offHours.length);
       for (const { from, until } of turns.get(id) ?? []) {
         const [first, last] = [(from - begin) / HOUR_MS, (until - begin) / HOUR_MS];
-        for (let at = Math.max(0, Math.floor(first)); at < Math.min(last, hard.length); at++) {
+        for (let at = Math.max(0, Math.floor(first)); at < Math.min(last, offHours.length); at++) {
           const part = Math.min(last, at + 1) - Math.max(first, at);
           share[at] = Math.max(share[at] ?? 0, part);
         }
       }
       const sum = (isWanted: (at: number) => boolean): number =>
         Math.round(share.reduce((total, part, at) => (isWanted(at) ? total + part : total), 0));
-      return [id, { all: sum(() => true), hard: sum((at) => hard[at] === true) }];
+      return [id, { all: sum(() => true), offHours: sum((at) => offHours[at] === true) }];
     }),
   );
 }

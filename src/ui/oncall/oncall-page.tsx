@@ -1,30 +1,36 @@
 /** The On call page: the shifts of each rota for four weeks, and swaps. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { part, remove } from "../api/api.ts";
+import { encodePart, remove } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useMayChange } from "../api/user.ts";
-import { Problem as Fault, useAttempts } from "../components/attempt.tsx";
+import { useCanEdit } from "../api/user.ts";
+import { ErrorMessage as Fault, useActionRunner } from "../components/action-runner.tsx";
 import { Command } from "../components/level-icon.tsx";
-import { Asking, Stale } from "../components/loading.tsx";
-import { visible } from "../components/name.tsx";
-import { linkTo, type Place } from "../components/route.ts";
+import { Loading, StaleWarning } from "../components/loading.tsx";
+import { escapeHidden } from "../components/name.tsx";
+import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
-import { changePlace } from "../components/use-route.ts";
-import { loadOnCall, type OnCall, type Problem, type Rota, type Swap } from "./answers.ts";
-import { Asked } from "./asked.tsx";
+import { updateRoute } from "../components/use-route.ts";
 import { beginOf, type Calendar, calendarOf, clockChanges, endOf, lanesOf } from "./calendar.ts";
-import { People } from "./load.tsx";
+import { People } from "./people.tsx";
 import { Problems } from "./problems.tsx";
+import {
+  type CoverageProblem,
+  loadOnCall,
+  type OnCall,
+  type Rota,
+  type Swap,
+} from "./responses.ts";
 import { type Opened, RotaRow } from "./rota-row.tsx";
-import { type Self, useSelf, WhoAmI } from "./self.tsx";
+import { PersonPicker, type Self, useSelf } from "./self.tsx";
+import { SwapRequests } from "./swap-requests.tsx";
 import { DayHeads } from "./weeks.tsx";
-import { dateIn, dayName, longTime, ownZone, placeName } from "./zone.ts";
+import { browserZone, dateIn, dayName, longTime, zoneCity } from "./zone.ts";
 
 const EVERY_MS = 10_000;
 
-export function OnCallPage({ place }: { place: Place }) {
-  const zone = zoneOf(place.query.get("zone"));
+export function OnCallPage({ route }: { route: Route }) {
+  const zone = zoneOf(route.query.get("zone"));
   const span = spanOf(zone);
   const polled = usePolled(
     `oncall ${span.from}`,
@@ -36,14 +42,14 @@ export function OnCallPage({ place }: { place: Place }) {
     setTitle("On call");
   }, []);
   const calendar = useMemo(() => calendarOf(zone, at), [zone, at]);
-  if (data === undefined) return <Asking what="on-call schedules" refusal={polled.refusal} />;
+  if (data === undefined) return <Loading what="on-call schedules" loadError={polled.loadError} />;
   return (
     <>
-      <Stale polled={polled} />
+      <StaleWarning polled={polled} />
       {data.rotas.length === 0 ? (
-        <Nobody data={data} calendar={calendar} />
+        <EmptyState data={data} calendar={calendar} />
       ) : (
-        <Rotas data={data} calendar={calendar} place={place} again={polled.again} />
+        <Rotas data={data} calendar={calendar} route={route} refresh={polled.refresh} />
       )}
     </>
   );
@@ -61,53 +67,53 @@ function zoneOf(given: string | null): string {
   } catch {
     // This browser does not know the time zone.
   }
-  return ownZone();
+  return browserZone();
 }
 
 interface Props {
   readonly data: OnCall;
   readonly calendar: Calendar;
-  readonly place: Place;
-  readonly again: () => void;
+  readonly route: Route;
+  readonly refresh: () => void;
 }
 
-function Rotas({ data, calendar, place, again }: Props) {
+function Rotas({ data, calendar, route, refresh }: Props) {
   const { rotas, people, problems } = data;
   const self = useSelf(people);
-  const mayChange = useMayChange();
+  const canEdit = useCanEdit();
   /** The URL can select a shift whose swap form is opened. */
   const [opened, open] = useState<Opened | undefined>(() => {
-    const [rota, from] = [place.query.get("rota"), place.query.get("from")];
-    return rota === null || from === null || !mayChange ? undefined : turnAt(rotas, rota, from);
+    const [rota, from] = [route.query.get("rota"), route.query.get("from")];
+    return rota === null || from === null || !canEdit ? undefined : shiftAt(rotas, rota, from);
   });
   const [made, setMade] = useState<Swap & { readonly in: string }>();
-  const { problem, attempt } = useAttempts(again);
-  const fill = ({ rota, from }: Problem): void => open(turnAt(rotas, rota, from));
+  const { errorText, runAction } = useActionRunner(refresh);
+  const fill = ({ rota, from }: CoverageProblem): void => open(shiftAt(rotas, rota, from));
   const undo = (id: string): void => {
     setMade(undefined);
-    void attempt("Could not cancel the swap", () => remove(`/oncall/swaps/${part(id)}`));
+    void runAction("Could not cancel the swap", () => remove(`/oncall/swaps/${encodePart(id)}`));
   };
   return (
     <>
       <section class="now">
         <div class="heading">
           <h1>On call</h1>
-          <Own {...{ self, data, calendar, mayChange }} />
+          <OwnShifts {...{ self, data, calendar, canEdit }} />
           <div class="go">
-            <Zones {...{ rotas, place }} zone={calendar.zone} />
+            <Zones {...{ rotas, route }} zone={calendar.zone} />
             <a class="act" href="#morning">
               On-call report
             </a>
-            {mayChange && (
+            {canEdit && (
               <a class="act" href="#rota">
                 New rota
               </a>
             )}
           </div>
         </div>
-        <Fault text={problem} />
-        <Asked {...{ rotas, people, self, calendar, again, attempt }} />
-        <Problems {...{ problems }} zone={calendar.zone} fill={mayChange ? fill : undefined} />
+        <Fault text={errorText} />
+        <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
+        <Problems {...{ problems }} zone={calendar.zone} fill={canEdit ? fill : undefined} />
       </section>
       <section class="rotas" aria-label="On-call schedules">
         <div class="day-heads" aria-hidden="true">
@@ -119,31 +125,31 @@ function Rotas({ data, calendar, place, again }: Props) {
           {rotas.map((rota) => (
             <RotaRow
               key={rota.id}
-              {...{ rota, rotas, people, calendar, self, mayChange, opened }}
+              {...{ rota, rotas, people, calendar, self, canEdit, opened }}
               open={(next) => {
                 setMade(undefined);
                 open(next);
                 // Otherwise a reload would reopen the form.
-                if (place.query.has("from")) changePlace(place, { rota: "", from: "" });
+                if (route.query.has("from")) updateRoute(route, { rota: "", from: "" });
               }}
               made={made?.in === rota.id ? made : undefined}
-              onMade={(swap) => {
+              onCreated={(swap) => {
                 setMade({ ...swap, in: rota.id });
-                again();
+                refresh();
               }}
               onUndo={undo}
             />
           ))}
         </ul>
-        <Clocks calendar={calendar} />
+        <ClockChangeNote calendar={calendar} />
       </section>
-      <People {...{ data, calendar, mayChange }} />
+      <People {...{ data, calendar, canEdit }} />
     </>
   );
 }
 
 /** Finds the bar of a rota that contains a time. */
-function turnAt(rotas: readonly Rota[], id: string, moment: string): Opened | undefined {
+function shiftAt(rotas: readonly Rota[], id: string, moment: string): Opened | undefined {
   const rota = rotas.find((one) => one.id === id);
   const at = Date.parse(moment);
   const bars = rota === undefined ? [] : lanesOf(rota).flat();
@@ -152,59 +158,59 @@ function turnAt(rotas: readonly Rota[], id: string, moment: string): Opened | un
   return bar && { rota: id, of: bar.rota, from: bar.from };
 }
 
-interface OwnProps extends Omit<Props, "place" | "again"> {
+interface OwnShiftsProps extends Omit<Props, "route" | "refresh"> {
   readonly self: Self;
-  readonly mayChange: boolean;
+  readonly canEdit: boolean;
 }
 
 /** Summarizes the current user's current or next shift. */
-function Own({ self, data, calendar, mayChange }: OwnProps) {
+function OwnShifts({ self, data, calendar, canEdit }: OwnShiftsProps) {
   const { person } = self;
   const { rotas, people } = data;
   if (person === undefined) {
-    return self.say === undefined ? (
+    return self.setName === undefined ? (
       <p class="aside">
         You have no on-call profile.{" "}
-        {mayChange && (
+        {canEdit && (
           <a class="link" href={linkTo("person", { id: self.name })}>
             Add your contact methods
           </a>
         )}
       </p>
     ) : (
-      <WhoAmI self={self} people={people} />
+      <PersonPicker self={self} people={people} />
     );
   }
   const now = rotas.filter((rota) => rota.now.who === person.id);
   const soon = rotas
-    .flatMap((rota) => rota.turns.map((turn) => ({ ...turn, in: rota.id })))
+    .flatMap((rota) => rota.turns.map((shift) => ({ ...shift, in: rota.id })))
     .filter(({ who, from }) => who === person.id && from > calendar.now)
     .toSorted((a, b) => a.from - b.from)[0];
   const words =
     now.length > 0
-      ? `You are on call for ${now.map(({ id, now: { until } }) => `${id}${untilWords(until, calendar)}`).join(", ")}.`
+      ? `You are on call for ${now.map(({ id, now: { until } }) => `${id}${formatUntil(until, calendar)}`).join(", ")}.`
       : soon === undefined
         ? "You have no shifts in these four weeks."
         : `Your next shift: ${soon.in}, ${longTime(calendar.zone, soon.from)}.`;
   return (
     <p class="aside">
-      {visible(words)}{" "}
-      {self.say !== undefined && (
-        <button type="button" class="link" onClick={() => self.say?.("")}>
-          Not {visible(person.name)}?
+      {escapeHidden(words)}{" "}
+      {self.setName !== undefined && (
+        <button type="button" class="link" onClick={() => self.setName?.("")}>
+          Not {escapeHidden(person.name)}?
         </button>
       )}
     </p>
   );
 }
 
-const untilWords = (until: number, { zone }: Calendar): string =>
+const formatUntil = (until: number, { zone }: Calendar): string =>
   Number.isFinite(until) ? ` until ${longTime(zone, until)}` : "";
 
 /** Offers the browser's time zone, UTC, and the time zones of the rotas. */
-function Zones(props: { rotas: readonly Rota[]; place: Place; zone: string }) {
-  const { rotas, place, zone } = props;
-  const zones = [...new Set([ownZone(), ...rotas.map((rota) => rota.zone), "UTC", zone])];
+function Zones(props: { rotas: readonly Rota[]; route: Route; zone: string }) {
+  const { rotas, route, zone } = props;
+  const zones = [...new Set([browserZone(), ...rotas.map((rota) => rota.zone), "UTC", zone])];
   return (
     <label class="zone">
       <span>Time zone</span>
@@ -212,12 +218,12 @@ function Zones(props: { rotas: readonly Rota[]; place: Place; zone: string }) {
         class="field"
         value={zone}
         onChange={({ currentTarget: { value } }) =>
-          changePlace(place, { zone: value === ownZone() ? "" : value })
+          updateRoute(route, { zone: value === browserZone() ? "" : value })
         }
       >
         {zones.map((one) => (
           <option key={one} value={one}>
-            {placeName(one)}
+            {zoneCity(one)}
           </option>
         ))}
       </select>
@@ -225,7 +231,7 @@ function Zones(props: { rotas: readonly Rota[]; place: Place; zone: string }) {
   );
 }
 
-function Clocks({ calendar }: { calendar: Calendar }) {
+function ClockChangeNote({ calendar }: { calendar: Calendar }) {
   const { zone, days } = calendar;
   const [first] = clockChanges(calendar);
   if (first === undefined) return null;
@@ -234,14 +240,14 @@ function Clocks({ calendar }: { calendar: Calendar }) {
   const more = hours > 0 ? "shorter" : "longer";
   return (
     <p class="aside known-days">
-      Clocks in {placeName(zone)} go {hours > 0 ? "forward" : "back"} on {dayName(zone, at)}{" "}
+      Clocks in {zoneCity(zone)} go {hours > 0 ? "forward" : "back"} on {dayName(zone, at)}{" "}
       {dateIn(zone, at)}, so that day is {Math.abs(hours)} h {more}.
     </p>
   );
 }
 
-function Nobody({ data, calendar }: { data: OnCall; calendar: Calendar }) {
-  const mayChange = useMayChange();
+function EmptyState({ data, calendar }: { data: OnCall; calendar: Calendar }) {
+  const canEdit = useCanEdit();
   return (
     <>
       <section class="now">
@@ -251,7 +257,7 @@ function Nobody({ data, calendar }: { data: OnCall; calendar: Calendar }) {
           call. Start by adding people here, or define them in files:
         </p>
         <Command text="kapacitor help on-call" />
-        {mayChange && (
+        {canEdit && (
           <p class="go first-steps">
             <a class={data.people.length > 0 ? "primary" : "act"} href="#rota">
               New rota
@@ -264,7 +270,7 @@ function Nobody({ data, calendar }: { data: OnCall; calendar: Calendar }) {
           </p>
         )}
       </section>
-      {data.people.length > 0 && <People {...{ data, calendar, mayChange }} />}
+      {data.people.length > 0 && <People {...{ data, calendar, canEdit }} />}
     </>
   );
 }

@@ -1,20 +1,20 @@
 /** Lists coverage problems in the coming weeks, each with an action that fixes it. */
 
-import { many } from "../components/format.ts";
-import { Sign } from "../components/level-icon.tsx";
-import { visible } from "../components/name.tsx";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import type { Problem } from "./answers.ts";
+import type { CoverageProblem } from "./responses.ts";
 import { longTime } from "./zone.ts";
 
 /** Further problems are collapsed, so that the rotas stay visible. */
 const SHOWN_MAX = 3;
 
 interface Props {
-  readonly problems: readonly Problem[];
+  readonly problems: readonly CoverageProblem[];
   readonly zone: string;
   /** Opens the swap form for the shift. If undefined, no actions are shown. */
-  readonly fill?: ((problem: Problem) => void) | undefined;
+  readonly fill?: ((problem: CoverageProblem) => void) | undefined;
 }
 
 export function Problems({ problems: all, zone, fill }: Props) {
@@ -24,11 +24,13 @@ export function Problems({ problems: all, zone, fill }: Props) {
       kind !== "no-way" || i === all.findIndex((one) => one.kind === kind && one.who === who),
   );
   if (problems.length === 0) return null;
-  const line = (problem: Problem) => (
+  const line = (problem: CoverageProblem) => (
     <p class="fault" key={`${problem.rota} ${problem.kind} ${problem.from} ${problem.who}`}>
-      <Sign name={problem.kind === "gap" ? "refused" : "waiting"} />
+      <StatusIcon name={problem.kind === "gap" ? "refused" : "waiting"} />
       <span>
-        <strong class={problem.kind === "absence" ? "mild" : ""}>{visible(problem.says)}</strong>
+        <strong class={problem.kind === "absence" ? "mild" : ""}>
+          {escapeHidden(problem.says)}
+        </strong>
         {problem.kind !== "no-way" && `, ${timesOf(problem, zone)}`}.{" "}
         {fill !== undefined && problem.kind === "no-way" && (
           <a class="link" href={linkTo("person", { id: problem.who ?? "" })}>
@@ -49,7 +51,7 @@ export function Problems({ problems: all, zone, fill }: Props) {
       {problems.slice(0, SHOWN_MAX).map(line)}
       {more.length > 0 && (
         <details class="more-problems">
-          <summary class="link">{many(more.length, "more problem")}</summary>
+          <summary class="link">{pluralize(more.length, "more problem")}</summary>
           {more.map(line)}
         </details>
       )}
@@ -57,7 +59,7 @@ export function Problems({ problems: all, zone, fill }: Props) {
   );
 }
 
-function timesOf({ from, until }: Problem, zone: string): string {
+function timesOf({ from, until }: CoverageProblem, zone: string): string {
   const begin = `from ${longTime(zone, Date.parse(from))}`;
   return until === null ? begin : `${begin} to ${longTime(zone, Date.parse(until))}`;
 }

@@ -1,15 +1,15 @@
 /** The row of a rota: who is on call now and next, its shifts, and pending swap requests. */
 
 import { useMemo } from "preact/hooks";
-import { Sign } from "../components/level-icon.tsx";
-import { Name, visible } from "../components/name.tsx";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { nameOf, type Person, type Rota, type Swap } from "./answers.ts";
 import { type Bar, type Calendar, isLeftOut, lanesOf } from "./calendar.ts";
+import { nameOf, type Person, type Rota, type Swap } from "./responses.ts";
 import type { Self } from "./self.tsx";
 import { SwapForm } from "./swap-form.tsx";
 import { Weeks } from "./weeks.tsx";
-import { longTime, ownZone, placeName, shortTime } from "./zone.ts";
+import { browserZone, longTime, shortTime, zoneCity } from "./zone.ts";
 
 /** Identifies the shift whose swap form is open. */
 export interface Opened {
@@ -24,17 +24,17 @@ interface Props {
   readonly people: readonly Person[];
   readonly calendar: Calendar;
   readonly self: Self;
-  readonly mayChange: boolean;
+  readonly canEdit: boolean;
   readonly opened: Opened | undefined;
   readonly open: (opened: Opened | undefined) => void;
   /** The swap that was just created. */
   readonly made: Swap | undefined;
-  readonly onMade: (made: Swap) => void;
+  readonly onCreated: (made: Swap) => void;
   readonly onUndo: (id: string) => void;
 }
 
 export function RotaRow(props: Props) {
-  const { rota, rotas, people, calendar, self, mayChange, opened, open, made } = props;
+  const { rota, rotas, people, calendar, self, canEdit, opened, open, made } = props;
   const { id, now, next } = rota;
   const { zone } = calendar;
   const lanes = useMemo(() => lanesOf(rota), [rota]);
@@ -55,21 +55,21 @@ export function RotaRow(props: Props) {
     <li class="rota">
       <a class="first" href={linkTo("rota", { id })}>
         <b class={now.who !== "" ? "" : isLeftOut(id, now) ? "closed" : "hole"}>
-          {visible(nameOrNobody(people, now.who))}
+          {escapeHidden(nameOrNobody(people, now.who))}
         </b>
         <small>
           <Name>{id}</Name>
-          {rota.zone !== ownZone() && `, ${placeName(rota.zone)}`}
+          {rota.zone !== browserZone() && `, ${zoneCity(rota.zone)}`}
         </small>
-        <small>{visible([until, then].filter(Boolean).join(", "))}</small>
+        <small>{escapeHidden([until, then].filter(Boolean).join(", "))}</small>
       </a>
       <Weeks
         {...{ lanes, calendar, people }}
         name={id}
         self={self.person?.id}
-        pressing={mayChange ? { press, isOpen } : undefined}
+        pressing={canEdit ? { press, isOpen } : undefined}
       />
-      {mayChange && current !== undefined && (
+      {canEdit && current !== undefined && (
         <button
           type="button"
           class="act"
@@ -77,7 +77,7 @@ export function RotaRow(props: Props) {
           onClick={() => press(current)}
         >
           {isMine ? "Find cover" : "Take over"}
-          <span class="unseen"> {visible(id)}</span>
+          <span class="unseen"> {escapeHidden(id)}</span>
         </button>
       )}
       {chosen !== undefined && (
@@ -93,18 +93,18 @@ export function RotaRow(props: Props) {
           }}
           onDone={(swap) => {
             open(undefined);
-            props.onMade(swap);
+            props.onCreated(swap);
           }}
         />
       )}
       {made !== undefined && !made.asked && (
         <p class="done" role="status">
-          <Sign name="told" />
+          <StatusIcon name="told" />
           <span>
             <b>
               {made.who === self.person?.id
                 ? "You are on call for"
-                : `${visible(nameOf(people, made.who))} is on call for`}{" "}
+                : `${escapeHidden(nameOf(people, made.who))} is on call for`}{" "}
               <Name>{made.rota}</Name>
             </b>{" "}
             {Date.parse(made.from) > calendar.now &&
@@ -120,16 +120,16 @@ export function RotaRow(props: Props) {
         .filter(({ asked, who }) => asked && who !== self.person?.id)
         .map((swap) => (
           <p key={swap.id} class="done" role="status">
-            <Sign name="waiting" />
+            <StatusIcon name="waiting" />
             <span>
               <b>
                 <Name>{nameOf(people, swap.who)}</Name> has been asked
               </b>{" "}
               to cover until {longTime(zone, Date.parse(swap.until))}.{" "}
-              {isMine ? "You stay" : `${visible(nameOrNobody(people, now.who))} stays`} on call
+              {isMine ? "You stay" : `${escapeHidden(nameOrNobody(people, now.who))} stays`} on call
               until <Name>{nameOf(people, swap.who)}</Name> accepts.
             </span>
-            {mayChange && (
+            {canEdit && (
               <button type="button" class="link" onClick={() => props.onUndo(swap.id)}>
                 Cancel request
               </button>

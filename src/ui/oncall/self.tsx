@@ -1,32 +1,32 @@
 /** Matches the current user to a person in the on-call directory. */
 
 import { useOwnName, useUserName } from "../api/user.ts";
-import { visible } from "../components/name.tsx";
-import { type Person, personCalled } from "./answers.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { findPerson, type Person } from "./responses.ts";
 
 export interface Self {
   /** The username, or the name saved in this browser. Empty if unknown. */
   readonly name: string;
   readonly person: Person | undefined;
   /** Sets the name. Undefined if the user is signed in. */
-  readonly say: ((name: string) => void) | undefined;
+  readonly setName: ((name: string) => void) | undefined;
 }
 
 export function useSelf(people: readonly Person[]): Self {
   const { name, remember } = useOwnName();
   const isSignedIn = useUserName() !== "";
-  return { name, person: personCalled(people, name), say: isSignedIn ? undefined : remember };
+  return { name, person: findPerson(people, name), setName: isSignedIn ? undefined : remember };
 }
 
 /** Lets the user pick their name, which is then saved in the browser. */
-export function WhoAmI({ self, people }: { self: Self; people: readonly Person[] }) {
-  const { say } = self;
-  if (say === undefined || people.length === 0) return null;
+export function PersonPicker({ self, people }: { self: Self; people: readonly Person[] }) {
+  const { setName } = self;
+  if (setName === undefined || people.length === 0) return null;
   const choose = (id: string): void => {
     const chosen = people.find((one) => one.id === id);
     // Prefer the name to the ID if it is unique, because acks and silences also show it.
     const isClear = people.filter(({ name }) => name === chosen?.name).length === 1;
-    say(isClear ? (chosen?.name ?? id) : id);
+    setName(isClear ? (chosen?.name ?? id) : id);
   };
   return (
     <label class="who-am-i">
@@ -35,7 +35,7 @@ export function WhoAmI({ self, people }: { self: Self; people: readonly Person[]
         <option value="">Select…</option>
         {people.map(({ id, name }) => (
           <option key={id} value={id}>
-            {visible(name)}
+            {escapeHidden(name)}
           </option>
         ))}
       </select>

@@ -1,18 +1,25 @@
 /** The form for a planned or immediate swap: which part of a shift, and who covers it. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { listed } from "../acks/holder.ts";
-import type { Refusal } from "../api/api.ts";
-import { useFocusBack } from "../components/focus-back.ts";
-import { many } from "../components/format.ts";
-import { Name, visible } from "../components/name.tsx";
+import { formatList } from "../acks/ack-format.ts";
+import type { ApiError } from "../api/api.ts";
+import { useRestoreFocus } from "../components/focus.ts";
+import { pluralize } from "../components/format.ts";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
-import { nameOf, type Person, type Rota, type Swap } from "./answers.ts";
-import { isAwayIn } from "./away.ts";
 import type { Bar, Calendar } from "./calendar.ts";
+import { nameOf, type Person, type Rota, type Swap } from "./responses.ts";
 import type { Self } from "./self.tsx";
-import { WhoAmI } from "./self.tsx";
-import { alertsOf, type Held, type Part, partsOf, swap, takeAlerts } from "./swapping.ts";
+import { PersonPicker } from "./self.tsx";
+import {
+  acknowledgeAlerts,
+  createSwap,
+  type Held,
+  loadAckedAlerts,
+  type SwapPeriod,
+  swapPeriods,
+} from "./swapping.ts";
+import { isAwayIn } from "./time-off.ts";
 import { fieldText, longTime } from "./zone.ts";
 
 /** Further people are listed in a dropdown. */
@@ -37,43 +44,44 @@ export function SwapForm(props: Props) {
   const { rota, bar, calendar, people, self, onDone, onUndo, onCancel } = props;
   const { zone, now } = calendar;
   const isNow = bar.from <= now;
-  const parts = partsOf(bar, calendar);
+  const parts = swapPeriods(bar, calendar);
   const [at, setAt] = useState(0);
   const isOther = at === parts.length;
   const [typed, setTyped] = useState({
     from: fieldText(zone, Math.max(bar.from, now)),
     until: fieldText(zone, Math.min(bar.until, calendar.days.at(-1) ?? now)),
   });
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const [isSending, setSending] = useState(false);
   const [other, setOther] = useState("");
-  const holder = people.find(({ id }) => id === bar.who);
-  const along = useAlong(isNow ? holder : undefined, rota.id);
+  const onCallPerson = people.find(({ id }) => id === bar.who);
+  const reassignment = useAlertsToReassign(isNow ? onCallPerson : undefined, rota.id);
   const form = useRef<HTMLFormElement>(null);
   const me = self.person;
-  useFocusBack();
+  useRestoreFocus();
   useEffect(() => {
     const { current } = form;
     current?.querySelector<HTMLElement>(".primary, .act")?.focus({ preventScroll: true });
     current?.scrollIntoView({ block: "nearest" });
   }, []);
 
-  const chosen: Omit<Part, "name"> = isOther
+  const chosen: Omit<SwapPeriod, "name"> = isOther
     ? { from: parseTimeField(typed.from, zone).ms, until: parseTimeField(typed.until, zone).ms }
     : (parts[at] ?? { from: bar.from });
   const isWrong = Number.isNaN(chosen.from) || Number.isNaN(chosen.until);
-  const give = async (who: string): Promise<void> => {
-    if (isWrong) return setProblem("enter a start and an end time");
+  const assign = async (who: string): Promise<void> => {
+    if (isWrong) return setErrorText("enter a start and an end time");
     setSending(true);
-    setProblem("");
+    setErrorText("");
     const begins = chosen.from <= Date.now();
     try {
       const user = me?.id ?? self.name;
-      const made = await swap({ ...chosen, rota: rota.id, who, user, isNow: begins });
-      if (who === me?.id && begins && along.isOn) await takeAlerts(along.alerts, self.name);
+      const made = await createSwap({ ...chosen, rota: rota.id, who, user, isNow: begins });
+      if (who === me?.id && begins && reassignment.isOn)
+        await acknowledgeAlerts(reassignment.alerts, self.name);
       onDone(made);
     } catch (error) {
-      setProblem((error as Refusal).message);
+      setErrorText((error as ApiError).message);
       setSending(false);
     }
   };
@@ -95,9 +103,9 @@ export function SwapForm(props: Props) {
       type="button"
       class={isFirst ? "primary" : "act"}
       disabled={isSending}
-      onClick={() => give(id)}
+      onClick={() => assign(id)}
     >
-      <span class="cut">{visible(words)}</span>
+      <span class="cut">{escapeHidden(words)}</span>
       {isAway(id) && <small>time off</small>}
     </button>
   );
@@ -113,7 +121,7 @@ export function SwapForm(props: Props) {
         {isMine ? "are" : "is"} on call for <Name>{rota.id}</Name>{" "}
         {isNow ? "now" : `from ${longTime(zone, bar.from)}`}
         {bar.until < (calendar.days.at(-1) ?? 0) && `, until ${longTime(zone, bar.until)}`}.{" "}
-        {bar.gap !== "" && visible(`${bar.gap}.`)}
+        {bar.gap !== "" && escapeHidden(`${bar.gap}.`)}
       </p>
       <fieldset class="choice">
         <legend>Period</legend>
@@ -142,24 +150,25 @@ export function SwapForm(props: Props) {
           ))}
         </span>
       )}
-      {along.alerts.length > 0 && !isMine && me !== undefined && (
+      {reassignment.alerts.length > 0 && !isMine && me !== undefined && (
         <label class="along">
           <input
             type="checkbox"
-            checked={along.isOn}
-            onChange={({ currentTarget }) => along.set(currentTarget.checked)}
+            checked={reassignment.isOn}
+            onChange={({ currentTarget }) => reassignment.set(currentTarget.checked)}
           />{" "}
-          Also assign {alertWords(along.alerts)} from <Name>{nameOf(people, bar.who)}</Name> to me
+          Also assign {formatAlerts(reassignment.alerts)} from{" "}
+          <Name>{nameOf(people, bar.who)}</Name> to me
         </label>
       )}
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="covers refused" role="alert">
-          Could not create the swap: {visible(problem)}
+          Could not create the swap: {escapeHidden(errorText)}
         </p>
       )}
       <div class="go">
         {me !== undefined && !isMine && button(me.id, "Assign to me", true)}
-        {me === undefined && <WhoAmI self={self} people={people} />}
+        {me === undefined && <PersonPicker self={self} people={people} />}
         {others
           .slice(0, BUTTONS_MAX)
           .map((id, i) => button(id, `Assign to ${nameOf(people, id)}`, isMine && i === 0))}
@@ -173,7 +182,7 @@ export function SwapForm(props: Props) {
             <option value="">Someone else…</option>
             {rest.map(({ id, name }) => (
               <option key={id} value={id}>
-                {visible(name)}
+                {escapeHidden(name)}
               </option>
             ))}
           </select>
@@ -181,7 +190,7 @@ export function SwapForm(props: Props) {
         {other !== "" && button(other, `Assign to ${nameOf(people, other)}`, false)}
         {bar.swap !== "" && bar.instead !== "" && (
           <button type="button" class="link" onClick={() => onUndo(bar.swap)}>
-            Return to {visible(nameOf(people, bar.instead))}
+            Return to {escapeHidden(nameOf(people, bar.instead))}
           </button>
         )}
         <button type="button" class="link" onClick={onCancel}>
@@ -195,20 +204,21 @@ export function SwapForm(props: Props) {
 /**
  * Loads the alerts that the person on call has acknowledged. By default they move with the shift.
  */
-function useAlong(holder: Person | undefined, rota: string) {
+function useAlertsToReassign(onCallPerson: Person | undefined, rota: string) {
   const [alerts, setAlerts] = useState<readonly Held[]>([]);
   const [isOn, set] = useState(true);
-  const id = holder?.id;
+  const id = onCallPerson?.id;
   useEffect(() => {
     // If this fails, the swap still works, but no alerts are reassigned.
-    if (holder !== undefined) alertsOf(holder, rota).then(setAlerts, () => setAlerts([]));
+    if (onCallPerson !== undefined)
+      loadAckedAlerts(onCallPerson, rota).then(setAlerts, () => setAlerts([]));
   }, [id]);
   return { alerts, isOn, set };
 }
 
-function alertWords(alerts: readonly Held[]): string {
-  const names = alerts.slice(0, ALERTS_MAX).map(({ event }) => visible(event));
+function formatAlerts(alerts: readonly Held[]): string {
+  const names = alerts.slice(0, ALERTS_MAX).map(({ event }) => escapeHidden(event));
   const more = alerts.length - names.length;
-  const all = more === 0 ? names : [...names, many(more, "other alert")];
-  return `${alerts.length === 1 ? "the alert" : "the alerts"} ${listed(all)}`;
+  const all = more === 0 ? names : [...names, pluralize(more, "other alert")];
+  return `${alerts.length === 1 ? "the alert" : "the alerts"} ${formatList(all)}`;
 }

@@ -1,19 +1,19 @@
 /** The periods that the swap form offers, and the API calls for swaps. */
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-import type { Acknowledgement } from "../api/answers.ts";
-import { get, part, post } from "../api/api.ts";
+import { encodePart, get, post } from "../api/api.ts";
+import type { Acknowledgement } from "../api/responses.ts";
 import type { Definition } from "../components/commands.ts";
-import type { Person, RotaDefinition, Swap } from "./answers.ts";
 import type { Bar, Calendar } from "./calendar.ts";
 import { endOf } from "./calendar.ts";
-import { clockIn, momentOf, shortTime, wallAt, weekday } from "./zone.ts";
+import type { Person, RotaDefinition, Swap } from "./responses.ts";
+import { clockIn, fromWallTime, shortTime, toWallTime, weekday } from "./zone.ts";
 
 const MORNING = 9 * HOUR_MS;
 const EVENING = 18 * HOUR_MS;
 
 /** A part of a shift that can be swapped. */
-export interface Part {
+export interface SwapPeriod {
   readonly name: string;
   readonly from: number;
   /** If absent, the period lasts until the end of the shift, which may be beyond the calendar. */
@@ -25,17 +25,17 @@ export interface Part {
 }
 
 /** The whole shift is the default, so that an emergency swap does not end unexpectedly. */
-export function partsOf(bar: Bar, calendar: Calendar): readonly Part[] {
+export function swapPeriods(bar: Bar, calendar: Calendar): readonly SwapPeriod[] {
   const { zone, now } = calendar;
   const from = Math.max(bar.from, now);
   const isWhole = bar.until >= endOf(calendar);
   const end = isWhole ? {} : { until: bar.until };
   if (bar.who === "") return [{ name: "whole gap", from, ...end }];
-  const midnight = Math.floor(wallAt(zone, from) / DAY_MS) * DAY_MS;
+  const midnight = Math.floor(toWallTime(zone, from) / DAY_MS) * DAY_MS;
   if (from === now) {
     const name = isWhole ? "rest of shift" : `rest of shift (until ${shortTime(zone, bar.until)})`;
-    const today = momentOf(zone, midnight + MORNING);
-    const morning = today > from ? today : momentOf(zone, midnight + DAY_MS + MORNING);
+    const today = fromWallTime(zone, midnight + MORNING);
+    const morning = today > from ? today : fromWallTime(zone, midnight + DAY_MS + MORNING);
     return [
       { name, from, ...end },
       ...(from + 4 * HOUR_MS < bar.until
@@ -48,7 +48,7 @@ export function partsOf(bar: Bar, calendar: Calendar): readonly Part[] {
   }
   const friday = midnight + ((11 - weekday(midnight)) % 7) * DAY_MS;
   const [begin, monday] = [friday + EVENING, friday + 3 * DAY_MS + MORNING];
-  const weekend = { from: momentOf(zone, begin), until: momentOf(zone, monday) };
+  const weekend = { from: fromWallTime(zone, begin), until: fromWallTime(zone, monday) };
   const hasWeekend = weekend.from > from && weekend.until <= bar.until;
   return [
     { name: "whole shift", from, ...end },
@@ -56,7 +56,7 @@ export function partsOf(bar: Bar, calendar: Calendar): readonly Part[] {
   ];
 }
 
-export interface Given {
+export interface SwapRequest {
   readonly rota: string;
   readonly who: string;
   /** The ID or name of the requester. Empty if unknown. */
@@ -67,7 +67,7 @@ export interface Given {
   readonly isNow: boolean;
 }
 
-export async function swap(given: Given): Promise<Swap> {
+export async function createSwap(given: SwapRequest): Promise<Swap> {
   const { rota, who, user, from, until, duration, isNow } = given;
   const end = until === undefined ? {} : { until: new Date(until).toISOString() };
   const made = await post<Swap>("/oncall/swaps", {
@@ -82,17 +82,20 @@ export async function swap(given: Given): Promise<Swap> {
 }
 
 export const accept = (id: string): Promise<Swap> =>
-  post<Swap>(`/oncall/swaps/${part(id)}/accept`, {});
+  post<Swap>(`/oncall/swaps/${encodePart(id)}/accept`, {});
 
-interface Held extends Acknowledgement {
+interface AckedAlert extends Acknowledgement {
   readonly topic: string;
   readonly event: string;
 }
 
 /** Returns the alerts that a person has acknowledged in topics that notify the rota. */
-export async function alertsOf(person: Person, rota: string): Promise<readonly Held[]> {
+export async function loadAckedAlerts(
+  person: Person,
+  rota: string,
+): Promise<readonly AckedAlert[]> {
   const [{ acks }, { handlers }, { rotas }] = await Promise.all([
-    get<{ readonly acks: readonly Held[] }>("/alerts/acks"),
+    get<{ readonly acks: readonly AckedAlert[] }>("/alerts/acks"),
     get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers"),
     get<{ readonly rotas: readonly RotaDefinition[] }>("/rotas"),
   ]);
@@ -105,10 +108,13 @@ export async function alertsOf(person: Person, rota: string): Promise<readonly H
   return acks.filter(({ user, topic }) => names.has(user.toLowerCase()) && topics.has(topic));
 }
 
-export async function takeAlerts(alerts: readonly Held[], user: string): Promise<void> {
+export async function acknowledgeAlerts(
+  alerts: readonly AckedAlert[],
+  user: string,
+): Promise<void> {
   if (alerts.length === 0) return;
   const named = alerts.map(({ topic, event }) => ({ topic, event }));
   await post("/alerts/acks", { alerts: named, action: "take", user });
 }
 
-export type { Held };
+export type { AckedAlert as Held };

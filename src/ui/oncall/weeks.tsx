@@ -1,9 +1,9 @@
 /** Draws four weeks of a rota, side by side on a wide screen and stacked on a phone. */
 
 import { HOUR_MS } from "#lib/time-units.ts";
-import { visible } from "../components/name.tsx";
-import { nameOf, type Person } from "./answers.ts";
-import { type Bar, type Calendar, clockChanges, placeIn, WEEKS } from "./calendar.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { type Bar, type Calendar, clockChanges, dayOffset, WEEKS } from "./calendar.ts";
+import { nameOf, type Person } from "./responses.ts";
 import { dayName, dayNumber, longTime, monthName, shortDate } from "./zone.ts";
 
 /** Bars below these lengths get an abbreviated label or none. */
@@ -36,7 +36,7 @@ interface Props {
 export function Weeks(props: Props) {
   const { lanes, calendar } = props;
   const begins = Array.from({ length: WEEKS }, (_, week) => week * 7);
-  const now = placeIn(calendar, calendar.now);
+  const now = dayOffset(calendar, calendar.now);
   return (
     <div class="weeks">
       {begins.map((begin) => (
@@ -68,13 +68,13 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   const isPast = bar.until <= calendar.now;
   // Past gaps cannot be filled, so they are not drawn.
   const from = isGap ? Math.max(bar.from, calendar.now) : bar.from;
-  const [first, last] = [placeIn(calendar, from), placeIn(calendar, bar.until)];
+  const [first, last] = [dayOffset(calendar, from), dayOffset(calendar, bar.until)];
   if (first >= begin + 7 || last <= begin || (isGap && isPast)) return null;
   const [left, right] = [Math.max(first, begin), Math.min(last, begin + 7)];
   const isMain = begin === mainWeek(first, last);
   if (!isMain && right - left < LEAST) return null;
   const length = (right - left) * 24 * HOUR_MS;
-  const now = placeIn(calendar, calendar.now);
+  const now = dayOffset(calendar, calendar.now);
   const kind = [
     "turn",
     isGap && "gap",
@@ -88,8 +88,8 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
     length < TINY_MS && "tiny",
   ].filter(Boolean);
   const isBehind = left < now && (right - now) * 24 * HOUR_MS > ROOM_MS;
-  const shown = isGap ? "nobody" : visible(nameOf(people, bar.who));
-  const words = `${shown}${wordOf(bar)}, ${name}, ${spanWords(bar, calendar)}`;
+  const shown = isGap ? "nobody" : escapeHidden(nameOf(people, bar.who));
+  const words = `${shown}${formatSuffix(bar)}, ${name}, ${formatSpan(bar, calendar)}`;
   const look = {
     class: kind.join(" "),
     title: words,
@@ -102,7 +102,7 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   const text = (
     <>
       <span>{shown}</span>
-      {bar.word !== "" && <small> {visible(bar.word)}</small>}
+      {bar.word !== "" && <small> {escapeHidden(bar.word)}</small>}
     </>
   );
   if (!isMain) {
@@ -132,11 +132,11 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   );
 }
 
-function wordOf({ word, instead }: Bar): string {
-  return `${word === "" ? "" : ` ${visible(word)}`}${instead === "" ? "" : ` covering for ${visible(instead)}`}`;
+function formatSuffix({ word, instead }: Bar): string {
+  return `${word === "" ? "" : ` ${escapeHidden(word)}`}${instead === "" ? "" : ` covering for ${escapeHidden(instead)}`}`;
 }
 
-export function spanWords({ from, until }: Bar, { zone }: Calendar): string {
+export function formatSpan({ from, until }: Bar, { zone }: Calendar): string {
   return `${longTime(zone, from)} to ${Number.isFinite(until) ? longTime(zone, until) : "further notice"}`;
 }
 
@@ -154,7 +154,7 @@ function mainWeek(first: number, last: number): number {
 export function DayHeads({ calendar }: { calendar: Calendar }) {
   const { zone, days, now } = calendar;
   const changes = clockChanges(calendar);
-  const today = Math.floor(placeIn(calendar, now));
+  const today = Math.floor(dayOffset(calendar, now));
   const known = (day: number) => {
     const change = changes.get(day);
     if (change !== undefined) return `${change > 0 ? "+" : "−"}${Math.abs(change)} h`;

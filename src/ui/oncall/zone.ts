@@ -7,7 +7,7 @@ import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
  * Converts a wall-clock time, encoded as if it were UTC, to a timestamp. A skipped time moves
  * forward by the length of the gap, and a repeated time resolves to its first occurrence.
  */
-export function momentOf(zone: string, wall: number): number {
+export function fromWallTime(zone: string, wall: number): number {
   const near = wall - utcOffsetMs(zone, wall);
   const [before, after] = [
     utcOffsetMs(zone, near - 3 * HOUR_MS),
@@ -19,7 +19,7 @@ export function momentOf(zone: string, wall: number): number {
 }
 
 /** Converts a timestamp to the wall-clock time in a time zone, encoded as if it were UTC. */
-export const wallAt = (zone: string, at: number): number => at + utcOffsetMs(zone, at);
+export const toWallTime = (zone: string, at: number): number => at + utcOffsetMs(zone, at);
 
 /** 0 is Monday. */
 export const weekday = (wall: number): number => (((Math.floor(wall / DAY_MS) + 3) % 7) + 7) % 7;
@@ -30,11 +30,11 @@ const shown = (
   options: Intl.DateTimeFormatOptions,
   language = "en-GB",
 ): string =>
-  new Date(wallAt(zone, at)).toLocaleDateString(language, { timeZone: "UTC", ...options });
+  new Date(toWallTime(zone, at)).toLocaleDateString(language, { timeZone: "UTC", ...options });
 
 /** "09:00". */
 export const clockIn = (zone: string, at: number): string =>
-  new Date(wallAt(zone, at)).toISOString().slice(11, 16);
+  new Date(toWallTime(zone, at)).toISOString().slice(11, 16);
 
 /** "Mon". */
 export const dayName = (zone: string, at: number): string => shown(zone, at, { weekday: "short" });
@@ -60,11 +60,11 @@ export const longTime = (zone: string, at: number): string =>
   `${dayName(zone, at)} ${dateIn(zone, at)}, ${clockIn(zone, at)}`;
 
 /** Returns "New York" for America/New_York. */
-export const placeName = (zone: string): string =>
+export const zoneCity = (zone: string): string =>
   (zone.split("/").at(-1) ?? zone).replaceAll("_", " ");
 
 /** Formats a time as the value of a `datetime-local` input. */
 export const fieldText = (zone: string, at: number): string =>
-  new Date(wallAt(zone, at)).toISOString().slice(0, 16);
+  new Date(toWallTime(zone, at)).toISOString().slice(0, 16);
 
-export const ownZone = (): string => new Intl.DateTimeFormat().resolvedOptions().timeZone;
+export const browserZone = (): string => new Intl.DateTimeFormat().resolvedOptions().timeZone;

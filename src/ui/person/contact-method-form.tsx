@@ -1,42 +1,42 @@
 /** The form for the options of a contact method, which depend on its kind. */
 
 import { useState } from "preact/hooks";
-import { useFocusBack } from "../components/focus-back.ts";
-import { visible } from "../components/name.tsx";
-import { definitionOf, type Typed, typedOf } from "../handlers/draft.ts";
+import { useRestoreFocus } from "../components/focus.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { definitionOf, inputsOf, type OptionInputs } from "../handlers/draft.ts";
 import { Options } from "../handlers/handler-form.tsx";
 import type { Kind } from "../handlers/kinds.ts";
-import type { Way } from "../oncall/answers.ts";
+import type { ContactMethod } from "../oncall/responses.ts";
 
 interface Props {
-  readonly way: Way;
+  readonly method: ContactMethod;
   readonly kind: Kind;
-  readonly change: (way: Way) => void;
+  readonly change: (method: ContactMethod) => void;
   readonly close: () => void;
 }
 
-export function WayForm({ way, kind, change, close }: Props) {
-  const [typed, setTyped] = useState<Typed>(() =>
-    typedOf({ topic: "", id: "", kind: way.kind, options: way.options ?? {} }),
+export function ContactMethodForm({ method, kind, change, close }: Props) {
+  const [typed, setTyped] = useState<OptionInputs>(() =>
+    inputsOf({ topic: "", id: "", kind: method.kind, options: method.options ?? {} }),
   );
-  const [problem, setProblem] = useState("");
-  useFocusBack();
+  const [errorText, setErrorText] = useState("");
+  useRestoreFocus();
   const type = (name: string, text: string): void => {
     const next = { ...typed, [name]: text };
     setTyped(next);
-    const read = definitionOf({ topic: "", id: "", kind: way.kind, options: null }, kind, next);
-    setProblem("problem" in read ? read.problem : "");
-    if ("problem" in read) return;
-    const { options: _, ...plain } = way;
+    const read = definitionOf({ topic: "", id: "", kind: method.kind, options: null }, kind, next);
+    setErrorText("errorText" in read ? read.errorText : "");
+    if ("errorText" in read) return;
+    const { options: _, ...plain } = method;
     const options = read.options ?? {};
     change(Object.keys(options).length === 0 ? plain : { ...plain, options });
   };
   return (
     <div class="silence handler way-form">
       <Options kind={kind} typed={typed} onType={type} />
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="covers refused" role="alert">
-          {visible(problem)}
+          {escapeHidden(errorText)}
         </p>
       )}
       <p class="go">

@@ -2,27 +2,27 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { redactValue } from "#lib/http/redact-url.ts";
-import { Sign } from "../components/level-icon.tsx";
-import { visible } from "../components/name.tsx";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { type Kind, loadKinds, optionText } from "../handlers/kinds.ts";
-import type { Way } from "../oncall/answers.ts";
-import { FieldFault, type Refused } from "../oncall/forms/field-fault.tsx";
-import { wayTitle, wayWord } from "../oncall/way-words.ts";
-import { WayForm } from "./contact-method-form.tsx";
-import { AFTERS, inOrder } from "./draft.ts";
-import type { Tested } from "./use-tests.ts";
+import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
+import { methodLabel, methodTitle } from "../oncall/method-labels.ts";
+import type { ContactMethod } from "../oncall/responses.ts";
+import { ContactMethodForm } from "./contact-method-form.tsx";
+import { DELAYS, inOrder } from "./draft.ts";
+import type { TestResult } from "./use-tests.ts";
 
 interface Props {
-  readonly ways: readonly Way[];
-  readonly change: (ways: readonly Way[]) => void;
-  readonly refused: Refused | undefined;
-  readonly tests: ReadonlyMap<Way, Tested>;
+  readonly ways: readonly ContactMethod[];
+  readonly change: (ways: readonly ContactMethod[]) => void;
+  readonly validationError: ValidationError | undefined;
+  readonly tests: ReadonlyMap<ContactMethod, TestResult>;
   /** Tests the saved version of a contact method. */
-  readonly test: (way: Way) => void;
+  readonly test: (method: ContactMethod) => void;
   /** Why tests are disabled. Empty if they are enabled. */
   readonly whyNoTest: string;
-  readonly mayChange: boolean;
+  readonly canEdit: boolean;
 }
 
 /** Kinds that get their own button, most intrusive first. The others are in a dropdown. */
@@ -31,26 +31,26 @@ const BUTTONS_MAX = 5;
 /** Kinds that cannot be a contact method, because they notify several people. */
 const OTHERS = ["oncall"];
 
-export function Ways(props: Props) {
-  const { ways, change, refused, mayChange } = props;
+export function ContactMethods(props: Props) {
+  const { ways, change, validationError, canEdit } = props;
   const [kinds, setKinds] = useState<readonly Kind[]>([]);
   const [opened, open] = useState<number>();
   useEffect(() => {
     // Without the kinds, existing contact methods can still be viewed, tested and delayed.
-    if (mayChange) loadKinds().then(setKinds, () => setKinds([]));
-  }, [mayChange]);
-  const add = (way: Way): void => {
-    change([...ways, way]);
+    if (canEdit) loadKinds().then(setKinds, () => setKinds([]));
+  }, [canEdit]);
+  const add = (method: ContactMethod): void => {
+    change([...ways, method]);
     open(ways.length);
   };
   return (
     <>
       <ul class="lines way-list">
-        {inOrder(ways).map(([at, way]) => (
-          <WayLine
+        {inOrder(ways).map(([at, method]) => (
+          <ContactMethodRow
             key={at}
-            {...{ at, way, ...props }}
-            kind={kinds.find(({ name }) => name === way.kind)}
+            {...{ at, method, ...props }}
+            kind={kinds.find(({ name }) => name === method.kind)}
             isOpen={opened === at}
             open={() => open(opened === at ? undefined : at)}
             leave={() => {
@@ -60,42 +60,43 @@ export function Ways(props: Props) {
           />
         ))}
       </ul>
-      <FieldFault refused={refused} of={["ways"]} />
-      {mayChange && kinds.length > 0 && <Add {...{ kinds, add }} hasWays={ways.length > 0} />}
+      <FieldError validationError={validationError} of={["ways"]} />
+      {canEdit && kinds.length > 0 && <Add {...{ kinds, add }} hasMethods={ways.length > 0} />}
     </>
   );
 }
 
 interface LineProps extends Props {
   readonly at: number;
-  readonly way: Way;
+  readonly method: ContactMethod;
   readonly kind: Kind | undefined;
   readonly isOpen: boolean;
   readonly open: () => void;
   readonly leave: () => void;
 }
 
-function WayLine(props: LineProps) {
-  const { at, way, ways, kind, change, tests, test, whyNoTest, isOpen, open, refused } = props;
-  const tested = tests.get(way);
-  const word = wayWord(way);
-  const { after = "", options } = way;
-  const isKnown = AFTERS.some(([value]) => value === after);
-  const { after: _, ...atOnce } = way;
-  const replace = (next: Way): void => change(ways.with(at, next));
+function ContactMethodRow(props: LineProps) {
+  const { at, method, ways, kind, change, tests, test, whyNoTest, isOpen, open, validationError } =
+    props;
+  const tested = tests.get(method);
+  const word = methodLabel(method);
+  const { after = "", options } = method;
+  const isKnown = DELAYS.some(([value]) => value === after);
+  const { after: _, ...atOnce } = method;
+  const replace = (next: ContactMethod): void => change(ways.with(at, next));
   const values = Object.values(Object(redactValue(options ?? {})) as Record<string, unknown>);
   return (
     <li onKeyDown={({ key }) => key === "Escape" && isOpen && open()}>
       <label>
-        <span class="unseen">{visible(word)}, delay</span>
+        <span class="unseen">{escapeHidden(word)}, delay</span>
         <select
           class="field"
           value={after}
           onChange={({ currentTarget: { value } }) =>
-            replace(value === "" ? atOnce : { ...way, after: value })
+            replace(value === "" ? atOnce : { ...method, after: value })
           }
         >
-          {AFTERS.map(([value, words]) => (
+          {DELAYS.map(([value, words]) => (
             <option key={value} value={value}>
               {words}
             </option>
@@ -104,28 +105,28 @@ function WayLine(props: LineProps) {
         </select>
       </label>
       <span>
-        <b>{visible(wayTitle(way))}</b>
+        <b>{escapeHidden(methodTitle(method))}</b>
         <small>
-          {visible(
-            [way.kind, ...values.map(optionText)]
+          {escapeHidden(
+            [method.kind, ...values.map(optionText)]
               .filter((one) => one !== word.toLowerCase())
               .join(", "),
           )}
           {kind?.isOff === true && !isOpen && (
             <>
               {". "}This service is disabled, so notifications are not sent.{" "}
-              <a class="link" href={linkTo("handlers", { service: way.kind })}>
+              <a class="link" href={linkTo("handlers", { service: method.kind })}>
                 Configure service
               </a>
             </>
           )}
         </small>
       </span>
-      <span class={`state-word ${tested?.sign ?? ""}`} role="status">
+      <span class={`state-word ${tested?.icon ?? ""}`} role="status">
         {tested !== undefined && (
           <>
-            <Sign name={tested.sign} />
-            <span>{visible(tested.text)}</span>
+            <StatusIcon name={tested.icon} />
+            <span>{escapeHidden(tested.text)}</span>
           </>
         )}
       </span>
@@ -133,25 +134,25 @@ function WayLine(props: LineProps) {
         {kind !== undefined && (
           <button type="button" class="link" aria-expanded={isOpen} onClick={open}>
             {isOpen ? "Close" : "Edit"}
-            <span class="unseen"> {visible(word)}</span>
+            <span class="unseen"> {escapeHidden(word)}</span>
           </button>
         )}
         <button type="button" class="link" onClick={props.leave}>
-          Remove<span class="unseen"> {visible(word)}</span>
+          Remove<span class="unseen"> {escapeHidden(word)}</span>
         </button>
         <button
           type="button"
           class="act"
-          disabled={whyNoTest !== "" || tested?.sign === "waiting"}
+          disabled={whyNoTest !== "" || tested?.icon === "waiting"}
           title={whyNoTest}
-          onClick={() => test(way)}
+          onClick={() => test(method)}
         >
           {word === "call" ? "Test call" : "Send test"}
         </button>
       </span>
-      <FieldFault refused={refused} of={["ways"]} at={at} />
+      <FieldError validationError={validationError} of={["ways"]} at={at} />
       {isOpen && kind !== undefined && (
-        <WayForm key={way.kind} {...{ way, kind }} change={replace} close={open} />
+        <ContactMethodForm key={method.kind} {...{ method, kind }} change={replace} close={open} />
       )}
     </li>
   );
@@ -159,32 +160,32 @@ function WayLine(props: LineProps) {
 
 interface AddProps {
   readonly kinds: readonly Kind[];
-  readonly hasWays: boolean;
-  readonly add: (way: Way) => void;
+  readonly hasMethods: boolean;
+  readonly add: (method: ContactMethod) => void;
 }
 
-function Add({ kinds, hasWays, add }: AddProps) {
+function Add({ kinds, hasMethods, add }: AddProps) {
   const known = new Map(kinds.map((kind) => [kind.name, kind]));
   const near = PERSONAL.filter((name) => known.get(name)?.isOff === false).slice(0, BUTTONS_MAX);
   // Twilio is offered twice: as a call and as an SMS.
-  const offered = near.flatMap((kind): Way[] =>
+  const offered = near.flatMap((kind): ContactMethod[] =>
     kind === "twilio" ? [{ kind, options: { call: "" } }, { kind }] : [{ kind }],
   );
   const others = kinds.filter(({ name }) => !near.includes(name) && !OTHERS.includes(name));
   // The first contact method is immediate. Additional ones default to a delay.
-  const first = hasWays ? { after: "3m" } : {};
+  const first = hasMethods ? { after: "3m" } : {};
   return (
     <p class="go lonely">
       <span class="faint">Add contact method</span>
-      {offered.map((way) => (
+      {offered.map((method) => (
         <button
-          key={wayWord(way) + way.kind}
+          key={methodLabel(method) + method.kind}
           type="button"
           class="act"
-          title={way.kind}
-          onClick={() => add({ ...way, ...first })}
+          title={method.kind}
+          onClick={() => add({ ...method, ...first })}
         >
-          {wayTitle(way)}
+          {methodTitle(method)}
         </button>
       ))}
       <select

@@ -1,20 +1,20 @@
 /** Converts between the person form and a person definition. */
 
 import { durationMs } from "../components/format.ts";
-import type { Person, Rota, Turn, Way } from "../oncall/answers.ts";
-import { type Days, daysOf, daysText } from "../oncall/away.ts";
-import { ownZone } from "../oncall/zone.ts";
+import type { ContactMethod, Person, Rota, Shift } from "../oncall/responses.ts";
+import { type Days, daysOf, daysText } from "../oncall/time-off.ts";
+import { browserZone } from "../oncall/zone.ts";
 
 export interface Draft {
   readonly id: string;
   readonly name: string;
   readonly zone: string;
-  readonly ways: readonly Way[];
+  readonly ways: readonly ContactMethod[];
   readonly away: readonly Days[];
 }
 
 export function draftOf(known: Person | undefined, id = ""): Draft {
-  if (known === undefined) return { id, name: id, zone: ownZone(), ways: [], away: [] };
+  if (known === undefined) return { id, name: id, zone: browserZone(), ways: [], away: [] };
   return { ...known, away: known.away.map(daysOf) };
 }
 
@@ -25,8 +25,8 @@ export function definitionOf({ id, name, zone, ways, away }: Draft): Person {
 }
 
 /** Removes empty options. */
-function withoutEmpty(way: Way): Way {
-  const { options, ...plain } = way;
+function withoutEmpty(method: ContactMethod): ContactMethod {
+  const { options, ...plain } = method;
   const said = Object.entries(options ?? {}).filter(([, value]) => value !== "");
   return said.length === 0 ? plain : { ...plain, options: Object.fromEntries(said) };
 }
@@ -42,7 +42,7 @@ export function idFor(name: string): string {
 }
 
 /** The delays that the form offers, as API values and labels. */
-export const AFTERS = [
+export const DELAYS = [
   ["", "immediately"],
   ["1m", "after 1 min"],
   ["3m", "after 3 min"],
@@ -53,27 +53,29 @@ export const AFTERS = [
   ["30m", "after 30 min"],
 ] as const;
 
-export const afterMs = ({ after = "" }: Way): number => durationMs(after);
+export const delayMs = ({ after = "" }: ContactMethod): number => durationMs(after);
 
 /** Sorts contact methods by delay, keeping their original indexes. */
-export function inOrder(ways: readonly Way[]): readonly (readonly [at: number, way: Way])[] {
+export function inOrder(
+  ways: readonly ContactMethod[],
+): readonly (readonly [at: number, method: ContactMethod])[] {
   return ways
-    .map((way, at) => [at, way] as const)
-    .toSorted(([, a], [, b]) => afterMs(a) - afterMs(b));
+    .map((method, at) => [at, method] as const)
+    .toSorted(([, a], [, b]) => delayMs(a) - delayMs(b));
 }
 
-export interface OwnTurn extends Turn {
+export interface PersonShift extends Shift {
   readonly in: string;
   /** The person with the next shift. Empty if there is none or it is unknown. */
   readonly follower: string;
 }
 
 /** Returns a person's current and upcoming shifts in all rotas. */
-export function turnsOf(rotas: readonly Rota[], who: string, now: number): readonly OwnTurn[] {
+export function shiftsOf(rotas: readonly Rota[], who: string, now: number): readonly PersonShift[] {
   return rotas
     .flatMap(({ id, turns }) =>
-      turns.map((turn, at) => ({ ...turn, in: id, follower: turns[at + 1]?.who ?? "" })),
+      turns.map((shift, at) => ({ ...shift, in: id, follower: turns[at + 1]?.who ?? "" })),
     )
-    .filter((turn) => turn.who === who && turn.until > now && turn.rota === turn.in)
+    .filter((shift) => shift.who === who && shift.until > now && shift.rota === shift.in)
     .toSorted((a, b) => a.from - b.from);
 }

@@ -1,17 +1,17 @@
 /** Shows when each of a person's contact methods is notified after an alert fires. */
 
-import { span } from "../components/format.ts";
-import { Sign, type SignName } from "../components/level-icon.tsx";
-import { visible } from "../components/name.tsx";
-import type { Way } from "../oncall/answers.ts";
-import { wayTitle } from "../oncall/way-words.ts";
-import { afterMs } from "./draft.ts";
-import type { Tested } from "./use-tests.ts";
+import { formatDuration } from "../components/format.ts";
+import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
+import { escapeHidden } from "../components/name.tsx";
+import { methodTitle } from "../oncall/method-labels.ts";
+import type { ContactMethod } from "../oncall/responses.ts";
+import { delayMs } from "./draft.ts";
+import type { TestResult } from "./use-tests.ts";
 
 interface Props {
-  readonly ways: readonly Way[];
+  readonly ways: readonly ContactMethod[];
   /** The results of test notifications. */
-  readonly tests: ReadonlyMap<Way, Tested>;
+  readonly tests: ReadonlyMap<ContactMethod, TestResult>;
   /** The delay before the alert escalates to the next person. Undefined if it does not. */
   readonly nextMs: number | undefined;
 }
@@ -20,39 +20,39 @@ interface Step {
   /** Milliseconds after the alert fires. */
   readonly at: number;
   readonly word: string;
-  readonly sign: SignName;
+  readonly icon: StatusIconName;
 }
 
 /** The minimum flex-grow, so that every step has room for its label. */
 const LEAST = 1;
 
-export function Ladder({ ways, tests, nextMs }: Props) {
-  const seen = Map.groupBy(ways, afterMs);
+export function NotificationTimeline({ ways, tests, nextMs }: Props) {
+  const seen = Map.groupBy(ways, delayMs);
   const steps: readonly Step[] = [...seen]
     .map(([at, all]): Step => {
-      const signs = all.map((way) => tests.get(way)?.sign ?? "waiting");
-      const sign = signs.find((one) => one !== "told") ?? "told";
+      const icons = all.map((method) => tests.get(method)?.icon ?? "waiting");
+      const icon = icons.find((one) => one !== "told") ?? "told";
       return {
         at,
-        word: all.map(wayTitle).join(", "),
-        sign: signs.includes("refused") ? "refused" : sign,
+        word: all.map(methodTitle).join(", "),
+        icon: icons.includes("refused") ? "refused" : icon,
       };
     })
     .concat(
-      nextMs === undefined ? [] : [{ at: nextMs, word: "Escalate to next person", sign: "moved" }],
+      nextMs === undefined ? [] : [{ at: nextMs, word: "Escalate to next person", icon: "moved" }],
     )
     .toSorted((a, b) => a.at - b.at);
   if (steps.length === 0) return null;
   return (
     <ol class="ladder" aria-label="Notification order">
-      {steps.map(({ at, word, sign }, i) => {
+      {steps.map(({ at, word, icon }, i) => {
         const minutes = ((steps[i + 1]?.at ?? at) - at) / 60_000;
         return (
           <li key={`${at} ${word}`} style={{ flexGrow: Math.max(LEAST, minutes) }}>
-            <time>{at === 0 ? "immediately" : span(at)}</time>
-            <Sign name={sign} />
-            <span class={sign === "refused" ? "refused" : sign === "moved" ? "faint" : ""}>
-              {visible(word)}
+            <time>{at === 0 ? "immediately" : formatDuration(at)}</time>
+            <StatusIcon name={icon} />
+            <span class={icon === "refused" ? "refused" : icon === "moved" ? "faint" : ""}>
+              {escapeHidden(word)}
             </span>
           </li>
         );

@@ -4,10 +4,10 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { post, type Refusal } from "../api/api.ts";
-import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
+import { type ApiError, post } from "../api/api.ts";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { durationMs } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
+import { escapeHidden } from "../components/name.tsx";
 import type { TaskName } from "./recording.ts";
 
 const LENGTHS = [
@@ -23,17 +23,17 @@ interface Props {
   readonly onCancel: () => void;
 }
 
-interface Asked {
+interface RecordRequest {
   readonly path: string;
   readonly body: () => unknown;
   readonly command: string;
 }
 
 /** `task` is undefined for a custom query. */
-function asked(
+function buildRequest(
   task: TaskName | undefined,
   { length, query, type }: { length: string; query: string; type: string },
-): Asked {
+): RecordRequest {
   if (task === undefined) {
     return {
       path: "query",
@@ -58,16 +58,16 @@ function asked(
 }
 
 export function RecordForm({ tasks, onDone, onCancel }: Props) {
-  useFocusBack();
+  useRestoreFocus();
   const [chosen, setChosen] = useState(tasks[0]?.id ?? "");
   const [length, setLength] = useState<string>(LENGTHS[1][0]);
   const [query, setQuery] = useState("");
   const [type, setType] = useState("stream");
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const first = useRef<HTMLSelectElement>(null);
-  useFirstFocus(() => first.current);
+  useInitialFocus(() => first.current);
   const task = tasks.find(({ id }) => id === chosen);
-  const { path, body, command } = asked(task, { length, query, type });
+  const { path, body, command } = buildRequest(task, { length, query, type });
   const isEmpty = task === undefined && query.trim() === "";
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -75,7 +75,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
       await post(`/recordings/${path}`, body());
       onDone();
     } catch (error) {
-      setProblem((error as Refusal).message);
+      setErrorText((error as ApiError).message);
     }
   };
   return (
@@ -91,7 +91,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
           {tasks.map(({ id, type: kind }) => (
             <option key={id} value={id}>
               {kind === "stream" ? "Input of " : "Queries of "}
-              {visible(id)}
+              {escapeHidden(id)}
             </option>
           ))}
           <option value="">Custom query</option>
@@ -109,7 +109,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
               onInput={({ currentTarget }) => setQuery(currentTarget.value)}
             />
           </label>
-          <Words
+          <RadioGroup
             legend="Task type"
             all={[["stream", "stream"] as const, ["batch", "batch"] as const]}
             value={type}
@@ -117,7 +117,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
           />
         </>
       ) : (
-        <Words
+        <RadioGroup
           legend={task.type === "stream" ? "Duration" : "Time range (past)"}
           all={LENGTHS}
           value={length}
@@ -127,9 +127,9 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
       {task?.type === "stream" && (
         <p class="covers">The recording stops at the first point after this duration.</p>
       )}
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="covers refused" role="alert">
-          Could not start the recording: {visible(problem)}
+          Could not start the recording: {escapeHidden(errorText)}
         </p>
       )}
       <div class="go">
@@ -139,20 +139,20 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
         <button type="button" class="link" onClick={onCancel}>
           Cancel
         </button>
-        {!isEmpty && <code>{visible(command)}</code>}
+        {!isEmpty && <code>{escapeHidden(command)}</code>}
       </div>
     </form>
   );
 }
 
-interface WordsProps {
+interface RadioGroupProps {
   readonly legend: string;
   readonly all: readonly (readonly [value: string, name: string])[];
   readonly value: string;
   readonly onChoose: (value: string) => void;
 }
 
-function Words({ legend, all, value, onChoose }: WordsProps) {
+function RadioGroup({ legend, all, value, onChoose }: RadioGroupProps) {
   return (
     <fieldset class="choice">
       <legend>{legend}</legend>

@@ -1,8 +1,8 @@
 /** Loads and formats recordings and replays. */
 
 import { get } from "../api/api.ts";
-import { span } from "../components/format.ts";
-import type { SignName } from "../components/level-icon.tsx";
+import { formatDuration } from "../components/format.ts";
+import type { StatusIconName } from "../components/level-icon.tsx";
 
 interface Job {
   readonly id: string;
@@ -54,7 +54,7 @@ export async function load(signal?: AbortSignal): Promise<Loaded> {
   return { recordings, replays, tasks };
 }
 
-export const SIGNS: Readonly<Record<Job["status"], SignName>> = {
+export const STATUS_ICONS: Readonly<Record<Job["status"], StatusIconName>> = {
   running: "waiting",
   finished: "told",
   failed: "refused",
@@ -64,7 +64,9 @@ export const SIGNS: Readonly<Record<Job["status"], SignName>> = {
 export function lengthOf({ status, started, date }: Job, now: number): string {
   const from = Date.parse(started);
   if (Number.isNaN(from)) return "";
-  return status === "running" ? `for ${span(now - from)}` : `took ${span(Date.parse(date) - from)}`;
+  return status === "running"
+    ? `for ${formatDuration(now - from)}`
+    : `took ${formatDuration(Date.parse(date) - from)}`;
 }
 
 /** "640 B", "1.2 MB". */

@@ -1,14 +1,14 @@
 /** The Recordings page, which creates, replays and deletes recordings. */
 
 import { useEffect, useState } from "preact/hooks";
-import { part, remove } from "../api/api.ts";
+import { encodePart, remove } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { Sure } from "../components/confirm-button.tsx";
-import { many } from "../components/format.ts";
-import { Command, Sign, Time } from "../components/level-icon.tsx";
-import { Asking, Stale } from "../components/loading.tsx";
-import { Name, visible } from "../components/name.tsx";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ConfirmButton } from "../components/confirm-button.tsx";
+import { pluralize } from "../components/format.ts";
+import { Command, StatusIcon, Time } from "../components/level-icon.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { Windowed } from "../components/windowed.tsx";
@@ -19,7 +19,7 @@ import {
   load,
   type Recording,
   type Replay,
-  SIGNS,
+  STATUS_ICONS,
   type TaskName,
 } from "./recording.ts";
 import { ReplayForm } from "./replay-form.tsx";
@@ -31,46 +31,46 @@ const RUNNING_MS = 1000;
 export function RecordingsPage() {
   const [everyMs, setEveryMs] = useState(EVERY_MS);
   const polled = usePolled("recordings", load, everyMs);
-  const { data, at, again } = polled;
+  const { data, at, refresh } = polled;
   const jobs = [...(data?.recordings ?? []), ...(data?.replays ?? [])];
   const isRunning = jobs.some(({ status }) => status === "running");
   useEffect(() => setEveryMs(isRunning ? RUNNING_MS : EVERY_MS), [isRunning]);
-  const [isMaking, setMaking] = useState(false);
-  const { problem, attempt } = useAttempts(again);
+  const [isCreating, setCreating] = useState(false);
+  const { errorText, runAction } = useActionRunner(refresh);
   useEffect(() => {
     setTitle("Recordings");
   }, []);
-  if (data === undefined) return <Asking what="recordings" refusal={polled.refusal} />;
+  if (data === undefined) return <Loading what="recordings" loadError={polled.loadError} />;
   const { recordings, replays, tasks } = data;
   const total = recordings.reduce((sum, { size }) => sum + size, 0);
   return (
     <section class="now">
-      <Stale polled={polled} />
+      <StaleWarning polled={polled} />
       <div class="heading">
         <h1>Recordings</h1>
         {recordings.length > 0 && (
           <p class="aside">
-            {many(recordings.length, "recording")}, {bytes(total)}
+            {pluralize(recordings.length, "recording")}, {bytes(total)}
           </p>
         )}
-        {!isMaking && (
-          <button type="button" class="primary" onClick={() => setMaking(true)}>
+        {!isCreating && (
+          <button type="button" class="primary" onClick={() => setCreating(true)}>
             New recording
           </button>
         )}
       </div>
-      <Problem text={problem} />
-      {isMaking && (
+      <ErrorMessage text={errorText} />
+      {isCreating && (
         <RecordForm
           tasks={tasks}
-          onCancel={() => setMaking(false)}
+          onCancel={() => setCreating(false)}
           onDone={() => {
-            setMaking(false);
-            again();
+            setCreating(false);
+            refresh();
           }}
         />
       )}
-      {recordings.length === 0 && !isMaking && (
+      {recordings.length === 0 && !isCreating && (
         <>
           <p class="lead">
             No recordings yet. A recording saves the input of a task, so that you can backtest a
@@ -83,9 +83,11 @@ export function RecordingsPage() {
         {(one) => (
           <RecordingLine
             key={one.id}
-            {...{ one, tasks, again, now: at }}
+            {...{ one, tasks, refresh, now: at }}
             onDelete={() =>
-              attempt(`Could not delete ${one.id}`, () => remove(`/recordings/${part(one.id)}`))
+              runAction(`Could not delete ${one.id}`, () =>
+                remove(`/recordings/${encodePart(one.id)}`),
+              )
             }
           />
         )}
@@ -100,8 +102,10 @@ export function RecordingsPage() {
               <ReplayLine
                 key={one.id}
                 {...{ one, now: at }}
-                onForget={() =>
-                  attempt(`Could not delete ${one.id}`, () => remove(`/replays/${part(one.id)}`))
+                onDelete={() =>
+                  runAction(`Could not delete ${one.id}`, () =>
+                    remove(`/replays/${encodePart(one.id)}`),
+                  )
                 }
               />
             )}
@@ -119,8 +123,8 @@ export function RecordingsPage() {
 
 function State({ status }: Pick<Recording, "status">) {
   return (
-    <span class={`state-word ${SIGNS[status]}`}>
-      <Sign name={SIGNS[status]} />
+    <span class={`state-word ${STATUS_ICONS[status]}`}>
+      <StatusIcon name={STATUS_ICONS[status]} />
       {status}
     </span>
   );
@@ -138,11 +142,11 @@ interface RecordingProps {
   readonly one: Recording;
   readonly tasks: readonly TaskName[];
   readonly now: number;
-  readonly again: () => void;
+  readonly refresh: () => void;
   readonly onDelete: () => void;
 }
 
-function RecordingLine({ one, tasks, now, again, onDelete }: RecordingProps) {
+function RecordingLine({ one, tasks, now, refresh, onDelete }: RecordingProps) {
   const [isOpen, setOpen] = useState(false);
   return (
     <li>
@@ -152,7 +156,7 @@ function RecordingLine({ one, tasks, now, again, onDelete }: RecordingProps) {
         <small>
           <Name>{one.id}</Name>
         </small>
-        {one.error !== "" && <small class="refused">{visible(one.error)}</small>}
+        {one.error !== "" && <small class="refused">{escapeHidden(one.error)}</small>}
       </div>
       <span class="counts">
         {one.status === "running" ? "" : bytes(one.size)}
@@ -164,10 +168,10 @@ function RecordingLine({ one, tasks, now, again, onDelete }: RecordingProps) {
       <span class="go">
         {one.status === "finished" && (
           <button type="button" class="act" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            Replay<span class="unseen"> {visible(one.id)}</span>
+            Replay<span class="unseen"> {escapeHidden(one.id)}</span>
           </button>
         )}
-        <Sure does="Delete" what={one.id} onSure={onDelete} />
+        <ConfirmButton action="Delete" target={one.id} onConfirm={onDelete} />
       </span>
       {isOpen && (
         <ReplayForm
@@ -175,7 +179,7 @@ function RecordingLine({ one, tasks, now, again, onDelete }: RecordingProps) {
           onCancel={() => setOpen(false)}
           onDone={() => {
             setOpen(false);
-            again();
+            refresh();
           }}
         />
       )}
@@ -186,10 +190,10 @@ function RecordingLine({ one, tasks, now, again, onDelete }: RecordingProps) {
 interface ReplayProps {
   readonly one: Replay;
   readonly now: number;
-  readonly onForget: () => void;
+  readonly onDelete: () => void;
 }
 
-function ReplayLine({ one, now, onForget }: ReplayProps) {
+function ReplayLine({ one, now, onDelete }: ReplayProps) {
   return (
     <li>
       <State status={one.status} />
@@ -199,7 +203,7 @@ function ReplayLine({ one, now, onForget }: ReplayProps) {
           {one.recording === "" ? "Query result" : "Recording "}
           <Name>{one.recording}</Name>
         </small>
-        {one.error !== "" && <small class="refused">{visible(one.error)}</small>}
+        {one.error !== "" && <small class="refused">{escapeHidden(one.error)}</small>}
       </div>
       <span class="counts">
         <small>{lengthOf(one, now)}</small>
@@ -208,7 +212,7 @@ function ReplayLine({ one, now, onForget }: ReplayProps) {
         <Time at={Date.parse(one.date)} />
       </span>
       <span class="go">
-        <Sure does="Delete" what={one.id} onSure={onForget} />
+        <ConfirmButton action="Delete" target={one.id} onConfirm={onDelete} />
       </span>
     </li>
   );

@@ -2,9 +2,9 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { post, type Refusal } from "../api/api.ts";
-import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
-import { visible } from "../components/name.tsx";
+import { type ApiError, post } from "../api/api.ts";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { escapeHidden } from "../components/name.tsx";
 import type { Recording, TaskName } from "./recording.ts";
 
 interface Props {
@@ -15,21 +15,21 @@ interface Props {
 }
 
 export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
-  useFocusBack();
+  useRestoreFocus();
   const fitting = tasks.filter(({ type }) => type === recording.type);
   const own = fitting.find(({ id }) => id === recording.task) ?? fitting[0];
   const [task, setTask] = useState(own?.id ?? "");
   const [isOld, setOld] = useState(false);
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const first = useRef<HTMLSelectElement>(null);
-  useFirstFocus(() => first.current);
+  useInitialFocus(() => first.current);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
       await post("/replays", { recording: recording.id, task, "recording-time": isOld });
       onDone();
     } catch (error) {
-      setProblem((error as Refusal).message);
+      setErrorText((error as ApiError).message);
     }
   };
   const command = `kapacitor replay -recording ${shellWord(recording.id)} -task ${shellWord(task)}`;
@@ -45,7 +45,7 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
         >
           {fitting.map(({ id }) => (
             <option key={id} value={id}>
-              {visible(id)}
+              {escapeHidden(id)}
             </option>
           ))}
         </select>
@@ -58,9 +58,9 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
         />{" "}
         Use the recorded timestamps
       </label>
-      <p class={problem === "" ? "covers" : "covers refused"} role="status">
-        {problem !== "" ? (
-          `Could not start the replay: ${visible(problem)}`
+      <p class={errorText === "" ? "covers" : "covers refused"} role="status">
+        {errorText !== "" ? (
+          `Could not start the replay: ${escapeHidden(errorText)}`
         ) : fitting.length === 0 ? (
           `There is no ${recording.type} task to replay this recording to.`
         ) : (
@@ -77,7 +77,7 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
         <button type="button" class="link" onClick={onCancel}>
           Cancel
         </button>
-        {task !== "" && <code>{visible(isOld ? `${command} -rec-time` : command)}</code>}
+        {task !== "" && <code>{escapeHidden(isOld ? `${command} -rec-time` : command)}</code>}
       </div>
     </form>
   );

@@ -2,8 +2,8 @@
 
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { readTurn } from "#oncall/handoff-rule.ts";
-import type { RotaDefinition, Turn } from "../oncall/answers.ts";
-import { ownZone } from "../oncall/zone.ts";
+import type { RotaDefinition, Shift } from "../oncall/responses.ts";
+import { browserZone } from "../oncall/zone.ts";
 
 export interface Draft {
   readonly id: string;
@@ -25,7 +25,7 @@ export const WORK_HOURS = "mon-fri 08:00-18:00";
 export function draftOf(known: RotaDefinition | undefined): Draft {
   if (known === undefined) {
     const usual = { weeks: 1, weekday: 0, time: "09:00", hours: "", rest: "" };
-    return { id: "", zone: ownZone(), people: [], ...usual };
+    return { id: "", zone: browserZone(), people: [], ...usual };
   }
   const { id, zone, people, turn, hours = "", rest = "" } = known;
   const { days, weekday, minute } = readTurn(turn);
@@ -35,7 +35,7 @@ export function draftOf(known: RotaDefinition | undefined): Draft {
   return { id, zone, people, weeks: days === 1 ? 0 : days / 7, weekday, time, hours, rest };
 }
 
-export function turnText({ weeks, weekday, time }: Draft): string {
+export function formatHandoff({ weeks, weekday, time }: Draft): string {
   if (weeks === 0) return `daily ${time}`;
   const length = weeks === 1 ? "weekly" : `every ${weeks} weeks`;
   return `${length}, ${WEEKDAYS[weekday]} ${time}`;
@@ -44,12 +44,12 @@ export function turnText({ weeks, weekday, time }: Draft): string {
 /** Builds the definition to save. An unchanged handoff rule keeps its spelling from `known`. */
 export function definitionOf(draft: Draft, known?: RotaDefinition): RotaDefinition {
   const { id, zone, people, hours, rest } = draft;
-  const said = known !== undefined && turnText(draftOf(known)) === turnText(draft);
+  const said = known !== undefined && formatHandoff(draftOf(known)) === formatHandoff(draft);
   return {
     id,
     zone,
     people,
-    turn: said ? known.turn : turnText(draft),
+    turn: said ? known.turn : formatHandoff(draft),
     ...(hours === "" ? {} : { hours }),
     ...(hours === "" || rest === "" ? {} : { rest }),
   };
@@ -57,11 +57,11 @@ export function definitionOf(draft: Draft, known?: RotaDefinition): RotaDefiniti
 
 /** Compares two schedules from now on. Returns when they first differ, and who is affected. */
 export function differenceOf(
-  before: readonly Turn[],
-  after: readonly Turn[],
+  before: readonly Shift[],
+  after: readonly Shift[],
   now: number,
 ): { readonly from: number; readonly who: readonly string[] } | undefined {
-  const at = (turns: readonly Turn[], ms: number): string =>
+  const at = (turns: readonly Shift[], ms: number): string =>
     turns.find(({ from, until }) => from <= ms && until > ms)?.who ?? "";
   const moments = [now, ...[...before, ...after].map(({ from }) => from)]
     .filter((ms) => ms >= now)

@@ -1,17 +1,17 @@
 /** Previews four weeks of a rota, with its gaps and the changes from the saved version. */
 
-import { listed } from "../acks/holder.ts";
-import { many } from "../components/format.ts";
-import { Sign } from "../components/level-icon.tsx";
-import { visible } from "../components/name.tsx";
+import { formatList } from "../acks/ack-format.ts";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { escapeHidden } from "../components/name.tsx";
+import { type Calendar, isLeftOut, lanesOf } from "../oncall/calendar.ts";
 import {
   nameOf,
   type Person,
   type Rota,
   type RotaDefinition,
-  type Turn,
-} from "../oncall/answers.ts";
-import { type Calendar, isLeftOut, lanesOf } from "../oncall/calendar.ts";
+  type Shift,
+} from "../oncall/responses.ts";
 import { DayHeads, Weeks } from "../oncall/weeks.tsx";
 import { longTime, shortTime } from "../oncall/zone.ts";
 import { differenceOf } from "./draft.ts";
@@ -22,17 +22,17 @@ const NAMES_MAX = 5;
 
 interface Props {
   readonly definition: RotaDefinition;
-  readonly turns: readonly Turn[];
+  readonly turns: readonly Shift[];
   /** The saved version. Undefined for a new rota. */
   readonly saved: Rota | undefined;
   readonly people: readonly Person[];
   readonly calendar: Calendar;
-  readonly mayChange: boolean;
+  readonly canEdit: boolean;
   /** The form is invalid, so the shifts are those of its last valid state. */
   readonly isOld: boolean;
 }
 
-export function Meaning({ definition, turns, saved, people, calendar, mayChange, isOld }: Props) {
+export function RotaPreview({ definition, turns, saved, people, calendar, canEdit, isOld }: Props) {
   const { zone, now } = calendar;
   const id = definition.id || UNNAMED;
   // A new rota starts at the time of the response, so skip the empty shift before that.
@@ -50,11 +50,11 @@ export function Meaning({ definition, turns, saved, people, calendar, mayChange,
         <div class="rota">
           {current !== undefined && (
             <p class="first">
-              <b class={current.who === "" ? "closed" : ""}>{visible(name(current.who))}</b>
+              <b class={current.who === "" ? "closed" : ""}>{escapeHidden(name(current.who))}</b>
               <small>
                 now
                 {next !== undefined &&
-                  `, until ${shortTime(zone, next.from)}, then ${visible(name(next.who))}`}
+                  `, until ${shortTime(zone, next.from)}, then ${escapeHidden(name(next.who))}`}
               </small>
             </p>
           )}
@@ -68,7 +68,7 @@ export function Meaning({ definition, turns, saved, people, calendar, mayChange,
       {!isOld && (
         <>
           <Gaps {...{ id, turns, definition, calendar }} />
-          {mayChange && <Difference {...{ turns, saved, people, calendar }} />}
+          {canEdit && <Difference {...{ turns, saved, people, calendar }} />}
         </>
       )}
     </section>
@@ -77,20 +77,20 @@ export function Meaning({ definition, turns, saved, people, calendar, mayChange,
 
 interface GapsProps {
   readonly id: string;
-  readonly turns: readonly Turn[];
+  readonly turns: readonly Shift[];
   readonly definition: RotaDefinition;
   readonly calendar: Calendar;
 }
 
 function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
   const coming = turns.filter(({ who, until }) => who === "" && until > now);
-  const gaps = coming.filter((turn) => !isLeftOut(id, turn));
+  const gaps = coming.filter((shift) => !isLeftOut(id, shift));
   const [first] = gaps;
   return (
     <>
       {definition.hours !== undefined && definition.rest === undefined && (
         <p class="fault" role="status">
-          <Sign name="held" />
+          <StatusIcon name="held" />
           <span>
             <strong>Nobody is on call outside these hours.</strong> Choose an off-hours rota, or
             give the handler a fallback such as <code>otherwise: ops</code>.
@@ -99,14 +99,14 @@ function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
       )}
       {first !== undefined && (
         <p class="fault" role="status">
-          <Sign name="refused" />
+          <StatusIcon name="refused" />
           <span>
             <strong class="refused">
               Nobody is on call from {longTime(zone, Math.max(first.from, now))} to{" "}
               {longTime(zone, first.until)}
-              {gaps.length > 1 && `, and ${many(gaps.length - 1, "more gap")}`}:
+              {gaps.length > 1 && `, and ${pluralize(gaps.length - 1, "more gap")}`}:
             </strong>{" "}
-            {visible(first.gap)}.
+            {escapeHidden(first.gap)}.
           </span>
         </p>
       )}
@@ -128,11 +128,11 @@ function Difference(props: Pick<Props, "turns" | "saved" | "people" | "calendar"
   const { from, who } = difference;
   const names = who.slice(0, NAMES_MAX).map((id) => nameOf(people, id));
   const more = who.length - names.length;
-  const all = more === 0 ? names : [...names, many(more, "other person", "other people")];
+  const all = more === 0 ? names : [...names, pluralize(more, "other person", "other people")];
   const since = from <= calendar.now ? "immediately" : `from ${longTime(calendar.zone, from)}`;
   return (
     <p class="rota-changes" role="status">
-      <b>Shifts change {since}</b> for {visible(listed(all))}.
+      <b>Shifts change {since}</b> for {escapeHidden(formatList(all))}.
     </p>
   );
 }

@@ -3,9 +3,9 @@
 import { get } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import type { Definition } from "../components/commands.ts";
-import { Name, visible } from "../components/name.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { stepWords } from "../handlers/draft.ts";
+import { formatEscalation } from "../handlers/draft.ts";
 
 const EVERY_MS = 10_000;
 
@@ -13,7 +13,7 @@ const load = async (signal: AbortSignal): Promise<readonly Definition[]> =>
   (await get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers", signal)).handlers;
 
 /** Returns all handlers of kind `oncall`. */
-export function useCallers(): readonly Definition[] | undefined {
+export function useOnCallHandlers(): readonly Definition[] | undefined {
   const { data } = usePolled("callers", load, EVERY_MS);
   return data?.filter(({ kind }) => kind === "oncall");
 }
@@ -23,8 +23,8 @@ export const optionOf = ({ options }: Definition, name: string): string => {
   return typeof value === "string" ? value : "";
 };
 
-export function Callers({ rota, mayChange }: { rota: string; mayChange: boolean }) {
-  const all = useCallers();
+export function ReferringHandlers({ rota, canEdit }: { rota: string; canEdit: boolean }) {
+  const all = useOnCallHandlers();
   if (all === undefined) return null;
   const own = all.filter((one) => optionOf(one, "rota") === rota);
   return (
@@ -34,7 +34,7 @@ export function Callers({ rota, mayChange }: { rota: string; mayChange: boolean 
         <p class="aside lonely">
           No handler uses this rota yet. Create a handler of kind <code>oncall</code> to notify the
           person on call.{" "}
-          {mayChange && (
+          {canEdit && (
             <a class="link" href={`#handlers?topic=&rota=${encodeURIComponent(rota)}`}>
               New handler
             </a>
@@ -47,10 +47,10 @@ export function Callers({ rota, mayChange }: { rota: string; mayChange: boolean 
             <b>
               <Name>{one.topic}</Name>
             </b>
-            <span>{visible(wordsOf(one))}</span>
-            {mayChange && (
+            <span>{escapeHidden(formatHandler(one))}</span>
+            {canEdit && (
               <a class="link" href={linkTo("handlers", { topic: one.topic, id: one.id })}>
-                Edit<span class="unseen"> {visible(one.id)}</span>
+                Edit<span class="unseen"> {escapeHidden(one.id)}</span>
               </a>
             )}
           </li>
@@ -60,9 +60,9 @@ export function Callers({ rota, mayChange }: { rota: string; mayChange: boolean 
   );
 }
 
-function wordsOf(one: Definition): string {
+function formatHandler(one: Definition): string {
   const [next, otherwise] = [optionOf(one, "next"), optionOf(one, "otherwise")];
-  const steps = stepWords(one);
+  const steps = formatEscalation(one);
   return [
     `Notifies the person on call ${steps === "" ? "immediately" : steps}`,
     next === "" ? "no escalation" : `escalates to the next person every ${next}`,

@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { visible } from "../components/name.tsx";
-import { nameOf, type Person, type RotaDefinition } from "../oncall/answers.ts";
-import { FieldFault, type Refused } from "../oncall/forms/field-fault.tsx";
-import { ownZone } from "../oncall/zone.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
+import { nameOf, type Person, type RotaDefinition } from "../oncall/responses.ts";
+import { browserZone } from "../oncall/zone.ts";
 import { type Draft, WORK_HOURS } from "./draft.ts";
 
 interface Props {
@@ -13,16 +13,16 @@ interface Props {
   readonly change: (more: Partial<Draft>) => void;
   readonly people: readonly Person[];
   readonly rotas: readonly RotaDefinition[];
-  readonly refused: Refused | undefined;
+  readonly validationError: ValidationError | undefined;
 }
 
-export function Sentence(props: Props) {
-  const { draft, change, rotas, refused } = props;
+export function RotaFields(props: Props) {
+  const { draft, change, rotas, validationError } = props;
   const others = rotas.filter(({ id }) => id !== draft.id);
   return (
     <div class="rota-sentence">
       <Order {...props} />
-      <Turns {...props} />
+      <ShiftFields {...props} />
       <div>
         <Choice name="hours" legend="Active hours">
           {[
@@ -68,20 +68,20 @@ export function Sentence(props: Props) {
               <option value="">none</option>
               {others.map(({ id }) => (
                 <option key={id} value={id}>
-                  {visible(id)}
+                  {escapeHidden(id)}
                 </option>
               ))}
             </select>
           </label>
         )}
-        <FieldFault refused={refused} of={["hours", "rest"]} />
+        <FieldError validationError={validationError} of={["hours", "rest"]} />
       </div>
     </div>
   );
 }
 
 /** Edits the participants and their rotation order. */
-function Order({ draft, change, people, refused }: Props) {
+function Order({ draft, change, people, validationError }: Props) {
   const chosen = draft.people;
   const others = people.filter(({ id }) => !chosen.includes(id));
   const swapped = (at: number): readonly string[] =>
@@ -91,7 +91,7 @@ function Order({ draft, change, people, refused }: Props) {
       <span>Participants</span>
       <ol class="order" aria-label="Rotation order">
         {chosen.map((id, at) => {
-          const name = visible(nameOf(people, id));
+          const name = escapeHidden(nameOf(people, id));
           return (
             <li key={id}>
               <span class="cut">{name}</span>
@@ -128,7 +128,7 @@ function Order({ draft, change, people, refused }: Props) {
             <option value="">Add person…</option>
             {others.map(({ id, name }) => (
               <option key={id} value={id}>
-                {visible(name)}
+                {escapeHidden(name)}
               </option>
             ))}
           </select>
@@ -139,7 +139,10 @@ function Order({ draft, change, people, refused }: Props) {
           New person
         </a>
       )}
-      <FieldFault refused={refused && { ...refused, at: undefined }} of={["people"]} />
+      <FieldError
+        validationError={validationError && { ...validationError, at: undefined }}
+        of={["people"]}
+      />
     </div>
   );
 }
@@ -150,7 +153,7 @@ const LENGTHS = [
   [2, "2 weeks"],
 ] as const;
 
-function Turns({ draft, change, rotas, refused }: Props) {
+function ShiftFields({ draft, change, rotas, validationError }: Props) {
   const known = LENGTHS.some(([weeks]) => weeks === draft.weeks);
   const lengths = known ? LENGTHS : [...LENGTHS, [draft.weeks, `${draft.weeks} weeks`] as const];
   return (
@@ -201,7 +204,7 @@ function Turns({ draft, change, rotas, refused }: Props) {
       >
         Time zone{" "}
       </ZoneField>
-      <FieldFault refused={refused} of={["turn", "zone"]} />
+      <FieldError validationError={validationError} of={["turn", "zone"]} />
     </div>
   );
 }
@@ -215,7 +218,7 @@ interface ZoneProps {
 }
 
 export function ZoneField({ zone, near, choose, children }: ZoneProps) {
-  const first = [...new Set([zone, ownZone(), ...near, "UTC"])];
+  const first = [...new Set([zone, browserZone(), ...near, "UTC"])];
   const others = Intl.supportedValuesOf("timeZone").filter((one) => !first.includes(one));
   const options = (zones: readonly string[]) =>
     zones.map((one) => (

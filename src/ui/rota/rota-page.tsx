@@ -1,56 +1,56 @@
 /** The page of a rota: its form, a preview of its shifts, its handlers and its calendar link. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { part, remove } from "../api/api.ts";
+import { encodePart, remove } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useMayChange } from "../api/user.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { Sure } from "../components/confirm-button.tsx";
+import { useCanEdit } from "../api/user.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ConfirmButton } from "../components/confirm-button.tsx";
 import { Command } from "../components/level-icon.tsx";
-import { Asking, Stale } from "../components/loading.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
-import { linkTo, type Place } from "../components/route.ts";
-import { WayBack } from "../components/scroll-restore.tsx";
+import { linkTo, type Route } from "../components/route.ts";
+import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
-import { loadOnCall, type OnCall, type Rota, type RotaDefinition } from "../oncall/answers.ts";
 import { beginOf, calendarOf, endOf } from "../oncall/calendar.ts";
-import { Theirs } from "../oncall/forms/edit-conflict.tsx";
-import { FieldFault } from "../oncall/forms/field-fault.tsx";
+import { EditConflict } from "../oncall/forms/edit-conflict.tsx";
+import { FieldError } from "../oncall/forms/field-error.tsx";
 import { useSaving } from "../oncall/forms/use-saving.ts";
 import { yamlText } from "../oncall/forms/yaml-text.ts";
-import { ownZone } from "../oncall/zone.ts";
+import { loadOnCall, type OnCall, type Rota, type RotaDefinition } from "../oncall/responses.ts";
+import { browserZone } from "../oncall/zone.ts";
 import { type Draft, definitionOf, draftOf } from "./draft.ts";
-import { Meaning } from "./preview.tsx";
-import { Callers } from "./referring-handlers.tsx";
-import { Rehearsal } from "./rehearsal.tsx";
-import { Sentence } from "./rota-form.tsx";
+import { RotaPreview } from "./preview.tsx";
+import { ReferringHandlers } from "./referring-handlers.tsx";
+import { RotaFields } from "./rota-form.tsx";
 import { Subscription } from "./subscription.tsx";
+import { TestNotifications } from "./test-notifications.tsx";
 import { usePreview } from "./use-preview.ts";
 
 const EVERY_MS = 10_000;
 
 /** `?id=` selects the rota. Without it, the page creates a rota. */
-export function RotaPage({ place }: { place: Place }) {
-  const id = place.query.get("id") ?? "";
+export function RotaPage({ route }: { route: Route }) {
+  const id = route.query.get("id") ?? "";
   const { from, until } = spanNow();
   const polled = usePolled(
     `oncall ${from}`,
     (signal) => loadOnCall({ from, until }, signal),
     EVERY_MS,
   );
-  const { data, at, again } = polled;
+  const { data, at, refresh } = polled;
   /** Holds a newly created rota until the next poll includes it. */
   const [made, setMade] = useState<RotaDefinition>();
   useEffect(() => {
     setTitle(id === "" ? "New rota" : id);
   }, [id]);
-  if (data === undefined) return <Asking what="rota" refusal={polled.refusal} />;
+  if (data === undefined) return <Loading what="rota" loadError={polled.loadError} />;
   const saved = data.rotas.find((one) => one.id === id);
   const known = plain(saved) ?? (made?.id === id ? made : undefined);
   return (
     <section class="now">
-      <Stale polled={polled} />
-      <WayBack page="oncall">On call</WayBack>
+      <StaleWarning polled={polled} />
+      <BackLink page="oncall">On call</BackLink>
       {id !== "" && known === undefined ? (
         <p class="none">
           Rota not found: <Name>{id}</Name>.{" "}
@@ -59,14 +59,14 @@ export function RotaPage({ place }: { place: Place }) {
           </a>
         </p>
       ) : (
-        <RotaForm key={id} {...{ saved, known, data, at, again }} onMade={setMade} />
+        <RotaForm key={id} {...{ saved, known, data, at, refresh }} onCreated={setMade} />
       )}
     </section>
   );
 }
 
 function spanNow(): { readonly from: number; readonly until: number } {
-  const calendar = calendarOf(ownZone(), Date.now());
+  const calendar = calendarOf(browserZone(), Date.now());
   return { from: beginOf(calendar), until: endOf(calendar) };
 }
 
@@ -80,44 +80,44 @@ interface Props {
   readonly saved: Rota | undefined;
   /** The saved definition. Undefined for a new rota. */
   readonly known: RotaDefinition | undefined;
-  readonly onMade: (made: RotaDefinition) => void;
+  readonly onCreated: (made: RotaDefinition) => void;
   readonly data: OnCall;
   readonly at: number;
-  readonly again: () => void;
+  readonly refresh: () => void;
 }
 
-function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: Props) {
-  const mayChange = useMayChange();
+function RotaForm({ saved, known, onCreated, data: { people, rotas }, at, refresh }: Props) {
+  const canEdit = useCanEdit();
   /** The version that the edit started from, for detecting conflicts. */
   const [base, setBase] = useState(known);
   const [draft, setDraft] = useState(() => draftOf(base));
   const [isSaved, setDone] = useState(false);
-  const [isRehearsing, setRehearsing] = useState(false);
-  const calendar = useMemo(() => calendarOf(ownZone(), at), [at]);
+  const [isTesting, setTesting] = useState(false);
+  const calendar = useMemo(() => calendarOf(browserZone(), at), [at]);
   const definition = definitionOf(draft, base);
-  const preview = usePreview(definition, calendar, mayChange);
-  const turns = mayChange ? preview.turns : saved?.turns;
-  const { problem, attempt } = useAttempts(again);
+  const preview = usePreview(definition, calendar, canEdit);
+  const turns = canEdit ? preview.turns : saved?.turns;
+  const { errorText, runAction } = useActionRunner(refresh);
   const begin = (from: RotaDefinition): void => {
     setBase(from);
     setDraft(draftOf(from));
   };
   const saving = useSaving<RotaDefinition>("rotas", (made) => {
-    onMade(made);
-    again();
+    onCreated(made);
+    refresh();
     // A new rota gets a new URL, which remounts the form.
     if (base === undefined) location.hash = linkTo("rota", { id: made.id });
     else begin(made);
     setDone(true);
   });
-  const refused = saving.refused ?? preview.refused;
+  const validationError = saving.validationError ?? preview.validationError;
   const change = (more: Partial<Draft>): void => {
     setDone(false);
     setDraft({ ...draft, ...more });
   };
   const isChanged = JSON.stringify(definition) !== JSON.stringify(base);
-  const path = `/rotas/${part(definition.id)}`;
-  const isOpen = definition.id === "" || definition.people.length === 0;
+  const path = `/rotas/${encodePart(definition.id)}`;
+  const isIncomplete = definition.id === "" || definition.people.length === 0;
   const submit = (event: Event): void => {
     event.preventDefault();
     void saving.save(definition, base);
@@ -150,70 +150,74 @@ function RotaForm({ saved, known, onMade, data: { people, rotas }, at, again }: 
             Saved.
           </p>
         )}
-        {mayChange && (
+        {canEdit && (
           <div class="go">
             {id !== "" && (
               <button
                 type="button"
                 class="act"
-                aria-expanded={isRehearsing}
-                onClick={() => setRehearsing(!isRehearsing)}
+                aria-expanded={isTesting}
+                onClick={() => setTesting(!isTesting)}
               >
                 Send test notifications
               </button>
             )}
             {id !== "" && (
-              <Sure
-                does="Delete"
-                what={id}
-                onSure={() =>
-                  attempt(`Could not delete ${id}`, async () => {
+              <ConfirmButton
+                action="Delete"
+                target={id}
+                onConfirm={() =>
+                  runAction(`Could not delete ${id}`, async () => {
                     await remove(path);
                     location.hash = "#oncall";
                   })
                 }
               />
             )}
-            <button type="submit" class="primary" disabled={isOpen || !isChanged || saving.isBusy}>
+            <button
+              type="submit"
+              class="primary"
+              disabled={isIncomplete || !isChanged || saving.isBusy}
+            >
               Save
             </button>
           </div>
         )}
       </div>
-      <Problem text={problem} />
-      {isRehearsing && base !== undefined && (
-        <Rehearsal
+      <ErrorMessage text={errorText} />
+      {isTesting && base !== undefined && (
+        <TestNotifications
           rota={id}
-          line={base.people}
+          personIds={base.people}
           people={people}
-          close={() => setRehearsing(false)}
+          close={() => setTesting(false)}
         />
       )}
-      <FieldFault refused={refused} of={["", "id"]} />
+      <FieldError validationError={validationError} of={["", "id"]} />
       {saving.theirs !== undefined && (
-        <Theirs
+        <EditConflict
           theirs={saving.theirs}
           isNew={base === undefined}
           take={() => {
             if (saving.theirs !== undefined) begin(saving.theirs);
-            saving.forget();
+            saving.dismissConflict();
           }}
           keep={() => saving.save(definition, base, true)}
         />
       )}
-      <fieldset class="whole" disabled={!mayChange}>
-        <Sentence {...{ draft, change, people, rotas, refused }} />
+      <fieldset class="whole" disabled={!canEdit}>
+        <RotaFields {...{ draft, change, people, rotas, validationError }} />
       </fieldset>
       {turns !== undefined && (
-        <Meaning
-          {...{ definition, saved, people, calendar, mayChange }}
+        <RotaPreview
+          {...{ definition, saved, people, calendar, canEdit }}
           turns={turns}
-          isOld={preview.refused !== undefined}
+          isOld={preview.validationError !== undefined}
         />
       )}
-      {id !== "" && <Callers rota={id} mayChange={mayChange} />}
-      {id !== "" && mayChange && <Subscription rota={id} />}
-      {!isOpen && (
+      {id !== "" && <ReferringHandlers rota={id} canEdit={canEdit} />}
+      {id !== "" && canEdit && <Subscription rota={id} />}
+      {!isIncomplete && (
         <>
           <h2 class="part">YAML</h2>
           <Command text={yamlText(definition)} />

@@ -1,9 +1,9 @@
 /** Creates, replaces and revokes the iCalendar link of a rota. */
 
-import { get, part, post, remove } from "../api/api.ts";
+import { encodePart, get, post, remove } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { Sure } from "../components/confirm-button.tsx";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ConfirmButton } from "../components/confirm-button.tsx";
 import { Command } from "../components/level-icon.tsx";
 
 const EVERY_MS = 30_000;
@@ -14,16 +14,16 @@ interface Calendar {
 }
 
 export function Subscription({ rota }: { rota: string }) {
-  const path = `/rotas/${part(rota)}/calendar`;
-  const { data, again } = usePolled(path, (signal) => get<Calendar>(path, signal), EVERY_MS);
-  const { problem, attempt } = useAttempts(again);
+  const path = `/rotas/${encodePart(rota)}/calendar`;
+  const { data, refresh } = usePolled(path, (signal) => get<Calendar>(path, signal), EVERY_MS);
+  const { errorText, runAction } = useActionRunner(refresh);
   if (data === undefined) return null;
   const renew = (): void =>
-    void attempt("Could not create the calendar link", () => post(path, {}));
+    void runAction("Could not create the calendar link", () => post(path, {}));
   return (
     <>
       <h2 class="part">Calendar subscription</h2>
-      <Problem text={problem} />
+      <ErrorMessage text={errorText} />
       {data.path === null ? (
         <p class="go lonely">
           <span class="pale">Subscribe to these shifts in your calendar app.</span>
@@ -38,17 +38,17 @@ export function Subscription({ rota }: { rota: string }) {
             <span class="pale">
               Anyone with this link can see names and shift times without signing in.
             </span>
-            <Sure
-              does="Replace"
-              what="calendar link"
-              asks="Calendars that use the old link will stop updating."
-              onSure={renew}
+            <ConfirmButton
+              action="Replace"
+              target="calendar link"
+              warning="Calendars that use the old link will stop updating."
+              onConfirm={renew}
             />
-            <Sure
-              does="Revoke"
-              what="calendar link"
-              asks="Calendars that use this link will stop updating."
-              onSure={() => attempt("Could not revoke the calendar link", () => remove(path))}
+            <ConfirmButton
+              action="Revoke"
+              target="calendar link"
+              warning="Calendars that use this link will stop updating."
+              onConfirm={() => runAction("Could not revoke the calendar link", () => remove(path))}
             />
           </p>
         </>

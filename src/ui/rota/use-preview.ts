@@ -1,23 +1,23 @@
 /** Requests a preview of a rota's shifts while the user edits it. */
 
 import { useEffect, useState } from "preact/hooks";
-import { post, type Refusal } from "../api/api.ts";
-import { type RotaDefinition, type Turn, turnOf } from "../oncall/answers.ts";
+import { type ApiError, post } from "../api/api.ts";
 import { beginOf, type Calendar, endOf } from "../oncall/calendar.ts";
-import { type Refused, refusedOf } from "../oncall/forms/field-fault.tsx";
+import { parseValidationError, type ValidationError } from "../oncall/forms/field-error.tsx";
+import { parseShift, type RotaDefinition, type Shift } from "../oncall/responses.ts";
 
-const REST_MS = 120;
+const DEBOUNCE_MS = 120;
 /** A placeholder ID, so that a new rota can be previewed before it has one. */
 export const UNNAMED = "-new-";
 
 export interface Preview {
   /** The shifts of the last valid definition. */
-  readonly turns: readonly Turn[] | undefined;
+  readonly turns: readonly Shift[] | undefined;
   /** The validation error of the current definition. */
-  readonly refused: Refused | undefined;
+  readonly validationError: ValidationError | undefined;
 }
 
-const NOTHING: Preview = { turns: undefined, refused: undefined };
+const NOTHING: Preview = { turns: undefined, validationError: undefined };
 
 /** `isWanted` is false for read-only users, who are not allowed to request previews. */
 export function usePreview(
@@ -36,20 +36,18 @@ export function usePreview(
     const query = `from=${new Date(from).toISOString()}&until=${new Date(until).toISOString()}`;
     const ask = async (): Promise<void> => {
       try {
-        const answer = await post<{ readonly turns: readonly Parameters<typeof turnOf>[0][] }>(
-          `/rotas/preview?${query}`,
-          JSON.parse(text),
-          signal,
-        );
-        const turns = answer.turns.map(turnOf);
-        setKnown({ turns, refused: undefined });
+        const response = await post<{
+          readonly turns: readonly Parameters<typeof parseShift>[0][];
+        }>(`/rotas/preview?${query}`, JSON.parse(text), signal);
+        const turns = response.turns.map(parseShift);
+        setKnown({ turns, validationError: undefined });
       } catch (error) {
         if (signal.aborted) return;
-        const refused = refusedOf((error as Refusal).message);
-        setKnown((last) => ({ turns: last?.turns, refused }));
+        const validationError = parseValidationError((error as ApiError).message);
+        setKnown((last) => ({ turns: last?.turns, validationError }));
       }
     };
-    const timer = setTimeout(() => void ask(), REST_MS);
+    const timer = setTimeout(() => void ask(), DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
       asking.abort();

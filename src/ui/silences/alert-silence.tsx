@@ -1,8 +1,8 @@
 /** The form that silences an alert, with matchers chosen from its topic, ID, tags and level. */
 
 import { type Alert, shortTopic } from "../alerts/alert.ts";
-import { many } from "../components/format.ts";
-import { Sign } from "../components/level-icon.tsx";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
 import { matcherNames, matchersOf, matcherValue } from "./draft.ts";
 import { SilenceForm } from "./silence-form.tsx";
@@ -21,7 +21,7 @@ export function AlertSilence({ alert, chosen, covered, choose, ...rest }: Props)
   const covers =
     covered <= 1
       ? "Matches only this alert."
-      : `Matches this alert and ${many(covered - 1, "other alert")}.`;
+      : `Matches this alert and ${pluralize(covered - 1, "other alert")}.`;
   const toggle = (name: string): void => {
     const next = new Set(chosen);
     if (!next.delete(name)) next.add(name);
@@ -42,7 +42,7 @@ export function AlertSilence({ alert, chosen, covered, choose, ...rest }: Props)
             <label key={name}>
               <input type="checkbox" checked={chosen.has(name)} onChange={() => toggle(name)} />
               <span>
-                <Sign name="told" />
+                <StatusIcon name="told" />
                 <Name class="cut">{`${name.replace(/^tag:/, "")}=${shown}`}</Name>
               </span>
             </label>

@@ -2,8 +2,8 @@
 
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
-import { type Alert, partOf } from "../alerts/alert.ts";
-import type { Matcher } from "../api/answers.ts";
+import { type Alert, propertyOf } from "../alerts/alert.ts";
+import type { Matcher } from "../api/responses.ts";
 
 export interface Length {
   readonly name: string;
@@ -46,13 +46,13 @@ export function matcherNames({ tags }: Alert): readonly string[] {
 }
 
 export function matcherValue(alert: Alert, name: string): string {
-  if (!name.startsWith("tag:")) return partOf(alert, name);
+  if (!name.startsWith("tag:")) return propertyOf(alert, name);
   const key = name.slice("tag:".length);
   return alert.tags !== null && Object.hasOwn(alert.tags, key) ? (alert.tags[key] ?? "") : "";
 }
 
 /** Returns the default matchers: this alert, or its whole topic for a folded row. */
-export function firstChoice(alert: Alert, isMany: boolean): ReadonlySet<string> {
+export function defaultMatchers(alert: Alert, isMany: boolean): ReadonlySet<string> {
   if (isMany) return new Set(["topic"]);
   const tags = Object.keys(alert.tags ?? {});
   const host = tags.includes("host") ? "host" : tags.length === 1 ? tags[0] : undefined;
@@ -89,7 +89,7 @@ function joinedIds(ids: readonly string[]): readonly Pick<Matcher, "value" | "is
   const [first] = ids;
   if (first !== undefined && ids.length === 1) return [{ value: first, isRegex: false }];
   const values: string[] = [];
-  for (const id of ids.map(plainExpression)) {
+  for (const id of ids.map(escapeRegex)) {
     const last = values.at(-1);
     const isFull = last === undefined || last.length + id.length >= VALUE_MAX;
     if (isFull) values.push(id);
@@ -98,7 +98,7 @@ function joinedIds(ids: readonly string[]): readonly Pick<Matcher, "value" | "is
   return values.map((value) => ({ value, isRegex: true }));
 }
 
-const plainExpression = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+const escapeRegex = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
 
 /** Whether a silence built from the chosen properties of `alert` would also match `other`. */
 export function covers(alert: Alert, chosen: ReadonlySet<string>, other: Alert): boolean {
@@ -106,7 +106,7 @@ export function covers(alert: Alert, chosen: ReadonlySet<string>, other: Alert):
   return [...chosen].every((name) => matcherValue(other, name) === matcherValue(alert, name));
 }
 
-export interface Words {
+export interface SilenceFields {
   readonly length: Length;
   readonly author: string;
   readonly comment: string;
@@ -115,7 +115,11 @@ export interface Words {
 }
 
 /** Returns the CLI command that creates the silence. */
-export function silenceCommand(matchers: readonly Matcher[], words: Words, now: number): string {
+export function silenceCommand(
+  matchers: readonly Matcher[],
+  words: SilenceFields,
+  now: number,
+): string {
   const { length, author, comment, starts } = words;
   const iso = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, "");
   const end =
@@ -126,13 +130,13 @@ export function silenceCommand(matchers: readonly Matcher[], words: Words, now: 
     ...(author === "" ? [] : ["-author", author]),
     ...(comment === "" ? [] : ["-comment", comment]),
   ];
-  const all = ["kapacitor", "silence", "add", ...flags, ...matchers.map(matcherWord)];
+  const all = ["kapacitor", "silence", "add", ...flags, ...matchers.map(formatMatcher)];
   return all.map(shellWord).join(" ");
 }
 
-export function matcherWord({ name, value, isRegex, isEqual }: Matcher): string {
+export function formatMatcher({ name, value, isRegex, isEqual }: Matcher): string {
   // A literal value that starts with a tilde would be parsed as `=~`, so write it as a regex.
   const isTilde = !isRegex && value.startsWith("~");
   const how = `${isEqual ? "" : "!"}${isRegex || isTilde ? (isEqual ? "=~" : "~") : "="}`;
-  return `${name}${how}${isTilde ? plainExpression(value) : value}`;
+  return `${name}${how}${isTilde ? escapeRegex(value) : value}`;
 }

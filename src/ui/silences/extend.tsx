@@ -4,11 +4,11 @@
  */
 
 import { useRef, useState } from "preact/hooks";
-import type { Silence } from "../api/answers.ts";
-import { post, type Refusal, remove } from "../api/api.ts";
-import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
-import { coming } from "../components/format.ts";
-import { visible } from "../components/name.tsx";
+import { type ApiError, post, remove } from "../api/api.ts";
+import type { Silence } from "../api/responses.ts";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { formatFutureTime } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
 import { LENGTHS, type Length } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
 
@@ -22,12 +22,12 @@ interface Props {
 }
 
 export function Extend({ silence, isSending, onSend, onDone, onCancel }: Props) {
-  useFocusBack();
+  useRestoreFocus();
   const ends = Date.parse(silence.ends);
   const [length, setLength] = useState<Length>(LENGTHS[1]);
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
-  useFirstFocus(() => form.current?.querySelector<HTMLElement>(".primary"));
+  useInitialFocus(() => form.current?.querySelector<HTMLElement>(".primary"));
   const end = length.end(ends);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -45,7 +45,7 @@ export function Extend({ silence, isSending, onSend, onDone, onCancel }: Props) 
       onDone();
     } catch (error) {
       onSend(false);
-      setProblem((error as Refusal).message);
+      setErrorText((error as ApiError).message);
     }
   };
   return (
@@ -56,14 +56,14 @@ export function Extend({ silence, isSending, onSend, onDone, onCancel }: Props) 
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
       <Lengths legend="Extend by" begin={ends} chosen={length} choose={setLength} />
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="covers refused" role="alert">
-          Could not extend the silence: {visible(problem)}
+          Could not extend the silence: {escapeHidden(errorText)}
         </p>
       )}
       <div class="go">
         <button type="submit" class="primary" disabled={isSending || end <= Date.now()}>
-          Silence until {coming(end)}
+          Silence until {formatFutureTime(end)}
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel

@@ -1,6 +1,6 @@
 /** Selects the duration of a silence: a preset, or a custom end time. */
 
-import { fieldTime } from "../components/format.ts";
+import { formatTimeField } from "../components/format.ts";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { endingAt, LENGTHS, type Length } from "./draft.ts";
 
@@ -45,7 +45,7 @@ export function Lengths({ legend, begin, chosen, choose }: Props) {
           <input
             class="field"
             type="datetime-local"
-            value={fieldTime(chosen.end(begin))}
+            value={formatTimeField(chosen.end(begin))}
             onInput={({ currentTarget: input }) => {
               if (!checkTimeField(input) || input.value === "") return;
               choose(endingAt(parseTimeField(input.value).ms));

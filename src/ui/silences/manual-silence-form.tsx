@@ -2,37 +2,37 @@
 
 import { useState } from "preact/hooks";
 import type { Alert } from "../alerts/alert.ts";
-import type { SilencePlan } from "../api/answers.ts";
-import { many } from "../components/format.ts";
-import { matcherWord } from "./draft.ts";
-import { isCovered, readMatchers } from "./matchers.ts";
-import { PlanForm } from "./plan-form.tsx";
+import type { RecurringSilence } from "../api/responses.ts";
+import { pluralize } from "../components/format.ts";
+import { formatMatcher } from "./draft.ts";
+import { matchesAll, parseMatchers } from "./matchers.ts";
+import { RecurringSilenceForm } from "./recurring-silence-form.tsx";
 import { SilenceForm } from "./silence-form.tsx";
 
 interface Props {
-  readonly open: readonly Alert[];
+  readonly firing: readonly Alert[];
   /** The maintenance window to edit. */
-  readonly plan?: SilencePlan;
+  readonly plan?: RecurringSilence;
   readonly close: () => void;
-  readonly again: () => void;
+  readonly refresh: () => void;
 }
 
 /** Formats the matchers for the input, quoting those that contain spaces. */
-const wordsOf = (plan: SilencePlan | undefined): string =>
+const formatMatchers = (plan: RecurringSilence | undefined): string =>
   (plan?.matchers ?? [])
-    .map(matcherWord)
+    .map(formatMatcher)
     .map((word) => (/\s/.test(word) ? `"${word}"` : word))
     .join(" ");
 
-export function TypedSilence({ open, plan, close, again }: Props) {
-  const [text, setText] = useState(() => wordsOf(plan));
+export function ManualSilenceForm({ firing, plan, close, refresh }: Props) {
+  const [text, setText] = useState(() => formatMatchers(plan));
   const [isWeekly, setWeekly] = useState(plan !== undefined);
-  const { matchers, problem } = readMatchers(text);
+  const { matchers, errorText } = parseMatchers(text);
   const covered =
-    matchers.length === 0 ? 0 : open.filter((alert) => isCovered(alert, matchers)).length;
+    matchers.length === 0 ? 0 : firing.filter((alert) => matchesAll(alert, matchers)).length;
   const done = (): void => {
     close();
-    again();
+    refresh();
   };
   const what = (
     <>
@@ -48,8 +48,8 @@ export function TypedSilence({ open, plan, close, again }: Props) {
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
       </label>
-      <p id="matchers-problem" class="refused covers" hidden={problem === ""}>
-        {problem}
+      <p id="matchers-problem" class="refused covers" hidden={errorText === ""}>
+        {errorText}
       </p>
       {plan === undefined && (
         <fieldset class="choice">
@@ -71,9 +71,9 @@ export function TypedSilence({ open, plan, close, again }: Props) {
   );
   if (isWeekly) {
     return (
-      <PlanForm {...{ plan, matchers }} onCancel={close} onDone={done}>
+      <RecurringSilenceForm {...{ plan, matchers }} onCancel={close} onDone={done}>
         {what}
-      </PlanForm>
+      </RecurringSilenceForm>
     );
   }
   return (
@@ -81,7 +81,9 @@ export function TypedSilence({ open, plan, close, again }: Props) {
       silences={matchers.length === 0 ? [] : [matchers]}
       covered={covered}
       covers={
-        covered === 0 ? "Matches no firing alerts." : `Matches ${many(covered, "firing alert")}.`
+        covered === 0
+          ? "Matches no firing alerts."
+          : `Matches ${pluralize(covered, "firing alert")}.`
       }
       isOfAlert={false}
       onCancel={close}

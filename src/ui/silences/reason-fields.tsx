@@ -10,7 +10,7 @@ interface Props {
   readonly setTyped: (text: string) => void;
 }
 
-export function WhyFields({ comment, setComment, example, user, typed, setTyped }: Props) {
+export function ReasonFields({ comment, setComment, example, user, typed, setTyped }: Props) {
   return (
     <>
       <label class="why">

@@ -2,37 +2,37 @@
 
 import { useState } from "preact/hooks";
 import type { Alert } from "../alerts/alert.ts";
-import type { SilencePlan } from "../api/answers.ts";
-import { part, remove } from "../api/api.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { Sure } from "../components/confirm-button.tsx";
+import { encodePart, remove } from "../api/api.ts";
+import type { RecurringSilence } from "../api/responses.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ConfirmButton } from "../components/confirm-button.tsx";
 import { Name } from "../components/name.tsx";
-import { TypedSilence } from "./manual-silence-form.tsx";
-import { MatcherWords } from "./matcher-words.tsx";
+import { ManualSilenceForm } from "./manual-silence-form.tsx";
+import { MatcherList } from "./matcher-list.tsx";
 
 interface Props {
-  readonly plans: readonly SilencePlan[];
-  readonly open: readonly Alert[];
-  readonly again: () => void;
+  readonly plans: readonly RecurringSilence[];
+  readonly firing: readonly Alert[];
+  readonly refresh: () => void;
 }
 
-export function Plans({ plans, open, again }: Props) {
-  const { problem, attempt } = useAttempts(again);
+export function RecurringSilences({ plans, firing, refresh }: Props) {
+  const { errorText, runAction } = useActionRunner(refresh);
   if (plans.length === 0) return null;
   return (
     <section>
       <h2 class="part">
         Maintenance windows <span class="faint">{plans.length}</span>
       </h2>
-      <Problem text={problem} />
+      <ErrorMessage text={errorText} />
       <ol class="lines silences">
         {plans.map((plan) => (
-          <PlanLine
+          <RecurringSilenceRow
             key={plan.id}
-            {...{ plan, open, again }}
+            {...{ plan, firing, refresh }}
             onDelete={() =>
-              attempt(`Could not delete ${plan.id}`, () =>
-                remove(`/silences/plans/${part(plan.id)}`),
+              runAction(`Could not delete ${plan.id}`, () =>
+                remove(`/silences/plans/${encodePart(plan.id)}`),
               )
             }
           />
@@ -43,18 +43,18 @@ export function Plans({ plans, open, again }: Props) {
 }
 
 interface LineProps extends Omit<Props, "plans"> {
-  readonly plan: SilencePlan;
+  readonly plan: RecurringSilence;
   readonly onDelete: () => void;
 }
 
-function PlanLine({ plan, open, again, onDelete }: LineProps) {
+function RecurringSilenceRow({ plan, firing, refresh, onDelete }: LineProps) {
   const [isOpen, setOpen] = useState(false);
   const { id, matchers, hours, zone, author, comment } = plan;
   return (
     <li>
       <div>
         <b>
-          <MatcherWords matchers={matchers} />
+          <MatcherList matchers={matchers} />
         </b>
         <p class="aside">
           <Name>{[id, comment, author].filter((text) => text !== "").join(", ")}</Name>
@@ -68,9 +68,14 @@ function PlanLine({ plan, open, again, onDelete }: LineProps) {
         <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           Edit<span class="unseen"> {id}</span>
         </button>
-        <Sure does="Delete" what={id} asks="Its silences will also expire." onSure={onDelete} />
+        <ConfirmButton
+          action="Delete"
+          target={id}
+          warning="Its silences will also expire."
+          onConfirm={onDelete}
+        />
       </span>
-      {isOpen && <TypedSilence {...{ open, plan, again }} close={() => setOpen(false)} />}
+      {isOpen && <ManualSilenceForm {...{ firing, plan, refresh }} close={() => setOpen(false)} />}
     </li>
   );
 }

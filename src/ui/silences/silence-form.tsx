@@ -2,15 +2,15 @@
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { Matcher } from "../api/answers.ts";
-import { post, type Refusal } from "../api/api.ts";
+import { type ApiError, post } from "../api/api.ts";
+import type { Matcher } from "../api/responses.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
-import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
-import { coming, many } from "../components/format.ts";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { formatFutureTime, pluralize } from "../components/format.ts";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { LENGTHS, type Length, silenceCommand } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
-import { WhyFields } from "./reason-fields.tsx";
+import { ReasonFields } from "./reason-fields.tsx";
 
 interface Props {
   /** One list of matchers for each silence to create. */
@@ -27,7 +27,7 @@ interface Props {
 }
 
 export function SilenceForm(props: Props) {
-  useFocusBack();
+  useRestoreFocus();
   const { silences, covered, covers, isOfAlert, onDone, onCancel, children } = props;
   const [length, setLength] = useState<Length>(LENGTHS[1]);
   const [starts, setStarts] = useState("");
@@ -35,11 +35,11 @@ export function SilenceForm(props: Props) {
   const user = useUserName();
   const { name, remember } = useOwnName();
   const [typed, setTyped] = useState(name);
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const [isSending, setSending] = useState(false);
   const form = useRef<HTMLFormElement>(null);
   const first = isOfAlert ? ".primary" : "input";
-  useFirstFocus(() => form.current?.querySelector<HTMLElement>(first), [isOfAlert]);
+  useInitialFocus(() => form.current?.querySelector<HTMLElement>(first), [isOfAlert]);
 
   const begin = parseTimeField(starts).ms || Date.now();
   const by = user || typed.trim() || "browser";
@@ -62,7 +62,7 @@ export function SilenceForm(props: Props) {
       if (user === "") remember(typed);
       onDone();
     } catch (error) {
-      setProblem((error as Refusal).message);
+      setErrorText((error as ApiError).message);
       setSending(false);
     }
   };
@@ -90,16 +90,19 @@ export function SilenceForm(props: Props) {
         </label>
       )}
       <Lengths legend="Duration" {...{ begin }} chosen={length} choose={setLength} />
-      <WhyFields {...{ comment, setComment, user, typed, setTyped }} example="Replacing the disk" />
-      <Covers {...{ problem, isEmpty, covers }} />
+      <ReasonFields
+        {...{ comment, setComment, user, typed, setTyped }}
+        example="Replacing the disk"
+      />
+      <Covers {...{ errorText, isEmpty, covers }} />
       <div class="go">
         <button
           type="submit"
           class="primary"
           disabled={isEmpty || isSending || length.end(begin) <= begin}
         >
-          {covered === 0 ? "Silence" : `Silence ${many(covered, "alert")}`} until{" "}
-          {coming(length.end(begin))}
+          {covered === 0 ? "Silence" : `Silence ${pluralize(covered, "alert")}`} until{" "}
+          {formatFutureTime(length.end(begin))}
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel
@@ -115,16 +118,16 @@ export function SilenceForm(props: Props) {
 }
 
 interface CoversProps {
-  readonly problem: string;
+  readonly errorText: string;
   readonly isEmpty: boolean;
   readonly covers: string;
 }
 
-function Covers({ problem, isEmpty, covers }: CoversProps) {
+function Covers({ errorText, isEmpty, covers }: CoversProps) {
   return (
     <p class="covers" role="status">
-      {problem !== "" ? (
-        <span class="refused">Could not create the silence: {problem}</span>
+      {errorText !== "" ? (
+        <span class="refused">Could not create the silence: {errorText}</span>
       ) : isEmpty ? (
         "Add at least one matcher."
       ) : (

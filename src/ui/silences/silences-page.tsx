@@ -2,20 +2,20 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { type Alert, alertOf } from "../alerts/alert.ts";
-import type { EventList, Silence, SilencePlan } from "../api/answers.ts";
-import { get, type Refusal, remove } from "../api/api.ts";
+import { type ApiError, get, remove } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { Sure } from "../components/confirm-button.tsx";
-import { many, span } from "../components/format.ts";
-import { Command, Sign, Time } from "../components/level-icon.tsx";
-import { Asking, Stale } from "../components/loading.tsx";
-import { Name, visible } from "../components/name.tsx";
+import type { EventList, RecurringSilence, Silence } from "../api/responses.ts";
+import { ConfirmButton } from "../components/confirm-button.tsx";
+import { formatDuration, pluralize } from "../components/format.ts";
+import { Command, StatusIcon, Time } from "../components/level-icon.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { setTitle } from "../components/title.ts";
-import { matcherWord } from "./draft.ts";
+import { formatMatcher } from "./draft.ts";
 import { Extend } from "./extend.tsx";
-import { TypedSilence } from "./manual-silence-form.tsx";
-import { MatcherWords } from "./matcher-words.tsx";
-import { Plans } from "./recurring-silences.tsx";
+import { ManualSilenceForm } from "./manual-silence-form.tsx";
+import { MatcherList } from "./matcher-list.tsx";
+import { RecurringSilences } from "./recurring-silences.tsx";
 
 const EVERY_MS = 5000;
 
@@ -26,58 +26,60 @@ const PARTS = [
 ] as const;
 
 interface Loaded {
-  readonly plans: readonly SilencePlan[];
+  readonly plans: readonly RecurringSilence[];
   readonly silences: readonly Silence[];
-  readonly open: readonly Alert[];
+  readonly firing: readonly Alert[];
 }
 
 async function load(signal: AbortSignal): Promise<Loaded> {
   const [{ silences }, { events }, { plans }] = await Promise.all([
     get<{ readonly silences: readonly Silence[] }>("/alerts/silences", signal),
     get<EventList>("/alerts/events?min-level=INFO", signal),
-    get<{ readonly plans: readonly SilencePlan[] }>("/silences/plans", signal),
+    get<{ readonly plans: readonly RecurringSilence[] }>("/silences/plans", signal),
   ]);
-  return { silences, plans, open: events.map(alertOf) };
+  return { silences, plans, firing: events.map(alertOf) };
 }
 
 export function SilencesPage() {
   const polled = usePolled("silences", load, EVERY_MS);
-  const { data, at, again } = polled;
-  const [isMaking, setMaking] = useState(false);
-  const [problem, setProblem] = useState("");
+  const { data, at, refresh } = polled;
+  const [isCreating, setCreating] = useState(false);
+  const [errorText, setErrorText] = useState("");
   useEffect(() => {
     setTitle("Silences");
   }, []);
-  if (data === undefined) return <Asking what="silences" refusal={polled.refusal} />;
-  const { silences, plans, open } = data;
+  if (data === undefined) return <Loading what="silences" loadError={polled.loadError} />;
+  const { silences, plans, firing } = data;
   const end = async (id: string): Promise<void> => {
     try {
       await remove(`/alerts/silences/${id}`);
-      setProblem("");
+      setErrorText("");
     } catch (error) {
-      setProblem(`Could not expire the silence: ${(error as Refusal).message}`);
+      setErrorText(`Could not expire the silence: ${(error as ApiError).message}`);
     }
-    again();
+    refresh();
   };
   return (
     <section class="now">
-      <Stale polled={polled} />
+      <StaleWarning polled={polled} />
       <div class="heading">
         <h1>Silences</h1>
-        {!isMaking && (
-          <button type="button" class="primary" onClick={() => setMaking(true)}>
+        {!isCreating && (
+          <button type="button" class="primary" onClick={() => setCreating(true)}>
             New silence
           </button>
         )}
       </div>
-      {problem !== "" && (
+      {errorText !== "" && (
         <p class="fault" role="alert">
-          <Sign name="refused" />
-          {problem}
+          <StatusIcon name="refused" />
+          {errorText}
         </p>
       )}
-      {isMaking && <TypedSilence open={open} close={() => setMaking(false)} again={again} />}
-      {silences.length + plans.length === 0 && !isMaking && (
+      {isCreating && (
+        <ManualSilenceForm firing={firing} close={() => setCreating(false)} refresh={refresh} />
+      )}
+      {silences.length + plans.length === 0 && !isCreating && (
         <>
           <p class="lead">
             No silences. A silence mutes the notifications of matching alerts for a period of time.
@@ -86,7 +88,7 @@ export function SilencesPage() {
           <Command text={'kapacitor silence add -for 2h -comment "new disk" tag:host=db1'} />
         </>
       )}
-      <Plans {...{ plans, open, again }} />
+      <RecurringSilences {...{ plans, firing, refresh }} />
       {PARTS.map(([status, title]) => {
         const found = silences.filter((silence) => silence.status === status);
         if (found.length === 0) return null;
@@ -102,7 +104,7 @@ export function SilencesPage() {
               {found.map((silence) => (
                 <SilenceLine
                   key={silence.id}
-                  {...{ silence, open, again, now: at }}
+                  {...{ silence, firing, refresh, now: at }}
                   end={() => end(silence.id)}
                 />
               ))}
@@ -119,33 +121,33 @@ type Extending = "no" | "asked" | "sending" | "sent";
 
 interface LineProps {
   readonly silence: Silence;
-  readonly open: readonly Alert[];
+  readonly firing: readonly Alert[];
   readonly now: number;
-  readonly again: () => void;
+  readonly refresh: () => void;
   readonly end: () => void;
 }
 
-function SilenceLine({ silence, open, now, again, end }: LineProps) {
+function SilenceLine({ silence, firing, now, refresh, end }: LineProps) {
   const [extending, setExtending] = useState<Extending>("no");
   const { id, status, matchers, author, comment } = silence;
   const [starts, ends] = [Date.parse(silence.starts), Date.parse(silence.ends)];
-  const covered = open.filter((alert) => alert.silence === id).length;
+  const covered = firing.filter((alert) => alert.silence === id).length;
   const wait =
     status === "active"
-      ? `${span(ends - now)} left`
+      ? `${formatDuration(ends - now)} left`
       : status === "pending"
-        ? `in ${span(starts - now)}`
-        : `${span(now - ends)} ago`;
-  const name = matchers.map(matcherWord).join(" ");
+        ? `in ${formatDuration(starts - now)}`
+        : `${formatDuration(now - ends)} ago`;
+  const name = matchers.map(formatMatcher).join(" ");
   return (
     <li>
       <div>
         <b>
-          <MatcherWords matchers={matchers} />
+          <MatcherList matchers={matchers} />
         </b>
         <p class="aside">
           <Name>{comment === "" ? author : `${comment}, ${author}`}</Name>
-          {covered > 0 && ` · ${many(covered, "firing alert")}`}
+          {covered > 0 && ` · ${pluralize(covered, "firing alert")}`}
         </p>
       </div>
       <span>
@@ -162,14 +164,14 @@ function SilenceLine({ silence, open, now, again, end }: LineProps) {
             aria-expanded={extending === "asked"}
             onClick={() => setExtending(extending === "asked" ? "no" : "asked")}
           >
-            Extend<span class="unseen"> {visible(name)}</span>
+            Extend<span class="unseen"> {escapeHidden(name)}</span>
           </button>
-          <Sure
-            does="Expire"
-            what={name}
-            asks={`Notifications will be sent for ${many(covered, "firing alert")}.`}
-            isSmall={covered < 2}
-            onSure={end}
+          <ConfirmButton
+            action="Expire"
+            target={name}
+            warning={`Notifications will be sent for ${pluralize(covered, "firing alert")}.`}
+            skipsConfirmation={covered < 2}
+            onConfirm={end}
           />
         </span>
       )}
@@ -181,7 +183,7 @@ function SilenceLine({ silence, open, now, again, end }: LineProps) {
           onSend={(isSent) => setExtending(isSent ? "sending" : "asked")}
           onDone={() => {
             setExtending("sent");
-            again();
+            refresh();
           }}
         />
       )}

@@ -1,9 +1,9 @@
 /** Shows the results of a task's `httpOut` endpoints as tables. */
 
-import { get, part } from "../api/api.ts";
+import { encodePart, get } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { many } from "../components/format.ts";
-import { Name, visible } from "../components/name.tsx";
+import { pluralize } from "../components/format.ts";
+import { escapeHidden, Name } from "../components/name.tsx";
 
 const EVERY_MS = 5000;
 const ROWS_MAX = 100;
@@ -22,18 +22,18 @@ export function endpointsOf(script: string): readonly string[] {
 }
 
 export function Results({ task, endpoint }: { task: string; endpoint: string }) {
-  const path = `/tasks/${part(task)}/${endpoint.split("/").map(part).join("/")}`;
+  const path = `/tasks/${encodePart(task)}/${endpoint.split("/").map(encodePart).join("/")}`;
   const load = (signal: AbortSignal) =>
     get<{ readonly series?: readonly Series[] | null }>(path, signal);
-  const { data, refusal } = usePolled(path, load, EVERY_MS);
+  const { data, loadError } = usePolled(path, load, EVERY_MS);
   const series = data?.series ?? [];
   return (
     <section>
       <h2 class="part">
-        <Name>{endpoint}</Name> <span class="faint">{many(series.length, "group")}</span>
+        <Name>{endpoint}</Name> <span class="faint">{pluralize(series.length, "group")}</span>
       </h2>
-      {refusal !== undefined && (
-        <p class="none">Could not load the result: {visible(refusal.message)}</p>
+      {loadError !== undefined && (
+        <p class="none">Could not load the result: {escapeHidden(loadError.message)}</p>
       )}
       {data !== undefined && series.length === 0 && <p class="none">No data yet.</p>}
       {series.length > 0 && <Table series={series} />}
@@ -76,7 +76,9 @@ function Table({ series }: { series: readonly Series[] }) {
           ))}
         </tbody>
       </table>
-      {rows.length > ROWS_MAX && <p class="none">and {many(rows.length - ROWS_MAX, "more row")}</p>}
+      {rows.length > ROWS_MAX && (
+        <p class="none">and {pluralize(rows.length - ROWS_MAX, "more row")}</p>
+      )}
     </section>
   );
 }

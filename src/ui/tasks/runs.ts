@@ -1,6 +1,6 @@
 /** Aggregates the state and counters of tasks across members. */
 
-import { get, part } from "../api/api.ts";
+import { encodePart, get } from "../api/api.ts";
 
 /** The state of a task on one member. Counters start when the task starts on that member. */
 export interface Run {
@@ -23,7 +23,7 @@ export interface MemberRuns {
   readonly tasks: readonly Run[];
 }
 
-export interface Everywhere {
+export interface ClusterSummary {
   /** False until the responses have loaded. */
   readonly isKnown: boolean;
   readonly points: number;
@@ -36,16 +36,16 @@ export interface Everywhere {
   /** The members on which the task has failed. */
   readonly failed: readonly { readonly member: string; readonly error: string }[];
   /** The members that did not respond. The counters may be too low. */
-  readonly silent: readonly string[];
+  readonly unresponsive: readonly string[];
 }
 
-export function everywhere(id: string, members: readonly MemberRuns[]): Everywhere {
+export function summarizeRuns(id: string, members: readonly MemberRuns[]): ClusterSummary {
   const runs = members.flatMap(({ "api-address": member, tasks }) =>
     tasks.filter((run) => run.id === id).map((run) => ({ ...run, member })),
   );
   const sum = (key: "points" | "alerts" | "errors"): number =>
     runs.reduce((all, run) => all + run[key], 0);
-  const silent = members.filter(({ answered }) => !answered).map((one) => one["api-address"]);
+  const unresponsive = members.filter(({ answered }) => !answered).map((one) => one["api-address"]);
   const [only] = runs;
   const isAlone = runs.length === 1 && only?.cluster === false;
   return {
@@ -53,9 +53,9 @@ export function everywhere(id: string, members: readonly MemberRuns[]): Everywhe
     points: sum("points"),
     alerts: sum("alerts"),
     errors: sum("errors"),
-    silent,
+    unresponsive,
     on: runs.filter(({ executing }) => executing).map(({ member }) => member),
-    onlyOn: isAlone && members.length > 1 && silent.length === 0 ? only.member : undefined,
+    onlyOn: isAlone && members.length > 1 && unresponsive.length === 0 ? only.member : undefined,
     failed: runs
       .filter(({ error, status }) => error !== "" && status === "enabled")
       .map(({ member, error }) => ({ member, error })),
@@ -63,7 +63,7 @@ export function everywhere(id: string, members: readonly MemberRuns[]): Everywhe
 }
 
 /** Returns the tasks that exist only on members other than the one that served the request. */
-export function elsewhere(
+export function tasksOnOtherMembers(
   members: readonly MemberRuns[],
 ): readonly { readonly id: string; readonly members: readonly string[]; readonly run: Run }[] {
   const [asked, ...others] = members;
@@ -81,7 +81,7 @@ export function elsewhere(
 }
 
 /** The server's limit on task IDs per request. */
-export const ASKED_MAX = 200;
+export const TASKS_PER_REQUEST_MAX = 200;
 
 /**
  * Loads the state of the given tasks on all members, or with no IDs that of all non-cluster tasks.
@@ -90,7 +90,7 @@ export async function loadRuns(
   ids: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly MemberRuns[]> {
-  const query = ids.slice(0, ASKED_MAX).map((id) => `task=${part(id)}`);
+  const query = ids.slice(0, TASKS_PER_REQUEST_MAX).map((id) => `task=${encodePart(id)}`);
   const path = `/cluster/tasks?${query.join("&")}`;
   return (await get<{ readonly members: readonly MemberRuns[] }>(path, signal)).members;
 }

@@ -1,39 +1,39 @@
 /** A row of the task list, with the task's status, members and counters. */
 
-import { many } from "../components/format.ts";
-import { Sign } from "../components/level-icon.tsx";
-import { Name, visible } from "../components/name.tsx";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import type { Everywhere } from "./runs.ts";
-import { stateEverywhere, type Task } from "./task.ts";
+import type { ClusterSummary } from "./runs.ts";
+import { clusterStateOf, type Task } from "./task.ts";
 
-export function TaskLine({ task, all }: { task: Task; all: Everywhere }) {
-  const { sign, word } = stateEverywhere(task, all);
+export function TaskLine({ task, all }: { task: Task; all: ClusterSummary }) {
+  const { icon, word } = clusterStateOf(task, all);
   const sources = (task.dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ");
-  const problem = task.error || all.failed[0]?.error || "";
+  const errorText = task.error || all.failed[0]?.error || "";
   return (
     <li>
-      <span class={`state-word ${sign}`}>
-        <Sign name={sign} />
+      <span class={`state-word ${icon}`}>
+        <StatusIcon name={icon} />
         {word}
       </span>
       <div>
         <a class="plain" href={linkTo("task", { id: task.id })}>
           <Name>{task.id}</Name>
         </a>
-        {problem === "" ? (
+        {errorText === "" ? (
           <small>
             {task.type} task on <Name>{sources}</Name>
           </small>
         ) : (
-          <small class="refused">{visible(problem)}</small>
+          <small class="refused">{escapeHidden(errorText)}</small>
         )}
         <Where all={all} />
       </div>
       <span class="counts">
-        {all.on.length > 0 && many(all.points, "point")}
-        {all.alerts > 0 && `, ${many(all.alerts, "alert")}`}
-        {all.errors > 0 && <small class="refused">{many(all.errors, "error")}</small>}
+        {all.on.length > 0 && pluralize(all.points, "point")}
+        {all.alerts > 0 && `, ${pluralize(all.alerts, "alert")}`}
+        {all.errors > 0 && <small class="refused">{pluralize(all.errors, "error")}</small>}
       </span>
     </li>
   );
@@ -42,8 +42,8 @@ export function TaskLine({ task, all }: { task: Task; all: Everywhere }) {
 /**
  * Names the members only if there are several, if one did not respond, or if there is no failover.
  */
-export function Where({ all: { on, onlyOn, silent } }: { all: Everywhere }) {
-  const unknown = silent.length === 0 ? "" : `no response from ${silent.join(", ")}`;
+export function Where({ all: { on, onlyOn, unresponsive } }: { all: ClusterSummary }) {
+  const unknown = unresponsive.length === 0 ? "" : `no response from ${unresponsive.join(", ")}`;
   if (onlyOn !== undefined)
     return <small class="refused">Runs only on {onlyOn}, without failover</small>;
   if (on.length < 2 && unknown === "") return null;

@@ -2,20 +2,20 @@
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { get, part, patch, type Refusal } from "../api/api.ts";
+import { type ApiError, encodePart, get, patch } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { Sure } from "../components/confirm-button.tsx";
-import { many } from "../components/format.ts";
-import { Command, Sign, Time } from "../components/level-icon.tsx";
-import { Name, visible } from "../components/name.tsx";
-import { linkTo, type Place } from "../components/route.ts";
-import { WayBack } from "../components/scroll-restore.tsx";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ConfirmButton } from "../components/confirm-button.tsx";
+import { pluralize } from "../components/format.ts";
+import { Command, StatusIcon, Time } from "../components/level-icon.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
+import { linkTo, type Route } from "../components/route.ts";
+import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
-import { Flow } from "./flow.tsx";
+import { PipelineGraph } from "./pipeline-graph.tsx";
 import { endpointsOf, Results } from "./results.tsx";
-import { type Everywhere, everywhere, loadRuns, type MemberRuns } from "./runs.ts";
-import { stateEverywhere, type Task } from "./task.ts";
+import { type ClusterSummary, loadRuns, type MemberRuns, summarizeRuns } from "./runs.ts";
+import { clusterStateOf, type Task } from "./task.ts";
 import { Where } from "./task-line.tsx";
 
 const EVERY_MS = 2000;
@@ -34,60 +34,64 @@ interface Loaded {
 
 async function load(id: string, signal: AbortSignal): Promise<Loaded> {
   const [task, members] = await Promise.all([
-    get<WholeTask>(`/tasks/${part(id)}`, signal),
+    get<WholeTask>(`/tasks/${encodePart(id)}`, signal),
     loadRuns([id], signal),
   ]);
   return { task, members };
 }
 
-export function TaskPage({ place }: { place: Place }) {
-  const id = place.query.get("id") ?? "";
-  const { data, refusal, again } = usePolled(`task ${id}`, (signal) => load(id, signal), EVERY_MS);
+export function TaskPage({ route }: { route: Route }) {
+  const id = route.query.get("id") ?? "";
+  const { data, loadError, refresh } = usePolled(
+    `task ${id}`,
+    (signal) => load(id, signal),
+    EVERY_MS,
+  );
   useEffect(() => {
-    setTitle(visible(id));
+    setTitle(escapeHidden(id));
   }, [id]);
-  if (data === undefined) return <Missing refusal={refusal} />;
+  if (data === undefined) return <Missing loadError={loadError} />;
   const { task, members } = data;
-  const all = everywhere(id, members);
+  const all = summarizeRuns(id, members);
   return (
     <section class="now">
-      <WayBack page="tasks">Tasks</WayBack>
-      <Head {...{ task, all, again }} />
+      <BackLink page="tasks">Tasks</BackLink>
+      <Head {...{ task, all, refresh }} />
       {[task.error, ...all.failed.map(({ member, error }) => `${member}: ${error}`)]
         .filter(
           (text, i, texts) => text !== "" && !texts.slice(0, i).some((one) => text.endsWith(one)),
         )
         .map((text) => (
-          <Problem key={text} text={text} />
+          <ErrorMessage key={text} text={text} />
         ))}
       {all.errors > 0 && <LastErrors id={task.id} count={all.errors} />}
-      {all.points === 0 && task.status === "enabled" && <Emptiness id={task.id} />}
+      {all.points === 0 && task.status === "enabled" && <NoDataHint id={task.id} />}
       {members.length > 1 && <OnMembers id={id} members={members} />}
       <div class="task">
         {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keys */}
         <section class="script" tabIndex={0} aria-label="Script">
-          <pre>{visible(task.script)}</pre>
+          <pre>{escapeHidden(task.script)}</pre>
         </section>
-        <Flow dot={task.dot} />
+        <PipelineGraph dot={task.dot} />
       </div>
       <Vars vars={task.vars} />
       {task.status === "enabled" &&
         endpointsOf(task.script).map((endpoint) => (
           <Results key={endpoint} task={task.id} endpoint={endpoint} />
         ))}
-      <InShell task={task} />
+      <CliHint task={task} />
     </section>
   );
 }
 
-function Missing({ refusal }: { refusal: Refusal | undefined }) {
+function Missing({ loadError }: { loadError: ApiError | undefined }) {
   return (
     <p class="none page">
-      {refusal === undefined
+      {loadError === undefined
         ? "Loading task…"
-        : refusal.status === 404
+        : loadError.status === 404
           ? "Task not found on this member. It may exist only on another member. "
-          : `Could not load the task: ${refusal.message}. `}
+          : `Could not load the task: ${loadError.message}. `}
       <a class="link" href="#tasks">
         All tasks
       </a>
@@ -97,18 +101,18 @@ function Missing({ refusal }: { refusal: Refusal | undefined }) {
 
 interface HeadProps {
   readonly task: WholeTask;
-  readonly all: Everywhere;
-  readonly again: () => void;
+  readonly all: ClusterSummary;
+  readonly refresh: () => void;
 }
 
-function Head({ task, all, again }: HeadProps) {
-  const { problem, attempt } = useAttempts(again);
-  const { sign, word } = stateEverywhere(task, all);
+function Head({ task, all, refresh }: HeadProps) {
+  const { errorText, runAction } = useActionRunner(refresh);
+  const { icon, word } = clusterStateOf(task, all);
   const isEnabled = task.status === "enabled";
   const toggle = (): void => {
     const status = isEnabled ? "disabled" : "enabled";
-    void attempt(`Could not ${isEnabled ? "disable" : "enable"} ${task.id}`, () =>
-      patch(`/tasks/${part(task.id)}`, { status }),
+    void runAction(`Could not ${isEnabled ? "disable" : "enable"} ${task.id}`, () =>
+      patch(`/tasks/${encodePart(task.id)}`, { status }),
     );
   };
   return (
@@ -117,8 +121,8 @@ function Head({ task, all, again }: HeadProps) {
         <h1>
           <Name>{task.id}</Name>
         </h1>
-        <p class={`state-word ${sign}`}>
-          <Sign name={sign} />
+        <p class={`state-word ${icon}`}>
+          <StatusIcon name={icon} />
           {word}
         </p>
         <p class="aside">
@@ -131,11 +135,11 @@ function Head({ task, all, again }: HeadProps) {
             Edit
           </a>
           {isEnabled ? (
-            <Sure
-              does="Disable"
-              what={task.id}
-              asks="A disabled task raises no alerts."
-              onSure={toggle}
+            <ConfirmButton
+              action="Disable"
+              target={task.id}
+              warning="A disabled task raises no alerts."
+              onConfirm={toggle}
             />
           ) : (
             <button type="button" class="act" onClick={toggle}>
@@ -147,7 +151,7 @@ function Head({ task, all, again }: HeadProps) {
       <p class="aside">
         <Where all={all} />
       </p>
-      <Problem text={problem} />
+      <ErrorMessage text={errorText} />
     </>
   );
 }
@@ -168,9 +172,9 @@ function OnMembers({ id, members }: { id: string; members: readonly MemberRuns[]
               ? "no response"
               : run.executing
                 ? [
-                    many(run.points, "point"),
-                    run.alerts > 0 && many(run.alerts, "alert"),
-                    run.errors > 0 && many(run.errors, "error"),
+                    pluralize(run.points, "point"),
+                    run.alerts > 0 && pluralize(run.alerts, "alert"),
+                    run.errors > 0 && pluralize(run.errors, "error"),
                   ]
                     .filter(Boolean)
                     .join(", ")
@@ -206,7 +210,7 @@ function Vars({ vars }: Pick<WholeTask, "vars">) {
   );
 }
 
-function InShell({ task }: { task: WholeTask }) {
+function CliHint({ task }: { task: WholeTask }) {
   const results = ["", ...endpointsOf(task.script).map((name) => `-result ${shellWord(name)} `)];
   return (
     <p class="aside in-shell">
@@ -214,7 +218,7 @@ function InShell({ task }: { task: WholeTask }) {
       {results.map((result, i) => (
         <span key={result}>
           {i > 0 && ", "}
-          <code>{visible(`kapacitor show ${result}${shellWord(task.id)}`)}</code>
+          <code>{escapeHidden(`kapacitor show ${result}${shellWord(task.id)}`)}</code>
         </span>
       ))}
     </p>
@@ -228,25 +232,27 @@ interface NodeErrors {
 }
 
 /** Explains why a task receives no data, for example because of a misspelt measurement. */
-function Emptiness({ id }: { id: string }) {
-  const path = `/task-errors/${part(id)}`;
+function NoDataHint({ id }: { id: string }) {
+  const path = `/task-errors/${encodePart(id)}`;
   const ask = (signal: AbortSignal) => get<{ readonly empty?: string }>(path, signal);
   const { data } = usePolled(path, ask, EVERY_MS);
   return (
-    <Problem text={data?.empty === undefined ? "" : `This task receives no data: ${data.empty}`} />
+    <ErrorMessage
+      text={data?.empty === undefined ? "" : `This task receives no data: ${data.empty}`}
+    />
   );
 }
 
 function LastErrors({ id, count }: { id: string; count: number }) {
-  const path = `/task-errors/${part(id)}`;
+  const path = `/task-errors/${encodePart(id)}`;
   const ask = (signal: AbortSignal) => get<{ readonly nodes: readonly NodeErrors[] }>(path, signal);
   const { data } = usePolled(path, ask, EVERY_MS);
   return (
     <>
       <p class="fault">
-        <Sign name="refused" />
+        <StatusIcon name="refused" />
         <span>
-          <strong>{many(count, "point")} could not be processed.</strong> Most recent errors:
+          <strong>{pluralize(count, "point")} could not be processed.</strong> Most recent errors:
         </span>
       </p>
       <ul class="last-errors">

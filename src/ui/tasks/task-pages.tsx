@@ -4,9 +4,9 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { get } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useNear } from "../components/lazy-render.ts";
-import { Stale } from "../components/loading.tsx";
-import { type Everywhere, everywhere, loadRuns } from "./runs.ts";
+import { useLazyRender } from "../components/lazy-render.ts";
+import { StaleWarning } from "../components/loading.tsx";
+import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
 import { TASK_QUERY, type Task } from "./task.ts";
 
 const PAGE_TASKS = 100;
@@ -16,7 +16,7 @@ interface Props {
   /** The query parameters that select the tasks. */
   readonly query: string;
   /** Renders the row of a task. */
-  readonly children: (task: Task, everywhere: Everywhere) => ComponentChildren;
+  readonly children: (task: Task, everywhere: ClusterSummary) => ComponentChildren;
   /** Shown if the list is empty. */
   readonly nothing?: ComponentChildren;
 }
@@ -45,7 +45,7 @@ interface PageProps extends Props {
 }
 
 function TaskPage(props: PageProps) {
-  const { box, isNear, height } = useNear<HTMLDivElement>(props.page === 0);
+  const { box, isNear, height } = useLazyRender<HTMLDivElement>(props.page === 0);
   const space = height > 0 ? { minHeight: `${height}px` } : {};
   const [isThere, setThere] = useState(false);
   // Keep the placeholder height until the tasks have reloaded, so that the list does not jump.
@@ -83,9 +83,9 @@ function Rows({ query, page, children, nothing, onFull, onThere }: RowsProps) {
   if (tasks?.length === 0) return <>{nothing}</>;
   return (
     <>
-      {page === 0 && <Stale polled={polled} />}
+      {page === 0 && <StaleWarning polled={polled} />}
       <ol class="lines tasks">
-        {tasks?.map((task) => children(task, everywhere(task.id, runs.data ?? [])))}
+        {tasks?.map((task) => children(task, summarizeRuns(task.id, runs.data ?? [])))}
       </ol>
     </>
   );

@@ -1,7 +1,7 @@
 /** The UI's model of a task, with its status and counters. */
 
-import type { SignName } from "../components/level-icon.tsx";
-import type { Everywhere } from "./runs.ts";
+import type { StatusIconName } from "../components/level-icon.tsx";
+import type { ClusterSummary } from "./runs.ts";
 
 export type NodeStats = Readonly<Record<string, number>>;
 
@@ -42,31 +42,31 @@ export interface TaskCounts {
 }
 
 export interface State {
-  readonly sign: SignName;
+  readonly icon: StatusIconName;
   readonly word: string;
 }
 
 const NOT_RUNNING = "not running";
 
 export function stateOf({ status, executing, error }: Task): State {
-  if (error !== "") return { sign: "refused", word: "failed" };
-  if (status === "disabled") return { sign: "held", word: "disabled" };
-  return executing ? { sign: "told", word: "running" } : { sign: "refused", word: NOT_RUNNING };
+  if (error !== "") return { icon: "refused", word: "failed" };
+  if (status === "disabled") return { icon: "held", word: "disabled" };
+  return executing ? { icon: "told", word: "running" } : { icon: "refused", word: NOT_RUNNING };
 }
 
 /** Returns the status across the cluster. A task can run on one member and fail on another. */
-export function stateEverywhere(
+export function clusterStateOf(
   task: Task,
-  { on, failed, isKnown, points, silent }: Everywhere,
+  { on, failed, isKnown, points, unresponsive: silent }: ClusterSummary,
 ): State {
   const state = stateOf({ ...task, executing: task.executing || on.length > 0 });
-  if (state.word === NOT_RUNNING && !isKnown) return { sign: "waiting", word: "loading" };
+  if (state.word === NOT_RUNNING && !isKnown) return { icon: "waiting", word: "loading" };
   // A task without input would otherwise look healthy.
   const isEmpty = on.length > 0 && points === 0 && silent.length === 0;
-  if (state.sign === "told" && failed.length === 0 && isEmpty)
-    return { sign: "waiting", word: "no data yet" };
-  if (state.sign !== "told" || failed.length === 0) return state;
-  return { sign: "refused", word: `failing on ${failed.length}` };
+  if (state.icon === "told" && failed.length === 0 && isEmpty)
+    return { icon: "waiting", word: "no data yet" };
+  if (state.icon !== "told" || failed.length === 0) return state;
+  return { icon: "refused", word: `failing on ${failed.length}` };
 }
 
 export interface Counts {

@@ -4,14 +4,14 @@ import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { get } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { many } from "../components/format.ts";
-import { Command, Sign } from "../components/level-icon.tsx";
-import { Asking, Stale } from "../components/loading.tsx";
+import { pluralize } from "../components/format.ts";
+import { Command, StatusIcon } from "../components/level-icon.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
-import type { Place } from "../components/route.ts";
+import type { Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
-import { changePlace } from "../components/use-route.ts";
-import { elsewhere, loadRuns } from "./runs.ts";
+import { updateRoute } from "../components/use-route.ts";
+import { loadRuns, tasksOnOtherMembers } from "./runs.ts";
 import type { TaskCounts } from "./task.ts";
 import { TaskLine } from "./task-line.tsx";
 import { TaskPages } from "./task-pages.tsx";
@@ -33,26 +33,26 @@ function patternOf(text: string): string {
   return letters.length === 0 ? "" : `*${letters.join("")}*`;
 }
 
-export function TasksPage({ place }: { place: Place }) {
+export function TasksPage({ route }: { route: Route }) {
   const polled = usePolled("tasks", load, EVERY_MS);
   const { data: counts } = polled;
-  const filter = place.query.get("q") ?? "";
+  const filter = route.query.get("q") ?? "";
   useEffect(() => {
     setTitle("Tasks");
   }, []);
-  if (counts === undefined && polled.refusal !== undefined) {
-    return <Asking what="tasks" refusal={polled.refusal} />;
+  if (counts === undefined && polled.loadError !== undefined) {
+    return <Loading what="tasks" loadError={polled.loadError} />;
   }
   const running = counts === undefined ? 0 : counts.enabled - counts.failed;
   const query = `&pattern=${encodeURIComponent(patternOf(filter))}`;
   return (
     <section class="now">
-      <Stale polled={polled} />
+      <StaleWarning polled={polled} />
       <div class="heading">
         <h1>Tasks</h1>
         {counts !== undefined && counts.tasks > 0 && (
           <p class="aside">
-            {running.toLocaleString("en")} of {many(counts.tasks, "task")} running
+            {running.toLocaleString("en")} of {pluralize(counts.tasks, "task")} running
           </p>
         )}
         <p class="go">
@@ -82,7 +82,7 @@ export function TasksPage({ place }: { place: Place }) {
               value={filter}
               placeholder="Search tasks"
               spellcheck={false}
-              onInput={({ currentTarget }) => changePlace(place, { q: currentTarget.value })}
+              onInput={({ currentTarget }) => updateRoute(route, { q: currentTarget.value })}
             />
           </label>
           <TaskPages key={`failed ${query}`} query={`&failed=true${query}`}>
@@ -97,16 +97,18 @@ export function TasksPage({ place }: { place: Place }) {
           </TaskPages>
         </>
       )}
-      <Elsewhere filter={filter} />
+      <OtherMembersTasks filter={filter} />
     </section>
   );
 }
 
 /** Lists the tasks that exist only on other members, whose details this member cannot show. */
-function Elsewhere({ filter }: { filter: string }) {
+function OtherMembersTasks({ filter }: { filter: string }) {
   const { data } = usePolled("own tasks", (signal) => loadRuns([], signal), EVERY_MS);
   const wanted = filter.trim().toLowerCase();
-  const found = elsewhere(data ?? []).filter(({ id }) => id.toLowerCase().includes(wanted));
+  const found = tasksOnOtherMembers(data ?? []).filter(({ id }) =>
+    id.toLowerCase().includes(wanted),
+  );
   if (found.length === 0) return null;
   return (
     <>
@@ -117,7 +119,7 @@ function Elsewhere({ filter }: { filter: string }) {
         {found.map(({ id, members, run }) => (
           <li key={id}>
             <span class={`state-word ${run.executing ? "told" : "held"}`}>
-              <Sign name={run.executing ? "told" : "held"} />
+              <StatusIcon name={run.executing ? "told" : "held"} />
               {run.executing ? "running" : run.status}
             </span>
             <div>
@@ -132,8 +134,8 @@ function Elsewhere({ filter }: { filter: string }) {
               </small>
             </div>
             <span class="counts">
-              {many(run.points, "point")}
-              {run.errors > 0 && <small class="refused">{many(run.errors, "error")}</small>}
+              {pluralize(run.points, "point")}
+              {run.errors > 0 && <small class="refused">{pluralize(run.errors, "error")}</small>}
             </span>
           </li>
         ))}

@@ -2,9 +2,9 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { part, patch, post, type Refusal } from "../api/api.ts";
-import { useFirstFocus, useFocusBack } from "../components/focus-back.ts";
-import { visible } from "../components/name.tsx";
+import { type ApiError, encodePart, patch, post } from "../api/api.ts";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { escapeHidden } from "../components/name.tsx";
 import { type ApiUser, type Draft, draftOf, PARTS, permissionsOf } from "./user.ts";
 
 interface Props {
@@ -15,13 +15,13 @@ interface Props {
 }
 
 export function UserForm({ user, onDone, onCancel }: Props) {
-  useFocusBack();
+  useRestoreFocus();
   const [name, setName] = useState(user?.name ?? "");
   const [password, setPassword] = useState("");
   const [draft, setDraft] = useState(() => draftOf(user));
-  const [problem, setProblem] = useState("");
+  const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
-  useFirstFocus(() => form.current?.querySelector("input"));
+  useInitialFocus(() => form.current?.querySelector("input"));
   const type = draft.isAdmin ? "admin" : "normal";
   const permissions = permissionsOf(draft);
   const submit = async (event: Event): Promise<void> => {
@@ -30,10 +30,10 @@ export function UserForm({ user, onDone, onCancel }: Props) {
     const body = { type, permissions, ...(password === "" ? {} : { password }) };
     try {
       if (user === undefined) await post("/users", { name, ...body });
-      else await patch(`/users/${part(user.name)}`, body);
+      else await patch(`/users/${encodePart(user.name)}`, body);
       onDone();
     } catch (error) {
-      setProblem((error as Refusal).message);
+      setErrorText((error as ApiError).message);
     }
   };
   const verb = user === undefined ? "add" : "grant";
@@ -69,10 +69,10 @@ export function UserForm({ user, onDone, onCancel }: Props) {
           onInput={({ currentTarget }) => setPassword(currentTarget.value)}
         />
       </label>
-      <Rights {...{ draft, setDraft }} />
-      {problem !== "" && (
+      <PermissionFields {...{ draft, setDraft }} />
+      {errorText !== "" && (
         <p class="covers refused" role="alert">
-          Could not save the user: {visible(problem)}
+          Could not save the user: {escapeHidden(errorText)}
         </p>
       )}
       <div class="go">
@@ -83,31 +83,31 @@ export function UserForm({ user, onDone, onCancel }: Props) {
           Cancel
         </button>
         {name.trim() !== "" && (
-          <code>{visible(`kapacitor user ${verb} ${shellWord(name)} ${rights}`)}</code>
+          <code>{escapeHidden(`kapacitor user ${verb} ${shellWord(name)} ${rights}`)}</code>
         )}
       </div>
     </form>
   );
 }
 
-interface RightsProps {
+interface PermissionFieldsProps {
   readonly draft: Draft;
   readonly setDraft: (draft: Draft) => void;
 }
 
-function Rights({ draft, setDraft }: RightsProps) {
+function PermissionFields({ draft, setDraft }: PermissionFieldsProps) {
   return (
     <>
       <fieldset class="choice rights">
         <legend>Permissions</legend>
-        <Right
+        <PermissionCheckbox
           name="administrator (full access, including users)"
           isOn={draft.isAdmin}
           onChange={(isAdmin) => setDraft({ ...draft, isAdmin })}
         />
         {!draft.isAdmin &&
           PARTS.map(([permission, words]) => (
-            <Right
+            <PermissionCheckbox
               key={permission}
               name={words}
               isOn={draft.parts.includes(permission)}
@@ -134,13 +134,13 @@ function Rights({ draft, setDraft }: RightsProps) {
   );
 }
 
-interface RightProps {
+interface PermissionCheckboxProps {
   readonly name: string;
   readonly isOn: boolean;
   readonly onChange: (isOn: boolean) => void;
 }
 
-function Right({ name, isOn, onChange }: RightProps) {
+function PermissionCheckbox({ name, isOn, onChange }: PermissionCheckboxProps) {
   return (
     <label>
       <input

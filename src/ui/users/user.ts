@@ -17,7 +17,7 @@ export const PARTS = [
 type Part = (typeof PARTS)[number][0];
 
 /** The prefix of a permission to write to one database. */
-const ONE = "write_points:";
+const DATABASE_PREFIX = "write_points:";
 
 export interface Draft {
   readonly isAdmin: boolean;
@@ -33,8 +33,8 @@ export function draftOf(user: ApiUser | undefined): Draft {
     isAdmin: user?.type === "admin",
     parts: given.includes("all") ? all : all.filter((permission) => given.includes(permission)),
     databases: given
-      .filter((permission) => permission.startsWith(ONE))
-      .map((permission) => permission.slice(ONE.length))
+      .filter((permission) => permission.startsWith(DATABASE_PREFIX))
+      .map((permission) => permission.slice(DATABASE_PREFIX.length))
       .join(", "),
   };
 }
@@ -44,18 +44,19 @@ export function permissionsOf({ parts, databases }: Draft): readonly string[] {
     .split(",")
     .map((name) => name.trim())
     .filter((name) => name !== "");
-  const ones = parts.includes("write_points") ? [] : named.map((name) => ONE + name);
+  const ones = parts.includes("write_points") ? [] : named.map((name) => DATABASE_PREFIX + name);
   const needed = parts.filter((part) => part !== "read" || !parts.includes("api"));
   const all = [...needed, ...ones];
   return all.length === 0 ? ["none"] : all;
 }
 
 /** Describes a user's permissions. */
-export function rightsOf({ type, permissions }: ApiUser): string {
+export function formatPermissions({ type, permissions }: ApiUser): string {
   if (type === "admin") return "Administrator";
   const words = permissions.map((permission) => {
     if (permission === "all") return "do everything except manage users";
-    if (permission.startsWith(ONE)) return `write to ${permission.slice(ONE.length)}`;
+    if (permission.startsWith(DATABASE_PREFIX))
+      return `write to ${permission.slice(DATABASE_PREFIX.length)}`;
     return PARTS.find(([known]) => known === permission)?.[1] ?? "";
   });
   const known = words.filter((word) => word !== "");

@@ -1,16 +1,16 @@
 /** The Users page, for administrators. */
 
 import { useEffect, useState } from "preact/hooks";
-import { get, part, remove } from "../api/api.ts";
+import { encodePart, get, remove } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { Problem, useAttempts } from "../components/attempt.tsx";
-import { Sure } from "../components/confirm-button.tsx";
-import { many } from "../components/format.ts";
-import { Asking, Stale } from "../components/loading.tsx";
-import { Name, visible } from "../components/name.tsx";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ConfirmButton } from "../components/confirm-button.tsx";
+import { pluralize } from "../components/format.ts";
+import { Loading, StaleWarning } from "../components/loading.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { setTitle } from "../components/title.ts";
 import { Windowed } from "../components/windowed.tsx";
-import { type ApiUser, rightsOf } from "./user.ts";
+import { type ApiUser, formatPermissions } from "./user.ts";
 import { UserForm } from "./user-form.tsx";
 
 const EVERY_MS = 10_000;
@@ -21,32 +21,33 @@ const load = async (signal: AbortSignal): Promise<readonly ApiUser[]> =>
 /** `self` is the signed-in username. */
 export function UsersPage({ self }: { self: string }) {
   const polled = usePolled("users", load, EVERY_MS);
-  const { data: users, again } = polled;
-  const [isMaking, setMaking] = useState(false);
-  const { problem, attempt } = useAttempts(again);
+  const { data: users, refresh } = polled;
+  const [isCreating, setCreating] = useState(false);
+  const { errorText, runAction } = useActionRunner(refresh);
   useEffect(() => {
     setTitle("Users");
   }, []);
-  if (users === undefined) return <Asking what="users" refusal={polled.refusal} right="api" />;
+  if (users === undefined)
+    return <Loading what="users" loadError={polled.loadError} permission="api" />;
   return (
     <section class="now">
-      <Stale polled={polled} />
+      <StaleWarning polled={polled} />
       <div class="heading">
         <h1>Users</h1>
-        <p class="aside">{many(users.length, "user")}</p>
-        {!isMaking && (
-          <button type="button" class="primary" onClick={() => setMaking(true)}>
+        <p class="aside">{pluralize(users.length, "user")}</p>
+        {!isCreating && (
+          <button type="button" class="primary" onClick={() => setCreating(true)}>
             New user
           </button>
         )}
       </div>
-      <Problem text={problem} />
-      {isMaking && (
+      <ErrorMessage text={errorText} />
+      {isCreating && (
         <UserForm
-          onCancel={() => setMaking(false)}
+          onCancel={() => setCreating(false)}
           onDone={() => {
-            setMaking(false);
-            again();
+            setCreating(false);
+            refresh();
           }}
         />
       )}
@@ -54,9 +55,11 @@ export function UsersPage({ self }: { self: string }) {
         {(user) => (
           <UserLine
             key={user.name}
-            {...{ user, again, isSelf: user.name === self }}
+            {...{ user, refresh, isSelf: user.name === self }}
             onRemove={() =>
-              attempt(`Could not remove ${user.name}`, () => remove(`/users/${part(user.name)}`))
+              runAction(`Could not remove ${user.name}`, () =>
+                remove(`/users/${encodePart(user.name)}`),
+              )
             }
           />
         )}
@@ -71,11 +74,11 @@ export function UsersPage({ self }: { self: string }) {
 interface LineProps {
   readonly user: ApiUser;
   readonly isSelf: boolean;
-  readonly again: () => void;
+  readonly refresh: () => void;
   readonly onRemove: () => void;
 }
 
-function UserLine({ user, isSelf, again, onRemove }: LineProps) {
+function UserLine({ user, isSelf, refresh, onRemove }: LineProps) {
   const [isOpen, setOpen] = useState(false);
   return (
     <li>
@@ -85,12 +88,12 @@ function UserLine({ user, isSelf, again, onRemove }: LineProps) {
         </b>
         {isSelf && <span class="aside"> (you)</span>}
       </div>
-      <span class="aside">{visible(rightsOf(user))}</span>
+      <span class="aside">{escapeHidden(formatPermissions(user))}</span>
       <span class="go">
         <button type="button" class="act" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          Edit<span class="unseen"> {visible(user.name)}</span>
+          Edit<span class="unseen"> {escapeHidden(user.name)}</span>
         </button>
-        {!isSelf && <Sure does="Remove" what={user.name} onSure={onRemove} />}
+        {!isSelf && <ConfirmButton action="Remove" target={user.name} onConfirm={onRemove} />}
       </span>
       {isOpen && (
         <UserForm
@@ -98,7 +101,7 @@ function UserLine({ user, isSelf, again, onRemove }: LineProps) {
           onCancel={() => setOpen(false)}
           onDone={() => {
             setOpen(false);
-            again();
+            refresh();
           }}
         />
       )}

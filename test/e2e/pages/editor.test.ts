@@ -41,7 +41,7 @@ function recording(tag: string): Uint8Array<ArrayBuffer> {
 }
 
 /** Waits until the backtest has finished with this number of alerts. */
-const says = (page: Page, count: number): Promise<void> =>
+const waitForCount = (page: Page, count: number): Promise<void> =>
   until(`${count} alerts`, async () => {
     const [shown, status] = await Promise.all([
       page
@@ -90,7 +90,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.getByLabel("Field").fill("usage");
     await page.getByLabel("Threshold").fill("90");
     await page.getByRole("button", { name: "Generate script" }).click();
-    await says(page, 3);
+    await waitForCount(page, 3);
     expect(await page.locator("#try-title").textContent()).toBe(
       "In the recording yesterday this rule would have fired",
     );
@@ -100,7 +100,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     const threshold = page.getByRole("slider", { name: "critical above" });
     await threshold.focus();
     for (let i = 0; i < 2; i++) await page.keyboard.press("Shift+ArrowDown");
-    await says(page, 5);
+    await waitForCount(page, 5);
     const value = Number(await threshold.getAttribute("aria-valuenow"));
     expect(value).toBeLessThan(85);
     await page.getByText(`var crit = ${value}`).waitFor();
@@ -147,7 +147,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.goto(`${daemon.url}/#tasks`);
     await page.getByRole("link", { name: "old" }).click();
     await page.getByRole("link", { name: "Edit" }).click();
-    await says(page, 3);
+    await waitForCount(page, 3);
     const text = page.getByRole("textbox", { name: "Script" });
     await rewrite(page, script);
     await page.getByText("unknown method or property: mesage").waitFor();
@@ -166,7 +166,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
       await page.keyboard.press("Tab");
       return (await text.textContent())?.includes(".noRecoveries()");
     });
-    await says(page, 3);
+    await waitForCount(page, 3);
     await page.keyboard.press("Control+s");
     await page.getByText("+         .noRecoveries()").waitFor();
     await page.getByRole("button", { name: "Save changes" }).click();

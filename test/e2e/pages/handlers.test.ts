@@ -5,16 +5,16 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
-import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
+import { openUiFixture, type UiFixture } from "./fixture.ts";
 
 const missing = browserMissing();
 const TASK = `stream|from().measurement('disk').groupBy('host')|alert().id('{{ .Group }}')
   .message('{{ index .Tags "host" }} is full').crit(lambda: "v" > 90.0).topic('disk')`;
 
-let world: PagesWorld | undefined;
-let daemon: PagesWorld["daemon"];
-let browser: PagesWorld["browser"];
-let receiver: PagesWorld["receiver"];
+let world: UiFixture | undefined;
+let daemon: UiFixture["daemon"];
+let browser: UiFixture["browser"];
+let receiver: UiFixture["receiver"];
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-handlers-"));
 
 async function api(path: string, body?: unknown): Promise<string> {
@@ -25,7 +25,7 @@ async function api(path: string, body?: unknown): Promise<string> {
 
 describe.skipIf(missing !== undefined)(`handlers ${missing ?? ""}`, () => {
   beforeAll(async () => {
-    world = await openPagesWorld(directory);
+    world = await openUiFixture(directory);
     ({ daemon, browser, receiver } = world);
   });
   afterAll(() => world?.close());

@@ -13,14 +13,14 @@ import {
   openPage,
 } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
-import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
+import { openUiFixture, type UiFixture } from "./fixture.ts";
 
 const missing = browserMissing();
 const PHONE = { width: 390, height: 844 };
 const ROTAS = ["network", "payments", "search", "storage", "support", "web"];
 
-let world: PagesWorld | undefined;
-let browser: PagesWorld["browser"];
+let world: UiFixture | undefined;
+let browser: UiFixture["browser"];
 let url = "";
 
 async function api(method: string, path: string, body?: unknown): Promise<unknown> {
@@ -74,7 +74,7 @@ async function openOnCall(name: string, options: Parameters<typeof openPage>[2] 
 
 describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
   beforeAll(async () => {
-    world = await openPagesWorld(mkdtempSync(join(tmpdir(), "kapacitor-rotas-")));
+    world = await openUiFixture(mkdtempSync(join(tmpdir(), "kapacitor-rotas-")));
     ({ browser } = world);
     ({ url } = world.daemon);
     const ways = [{ kind: "post", options: { url: `http://127.0.0.1:${world.receiver.port}/` } }];

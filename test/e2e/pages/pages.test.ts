@@ -6,15 +6,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
-import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
+import { openUiFixture, type UiFixture } from "./fixture.ts";
 
 const missing = browserMissing();
 const HOSTILE = `<img src=x onerror="document.title='run'">'"\u202egnp`;
 
-let world: PagesWorld | undefined;
-let daemon: PagesWorld["daemon"];
-let browser: PagesWorld["browser"];
-let receiver: PagesWorld["receiver"];
+let world: UiFixture | undefined;
+let daemon: UiFixture["daemon"];
+let browser: UiFixture["browser"];
+let receiver: UiFixture["receiver"];
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-pages-"));
 
 async function api(method: string, path: string, body?: unknown): Promise<string> {
@@ -48,7 +48,7 @@ const defineHandler = (topic: string, id: string, path: string): Promise<string>
 
 describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
   beforeAll(async () => {
-    world = await openPagesWorld(directory);
+    world = await openUiFixture(directory);
     ({ daemon, browser, receiver } = world);
   });
   afterAll(() => world?.close());

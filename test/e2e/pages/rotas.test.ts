@@ -6,13 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
-import { openPagesWorld, type PagesWorld } from "./pages-world.ts";
+import { openUiFixture, type UiFixture } from "./fixture.ts";
 
 const missing = browserMissing();
 const PHONE = { width: 390, height: 844 };
 
-let world: PagesWorld | undefined;
-let browser: PagesWorld["browser"];
+let world: UiFixture | undefined;
+let browser: UiFixture["browser"];
 let url = "";
 let receiver = "";
 
@@ -31,7 +31,7 @@ const save = (page: Page) => page.getByRole("button", { name: "Save", exact: tru
 
 describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
   beforeAll(async () => {
-    world = await openPagesWorld(mkdtempSync(join(tmpdir(), "kapacitor-people-")));
+    world = await openUiFixture(mkdtempSync(join(tmpdir(), "kapacitor-people-")));
     ({ browser } = world);
     ({ url } = world.daemon);
     receiver = `http://127.0.0.1:${world.receiver.port}`;

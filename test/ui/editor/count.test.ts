@@ -8,8 +8,12 @@ import { backtestOffline } from "#daemon/offline/offline-backtest.ts";
 import { writeRule } from "#tasks/threshold-rules/to-script.ts";
 import fc from "#test/support/fc.ts";
 import { anyRule } from "#test/tasks/threshold-rules/any-rule.ts";
-import type { Report } from "../../../src/ui/editor/answers.ts";
-import { counted, pagesSent, sent } from "../../../src/ui/editor/backtest/count.ts";
+import {
+  countNotifications,
+  evaluateLocally,
+  outcomeFromEvents,
+} from "../../../src/ui/editor/backtest/count.ts";
+import type { BacktestReport } from "../../../src/ui/editor/responses.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "count-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -32,16 +36,16 @@ test("the browser and the engine count the same alerts", async () => {
       const isOne = rule.held === null && rule.levels.length === 1;
       const script = writeRule(rule, AROUND).replace("|alert()", isOne ? `|alert()${wait}` : "$&");
       const run = { script, vars: {}, dbrps: [], files: [path], task: "t" };
-      const report = (await backtestOffline(run)) as Report;
+      const report = (await backtestOffline(run)) as BacktestReport;
       const [alert] = report.alerts;
       if (alert === undefined) throw new Error("there is no alert");
       expect(alert.simple).toBe(true);
-      const here = counted(alert);
-      expect(here.pages.length).toBe(pagesSent(alert));
-      const engine = sent(alert, report);
-      const order = (pages: typeof here.pages) =>
+      const here = evaluateLocally(alert);
+      expect(here.firings.length).toBe(countNotifications(alert));
+      const engine = outcomeFromEvents(alert, report);
+      const order = (pages: typeof here.firings) =>
         pages.map(({ group, at }) => `${at} ${group}`).sort();
-      expect(order(here.pages)).toEqual(order(engine.pages));
+      expect(order(here.firings)).toEqual(order(engine.firings));
       if (rule["changes-only"]) expect(here.spans.length).toBe(engine.spans.length);
     }),
     { numRuns: 60 },

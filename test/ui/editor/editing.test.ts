@@ -1,14 +1,14 @@
 /** Tests conflict detection and save requests in the task editor. */
 
 import { describe, expect, test } from "bun:test";
-import type { ScriptVars } from "../../../src/ui/editor/answers.ts";
 import {
   differences,
   hasChanged,
-  newsOf,
   type SavedTask,
   saveRequest,
+  syncActionFor,
 } from "../../../src/ui/editor/editing.ts";
+import type { ScriptVars } from "../../../src/ui/editor/responses.ts";
 
 const float = (value: number) => ({ type: "float", value, description: "" });
 
@@ -48,16 +48,16 @@ describe("when someone else has saved the task", () => {
     ],
     ["an unchanged task is ignored", task("a", "10.5"), written("mine"), "none"],
   ] as const)("%s", (_title, now, mine, want) => {
-    expect(newsOf(opened, now, mine)).toBe(want);
+    expect(syncActionFor(opened, now, mine)).toBe(want);
   });
 
   test("variables are compared regardless of their order", () => {
     const vars = { x: float(1), y: float(2) };
     const before = task("a", "10", { vars });
     expect(hasChanged(before, written("a", { y: float(2), x: float(1) }))).toBe(false);
-    expect(newsOf(before, task("a", "11", { vars: { x: float(3) } }), written("b", vars))).toBe(
-      "ask",
-    );
+    expect(
+      syncActionFor(before, task("a", "11", { vars: { x: float(3) } }), written("b", vars)),
+    ).toBe("ask");
     const lines = differences(before, written("a", { x: float(5), y: float(2) }));
     expect(lines).toEqual(["- var x = 1", "+ var x = 5"]);
   });

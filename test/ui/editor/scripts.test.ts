@@ -3,14 +3,14 @@
 import { describe, expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
-import { meaningOf, wordsAt } from "../../../src/ui/editor/script/help.ts";
+import { completionsAt, documentationAt } from "../../../src/ui/editor/script/help.ts";
 
 const language = tickLanguage(offlineEnvironment());
 const words = language.words();
 
 describe("completions", () => {
   const offered = (text: string, sign: string): readonly string[] =>
-    wordsAt(text, sign, words).map(({ name }) => name);
+    completionsAt(text, sign, words).map(({ name }) => name);
 
   test("after a pipe are nodes", () => {
     expect(offered("stream\n    ", "|")).toContain("from");
@@ -32,7 +32,7 @@ describe("completions", () => {
   test("have hover documentation, except inside strings", () => {
     const text = "stream|from().where(lambda: abs(\"x\") > 1)|alert().message('alert')";
     const at = (word: string, from = 0): string | undefined =>
-      meaningOf(text, text.indexOf(word, from), words)?.doc;
+      documentationAt(text, text.indexOf(word, from), words)?.doc;
     expect(at("where")).toContain("Selects only points that match");
     expect(at("abs")).toBe("Absolute value.");
     expect(at("alert")).toBe(

@@ -3,7 +3,7 @@
 import type { Ref } from "preact";
 import { useId, useState } from "preact/hooks";
 import type { Alert } from "../alert.ts";
-import { offersFor } from "./filter.ts";
+import { suggestionsFor } from "./filter.ts";
 
 interface Props {
   readonly value: string;
@@ -18,20 +18,20 @@ export function FilterField({ value, alerts, found, field, onChange }: Props) {
   const id = useId();
   const [before, setBefore] = useState<string>();
   const [at, setAt] = useState(-1);
-  const { from, offers } =
-    before === undefined ? { from: 0, offers: [] } : offersFor(before, alerts);
-  const isOpen = offers.length > 0;
+  const { from, suggestions } =
+    before === undefined ? { from: 0, suggestions: [] } : suggestionsFor(before, alerts);
+  const isOpen = suggestions.length > 0;
 
   const take = (index: number): void => {
-    const offer = offers[index];
-    if (offer === undefined || before === undefined) return;
-    onChange(`${value.slice(0, from)}${offer.text} ${value.slice(before.length).trimStart()}`);
+    const suggestion = suggestions[index];
+    if (suggestion === undefined || before === undefined) return;
+    onChange(`${value.slice(0, from)}${suggestion.text} ${value.slice(before.length).trimStart()}`);
     setBefore(undefined);
     setAt(-1);
   };
   const press = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (isOpen && step !== undefined) setAt((at + step + offers.length) % offers.length);
+    if (isOpen && step !== undefined) setAt((at + step + suggestions.length) % suggestions.length);
     else if (isOpen && at >= 0 && (event.key === "Enter" || event.key === "Tab")) take(at);
     else if (event.key === "Escape") setBefore(undefined);
     else return;
@@ -72,7 +72,7 @@ export function FilterField({ value, alerts, found, field, onChange }: Props) {
         hidden={!isOpen}
         tabIndex={-1}
       >
-        {offers.map(({ text, count }, index) => (
+        {suggestions.map(({ text, count }, index) => (
           <div
             key={text}
             id={`${id}-${index}`}

@@ -5,7 +5,7 @@
 
 import { type LevelName, levelName, OK } from "#alert/level.ts";
 import { RuleJudge } from "#tasks/threshold-rules/rule.ts";
-import type { Report, Series, TriedAlert } from "../answers.ts";
+import type { BacktestAlert, BacktestReport, Series } from "../responses.ts";
 
 /** An interval in which a group was firing. */
 export interface Span {
@@ -16,25 +16,25 @@ export interface Span {
 }
 
 /** A notification with a level other than OK. */
-export interface Page {
+export interface Firing {
   readonly group: string;
   readonly at: number;
 }
 
-export interface Outcome {
-  readonly pages: readonly Page[];
+export interface BacktestOutcome {
+  readonly firings: readonly Firing[];
   readonly spans: readonly Span[];
 }
 
 /** Evaluates the rule over its series. Valid only if `alert.simple` is true. */
-export function counted(alert: TriedAlert): Outcome {
-  const pages: Page[] = [];
+export function evaluateLocally(alert: BacktestAlert): BacktestOutcome {
+  const firings: Firing[] = [];
   const spans: Span[] = [];
-  for (const series of alert.series) judge(alert, series, pages, spans);
-  return { pages, spans };
+  for (const series of alert.series) judge(alert, series, firings, spans);
+  return { firings, spans };
 }
 
-function judge(alert: TriedAlert, series: Series, pages: Page[], spans: Span[]): void {
+function judge(alert: BacktestAlert, series: Series, firings: Firing[], spans: Span[]): void {
   const { group, times, values } = series;
   const judge = new RuleJudge(alert);
   let level = OK;
@@ -44,20 +44,23 @@ function judge(alert: TriedAlert, series: Series, pages: Page[], spans: Span[]):
   };
   for (let i = 0; i < times.length; i++) {
     const at = times[i] as number;
-    const isTold = judge.tells(at, values[i] as number);
+    const isSent = judge.tells(at, values[i] as number);
     if (judge.level !== level) {
       end(at);
       since = at;
       level = judge.level;
     }
-    if (isTold && level !== OK) pages.push({ group, at });
+    if (isSent && level !== OK) firings.push({ group, at });
   }
   end(times.at(-1) ?? since);
 }
 
 /** Builds the result from the events of the server's backtest. */
-export function sent(alert: TriedAlert, { stop }: Pick<Report, "stop">): Outcome {
-  const pages: Page[] = [];
+export function outcomeFromEvents(
+  alert: BacktestAlert,
+  { stop }: Pick<BacktestReport, "stop">,
+): BacktestOutcome {
+  const firings: Firing[] = [];
   const spans: Span[] = [];
   const open = new Map<string, { readonly level: LevelName; readonly from: number }>();
   const end = (group: string, to: number): void => {
@@ -67,17 +70,17 @@ export function sent(alert: TriedAlert, { stop }: Pick<Report, "stop">): Outcome
   };
   for (const { group, level, time } of alert.events) {
     const at = Date.parse(time);
-    if (level !== "OK") pages.push({ group, at });
+    if (level !== "OK") firings.push({ group, at });
     if (open.get(group)?.level === level) continue;
     end(group, at);
     if (level !== "OK") open.set(group, { level, from: at });
   }
   for (const group of [...open.keys()]) end(group, Date.parse(stop));
-  return { pages, spans };
+  return { firings, spans };
 }
 
 /** Counts notifications other than recoveries, including those omitted from `events`. */
-export function pagesSent({ counts }: TriedAlert): number {
+export function countNotifications({ counts }: BacktestAlert): number {
   const { INFO = 0, WARNING = 0, CRITICAL = 0 } = counts;
   return INFO + WARNING + CRITICAL;
 }

@@ -2,11 +2,11 @@
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import UPlot from "uplot";
-import type { LevelName } from "../../api/answers.ts";
-import { visible } from "../../components/name.tsx";
-import type { Series } from "../answers.ts";
+import type { LevelName } from "../../api/responses.ts";
+import { escapeHidden } from "../../components/name.tsx";
+import type { Series } from "../responses.ts";
 import type { Span } from "./count.ts";
-import { type Geometry, HOURS, inColumns, TOP } from "./geometry.ts";
+import { downsample, type Geometry, HOURS, TOP } from "./geometry.ts";
 
 /** The hover distance of a curve, in pixels. */
 const NEAR = 24;
@@ -21,14 +21,14 @@ interface Props {
 
 export function Curves({ series, spans, geometry }: Props) {
   const box = useRef<HTMLDivElement>(null);
-  const told = useRef<HTMLCanvasElement>(null);
+  const overlay = useRef<HTMLCanvasElement>(null);
   const [pointed, setPointed] = useState("");
-  const isDark = useDarkness();
-  const data = useMemo(() => inColumns(series, geometry), [series, geometry]);
+  const isDark = useDarkMode();
+  const data = useMemo(() => downsample(series, geometry), [series, geometry]);
 
   useEffect(() => {
     if (box.current === null) return undefined;
-    const ink = inksOf(box.current);
+    const colors = resolveColors(box.current);
     // Fade the curves when there are many, so that they remain distinguishable.
     const alpha = Math.min(1, Math.sqrt(CURVES_FULL / series.length));
     const { width, height, left, right, from, to, low, high } = geometry;
@@ -41,13 +41,13 @@ export function Curves({ series, spans, geometry }: Props) {
         legend: { show: false },
         scales: { x: { range: () => [from, to] }, y: { range: () => [low, high] } },
         axes: [
-          { ...axis(ink), size: HOURS, space: 90, values: (_, at) => at.map(hourOf(from, to)) },
-          { ...axis(ink), size: left, space: 40 },
+          { ...axis(colors), size: HOURS, space: 90, values: (_, at) => at.map(hourOf(from, to)) },
+          { ...axis(colors), size: left, space: 40 },
         ],
         series: [
           {},
           ...series.map(() => ({
-            stroke: ink.curve,
+            stroke: colors.curve,
             width: 1,
             spanGaps: true,
             points: { show: false },
@@ -78,16 +78,16 @@ export function Curves({ series, spans, geometry }: Props) {
 
   // Dragging a threshold redraws only this overlay, not the curves.
   useEffect(() => {
-    if (told.current === null) return;
-    const places = new Map(series.map(({ group }, i) => [group, i + 1]));
-    drawSpans(told.current, { spans, places, data, geometry });
+    if (overlay.current === null) return;
+    const indexes = new Map(series.map(({ group }, i) => [group, i + 1]));
+    drawSpans(overlay.current, { spans, indexes, data, geometry });
   }, [spans, data, isDark]);
 
   return (
     <>
       <div ref={box} class="curves" style={{ height: `${geometry.height}px` }} />
-      <canvas ref={told} class="told-curves" />
-      {pointed !== "" && <p class="pointed">{visible(pointed)}</p>}
+      <canvas ref={overlay} class="told-curves" />
+      {pointed !== "" && <p class="pointed">{escapeHidden(pointed)}</p>}
     </>
   );
 }
@@ -98,7 +98,7 @@ export function nameOf({ name, tags }: Series): string {
   return values.length === 0 ? name : values.join(" ");
 }
 
-const axis = ({ text, line }: Inks): UPlot.Axis => ({
+const axis = ({ text, line }: Colors): UPlot.Axis => ({
   stroke: text,
   font: "12px system-ui, sans-serif",
   grid: { stroke: line, width: 1 },
@@ -118,22 +118,25 @@ function hourOf(from: number, to: number): (at: number) => string {
 interface Drawn {
   readonly spans: readonly Span[];
   /** The index of each group in the data. */
-  readonly places: ReadonlyMap<string, number>;
-  readonly data: ReturnType<typeof inColumns>;
+  readonly indexes: ReadonlyMap<string, number>;
+  readonly data: ReturnType<typeof downsample>;
   readonly geometry: Geometry;
 }
 
-function drawSpans(canvas: HTMLCanvasElement, { spans, places, data, geometry }: Drawn): void {
+function drawSpans(
+  canvas: HTMLCanvasElement,
+  { spans, indexes: places, data, geometry }: Drawn,
+): void {
   const { width, height, x, y, from: start, to: end } = geometry;
-  const inks = inksOf(canvas.parentElement ?? canvas);
+  const colors = resolveColors(canvas.parentElement ?? canvas);
   canvas.width = width * devicePixelRatio;
   canvas.height = height * devicePixelRatio;
   canvas.style.width = `${width}px`;
-  const pen = canvas.getContext("2d");
-  if (pen === null) return;
-  pen.scale(devicePixelRatio, devicePixelRatio);
-  pen.lineWidth = 2;
-  pen.lineJoin = "round";
+  const context = canvas.getContext("2d");
+  if (context === null) return;
+  context.scale(devicePixelRatio, devicePixelRatio);
+  context.lineWidth = 2;
+  context.lineJoin = "round";
   const [times] = data;
   /** Stop one column early, because the last column may already contain the recovery. */
   const column = (end - start) / (times.length / 2);
@@ -141,37 +144,37 @@ function drawSpans(canvas: HTMLCanvasElement, { spans, places, data, geometry }:
     const values = data[places.get(group) ?? -1];
     if (values === undefined) continue;
     let isBegun = false;
-    pen.beginPath();
+    context.beginPath();
     const first = Math.max(0, Math.floor((from - start) / column) * 2);
     for (let i = first; i < times.length; i++) {
       const at = times[i] as number;
       const value = values[i];
       if (at >= to - column && isBegun) break;
       if (value === null || value === undefined) continue;
-      if (isBegun) pen.lineTo(x(at), y(value));
-      else pen.moveTo(x(at), y(value));
+      if (isBegun) context.lineTo(x(at), y(value));
+      else context.moveTo(x(at), y(value));
       isBegun = true;
     }
-    pen.strokeStyle = inks[level];
-    pen.stroke();
+    context.strokeStyle = colors[level];
+    context.stroke();
   }
 }
 
-interface Inks extends Readonly<Record<LevelName, string>> {
+interface Colors extends Readonly<Record<LevelName, string>> {
   readonly text: string;
   readonly line: string;
   readonly curve: string;
 }
 
 /** Resolves the theme's CSS variables, which a canvas cannot use directly. */
-function inksOf(near: HTMLElement): Inks {
+function resolveColors(near: HTMLElement): Colors {
   const probe = document.createElement("i");
   near.append(probe);
   const read = (name: string): string => {
     probe.style.color = `var(--${name})`;
     return getComputedStyle(probe).color;
   };
-  const inks = {
+  const colors = {
     text: read("ink-3"),
     line: read("line"),
     curve: read("curve"),
@@ -181,12 +184,12 @@ function inksOf(near: HTMLElement): Inks {
     CRITICAL: read("critical"),
   };
   probe.remove();
-  return inks;
+  return colors;
 }
 
 const DARK = "(prefers-color-scheme: dark)";
 
-function useDarkness(): boolean {
+function useDarkMode(): boolean {
   const [isDark, setDark] = useState(() => matchMedia(DARK).matches);
   useEffect(() => {
     const media = matchMedia(DARK);

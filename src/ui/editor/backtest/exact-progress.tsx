@@ -1,14 +1,14 @@
 /** Explains that a result is an estimate, with controls to start or stop the exact count. */
 
-import type { Steering, Tried } from "./use-backtest.ts";
+import type { BacktestControls, BacktestState } from "./use-backtest.ts";
 
-export function Exactly({ tried }: { tried: Tried & Steering }) {
-  const { isRunning, share, stop, goOn } = tried;
+export function ExactProgress({ backtest }: { backtest: BacktestState & BacktestControls }) {
+  const { isRunning, progress, stop, resume } = backtest;
   if (!isRunning) {
     return (
       <p class="faint">
         This is an estimate. Short alerts that are close together may be counted as one.{" "}
-        <button type="button" class="link" onClick={goOn}>
+        <button type="button" class="link" onClick={resume}>
           Run exact count
         </button>
       </p>
@@ -18,7 +18,10 @@ export function Exactly({ tried }: { tried: Tried & Steering }) {
     <p class="faint exactly">
       This is an estimate. Short alerts that are close together may be counted as one. Running the
       exact count:
-      <progress aria-label="Backtest progress" {...(share === undefined ? {} : { value: share })} />
+      <progress
+        aria-label="Backtest progress"
+        {...(progress === undefined ? {} : { value: progress })}
+      />
       <button type="button" class="link" onClick={stop}>
         Stop
       </button>

@@ -1,6 +1,6 @@
 /** Maps times and values to chart coordinates. All layers of the chart share this mapping. */
 
-import type { Report, Series, TriedAlert } from "../answers.ts";
+import type { BacktestAlert, BacktestReport, Series } from "../responses.ts";
 
 /** The padding above the plot, in pixels. */
 export const TOP = 10;
@@ -8,7 +8,7 @@ export const TOP = 10;
 export const HOURS = 26;
 const SMALL = 700;
 /** The padding above and below the values, as a fraction of their range. */
-const AIR = 0.04;
+const PADDING = 0.04;
 
 export interface Geometry {
   readonly width: number;
@@ -29,8 +29,8 @@ export interface Geometry {
 
 export function geometryOf(
   width: number,
-  alert: TriedAlert,
-  { start, stop }: Pick<Report, "start" | "stop">,
+  alert: BacktestAlert,
+  { start, stop }: Pick<BacktestReport, "start" | "stop">,
 ): Geometry {
   const isSmall = width < SMALL;
   const [left, right] = [isSmall ? 56 : 104, width - (isSmall ? 56 : 176)];
@@ -39,8 +39,8 @@ export function geometryOf(
   const from = Date.parse(start);
   const to = Math.max(from + 1000, Date.parse(stop));
   const [least, most] = rangeOf(alert);
-  const air = (most - least) * AIR || Math.abs(most) * AIR || 1;
-  const [low, high] = [least - air, most + air];
+  const padding = (most - least) * PADDING || Math.abs(most) * PADDING || 1;
+  const [low, high] = [least - padding, most + padding];
   return {
     width,
     isSmall,
@@ -58,7 +58,7 @@ export function geometryOf(
   };
 }
 
-function rangeOf({ series, levels, held }: TriedAlert): readonly [number, number] {
+function rangeOf({ series, levels, held }: BacktestAlert): readonly [number, number] {
   let [least, most] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
   const see = (value: number): void => {
     if (value < least) least = value;
@@ -87,7 +87,7 @@ export function rounded(value: number, step: number): number {
  * Downsamples each series to its minimum and maximum per pixel column, so that drawing time does
  * not depend on the number of points.
  */
-export function inColumns(
+export function downsample(
   series: readonly Series[],
   { left, right, from, to }: Geometry,
 ): readonly [number[], ...(number | null)[][]] {

@@ -1,7 +1,7 @@
 /** Checks whether a rule would have detected the marks in the history. */
 
 import { get } from "../../api/api.ts";
-import type { Outcome } from "./count.ts";
+import type { BacktestOutcome } from "./count.ts";
 
 export interface Mark {
   readonly id: string;
@@ -30,7 +30,10 @@ const EARLY_MS = 15 * 60_000;
  * Returns the delay from a mark to its notification in milliseconds. The delay is negative if the
  * notification came first, and undefined if there was none.
  */
-export function toldAfter({ at }: Mark, { pages, spans }: Outcome): number | undefined {
+export function detectionDelay(
+  { at }: Mark,
+  { firings: pages, spans }: BacktestOutcome,
+): number | undefined {
   const near = pages
     .map((page) => page.at - at)
     .filter((ms) => ms >= -EARLY_MS && ms <= LATE_MS)

@@ -2,20 +2,20 @@
  * Summarizes a backtest: how often the rule fired, how often at night, and which marks it detected.
  */
 
-import { many, span } from "../../components/format.ts";
-import { Sign, Time } from "../../components/level-icon.tsx";
-import { Name, visible } from "../../components/name.tsx";
-import type { TriedAlert } from "../answers.ts";
-import type { Outcome } from "./count.ts";
+import { formatDuration, pluralize } from "../../components/format.ts";
+import { StatusIcon, Time } from "../../components/level-icon.tsx";
+import { escapeHidden, Name } from "../../components/name.tsx";
+import type { BacktestAlert } from "../responses.ts";
+import type { BacktestOutcome } from "./count.ts";
 import { isAtNight } from "./geometry.ts";
-import { type Mark, toldAfter } from "./mark-coverage.ts";
-import { patienceOf } from "./tried-rule.ts";
+import { detectionDelay, type Mark } from "./mark-coverage.ts";
+import { pendingPeriodOf } from "./thresholds.ts";
 
 interface Props {
   /** The start of the heading, such as "In the last 24 hours". */
   readonly when: string;
-  readonly alert: TriedAlert;
-  readonly outcome: Outcome;
+  readonly alert: BacktestAlert;
+  readonly outcome: BacktestOutcome;
   /** The server's exact count. Undefined if the script has changed since. */
   readonly exact: number | undefined;
   /** The count for the saved version of the script. */
@@ -23,29 +23,29 @@ interface Props {
   readonly marks: readonly Mark[];
   /** Says whether the result is being recalculated or is out of date. */
   readonly status: string;
-  readonly hearers: readonly string[];
+  readonly topicHandlers: readonly string[];
   readonly onWrite: (name: string, value: number) => void;
 }
 
 export function Result(props: Props) {
-  const { when, alert, outcome, exact, before, marks, status, hearers } = props;
-  const count = exact ?? outcome.pages.length;
-  const night = outcome.pages.filter(({ at }) => isAtNight(at)).length;
-  const patience = patienceOf(alert);
+  const { when, alert, outcome, exact, before, marks, status, topicHandlers } = props;
+  const count = exact ?? outcome.firings.length;
+  const night = outcome.firings.filter(({ at }) => isAtNight(at)).length;
+  const pendingPeriod = pendingPeriodOf(alert);
   return (
     <div class="result">
       <h2 id="try-title">{when} this rule would have fired</h2>
       <p class="pages-count" aria-live="polite">
         <strong>{count.toLocaleString("en")}</strong> {count === 1 ? "time" : "times"}
-        {count > 0 && `, ${nightWords(night, outcome.pages.length)} at night`}
+        {count > 0 && `, ${formatNightShare(night, outcome.firings.length)} at night`}
       </p>
       {marks.map((mark) => (
-        <MarkTold key={mark.id} mark={mark} after={toldAfter(mark, outcome)} />
+        <MarkDetection key={mark.id} mark={mark} after={detectionDelay(mark, outcome)} />
       ))}
       {before !== undefined && before !== count && (
-        <p class="faint">Saved version: {many(before, "alert")}</p>
+        <p class="faint">Saved version: {pluralize(before, "alert")}</p>
       )}
-      <Hearers alert={alert} hearers={hearers} />
+      <Recipients alert={alert} topicHandlers={topicHandlers} />
       {!alert["changes-only"] && count > outcome.spans.length && (
         <p class="faint">
           Every point sends a notification. Add <code>.stateChangesOnly()</code> to notify only when
@@ -55,20 +55,20 @@ export function Result(props: Props) {
       <p class="faint" role="status">
         {status}
       </p>
-      {patience !== undefined && !patience.isFixed && (
+      {pendingPeriod !== undefined && !pendingPeriod.isFixed && (
         <fieldset class="choice">
           <legend>Pending period</legend>
-          {patience.offers.map((value) => (
+          {pendingPeriod.offers.map((value) => (
             <label key={value}>
               <input
                 type="radio"
                 name="patience"
-                checked={value === patience.value}
-                onChange={() => props.onWrite(patience.name, value)}
+                checked={value === pendingPeriod.value}
+                onChange={() => props.onWrite(pendingPeriod.name, value)}
               />
               <span>
                 {value}
-                {value === patience.offers.at(-1) ? ` ${patience.unit}` : ""}
+                {value === pendingPeriod.offers.at(-1) ? ` ${pendingPeriod.unit}` : ""}
               </span>
             </label>
           ))}
@@ -78,12 +78,12 @@ export function Result(props: Props) {
   );
 }
 
-function nightWords(night: number, all: number): string {
+function formatNightShare(night: number, all: number): string {
   if (night === 0) return "never";
   return night === all ? "always" : `${night.toLocaleString("en")} of them`;
 }
 
-function MarkTold({ mark, after }: { mark: Mark; after: number | undefined }) {
+function MarkDetection({ mark, after }: { mark: Mark; after: number | undefined }) {
   const name = (
     <>
       “<Name>{mark.text}</Name>” at <Time at={mark.at} />
@@ -92,24 +92,31 @@ function MarkTold({ mark, after }: { mark: Mark; after: number | undefined }) {
   if (after === undefined) {
     return (
       <p class="told-of refused">
-        <Sign name="refused" />
+        <StatusIcon name="refused" />
         <span>Missed {name}</span>
       </p>
     );
   }
   return (
     <p class="told-of">
-      <Sign name="told" />
+      <StatusIcon name="told" />
       <span>
-        Detected {name}, {after < 0 ? `${span(-after)} earlier` : `${span(after)} later`}
+        Detected {name},{" "}
+        {after < 0 ? `${formatDuration(-after)} earlier` : `${formatDuration(after)} later`}
       </span>
     </p>
   );
 }
 
-function Hearers({ alert, hearers }: { alert: TriedAlert; hearers: readonly string[] }) {
-  const all = [...alert.handlers, ...hearers];
-  if (all.length > 0) return <p class="faint">Would notify {visible(all.join(", "))}</p>;
+function Recipients({
+  alert,
+  topicHandlers,
+}: {
+  alert: BacktestAlert;
+  topicHandlers: readonly string[];
+}) {
+  const all = [...alert.handlers, ...topicHandlers];
+  if (all.length > 0) return <p class="faint">Would notify {escapeHidden(all.join(", "))}</p>;
   return (
     <p class="faint">
       {alert.topic === "" ? (

@@ -16,7 +16,7 @@ const FAST = 10;
 /** The hit area above and below the line, in pixels. */
 const REACH = 14;
 
-export function Grip({ label, value, pages, geometry, onMove }: Props) {
+export function ThresholdHandle({ label, value, pages, geometry, onMove }: Props) {
   const svg = useRef<SVGGElement>(null);
   const { left, right, low, high, isSmall, y, valueAt } = geometry;
   const step = stepOf(geometry);
@@ -61,10 +61,10 @@ export function Grip({ label, value, pages, geometry, onMove }: Props) {
         if (event.currentTarget.hasPointerCapture(event.pointerId)) drag(event);
       }}
       onKeyDown={(event) => {
-        const way = { ArrowUp: 1, ArrowDown: -1 }[event.key];
-        if (way === undefined) return;
+        const direction = { ArrowUp: 1, ArrowDown: -1 }[event.key];
+        if (direction === undefined) return;
         event.preventDefault();
-        set(value + way * step * (event.shiftKey ? FAST : 1));
+        set(value + direction * step * (event.shiftKey ? FAST : 1));
       }}
     >
       <rect class="reach" x={left} width={right - left} y={-REACH} height={2 * REACH} />

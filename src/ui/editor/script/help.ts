@@ -8,10 +8,10 @@ import {
 } from "@codemirror/autocomplete";
 import type { Extension } from "@codemirror/state";
 import { type EditorView, hoverTooltip } from "@codemirror/view";
-import type { Word, Words } from "../answers.ts";
+import type { Completable, ScriptVocabulary } from "../responses.ts";
 import { completePromql } from "./promql.ts";
 
-const STARTS: readonly Word[] = [
+const STARTS: readonly Completable[] = [
   { name: "stream", takes: "", doc: "Processes each point as it arrives." },
   { name: "batch", takes: "", doc: "Queries a database on a schedule." },
   { name: "var", takes: "", doc: "Declares a variable." },
@@ -29,7 +29,11 @@ const QUOTED = /'''[\s\S]*?'''|'(?:[^'\\\n]|\\.)*'|\/\/.*/g;
 const blank = (text: string): string => text.replace(QUOTED, (quoted) => " ".repeat(quoted.length));
 
 /** Returns the completions that are valid after `text` followed by the operator `sign`. */
-export function wordsAt(text: string, sign: string, words: Words): readonly Word[] {
+export function completionsAt(
+  text: string,
+  sign: string,
+  words: ScriptVocabulary,
+): readonly Completable[] {
   const before = blank(text);
   switch (sign) {
     case "|":
@@ -46,7 +50,7 @@ export function wordsAt(text: string, sign: string, words: Words): readonly Word
 }
 
 /** Returns the properties of the current node, starting with those of its last inline handler. */
-function propertiesAt(before: string, { nodes }: Words): readonly Word[] {
+function propertiesAt(before: string, { nodes }: ScriptVocabulary): readonly Completable[] {
   const chain = before.slice(before.lastIndexOf("|") + 1);
   const node = nodes.find(({ name }) => name === /^\s*(\w+)/.exec(chain)?.[1]);
   if (node === undefined) return [];
@@ -57,7 +61,7 @@ function propertiesAt(before: string, { nodes }: Words): readonly Word[] {
   return [...(opened?.opens ?? []), ...node.properties];
 }
 
-function complete(words: () => Words | undefined) {
+function complete(words: () => ScriptVocabulary | undefined) {
   return (context: CompletionContext): CompletionResult | null => {
     const known = words();
     const line = context.state.doc.lineAt(context.pos);
@@ -66,7 +70,7 @@ function complete(words: () => Words | undefined) {
     if (known === undefined || isQuoted(inLine)) return null;
     if (sign === "" && word === "" && !context.explicit) return null;
     const text = context.state.doc.sliceString(0, context.pos - word.length - sign.length);
-    const options = wordsAt(text, sign, known).map((one, i) => completionOf(one, sign, i));
+    const options = completionsAt(text, sign, known).map((one, i) => completionOf(one, sign, i));
     // Close the list once the word is complete, so that Enter inserts a new line.
     const isOpen = (typed: string): boolean =>
       /^\w*$/.test(typed) && !options.some(({ label }) => label === typed);
@@ -77,7 +81,7 @@ function complete(words: () => Words | undefined) {
 
 const isQuoted = (line: string): boolean => /'|\/\//.test(blank(line));
 
-function completionOf({ name, takes, doc }: Word, sign: string, index: number): Completion {
+function completionOf({ name, takes, doc }: Completable, sign: string, index: number): Completion {
   const isCall = sign !== "" || takes !== "";
   return {
     label: name,
@@ -97,20 +101,24 @@ function completionOf({ name, takes, doc }: Word, sign: string, index: number): 
 }
 
 /** Returns the documentation of the identifier at an offset. */
-export function meaningOf(text: string, at: number, words: Words): Word | undefined {
+export function documentationAt(
+  text: string,
+  at: number,
+  words: ScriptVocabulary,
+): Completable | undefined {
   const name = text.slice(at).match(/^[\p{L}_][\p{L}\p{N}_]*/u)?.[0];
   if (name === undefined || blank(text).slice(at, at + 1) === " ") return undefined;
   const sign = /([|.@])\s*$/.exec(text.slice(0, at))?.[1] ?? "";
-  const found = wordsAt(text.slice(0, at - sign.length), sign, words);
+  const found = completionsAt(text.slice(0, at - sign.length), sign, words);
   return found.find((word) => word.name === name) ?? words.functions.find((f) => f.name === name);
 }
 
-function explain(words: () => Words | undefined) {
+function explain(words: () => ScriptVocabulary | undefined) {
   return hoverTooltip((view, pos) => {
     const known = words();
     const word = view.state.wordAt(pos);
     if (known === undefined || word === null) return null;
-    const meaning = meaningOf(view.state.doc.toString(), word.from, known);
+    const meaning = documentationAt(view.state.doc.toString(), word.from, known);
     if (meaning === undefined) return null;
     return {
       pos: word.from,
@@ -127,7 +135,7 @@ function explain(words: () => Words | undefined) {
   });
 }
 
-export function scriptHelp(words: () => Words | undefined): Extension {
+export function scriptHelp(words: () => ScriptVocabulary | undefined): Extension {
   const sources = [complete(words), completePromql];
   const completion = autocompletion({ override: sources, icons: false });
   return [completion, explain(words)];

@@ -1,9 +1,9 @@
 /** Completes metric and label names inside a PromQL query. */
 
 import type { Completion, CompletionContext, CompletionResult } from "@codemirror/autocomplete";
-import { labelsOf, type Metric, metricsKnown } from "../prom-names.ts";
+import { loadLabels, loadMetrics, type Metric } from "../prom-names.ts";
 
-const QUESTION = /queryProm\(\s*(?:'''((?:(?!''')[\s\S])*)|'((?:[^'\\]|\\[\s\S])*))$/;
+const QUERY = /queryProm\(\s*(?:'''((?:(?!''')[\s\S])*)|'((?:[^'\\]|\\[\s\S])*))$/;
 const NAME = /[a-zA-Z_:][\w:]*/g;
 const GROUPING = /\b(?:by|without|on|ignoring|group_left|group_right)\s*$/;
 
@@ -11,10 +11,10 @@ const GROUPING = /\b(?:by|without|on|ignoring|group_left|group_right)\s*$/;
  * Returns the kind of name that is expected at the end of `before`, or undefined outside a query.
  */
 export function promqlAt(before: string): { readonly wants: "metric" | "label" } | undefined {
-  const [, long, short] = QUESTION.exec(before) ?? [];
-  const asked = long ?? short;
-  if (asked === undefined) return undefined;
-  const plain = asked.replace(/"(?:[^"\\]|\\.)*"/g, "");
+  const [, long, short] = QUERY.exec(before) ?? [];
+  const query = long ?? short;
+  if (query === undefined) return undefined;
+  const plain = query.replace(/"(?:[^"\\]|\\.)*"/g, "");
   if (plain.includes('"')) return undefined;
   const open = openBracket(plain);
   const isLabel = plain[open] === "{" || (open >= 0 && GROUPING.test(plain.slice(0, open)));
@@ -42,20 +42,20 @@ function metricsAround(text: string, at: number, known: readonly Metric[]): read
 
 export async function completePromql(context: CompletionContext): Promise<CompletionResult | null> {
   const text = context.state.doc.toString();
-  const place = promqlAt(text.slice(0, context.pos));
+  const position = promqlAt(text.slice(0, context.pos));
   const [word = ""] = /[a-zA-Z_:][\w:]*$/.exec(text.slice(0, context.pos)) ?? [];
-  const isAsked = word !== "" || context.explicit || place?.wants === "label";
-  if (place === undefined || !isAsked) return null;
-  const { metrics } = await metricsKnown().catch(() => ({ metrics: [] }));
+  const isAsked = word !== "" || context.explicit || position?.wants === "label";
+  if (position === undefined || !isAsked) return null;
+  const { metrics } = await loadMetrics().catch(() => ({ metrics: [] }));
   const options =
-    place.wants === "metric"
+    position.wants === "metric"
       ? metrics.map((metric) => optionOf(metric.name, metric.database))
       : await labelOptions(metricsAround(text, context.pos, metrics));
   return { from: context.pos - word.length, options, validFor: /^[\w:]*$/ };
 }
 
 async function labelOptions(metrics: readonly Metric[]): Promise<readonly Completion[]> {
-  const all = await Promise.all(metrics.map(labelsOf));
+  const all = await Promise.all(metrics.map(loadLabels));
   return [...new Set(all.flat())].map((label) => optionOf(label, ""));
 }
 

@@ -16,9 +16,9 @@ import { indentUnit } from "@codemirror/language";
 import { EditorState } from "@codemirror/state";
 import { drawSelection, EditorView, keymap, lineNumbers, placeholder } from "@codemirror/view";
 import { useEffect, useRef } from "preact/hooks";
-import type { Fault, Words } from "../answers.ts";
+import type { Diagnostic, ScriptVocabulary } from "../responses.ts";
 import { codeTheme } from "./code-theme.ts";
-import { faultMarks, mend, placeOf, showFaults } from "./faults-shown.ts";
+import { applyFix, diagnosticMarks, rangeOf, showDiagnostics } from "./diagnostic-marks.ts";
 import { scriptHelp } from "./help.ts";
 import {
   type LiveNumbers,
@@ -34,7 +34,7 @@ export interface ScriptText {
   replace(text: string): void;
   mark(numbers: LiveNumbers): void;
   write(name: string, value: number): void;
-  goTo(fault: Fault): void;
+  goTo(diagnostic: Diagnostic): void;
 }
 
 export interface Written {
@@ -47,8 +47,8 @@ interface Props {
   /** The initial text. */
   readonly text: string;
   readonly isFixed: boolean;
-  readonly words: Words | undefined;
-  readonly faults: readonly Fault[];
+  readonly words: ScriptVocabulary | undefined;
+  readonly faults: readonly Diagnostic[];
   readonly onChange: (written: Written) => void;
   readonly onReady: (text: ScriptText) => void;
 }
@@ -96,7 +96,7 @@ export function ScriptEditor(props: Props) {
           codeTheme,
           scriptHelp(() => latest.current.words),
           liveNumbers,
-          faultMarks,
+          diagnosticMarks,
           EditorState.readOnly.of(latest.current.isFixed),
           EditorView.contentAttributes.of({
             "aria-label": "Script",
@@ -108,7 +108,7 @@ export function ScriptEditor(props: Props) {
             { key: "Tab", run: takeOffer },
             {
               key: "Mod-.",
-              run: (target) => latest.current.faults.some((one) => mend(target, one)),
+              run: (target) => latest.current.faults.some((one) => applyFix(target, one)),
             },
             ...completionKeymap,
             ...historyKeymap,
@@ -127,8 +127,8 @@ export function ScriptEditor(props: Props) {
         made.dispatch({ changes: { from: 0, to: made.state.doc.length, insert: text } }),
       mark: (numbers) => markNumbers(made, numbers),
       write: (name, value) => writeNumber(made, name, value),
-      goTo(fault) {
-        const { from, to } = placeOf(made.state, fault);
+      goTo(diagnostic) {
+        const { from, to } = rangeOf(made.state, diagnostic);
         made.dispatch({ selection: { anchor: from, head: to }, scrollIntoView: true });
         made.focus();
       },
@@ -137,7 +137,7 @@ export function ScriptEditor(props: Props) {
   }, []);
 
   useEffect(() => {
-    if (view.current !== null) showFaults(view.current, props.faults);
+    if (view.current !== null) showDiagnostics(view.current, props.faults);
   }, [props.faults]);
 
   return <div class="code" ref={host} />;

@@ -1,6 +1,6 @@
 /** Shows the version that someone else has saved, and lets the user choose which one to keep. */
 
-import { visible } from "../../components/name.tsx";
+import { escapeHidden } from "../../components/name.tsx";
 import { yamlText } from "./yaml-text.ts";
 
 interface Props {
@@ -11,7 +11,7 @@ interface Props {
   readonly keep: () => void;
 }
 
-export function Theirs({ theirs, isNew, take, keep }: Props) {
+export function EditConflict({ theirs, isNew, take, keep }: Props) {
   return (
     <section class="theirs" role="alert">
       <p>
@@ -20,7 +20,7 @@ export function Theirs({ theirs, isNew, take, keep }: Props) {
         </strong>{" "}
         Saved version:
       </p>
-      <pre>{visible(yamlText(theirs))}</pre>
+      <pre>{escapeHidden(yamlText(theirs))}</pre>
       <p class="go">
         <button type="button" class="act" onClick={take}>
           Discard my changes

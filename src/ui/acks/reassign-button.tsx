@@ -1,0 +1,74 @@
+/** The Reassign button. The current assignee keeps the alert until someone else acknowledges it. */
+
+import { useEffect, useId, useRef, useState } from "preact/hooks";
+import { receiverName } from "#alert/receiver-name.ts";
+import type { Alert } from "../alerts/alert.ts";
+import type { HandlerHealth } from "../api/responses.ts";
+import { Name } from "../components/name.tsx";
+import { type ReassignTarget, reassignTargets } from "./reassign-targets.ts";
+
+interface Props {
+  readonly alerts: readonly Alert[];
+  readonly health: readonly HandlerHealth[];
+  readonly now: number;
+  readonly hand: (handler: string) => void;
+}
+
+/** Renders the button and its collapsible list of handlers inside a row of buttons. */
+export function ReassignButton({ alerts, health, now, hand }: Props) {
+  const [isOpen, setOpen] = useState(false);
+  const id = useId();
+  const button = useRef<HTMLButtonElement>(null);
+  const list = useRef<HTMLFieldSetElement>(null);
+  useEffect(() => {
+    if (isOpen) list.current?.querySelector("button")?.focus();
+  }, [isOpen]);
+  const close = (): void => {
+    setOpen(false);
+    button.current?.focus();
+  };
+  const receivers = isOpen ? reassignTargets(alerts, health, now) : [];
+  return (
+    <>
+      <button
+        type="button"
+        class="act"
+        ref={button}
+        aria-expanded={isOpen}
+        aria-controls={id}
+        onClick={() => setOpen(!isOpen)}
+      >
+        Reassign…
+      </button>
+      <fieldset
+        class="go people"
+        id={id}
+        ref={list}
+        hidden={!isOpen}
+        aria-label="Reassign to"
+        onKeyDown={({ key }) => key === "Escape" && close()}
+      >
+        {receivers.map(({ handler, hint }: ReassignTarget) => (
+          <button
+            key={handler}
+            type="button"
+            class="act"
+            onClick={() => {
+              close();
+              hand(handler);
+            }}
+          >
+            <Name>{receiverName(handler)}</Name> {hint !== "" && <small>{hint}</small>}
+          </button>
+        ))}
+        {isOpen && receivers.length === 0 && (
+          <p class="aside">
+            {alerts.length === 1
+              ? "This topic has no handler to reassign the alert to."
+              : "The topics of these alerts have no handler in common."}
+          </p>
+        )}
+      </fieldset>
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+/**
+ * Acknowledges, unacknowledges and reassigns alerts, and reports members that missed the change.
+ */
+
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import type { Alert } from "../alerts/alert.ts";
+import { post } from "../api/api.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { formatList } from "./ack-format.ts";
+import { useNamePrompt } from "./name-prompt.tsx";
+
+export interface AckActions {
+  /** The current user's name. Empty until they have entered one. */
+  readonly name: string;
+  readonly acknowledge: (alerts: readonly Alert[]) => void;
+  readonly unacknowledge: (alerts: readonly Alert[]) => void;
+  readonly reassign: (alerts: readonly Alert[], handler: string) => void;
+  readonly addNote: (alert: Alert, comment: string) => void;
+  /** Errors, warnings about unreachable members, and the name prompt. The page must render it. */
+  readonly feedback: ComponentChildren;
+}
+
+interface Change {
+  readonly action: "take" | "give back" | "hand" | "note";
+  readonly user?: string;
+  readonly handler?: string;
+  readonly comment?: string;
+}
+
+/** The maximum number of alerts per request. */
+const BATCH_SIZE = 1000;
+
+/** Returns the addresses of topic owners that could not be reached. */
+async function postChange(alerts: readonly Alert[], change: Change): Promise<readonly string[]> {
+  const unreached = new Set<string>();
+  for (let from = 0; from < alerts.length; from += BATCH_SIZE) {
+    const named = alerts
+      .slice(from, from + BATCH_SIZE)
+      .map(({ topic, id }) => ({ topic, event: id }));
+    const response = await post<{ readonly unreached: readonly string[] }>("/alerts/acks", {
+      alerts: named,
+      ...change,
+    });
+    for (const address of response.unreached) unreached.add(address);
+  }
+  return [...unreached];
+}
+
+export function useAckActions(refresh: () => void): AckActions {
+  const { name, run, prompt } = useNamePrompt();
+  const { errorText, runAction } = useActionRunner(refresh);
+  const [unreached, setUnreached] = useState<readonly string[]>([]);
+  const change = (errorPrefix: string, alerts: readonly Alert[], what: Change): void =>
+    void runAction(errorPrefix, async () => setUnreached(await postChange(alerts, what)));
+  const all = (alerts: readonly Alert[]): string =>
+    alerts.length === 1 ? "the alert" : `all ${pluralize(alerts.length, "alert")}`;
+  return {
+    name,
+    acknowledge: (alerts) =>
+      run((user) =>
+        change(`Could not acknowledge ${all(alerts)}`, alerts, { action: "take", user }),
+      ),
+    unacknowledge: (alerts) =>
+      change(`Could not unacknowledge ${all(alerts)}`, alerts, { action: "give back" }),
+    reassign: (alerts, handler) =>
+      run((user) =>
+        change(`Could not reassign to ${handler}`, alerts, { action: "hand", user, handler }),
+      ),
+    addNote: (alert, comment) =>
+      run((user) => change("Could not add the note", [alert], { action: "note", user, comment })),
+    feedback: (
+      <>
+        <ErrorMessage text={errorText} />
+        <Unreached addresses={unreached} />
+        {prompt}
+      </>
+    ),
+  };
+}
+
+function Unreached({ addresses }: { addresses: readonly string[] }) {
+  if (addresses.length === 0) return null;
+  const isOne = addresses.length === 1;
+  return (
+    <p class="fault" role="status">
+      <StatusIcon name="waiting" />
+      <span>
+        <strong>{formatList(addresses)} may still send notifications.</strong>{" "}
+        {isOne ? "This member is" : "These members are"} unreachable and {isOne ? "does" : "do"} not
+        know about this change yet.
+      </span>
+    </p>
+  );
+}

@@ -1,0 +1,46 @@
+/** The filter and "Group by" controls of the alert list. */
+
+import type { RefObject } from "preact";
+import type { Alert } from "../alert.ts";
+import { groupKeys } from "../alert.ts";
+import { FilterField } from "./filter-field.tsx";
+
+/** The number of tags that are offered under "Group by". */
+const GROUPS = 2;
+
+interface Props {
+  readonly filter: string;
+  readonly by: string;
+  readonly firing: readonly Alert[];
+  readonly all: readonly Alert[];
+  /** The match count, such as "2 of 9". Empty if there is no filter. */
+  readonly found: string;
+  readonly field: RefObject<HTMLInputElement | null>;
+  readonly change: (words: Readonly<Record<string, string>>) => void;
+}
+
+export function FilterBar({ filter, by, firing, all, found, field, change }: Props) {
+  const names = ["", "topic", ...groupKeys(firing, GROUPS), "who"];
+  return (
+    <search class="finder">
+      <FilterField
+        {...{ value: filter, alerts: all, found, field }}
+        onChange={(q) => change({ q })}
+      />
+      <fieldset class="choice">
+        <legend>Group by</legend>
+        {[...new Set([...names, by])].map((name) => (
+          <label key={name}>
+            <input
+              type="radio"
+              name="by"
+              checked={by === name}
+              onChange={() => change({ by: name })}
+            />
+            <span>{name === "" ? "none" : name === "who" ? "assignee" : name}</span>
+          </label>
+        ))}
+      </fieldset>
+    </search>
+  );
+}

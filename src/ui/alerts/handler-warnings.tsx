@@ -1,0 +1,129 @@
+/** Warnings above the alert list about failing or missing handlers. */
+
+import { receiverName } from "#alert/receiver-name.ts";
+import { formatList } from "../acks/ack-format.ts";
+import type { HandlerHealth } from "../api/responses.ts";
+import { pluralize } from "../components/format.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { escapeHidden, Name, truncateMessage, truncateName } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import { SERVICE_DISABLED } from "../event/timeline.ts";
+import { editLink } from "../handlers/edit-link.ts";
+import {
+  type Alert,
+  FAILURES_SHOWN,
+  type FailingHandler,
+  failingHandlers,
+  findUnnotified,
+  shortTopic,
+  wasNotified,
+} from "./alert.ts";
+
+export function HandlerWarnings({
+  health,
+  firing,
+}: {
+  health: readonly HandlerHealth[];
+  firing: readonly Alert[];
+}) {
+  const bad = failingHandlers(health);
+  const { alone, early } = findUnnotified(firing, health);
+  return (
+    <>
+      {bad.slice(0, FAILURES_SHOWN).map((one) => {
+        const missed = firing.filter((alert) => alert.level === "CRITICAL" && isMissed(alert, one));
+        const [first] =
+          missed.length > 0 ? missed : firing.filter((alert) => hasFailedAt(alert, one));
+        return (
+          <p class="fault" key={`${one.handler} ${one.health}`}>
+            <StatusIcon name="refused" />
+            <span>
+              <strong>
+                <Name>{truncateName(receiverName(one.handler))}</Name>
+                {one.health === "broken" ? " is misconfigured" : " is failing"}
+                {` for ${topicsIn(one)}.`}
+              </strong>{" "}
+              {one.reason === SERVICE_DISABLED ? (
+                "Its service is disabled. "
+              ) : (
+                <>
+                  Error: <q>{truncateMessage(one.reason)}</q>.{" "}
+                </>
+              )}
+              {missed.length > 0 &&
+                `Nobody was notified of ${pluralize(missed.length, "critical alert")}. `}
+              {first !== undefined && (
+                <a class="link" href={linkTo("event", { topic: first.topic, id: first.id })}>
+                  View timeline
+                </a>
+              )}
+            </span>
+          </p>
+        );
+      })}
+      {bad.length > FAILURES_SHOWN && (
+        <p class="fault">
+          <StatusIcon name="refused" />
+          <strong>
+            {pluralize(bad.length - FAILURES_SHOWN, "more handler")} cannot send notifications.
+          </strong>
+        </p>
+      )}
+      {alone[0] !== undefined && (
+        <p class="fault">
+          <StatusIcon name="refused" />
+          <span>
+            <strong>
+              {alone.length === 1 ? "A critical alert has" : `${alone.length} critical alerts have`}{" "}
+              no handler.
+            </strong>{" "}
+            Nobody was notified.{" "}
+            <a class="link" href={editLink(alone[0].topic)}>
+              Add handler
+            </a>
+          </span>
+        </p>
+      )}
+      {early[0] !== undefined && (
+        <p class="fault">
+          <StatusIcon name="refused" />
+          <span>
+            <strong>Nobody was notified of {pluralize(early.length, "critical alert")}</strong> that
+            fired before {early.length === 1 ? "its" : "their"} handler was added. The handler will
+            send the next level change.{" "}
+            <a class="link" href={linkTo("event", { topic: early[0].topic, id: early[0].id })}>
+              View timeline
+            </a>
+          </span>
+        </p>
+      )}
+    </>
+  );
+}
+
+/** Further topics are summarized as "N other topics". */
+const TOPICS_MAX = 5;
+
+function topicsIn({ topics }: FailingHandler): string {
+  const names = topics
+    .slice(0, TOPICS_MAX)
+    .map((topic) => escapeHidden(truncateName(shortTopic(topic))));
+  const more = topics.length - names.length;
+  return formatList(more > 0 ? [...names, pluralize(more, "other topic")] : names);
+}
+
+function hasFailedAt(alert: Alert, { topics, handler }: FailingHandler): boolean {
+  const isBad = (outcome: string): boolean => outcome === "failed" || outcome === "failing";
+  return (
+    topics.includes(alert.topic) &&
+    alert.handlers.some((one) => one.handler === handler && isBad(one.outcome))
+  );
+}
+
+function isMissed(alert: Alert, { topics, handler }: FailingHandler): boolean {
+  return (
+    topics.includes(alert.topic) &&
+    !wasNotified(alert) &&
+    alert.handlers.some((one) => one.handler === handler && one.outcome !== "unwanted")
+  );
+}

@@ -1,0 +1,97 @@
+/** The toolbar of bulk actions, which replaces the filter while alerts are selected. */
+
+import { useState } from "preact/hooks";
+import { isUnacknowledged } from "../../acks/ack-format.ts";
+import { ReassignButton } from "../../acks/reassign-button.tsx";
+import type { AckActions } from "../../acks/use-ack-actions.tsx";
+import type { HandlerHealth } from "../../api/responses.ts";
+import { pluralize } from "../../components/format.ts";
+import { silencesOf } from "../../silences/draft.ts";
+import { SilenceForm } from "../../silences/silence-form.tsx";
+import type { AlertSelection } from "./use-selection.ts";
+
+interface Props {
+  readonly selection: AlertSelection;
+  readonly ackActions: AckActions;
+  readonly health: readonly HandlerHealth[];
+  readonly now: number;
+  /** Called after an action, so that the list can be sorted again. */
+  readonly onDone: () => void;
+}
+
+export function BulkActions({ selection, ackActions, health, now, onDone }: Props) {
+  const { alerts, clear } = selection;
+  const [isSilencing, setSilencing] = useState(false);
+  const isMine = alerts.every(({ acknowledged }) => acknowledged?.user === ackActions.name);
+  const done = (): void => {
+    clear();
+    onDone();
+  };
+  const isOne = alerts.length === 1;
+  return (
+    <section
+      class="with-marked go"
+      aria-label="Selected alerts"
+      onKeyDown={({ key }) => key === "Escape" && !isSilencing && clear()}
+    >
+      <b role="status">
+        {alerts.length.toLocaleString("en")} <span>selected</span>
+      </b>
+      {isMine ? (
+        <button
+          type="button"
+          class="act"
+          onClick={() => {
+            ackActions.unacknowledge(alerts);
+            done();
+          }}
+        >
+          Unacknowledge
+        </button>
+      ) : (
+        <button
+          type="button"
+          class="primary"
+          onClick={() => {
+            ackActions.acknowledge(
+              alerts.some(isUnacknowledged) ? alerts.filter(isUnacknowledged) : alerts,
+            );
+            done();
+          }}
+        >
+          {isOne ? "Acknowledge" : "Acknowledge all"}
+        </button>
+      )}
+      <ReassignButton
+        {...{ alerts, health, now }}
+        hand={(handler) => {
+          ackActions.reassign(alerts, handler);
+          done();
+        }}
+      />
+      <button
+        type="button"
+        class="act"
+        aria-expanded={isSilencing}
+        onClick={() => setSilencing(!isSilencing)}
+      >
+        Silence
+      </button>
+      <button type="button" class="link" onClick={clear}>
+        Clear selection
+      </button>
+      {isSilencing && (
+        <SilenceForm
+          silences={silencesOf(alerts)}
+          covered={alerts.length}
+          covers={`Matches ${isOne ? "the selected alert" : `the ${pluralize(alerts.length, "selected alert")}`}.`}
+          isOfAlert
+          onCancel={() => setSilencing(false)}
+          onDone={done}
+        >
+          {null}
+        </SilenceForm>
+      )}
+    </section>
+  );
+}

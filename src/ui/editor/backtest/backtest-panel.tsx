@@ -1,0 +1,123 @@
+/** The backtest panel below the script editor. */
+
+import { escapeHidden } from "../../components/name.tsx";
+import type { BacktestAlert, BacktestReport } from "../responses.ts";
+import { BacktestChart } from "./backtest-chart.tsx";
+import { useMarks, useTopicHandlers } from "./context.ts";
+import type { BacktestOutcome } from "./count.ts";
+import { BacktestDataSelect, BacktestError } from "./data-select.tsx";
+import { ExactProgress } from "./exact-progress.tsx";
+import { Result } from "./result.tsx";
+import { handlesOf } from "./thresholds.ts";
+import type { BacktestControls, BacktestState, DataChoice } from "./use-backtest.ts";
+
+interface Props {
+  readonly type: "stream" | "batch";
+  readonly backtest: BacktestState & BacktestControls;
+  /** The selected alert node, with its current thresholds. */
+  readonly alert: BacktestAlert | undefined;
+  readonly outcome: BacktestOutcome | undefined;
+  readonly exact: number | undefined;
+  readonly before: number | undefined;
+  readonly status: string;
+  /** The task ID. Empty for a new task. */
+  readonly task: string;
+  readonly onChoose: (choice: DataChoice) => void;
+  readonly onNode: (node: string) => void;
+  readonly onWrite: (name: string, value: number) => void;
+}
+
+export function BacktestPanel(props: Props) {
+  const { backtest, alert, outcome, task, onNode, onWrite } = props;
+  const { report, backtestRequest, errorText } = backtest;
+  const marks = useMarks(report?.start, report?.stop);
+  const topicHandlers = useTopicHandlers(alert?.topic ?? "");
+  const hasInput = report !== undefined && report.start !== "";
+  const isShown = hasInput && alert !== undefined && outcome !== undefined;
+  return (
+    <section class="try" aria-label="Backtest">
+      <div>
+        {isShown && (
+          <Result
+            when={backtestRequest?.choice.words ?? ""}
+            alert={alert}
+            outcome={outcome}
+            exact={props.exact}
+            before={props.before}
+            marks={marks}
+            topicHandlers={topicHandlers}
+            status={props.status}
+            onWrite={onWrite}
+          />
+        )}
+        {isShown && backtest.isEstimate && <ExactProgress backtest={backtest} />}
+        <BacktestDataSelect type={props.type} onChoose={props.onChoose} />
+        {report !== undefined && report.alerts.length > 1 && (
+          <label class="past">
+            <span>Alert node</span>
+            <select
+              class="field"
+              value={alert?.node}
+              onChange={({ currentTarget }) => onNode(currentTarget.value)}
+            >
+              {report.alerts.map(({ node, line, topic }) => (
+                <option key={node} value={node}>
+                  {line === 0 ? node : `line ${line}`}
+                  {topic === "" ? "" : `, ${escapeHidden(topic)}`}
+                </option>
+              ))}
+            </select>
+          </label>
+        )}
+      </div>
+      <div>
+        {errorText !== "" && <BacktestError errorText={errorText} id={task} />}
+        {report === undefined && errorText === "" && <p class="none">Running backtest…</p>}
+        {report !== undefined && <Errors report={report} />}
+        {report !== undefined && !hasInput && <NoInput report={report} />}
+        {isShown && errorText === "" && (
+          <BacktestChart
+            report={report}
+            alert={alert}
+            outcome={outcome}
+            handles={handlesOf(alert)}
+            marks={marks}
+            onMove={({ name }, value) => onWrite(name, value)}
+          />
+        )}
+      </div>
+    </section>
+  );
+}
+
+/** Distinguishes a rule that received no data from a rule that never fired. */
+function NoInput({ report: { measurements } }: { report: BacktestReport }) {
+  return (
+    <div class="no-data">
+      <p class="fault" role="status">
+        <strong>No data reached the alert node.</strong>
+      </p>
+      {measurements.length > 0 && (
+        <p class="aside">
+          The data contains these measurements: {escapeHidden(measurements.join(", "))}.
+        </p>
+      )}
+    </div>
+  );
+}
+
+const ERRORS_SHOWN = 3;
+
+function Errors({ report: { errors } }: { report: BacktestReport }) {
+  const texts = [...new Set(errors.map(({ node, error }) => `${node}: ${error}`))];
+  if (texts.length === 0) return null;
+  return (
+    <ul class="last-errors" aria-label="Errors">
+      {texts.slice(0, ERRORS_SHOWN).map((text) => (
+        <li key={text} class="refused">
+          {escapeHidden(text)}
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,127 @@
+/** Selects the backtest data: a recording, or a recent time range from the database. */
+
+import { useEffect, useState } from "preact/hooks";
+import { shellWord } from "#lib/formats/shell-word.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
+import { get } from "../../api/api.ts";
+import { formatTime } from "../../components/format.ts";
+import { Command } from "../../components/level-icon.tsx";
+import { escapeHidden } from "../../components/name.tsx";
+import { updateRoute, useRoute } from "../../components/use-route.ts";
+import type { DataChoice } from "./use-backtest.ts";
+
+interface Recording {
+  readonly id: string;
+  readonly type: string;
+  readonly status: string;
+  readonly date: string;
+}
+
+const HOURS = [
+  [6, "Last 6 hours"],
+  [24, "Last 24 hours"],
+  [168, "Last 7 days"],
+] as const;
+const RECORDINGS_MAX = 100;
+
+const isHours = (value: string): boolean => HOURS.some(([hours]) => String(hours) === value);
+
+function lastHours(hours: number): DataChoice {
+  const stop = Date.now();
+  const start = new Date(stop - hours * HOUR_MS).toISOString();
+  const words = HOURS.find(([one]) => one === hours)?.[1] ?? "";
+  return {
+    data: { start, stop: new Date(stop).toISOString() },
+    words: `In the ${words.toLowerCase()}`,
+  };
+}
+
+const recorded = ({ id }: Recording): DataChoice => ({
+  data: { recording: id },
+  words: `In the recording ${escapeHidden(id)}`,
+});
+
+interface Props {
+  readonly type: "stream" | "batch";
+  readonly onChoose: (choice: DataChoice) => void;
+}
+
+export function BacktestDataSelect({ type, onChoose }: Props) {
+  const [recordings, setRecordings] = useState<readonly Recording[]>([]);
+  const route = useRoute();
+  const asked = route.query.get("past") ?? "";
+  const [chosen, setChosen] = useState("24");
+  const choose = (value: string, all = recordings): void => {
+    setChosen(value);
+    const recording = all.find(({ id }) => `r ${id}` === value);
+    onChoose(recording === undefined ? lastHours(Number(value)) : recorded(recording));
+  };
+  useEffect(() => {
+    const path = `/recordings?limit=${RECORDINGS_MAX}`;
+    get<{ readonly recordings: readonly Recording[] }>(path).then(
+      (response) => {
+        const all = response.recordings.filter(
+          (one) => one.type === type && one.status === "finished",
+        );
+        setRecordings(all);
+        const isThere = all.some(({ id }) => `r ${id}` === asked) || isHours(asked);
+        choose(isThere ? asked : all[0] === undefined ? "24" : `r ${all[0].id}`, all);
+      },
+      () => choose(isHours(asked) ? asked : "24", []),
+    );
+  }, [type]);
+  return (
+    <label class="past">
+      <span>Backtest data</span>
+      <select
+        class="field"
+        value={chosen}
+        onChange={({ currentTarget }) => {
+          choose(currentTarget.value);
+          updateRoute(route, { past: currentTarget.value });
+        }}
+      >
+        {recordings.length > 0 && (
+          <optgroup label="Recordings">
+            {recordings.map(({ id, date }) => (
+              <option key={id} value={`r ${id}`}>
+                {escapeHidden(id)}, {formatTime(Date.parse(date))}
+              </option>
+            ))}
+          </optgroup>
+        )}
+        <optgroup label="Database">
+          {HOURS.map(([hours, words]) => (
+            <option key={hours} value={String(hours)}>
+              {words}
+            </option>
+          ))}
+        </optgroup>
+      </select>
+    </label>
+  );
+}
+
+/** Shows a backtest error, and explains how to record data if there is none. */
+export function BacktestError({ errorText, id }: { errorText: string; id: string }) {
+  return (
+    <div class="no-data">
+      <p class="fault" role="status">
+        <span>
+          <strong>Backtest failed:</strong> {escapeHidden(errorText)}
+        </span>
+      </p>
+      {/InfluxDB|there is no recording/.test(errorText) && (
+        <>
+          <p class="aside">
+            Save the task, <a href="#recordings">record</a> its input for a while, and backtest
+            against the recording:
+          </p>
+          <Command
+            text={`kapacitor record stream -task ${shellWord(id === "" ? "ID" : id)} -duration 1h`}
+          />
+        </>
+      )}
+    </div>
+  );
+}

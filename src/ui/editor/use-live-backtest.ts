@@ -1,0 +1,102 @@
+/** Combines the server's backtest with local re-evaluation while a threshold is dragged. */
+
+import type { RefObject } from "preact";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import {
+  type BacktestOutcome,
+  countNotifications,
+  evaluateLocally,
+  outcomeFromEvents,
+} from "./backtest/count.ts";
+import { numbersOf, varOf, withNumbers } from "./backtest/thresholds.ts";
+import {
+  type BacktestControls,
+  type BacktestRequest,
+  type BacktestState,
+  type DataChoice,
+  useBacktest,
+} from "./backtest/use-backtest.ts";
+import type { VetResultWithText } from "./diagnostics.ts";
+import type { BacktestAlert } from "./responses.ts";
+import type { ScriptText } from "./script/script-editor.tsx";
+import type { Editing } from "./use-editing.ts";
+
+export interface LiveBacktest {
+  readonly backtest: BacktestState & BacktestControls;
+  /** Undefined while the script is empty or invalid. */
+  readonly backtestRequest: BacktestRequest | undefined;
+  readonly choice: DataChoice | undefined;
+  readonly setChoice: (choice: DataChoice) => void;
+  readonly node: string;
+  readonly setNode: (node: string) => void;
+  /** The selected alert node, with its current thresholds. */
+  readonly alert: BacktestAlert | undefined;
+  readonly outcome: BacktestOutcome | undefined;
+  /** The server's exact number of notifications, if it is up to date. */
+  readonly exact: number | undefined;
+  readonly setNumbers: (numbers: ReadonlyMap<string, number>) => void;
+  /** Writes a threshold to the script or to a task variable. */
+  readonly write: (name: string, value: number) => void;
+}
+
+const NO_NUMBERS: ReadonlyMap<string, number> = new Map();
+
+export function useLiveBacktest(
+  { text, vars, opened, setVars }: Editing,
+  vetResult: VetResultWithText | undefined,
+  script: RefObject<ScriptText | null>,
+  proposed: string,
+): LiveBacktest {
+  const [numbers, setNumbers] = useState(NO_NUMBERS);
+  const [choice, setChoice] = useState<DataChoice>();
+  const [node, setNode] = useState("");
+  // Only valid scripts are backtested. Otherwise the last result stays visible.
+  const isGood = vetResult?.text === text && vetResult.faults.length === 0 && text.trim() !== "";
+  const about = { vars, dbrps: opened?.dbrps ?? [], id: opened?.id ?? (proposed || "new") };
+  const backtestRequest =
+    isGood && choice !== undefined ? { script: text, ...about, choice } : undefined;
+  const backtest = useBacktest(backtestRequest);
+  const { report } = backtest;
+  const isNewest =
+    backtest.backtestRequest?.script === text && backtest.backtestRequest.vars === vars;
+  const original = report?.alerts.find((one) => one.node === node) ?? report?.alerts[0];
+  useEffect(() => {
+    if (report === undefined || !isNewest || original === undefined) return;
+    script.current?.mark(numbersOf(original));
+    setNumbers(NO_NUMBERS);
+  }, [report, original]);
+  const alert = useMemo(
+    () => (original === undefined ? undefined : withNumbers(original, numbers)),
+    [original, numbers],
+  );
+  const outcome = useMemo(() => {
+    if (report === undefined || alert === undefined || original === undefined) return undefined;
+    return alert.simple && (numbers.size > 0 || !isNewest)
+      ? evaluateLocally(alert)
+      : outcomeFromEvents(original, report);
+  }, [report, alert, original, isNewest]);
+  const write = (name: string, value: number): void => {
+    const given = varOf(name);
+    if (given === undefined) {
+      script.current?.write(name, value);
+      return;
+    }
+    setNumbers((known) => new Map(known).set(name, value));
+    const type = vars[given]?.type ?? vetResult?.vars[given]?.type ?? "float";
+    setVars({ ...vars, [given]: { type, value, description: "" } });
+  };
+  const isExact = !backtest.isEstimate && isNewest && numbers.size === 0 && original !== undefined;
+  return {
+    backtest,
+    backtestRequest,
+    choice,
+    setChoice,
+    node,
+    setNode,
+    alert,
+    outcome,
+    setNumbers,
+    write,
+    exact: isExact ? countNotifications(original) : undefined,
+  };
+}

@@ -1,0 +1,107 @@
+/** Loads the last 30 days of an alert's history, including the field values of its events. */
+
+import { DAY_MS } from "#lib/time-units.ts";
+import { encodePart, get } from "../api/api.ts";
+import type { Cluster, HistoryEvent, HistoryPage } from "../api/responses.ts";
+import type { LevelInterval } from "../components/level-timeline.tsx";
+import { evaluationKey } from "./timeline.ts";
+
+export const DAYS = 30;
+
+export interface Link {
+  readonly name: string;
+  readonly url: string;
+}
+
+export interface RecentHistory {
+  /** How often the alert started firing in this period. */
+  readonly count: number;
+  readonly runs: readonly LevelInterval[];
+  readonly from: number;
+  readonly to: number;
+  /** The task that last evaluated the alert. Empty if unknown. */
+  readonly task: string;
+  /** Fields whose value is a URL, such as a runbook. */
+  readonly links: readonly Link[];
+  /** Formatted field values, by `evaluationKey`. */
+  readonly values: ReadonlyMap<string, string>;
+  readonly members: ReadonlyMap<string, string>;
+}
+
+const FIELDS = ["time", "level", "previousLevel", "task", "fields"];
+
+export async function loadRecentHistory(
+  topic: string,
+  id: string,
+  signal: AbortSignal,
+): Promise<RecentHistory> {
+  const fields = FIELDS.map((field) => `&fields=${field}`).join("");
+  const of = `topic=${encodePart(topic)}&id=${encodePart(id)}`;
+  const [{ events }, cluster] = await Promise.all([
+    get<HistoryPage>(`/alerts/history?${of}&since=${DAYS}d&limit=1000${fields}`, signal),
+    get<Cluster>("/cluster", signal),
+  ]);
+  const to = Date.now();
+  const from = to - DAYS * DAY_MS;
+  return {
+    count: events.filter((one) => one.previousLevel === "OK" && one.level !== "OK").length,
+    runs: runsOf(events, from, to),
+    from,
+    to,
+    task: events.find(({ task }) => task !== "")?.task ?? "",
+    links: events.map(linksOf).find(({ length }) => length > 0) ?? [],
+    values: new Map(events.map((event) => [evaluationKey(event), valuesOf(event)])),
+    members: new Map(cluster.members.map((member) => [member.id, member["api-address"]])),
+  };
+}
+
+type Change = Pick<HistoryEvent, "level" | "previousLevel">;
+
+/**
+ * Returns the level before the first known change. If that change is an out-of-order point, its
+ * `previousLevel` is wrong, and the alert was OK until the next change.
+ */
+export function levelBefore(first: Change, next: Change | undefined): Change["level"] {
+  const isLate = first.level !== "OK" && next?.previousLevel === "OK";
+  return isLate ? "OK" : first.previousLevel;
+}
+
+/** Converts events, newest first, to level intervals. */
+function runsOf(
+  events: readonly HistoryEvent[],
+  from: number,
+  to: number,
+): readonly LevelInterval[] {
+  const runs = events.map(({ time, level }, i): LevelInterval => {
+    const next = events[i - 1];
+    return { level, from: Date.parse(time), to: next === undefined ? to : Date.parse(next.time) };
+  });
+  const first = events.at(-1);
+  if (first !== undefined)
+    runs.push({ level: levelBefore(first, events.at(-2)), from, to: Date.parse(first.time) });
+  return runs.filter(({ level }) => level !== "OK");
+}
+
+const ADDRESS = /^https?:\/\/[^\s]+$/i;
+const isAddress = (value: unknown): value is string =>
+  typeof value === "string" && ADDRESS.test(value);
+
+function linksOf({ fields }: HistoryEvent): readonly Link[] {
+  return Object.entries(fields).flatMap(([name, url]) => (isAddress(url) ? [{ name, url }] : []));
+}
+
+/** Further fields are omitted. */
+const VALUES_MAX = 4;
+
+function valuesOf({ fields }: HistoryEvent): string {
+  const shown = Object.entries(fields)
+    .filter(([, value]) => !isAddress(value))
+    .slice(0, VALUES_MAX)
+    .map(([name, value]) => `${name} ${shownValue(value)}`);
+  return shown.length === 0 ? "" : `${shown.join(", ")}.`;
+}
+
+function shownValue(value: string | number | boolean): string {
+  if (typeof value !== "number") return String(value);
+  return Number.isInteger(value) ? String(value) : String(Number(value.toPrecision(6)));
+}

@@ -1,0 +1,87 @@
+/** The filter and time range controls of the History page. */
+
+import { useState } from "preact/hooks";
+import { formatTimeField } from "../components/format.ts";
+import type { Route } from "../components/route.ts";
+import { checkTimeField, parseTimeField } from "../components/time-field.ts";
+import { updateRoute } from "../components/use-route.ts";
+import { SPANS, type Span } from "./query.ts";
+
+interface Props {
+  readonly route: Route;
+  readonly span: Span;
+  readonly now: number;
+}
+
+export function HistoryFilterBar({ route, span, now }: Props) {
+  const change = (words: Readonly<Record<string, string>>): void => updateRoute(route, words);
+  const filter = route.query.get("q") ?? "";
+  const [typed, setTyped] = useState(filter);
+  const isOther = span.name === "other";
+  const moment = (name: "from" | "to", at: number) => (
+    <label>
+      {name === "from" ? "From" : "To"}
+      <input
+        class="field"
+        type="datetime-local"
+        value={formatTimeField(at)}
+        onChange={({ currentTarget: input }) => {
+          if (!checkTimeField(input) || input.value === "") return;
+          change({ [name]: new Date(parseTimeField(input.value).ms).toISOString() });
+        }}
+      />
+    </label>
+  );
+  return (
+    <search class="history-finder">
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          change({ q: typed.trim() });
+        }}
+      >
+        <input
+          class="field"
+          type="search"
+          aria-label="Filter"
+          placeholder="topic=disk host=db1 critical"
+          autoComplete="off"
+          spellcheck={false}
+          value={typed}
+          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+          onChange={() => change({ q: typed.trim() })}
+        />
+      </form>
+      <fieldset class="choice">
+        <legend>Time range</legend>
+        {[...SPANS, undefined].map((one) => (
+          <label key={one?.name}>
+            <input
+              type="radio"
+              name="length"
+              checked={one === undefined ? isOther : one === span}
+              onChange={() =>
+                change(
+                  one === undefined
+                    ? {
+                        days: "",
+                        from: new Date(span.from(now)).toISOString(),
+                        to: new Date(span.to?.(now) ?? now).toISOString(),
+                      }
+                    : { days: one.name, from: "", to: "" },
+                )
+              }
+            />
+            <span>{one?.title ?? "custom"}</span>
+          </label>
+        ))}
+      </fieldset>
+      {isOther && (
+        <div class="go moments-asked">
+          {moment("from", span.from(now))}
+          {moment("to", span.to?.(now) ?? now)}
+        </div>
+      )}
+    </search>
+  );
+}

@@ -1,0 +1,176 @@
+/** Lists, creates and removes marks. */
+
+import { useRef, useState } from "preact/hooks";
+import { shellWord } from "#lib/formats/shell-word.ts";
+import { type ApiError, post, remove } from "../api/api.ts";
+import type { HistoryMark } from "../api/responses.ts";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { formatTimeField } from "../components/format.ts";
+import { StatusIcon, Time } from "../components/level-icon.tsx";
+import { Name } from "../components/name.tsx";
+import { checkTimeField, parseTimeField } from "../components/time-field.ts";
+
+/** The localStorage key of the author name, which silences also use. */
+const AUTHOR_KEY = "kapacitor-author";
+
+interface Props {
+  readonly marks: readonly HistoryMark[];
+  /** Authentication is enabled, so the server sets the author. */
+  readonly isKnown: boolean;
+  readonly refresh: () => void;
+}
+
+export function MarkList({ marks, isKnown, refresh }: Props) {
+  const [isCreating, setCreating] = useState(false);
+  const [errorText, setErrorText] = useState("");
+  const end = async ({ id }: HistoryMark): Promise<void> => {
+    try {
+      await remove(`/alerts/marks/${id}`);
+      setErrorText("");
+    } catch (error) {
+      setErrorText(`Could not remove the mark: ${(error as ApiError).message}`);
+    }
+    refresh();
+  };
+  return (
+    <section>
+      <div class="heading part">
+        <h2>Marks</h2>
+        {!isCreating && (
+          <button type="button" class="act" onClick={() => setCreating(true)}>
+            New mark
+          </button>
+        )}
+      </div>
+      {errorText !== "" && (
+        <p class="fault" role="alert">
+          <StatusIcon name="refused" />
+          {errorText}
+        </p>
+      )}
+      {isCreating && (
+        <MarkForm
+          isKnown={isKnown}
+          onCancel={() => setCreating(false)}
+          onDone={() => {
+            setCreating(false);
+            refresh();
+          }}
+        />
+      )}
+      {marks.length === 0 && !isCreating && (
+        <p class="none">
+          Marks annotate the history with events such as outages and deployments. Backtests show
+          whether a rule would have detected them.
+        </p>
+      )}
+      <ol class="lines moments">
+        {marks.map((mark) => (
+          <li key={mark.id}>
+            <Time at={Date.parse(mark.time)} />
+            <div>
+              <Name>{mark.text}</Name>
+              {mark.user !== "" && (
+                <small>
+                  <Name>{mark.user}</Name>
+                </small>
+              )}
+            </div>
+            <button type="button" class="act" onClick={() => end(mark)}>
+              Remove<span class="unseen"> {mark.text}</span>
+            </button>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+interface FormProps {
+  readonly isKnown: boolean;
+  readonly onDone: () => void;
+  readonly onCancel: () => void;
+}
+
+function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
+  useRestoreFocus();
+  const [text, setText] = useState("");
+  const [time, setTime] = useState(() => formatTimeField(Date.now()));
+  const [author, setAuthor] = useState(() => localStorage.getItem(AUTHOR_KEY) ?? "");
+  const [errorText, setErrorText] = useState("");
+  const first = useRef<HTMLInputElement>(null);
+  useInitialFocus(() => first.current);
+  const at = parseTimeField(time).ms || Date.now();
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    try {
+      const user = author.trim();
+      await post("/alerts/marks", { text, time: new Date(at).toISOString(), user });
+      if (!isKnown) localStorage.setItem(AUTHOR_KEY, user);
+      onDone();
+    } catch (error) {
+      setErrorText((error as ApiError).message);
+    }
+  };
+  const isEmpty = text.trim() === "";
+  return (
+    <form
+      class="silence"
+      onSubmit={submit}
+      onKeyDown={(event) => event.key === "Escape" && onCancel()}
+    >
+      <label class="why">
+        Description
+        <input
+          class="field"
+          value={text}
+          placeholder="outage"
+          ref={first}
+          onInput={({ currentTarget }) => setText(currentTarget.value)}
+        />
+      </label>
+      <label class="why by">
+        Time
+        <input
+          class="field"
+          type="datetime-local"
+          value={time}
+          onInput={({ currentTarget }) => {
+            checkTimeField(currentTarget);
+            setTime(currentTarget.value);
+          }}
+        />
+      </label>
+      {!isKnown && (
+        <label class="why by">
+          Author
+          <input
+            class="field"
+            value={author}
+            placeholder="your name"
+            autoComplete="username"
+            onInput={({ currentTarget }) => setAuthor(currentTarget.value)}
+          />
+        </label>
+      )}
+      {errorText !== "" && (
+        <p class="covers refused" role="alert">
+          Could not create the mark: {errorText}
+        </p>
+      )}
+      <div class="go">
+        <button type="submit" class="primary" disabled={isEmpty}>
+          Create mark
+        </button>
+        <button type="button" class="link" onClick={onCancel}>
+          Cancel
+        </button>
+        {!isEmpty && (
+          <code>
+            kapacitor alert mark {shellWord(text)} -at {new Date(at).toISOString()}
+          </code>
+        )}
+      </div>
+    </form>
+  );
+}

@@ -1,0 +1,278 @@
+/** The layout of all pages: navigation, cluster status, connection warnings and the help dialog. */
+
+import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
+import { get, remove } from "../api/api.ts";
+import { clearResponseCache, useConnectionState, usePolled } from "../api/polled.ts";
+import type { Cluster, Session } from "../api/responses.ts";
+import { formatZone, pluralize } from "../components/format.ts";
+import { linkTo } from "../components/route.ts";
+import { useShortcuts } from "../components/shortcuts.ts";
+import { Navigation, PARENT_PAGES } from "./navigation.tsx";
+import { NotifySwitch, StaleBanner, useCriticalAlerts, WarningBanner } from "./watch.tsx";
+
+const EVERY_MS = 10_000;
+
+/** The tabs of the Server section. */
+const SERVER_TABS = [
+  ["log", "Log"],
+  ["recordings", "Recordings"],
+  ["config", "Configuration"],
+  ["users", "Users"],
+] as const;
+
+/** The equivalent CLI command, for pages that do not show one themselves. */
+const CLI_COMMANDS: Readonly<Record<string, string>> = {
+  alerts: "kapacitor alert list",
+  oncall: "kapacitor oncall",
+  morning: "kapacitor oncall report -past 1d",
+  silences: "kapacitor silence list",
+  tasks: "kapacitor list tasks",
+  handlers: "kapacitor list topic-handlers",
+  cluster: "kapacitorctl doctor",
+};
+
+/** The manual page that each page links to. */
+const MANUAL_PAGES: Readonly<Record<string, readonly [page: string, title: string]>> = {
+  alerts: ["escalation.md", "Acknowledgements and escalation"],
+  event: ["escalation.md", "Acknowledgements and escalation"],
+  oncall: ["on-call.md", "On-call schedules"],
+  rota: ["on-call.md", "On-call schedules"],
+  person: ["on-call.md", "On-call schedules"],
+  morning: ["on-call.md#on-call-report", "On-call report"],
+  silences: ["silences.md", "Silences and inhibition"],
+  tasks: ["getting-started.md", "Getting started"],
+  task: ["tickscript.md", "TICKscript"],
+  editor: ["recipes.md", "Recipes"],
+  handlers: ["notifications.md", "Notifications"],
+  cluster: ["cluster.md", "Clustering"],
+  log: ["troubleshooting.md#error-messages", "Error messages"],
+  recordings: ["testing.md", "Testing rules"],
+  config: ["configuration.md", "Configuration"],
+  users: ["authentication.md", "Authentication and TLS"],
+};
+
+const KEYS: Readonly<Record<string, readonly (readonly [keys: string, does: string])[]>> = {
+  alerts: [
+    ["/", "Filter"],
+    ["j k", "Next or previous alert"],
+    ["Enter", "Open the alert"],
+    ["x", "Select the alert"],
+    ["s", "Silence the alert"],
+  ],
+  log: [
+    ["/", "Filter"],
+    ["p", "Pause or resume"],
+  ],
+  editor: [
+    ["↑ ↓", "Move the threshold (hold Shift for larger steps)"],
+    ["Ctrl Space", "Show completions"],
+    ["Ctrl .", "Apply the suggested fix"],
+    ["Ctrl S", "Save"],
+  ],
+};
+
+/** These pages show their own time zones, so the footer omits the browser's. */
+const HAS_ZONES: ReadonlySet<string> = new Set(["oncall", "rota", "person"]);
+
+interface Props {
+  readonly page: string;
+  readonly user: Session | undefined;
+  /** Called after the user signs out. */
+  readonly onSignOut: () => void;
+  readonly children: ComponentChildren;
+}
+
+function Brand() {
+  return (
+    <a class="brand" href="#alerts">
+      <svg width="20" height="14" viewBox="0 0 20 14" aria-hidden="true">
+        <path d="M0 6h7V0h2v14H7V8H0zM20 6h-7V0h-2v14h2V8h7z" fill="currentColor" />
+      </svg>
+      kapacitor
+    </a>
+  );
+}
+
+/** The layout while the session loads. It makes no requests, because they might be rejected. */
+export function LoadingLayout({ page }: { page: string }) {
+  return (
+    <>
+      <header class="frame">
+        <Brand />
+        <Navigation page={page} />
+      </header>
+      <main id="main">
+        <p class="none page">Connecting to Kapacitor…</p>
+      </main>
+    </>
+  );
+}
+
+export function Layout({ page, user, onSignOut, children }: Props) {
+  const main = useRef<HTMLElement>(null);
+  const help = useRef<HTMLDialogElement>(null);
+  const reach = useConnectionState();
+  const news = useCriticalAlerts();
+  const cluster = usePolled("cluster", (signal) => get<Cluster>("/cluster", signal), EVERY_MS);
+  useShortcuts({ "?": () => help.current?.showModal() });
+  const [manual, title] = MANUAL_PAGES[page] ?? ["web-ui.md", "Web UI"];
+  const keys = [...(KEYS[page] ?? []), ["?", "Show this help"] as const];
+  return (
+    <>
+      <button type="button" class="skip act" onClick={() => main.current?.focus()}>
+        Skip to content
+      </button>
+      <header class="frame">
+        <Brand />
+        <Navigation page={page} />
+        {cluster.data !== undefined && <Members cluster={cluster.data} />}
+        {user?.authentication === true && <UserMenu user={user} onSignOut={onSignOut} />}
+        <button
+          type="button"
+          class="act key-help"
+          aria-label="Help"
+          onClick={() => help.current?.showModal()}
+        >
+          ?
+        </button>
+      </header>
+      {reach === "away" ? (
+        <p class="away" role="alert">
+          <strong>Kapacitor is not responding.</strong> This page may be out of date. Retrying
+          automatically.
+        </p>
+      ) : (
+        <StaleBanner />
+      )}
+      <WarningBanner />
+      {(page === "log" || PARENT_PAGES[page] === "log") && (
+        <nav class="inner" aria-label="Server">
+          {SERVER_TABS.filter(([name]) => name !== "users" || isAdmin(user)).map(
+            ([name, title]) => (
+              <a
+                key={name}
+                href={`#${name}`}
+                {...(name === page ? { "aria-current": "page" } : {})}
+              >
+                {title}
+              </a>
+            ),
+          )}
+        </nav>
+      )}
+      {/* The Alerts page has its own announcements. */}
+      <p class="unseen" role="status">
+        {page === "alerts" ? "" : news}
+      </p>
+      <main id="main" ref={main} tabIndex={-1}>
+        {children}
+        <p class="aside in-shell page">
+          {CLI_COMMANDS[page] !== undefined && (
+            <>
+              CLI: <code>{CLI_COMMANDS[page]}</code>.{" "}
+            </>
+          )}
+          Documentation:{" "}
+          <a class="link" href={`docs/${manual}`}>
+            {title}
+          </a>
+          .{!HAS_ZONES.has(page) && ` Times are shown in ${formatZone(Date.now())}.`}
+        </p>
+      </main>
+      <dialog ref={help} aria-labelledby="help-title">
+        <h2 id="help-title">Help</h2>
+        <form action="docs/search">
+          <label>
+            Search the manual
+            <input class="field" type="search" name="q" required placeholder="troubleshooting" />
+          </label>
+          <p class="go">
+            <button type="submit" class="act">
+              Search
+            </button>
+            <a class="link" href={`docs/${manual}`}>
+              {title}
+            </a>
+            <a class="link" href="docs/README.md">
+              Contents
+            </a>
+          </p>
+        </form>
+        <dl>
+          {keys.map(([pressed, does]) => (
+            <>
+              <dt>
+                {pressed.split(" ").map((key) => (
+                  <kbd key={key}>{key}</kbd>
+                ))}
+              </dt>
+              <dd>{does}</dd>
+            </>
+          ))}
+        </dl>
+        <NotifySwitch />
+        <form method="dialog">
+          <button type="submit" class="act">
+            Close
+          </button>
+        </form>
+      </dialog>
+    </>
+  );
+}
+
+/** False if authentication is disabled, because there are then no users to manage. */
+function isAdmin(user: Session | undefined): boolean {
+  return user?.authentication === true && user.type === "admin";
+}
+
+/** Shows one bar per member: vertical if it is up, and horizontal if it is down. */
+function Members({ cluster }: { cluster: Cluster }) {
+  const { members } = cluster;
+  const gone = members.filter(({ status }) => status !== "alive");
+  const [first] = gone;
+  return (
+    <a class="members" href="#cluster">
+      {members.map(({ id, status }) => (
+        <i key={id} class={status === "alive" ? "" : "gone"} />
+      ))}
+      {first === undefined ? (
+        <span>{pluralize(members.length, "member")}</span>
+      ) : (
+        <b>
+          {gone.length === 1
+            ? `${first["api-address"]} ${first.status}`
+            : `${gone.length} of ${members.length} down`}
+        </b>
+      )}
+    </a>
+  );
+}
+
+function UserMenu({ user, onSignOut }: { user: Session; onSignOut: () => void }) {
+  const leave = async (): Promise<void> => {
+    await remove("/sessions");
+    clearResponseCache();
+    onSignOut();
+  };
+  const permissions =
+    user.type === "admin"
+      ? "administrator"
+      : `permissions: ${user.permissions.join(", ") || "none"}`;
+  return (
+    <details class="who">
+      <summary>{user.name}</summary>
+      <div>
+        Signed in as {user.name} ({permissions})<br />
+        <a class="link" href={linkTo("person", { id: user.name })}>
+          Your contact methods
+        </a>
+        <br />
+        <button type="button" class="link" onClick={leave}>
+          Sign out
+        </button>
+      </div>
+    </details>
+  );
+}

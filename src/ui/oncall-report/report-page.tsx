@@ -1,0 +1,182 @@
+/** The on-call report: who was paged, how quickly they acknowledged, and which rules are noisy. */
+
+import { useEffect, useState } from "preact/hooks";
+import { get } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { formatTime } from "../components/format.ts";
+import { LevelIcon } from "../components/level-icon.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
+import { escapeHidden } from "../components/name.tsx";
+import { linkTo, type Route } from "../components/route.ts";
+import { BackLink } from "../components/scroll-restore.tsx";
+import { setTitle } from "../components/title.ts";
+import { updateRoute } from "../components/use-route.ts";
+import { NightLanes } from "./night-lanes.tsx";
+import { NoisyRules } from "./noisy-rules.tsx";
+import { parseRange, REPORT_RANGES, type Span, spanOf } from "./ranges.ts";
+import type { NightAlert, NightReport, NoisyRule } from "./responses.ts";
+
+const EVERY_MS = 60_000;
+
+export function OnCallReportPage({ route }: { route: Route }) {
+  const past = parseRange(route.query.get("past"));
+  const rota = route.query.get("rota") ?? "";
+  const load = (signal: AbortSignal) =>
+    get<NightReport>(pathOf(spanOf(past, Date.now()), rota), signal);
+  const polled = usePolled(`morning ${past} ${rota}`, load, EVERY_MS);
+  const { data, at } = polled;
+  useEffect(() => {
+    setTitle("On-call report");
+  }, []);
+  const rules = useSuggestions(data?.rules, rota);
+  if (data === undefined) return <Loading what="the on-call report" loadError={polled.loadError} />;
+  const { alerts, lead, text, title } = data;
+  const isQuiet = alerts.every(({ woke }) => woke.length === 0);
+  return (
+    <>
+      <StaleWarning polled={polled} />
+      <section class="now">
+        <BackLink page="oncall">On call</BackLink>
+        <div class="heading">
+          <h1 class={isQuiet ? "tally" : ""}>
+            {isQuiet ? (
+              <span>
+                <LevelIcon level="OK" isNamed />
+                {title}
+              </span>
+            ) : (
+              title
+            )}
+          </h1>
+          <fieldset class="choice">
+            <legend>Time range</legend>
+            {REPORT_RANGES.map(([name, words]) => (
+              <label key={name}>
+                <input
+                  type="radio"
+                  name="past"
+                  checked={name === past}
+                  onChange={() => updateRoute(route, { past: name === "night" ? "" : name })}
+                />
+                <span>{words}</span>
+              </label>
+            ))}
+          </fieldset>
+          <div class="go">
+            <CopyText text={text} />
+          </div>
+        </div>
+        {lead !== "" && <p class="lead">{escapeHidden(lead)}</p>}
+        {past === "night" && !isQuiet && (
+          <NightLanes alerts={alerts} night={spanOf(past, at)} now={at} />
+        )}
+        <NoisyRules rules={rules} refresh={polled.refresh} />
+        {alerts.length > 0 && <NightAlertList alerts={alerts} />}
+      </section>
+    </>
+  );
+}
+
+function pathOf(
+  { from, until }: Span,
+  rota: string,
+  more: Readonly<Record<string, string>> = {},
+): string {
+  const [first, last] = [from, until].map((at) => new Date(at).toISOString());
+  const query = new URLSearchParams({ from: first ?? "", until: last ?? "", ...more });
+  if (rota !== "") query.set("rota", rota);
+  return `/oncall/report?${query}`;
+}
+
+/**
+ * Requests threshold suggestions for rules that a longer `for` duration would not help. This is a
+ * separate request, because it runs backtests that take several seconds.
+ */
+function useSuggestions(rules: readonly NoisyRule[] = [], rota = ""): readonly NoisyRule[] {
+  const [tried, setTried] = useState<readonly NoisyRule[]>([]);
+  const key = rules
+    .filter(({ change }) => change === null)
+    .map(({ task }) => task)
+    .join("\n");
+  useEffect(() => {
+    if (key === "") return undefined;
+    const controller = new AbortController();
+    const now = Date.now();
+    get<NightReport>(
+      pathOf({ from: now - 1000, until: now }, rota, { tried: "true" }),
+      controller.signal,
+    ).then(
+      (report) => setTried(report.rules),
+      // Keep the rules without suggestions.
+      () => {},
+    );
+    return () => controller.abort();
+  }, [key, rota]);
+  return rules.map((rule) => {
+    if (rule.change !== null) return rule;
+    return tried.find(({ task }) => task === rule.task) ?? rule;
+  });
+}
+
+const FEEDBACK_MS = 1500;
+
+function CopyText({ text }: { text: string }) {
+  const [word, setWord] = useState("Copy as text");
+  const copy = async (): Promise<void> => {
+    // The clipboard API is available only over HTTPS or on localhost.
+    const isDone = await navigator.clipboard?.writeText(text).then(
+      () => true,
+      () => false,
+    );
+    setWord(isDone === true ? "Copied" : "Clipboard unavailable");
+    setTimeout(() => setWord("Copy as text"), FEEDBACK_MS);
+  };
+  return (
+    <button type="button" class="act" onClick={copy}>
+      {word}
+    </button>
+  );
+}
+
+/** Lists the alerts, oldest first. */
+function NightAlertList({ alerts }: { alerts: readonly NightAlert[] }) {
+  return (
+    <>
+      <h2 class="part">Alerts</h2>
+      <ul class="lines night">
+        {alerts.toReversed().map((alert) => (
+          <li key={`${alert.topic}\n${alert.id}\n${alert.time}`}>
+            <time dateTime={alert.time}>{formatTime(Date.parse(alert.time))}</time>
+            <LevelIcon level={alert.level} />
+            <span>
+              <a class="plain" href={linkTo("event", { topic: alert.topic, id: alert.id })}>
+                {escapeHidden(alert.message || alert.id)}
+              </a>
+              <small>{escapeHidden(alert.topic)}</small>
+            </span>
+            <span>
+              {escapeHidden(sentence(alert.had))}
+              <small>{escapeHidden(formatNotifications(alert))}</small>
+            </span>
+            <span class="pale">
+              {escapeHidden(alert.over)}
+              {alert.comment !== "" && <small>“{escapeHidden(alert.comment)}”</small>}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** Formats the notifications, such as "Anna via ntfy, then twilio". */
+function formatNotifications({ notified }: NightAlert): string {
+  const people = Map.groupBy(notified, ({ name }) => name);
+  return [...people]
+    .map(
+      ([name, ways]) => `${name} via ${[...new Set(ways.map(({ kind }) => kind))].join(", then ")}`,
+    )
+    .join("; ");
+}

@@ -1,0 +1,31 @@
+/** Display names for contact methods. */
+
+import type { ContactMethod } from "./responses.ts";
+
+const LABELS: Readonly<Record<string, string>> = {
+  ntfy: "push",
+  pushover: "push",
+  gotify: "push",
+  smtp: "email",
+  slack: "Slack",
+  discord: "Discord",
+  telegram: "Telegram",
+  teams: "Teams",
+};
+
+/** Returns a name such as "push" or "email", falling back to the handler kind. */
+export function methodLabel({ kind, options = {} }: ContactMethod): string {
+  if (kind === "twilio") return "call" in options ? "call" : "SMS";
+  return LABELS[kind] ?? kind;
+}
+
+/** Returns the distinct names, such as "push, email". */
+export function methodLabels(ways: readonly ContactMethod[]): string {
+  return [...new Set(ways.map(methodLabel))].join(", ");
+}
+
+/** Returns the capitalized name. */
+export function methodTitle(method: ContactMethod): string {
+  const word = methodLabel(method);
+  return word.slice(0, 1).toUpperCase() + word.slice(1);
+}

@@ -1,0 +1,77 @@
+/** The People section of the On call page: on-call hours and contact methods. */
+
+import { useMemo } from "preact/hooks";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import type { Calendar } from "./calendar.ts";
+import { loadsOf } from "./hours.ts";
+import { methodLabels } from "./method-labels.ts";
+import type { OnCall, Person } from "./responses.ts";
+
+interface Props {
+  readonly data: OnCall;
+  readonly calendar: Calendar;
+  readonly canEdit: boolean;
+}
+
+export function People({ data: { rotas, people, problems }, calendar, canEdit }: Props) {
+  const loads = useMemo(() => loadsOf(rotas, people, calendar), [rotas, people, calendar]);
+  const most = Math.max(1, ...[...loads.values()].map(({ all }) => all));
+  const share = (hours: number) => ({ width: `${(100 * hours) / most}%` });
+  const sorted = people.toSorted((a, b) => a.name.localeCompare(b.name));
+  return (
+    <section class="below">
+      <h2 class="part">
+        People{" "}
+        <span class="pale">
+          On-call hours in these four weeks. The dark part is nights and weekends in each person’s
+          time zone.
+        </span>
+      </h2>
+      <ul class="lines load">
+        {sorted.map((person) => {
+          const { all, offHours } = loads.get(person.id) ?? { all: 0, offHours: 0 };
+          const problem = problems.find(({ kind, who }) => kind === "no-way" && who === person.id);
+          return (
+            <li key={person.id}>
+              <a class="plain" href={linkTo("person", { id: person.id })}>
+                <Name>{person.name}</Name>
+              </a>
+              <span class="bar" aria-hidden="true">
+                <i style={share(all - offHours)} />
+                <i style={share(offHours)} />
+              </span>
+              <span class="pale">{all === 0 ? "no shifts" : `${all} h (${offHours} h)`}</span>
+              <ContactSummary person={person} problem={problem?.says} />
+            </li>
+          );
+        })}
+      </ul>
+      {canEdit && (
+        <p class="go lonely">
+          <a class="act" href="#person">
+            New person
+          </a>
+        </p>
+      )}
+    </section>
+  );
+}
+
+function ContactSummary({ person, problem }: { person: Person; problem: string | undefined }) {
+  if (problem === undefined && person.ways.length > 0) {
+    return (
+      <span class="state-word told">
+        <StatusIcon name="told" />
+        <span class="cut">{escapeHidden(methodLabels(person.ways))}</span>
+      </span>
+    );
+  }
+  return (
+    <span class="state-word refused" title={problem}>
+      <StatusIcon name="refused" />
+      cannot be notified
+    </span>
+  );
+}

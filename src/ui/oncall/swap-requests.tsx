@@ -1,0 +1,73 @@
+/** Shows the swap requests that the current user can accept or decline. */
+
+import { encodePart, remove } from "../api/api.ts";
+import { StatusIcon } from "../components/level-icon.tsx";
+import { Name } from "../components/name.tsx";
+import type { Calendar } from "./calendar.ts";
+import { findPerson, nameOf, type Person, type Rota, type Swap } from "./responses.ts";
+import type { Self } from "./self.tsx";
+import { accept, acknowledgeAlerts, loadAckedAlerts } from "./swapping.ts";
+import { longTime } from "./zone.ts";
+
+interface Props {
+  readonly rotas: readonly Rota[];
+  readonly people: readonly Person[];
+  readonly self: Self;
+  readonly calendar: Calendar;
+  readonly runAction: (without: string, work: () => Promise<unknown>) => Promise<void>;
+}
+
+export function SwapRequests({ rotas, people, self, calendar, runAction }: Props) {
+  const me = self.person;
+  if (me === undefined) return null;
+  const asked = rotas.flatMap(({ swaps, now }) =>
+    swaps.filter((swap) => swap.asked && swap.who === me.id).map((swap) => ({ swap, now })),
+  );
+  const acceptSwap = async ({ id, rota }: Swap, onCallPerson: string): Promise<void> => {
+    const known = people.find((one) => one.id === onCallPerson);
+    // The new person also takes over the alerts that the previous one acknowledged.
+    const alerts = known === undefined ? [] : await loadAckedAlerts(known, rota);
+    await accept(id);
+    await acknowledgeAlerts(alerts, self.name);
+  };
+  return (
+    <>
+      {asked.map(({ swap, now }) => (
+        <div key={swap.id} class="fault asked" role="status">
+          <StatusIcon name="waiting" />
+          <span>
+            <strong>
+              <Name>
+                {nameOf(people, findPerson(people, swap.by)?.id ?? (swap.by || "Someone"))}
+              </Name>{" "}
+              asks you to cover <Name>{swap.rota}</Name>
+            </strong>{" "}
+            until {longTime(calendar.zone, Date.parse(swap.until))}.
+          </span>
+          <span class="go">
+            <button
+              type="button"
+              class="primary"
+              onClick={() =>
+                runAction("Could not accept the swap", () => acceptSwap(swap, now.who))
+              }
+            >
+              Accept
+            </button>
+            <button
+              type="button"
+              class="link"
+              onClick={() =>
+                runAction("Could not decline the swap", () =>
+                  remove(`/oncall/swaps/${encodePart(swap.id)}`),
+                )
+              }
+            >
+              Decline
+            </button>
+          </span>
+        </div>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,55 @@
+/** Lists a person's current and upcoming shifts. */
+
+import { escapeHidden, Name } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import { nameOf, type Person } from "../oncall/responses.ts";
+import { browserZone, longTime } from "../oncall/zone.ts";
+import type { PersonShift } from "./draft.ts";
+
+const SHOWN_MAX = 6;
+
+interface Props {
+  readonly turns: readonly PersonShift[];
+  readonly people: readonly Person[];
+
+  readonly now: number;
+  readonly canEdit: boolean;
+}
+
+export function UpcomingShifts({ turns, people, now, canEdit }: Props) {
+  const zone = browserZone();
+  return (
+    <div class="narrow">
+      <h2 class="part">Upcoming shifts</h2>
+      {turns.length === 0 && <p class="aside lonely">No shifts in these four weeks.</p>}
+      <ul class="lines own-turns">
+        {turns.slice(0, SHOWN_MAX).map((shift) => (
+          <li key={`${shift.in} ${shift.from}`}>
+            <Name>{shift.in}</Name>
+            <span class="when">
+              {shift.from <= now ? "now" : longTime(zone, shift.from)}, until{" "}
+              {longTime(zone, shift.until)}
+            </span>
+            <span class="pale">
+              {shift.instead !== "" &&
+                `covering for ${escapeHidden(nameOf(people, shift.instead))}`}
+              {shift.instead !== "" && shift.follower !== "" && ", "}
+              {shift.follower !== "" && `then ${escapeHidden(nameOf(people, shift.follower))}`}
+            </span>
+            {canEdit && (
+              <a
+                class="link"
+                href={linkTo("oncall", {
+                  rota: shift.in,
+                  from: new Date(Math.max(now, shift.from)).toISOString(),
+                })}
+              >
+                Find cover<span class="unseen"> for {escapeHidden(shift.in)}</span>
+              </a>
+            )}
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}

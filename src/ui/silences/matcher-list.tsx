@@ -1,0 +1,17 @@
+/** Shows matchers in the syntax in which users type them. */
+
+import type { Matcher } from "../api/responses.ts";
+import { Name } from "../components/name.tsx";
+import { formatMatcher } from "./draft.ts";
+
+export function MatcherList({ matchers }: { readonly matchers: readonly Matcher[] }) {
+  return (
+    <>
+      {matchers.map((matcher) => (
+        <Name key={formatMatcher(matcher)} class="word">
+          {formatMatcher(matcher)}
+        </Name>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,168 @@
+/** The form that creates or edits a maintenance window. `children` are the matcher fields. */
+
+import type { ComponentChildren } from "preact";
+import { useRef, useState } from "preact/hooks";
+import { shellWord } from "#lib/formats/shell-word.ts";
+import { type ApiError, encodePart, put } from "../api/api.ts";
+import type { Matcher, RecurringSilence } from "../api/responses.ts";
+import { useOwnName, useUserName } from "../api/user.ts";
+import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { formatMatcher } from "./draft.ts";
+import { ReasonFields } from "./reason-fields.tsx";
+import { DAYS, hoursText, readWeekHours } from "./week-hours.ts";
+
+interface Props {
+  /** Undefined for a new maintenance window. */
+  readonly plan?: RecurringSilence | undefined;
+  readonly matchers: readonly Matcher[];
+  readonly onDone: () => void;
+  readonly onCancel: () => void;
+  readonly children: ComponentChildren;
+}
+
+const ownZone = (): string => new Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, children }: Props) {
+  useRestoreFocus();
+  const [windowName, setWindowName] = useState(plan?.id ?? "");
+  // Turn a name such as "db nights" into a valid ID.
+  const id = windowName.trim().replace(/[^-._\p{L}\p{N}]+/gu, "-");
+  const [hours, setHours] = useState(plan?.hours ?? "sun 02:00-04:00");
+  const [comment, setComment] = useState(plan?.comment ?? "");
+  const user = useUserName();
+  const { name, remember } = useOwnName();
+  const [typed, setTyped] = useState(plan?.author ?? name);
+  const [errorText, setErrorText] = useState("");
+  const form = useRef<HTMLFormElement>(null);
+  useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field"));
+  const zone = plan?.zone ?? ownZone();
+  const author = user || typed.trim() || "browser";
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    try {
+      await put(`/silences/plans/${encodePart(id)}`, { matchers, zone, hours, author, comment });
+      if (user === "") remember(typed);
+      onDone();
+    } catch (error) {
+      setErrorText((error as ApiError).message);
+    }
+  };
+  const missingInput =
+    matchers.length === 0
+      ? "Add at least one matcher."
+      : id === ""
+        ? "Enter a name for the maintenance window."
+        : hours === ""
+          ? "Select at least one day, a start time and an end time."
+          : "";
+  const flags = ["-hours", hours, "-zone", zone, ...(comment === "" ? [] : ["-comment", comment])];
+  const words = ["kapacitor", "silence", "plan", id, ...flags, ...matchers.map(formatMatcher)];
+  return (
+    <form
+      class="silence"
+      ref={form}
+      onSubmit={submit}
+      onKeyDown={({ key }) => key === "Escape" && onCancel()}
+    >
+      {children}
+      {plan === undefined && (
+        <label class="why by">
+          Name
+          <input
+            class="field"
+            value={windowName}
+            placeholder="backups"
+            spellcheck={false}
+            onInput={({ currentTarget }) => setWindowName(currentTarget.value)}
+          />
+        </label>
+      )}
+      <HoursField {...{ hours, setHours, zone }} />
+      <ReasonFields {...{ comment, setComment, user, typed, setTyped }} example="Weekly backup" />
+      <p class="covers" role="status">
+        {errorText === "" ? (
+          missingInput ||
+          "Each silence is created a day in advance. You can expire or extend it like any other silence."
+        ) : (
+          <span class="refused">
+            Could not save the maintenance window: {escapeHidden(errorText)}
+          </span>
+        )}
+      </p>
+      <div class="go">
+        <button type="submit" class="primary" disabled={missingInput !== ""}>
+          {plan === undefined ? "Create maintenance window" : "Save"}
+        </button>
+        <button type="button" class="link" onClick={onCancel}>
+          Cancel
+        </button>
+        {missingInput === "" && <code>{escapeHidden(words.map(shellWord).join(" "))}</code>}
+      </div>
+    </form>
+  );
+}
+
+interface HoursProps {
+  readonly hours: string;
+  readonly setHours: (hours: string) => void;
+  readonly zone: string;
+}
+
+/** Offers weekdays with a start and end time. More complex hours are edited as text. */
+function HoursField({ hours, setHours, zone }: HoursProps) {
+  const [simple, setSimple] = useState(() => readWeekHours(hours));
+  if (simple === undefined) {
+    return (
+      <label class="why">
+        Hours
+        <input
+          class="field"
+          value={hours}
+          spellcheck={false}
+          onInput={({ currentTarget }) => setHours(currentTarget.value)}
+        />
+        <span class="aside">{zone}</span>
+      </label>
+    );
+  }
+  const change = (more: Partial<typeof simple>): void => {
+    const next = { ...simple, ...more };
+    setSimple(next);
+    setHours(hoursText(next));
+  };
+  const time = (which: "from" | "until", value: string) => (
+    <label class="why time">
+      {which === "from" ? "Start" : "End"}
+      <input
+        class="field"
+        type="time"
+        required
+        value={value === "24:00" ? "00:00" : value}
+        onInput={({ currentTarget }) => change({ [which]: currentTarget.value })}
+      />
+    </label>
+  );
+  return (
+    <>
+      <fieldset class="choice">
+        <legend>Days</legend>
+        {DAYS.map((name, day) => (
+          <label key={name}>
+            <input
+              type="checkbox"
+              checked={simple.days[day] === true}
+              onChange={({ currentTarget }) =>
+                change({ days: simple.days.with(day, currentTarget.checked) })
+              }
+            />
+            <span>{name.charAt(0).toUpperCase() + name.slice(1)}</span>
+          </label>
+        ))}
+      </fieldset>
+      {time("from", simple.from)}
+      {time("until", simple.until)}
+      <span class="aside">{zone}</span>
+    </>
+  );
+}
