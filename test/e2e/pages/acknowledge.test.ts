@@ -68,7 +68,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     await line.getByText("pager will be notified in 15 min").waitFor();
     expect(await line.textContent()).toContain("db1 is full is unacknowledged.");
     await line.getByRole("button", { name: "Acknowledge", exact: true }).click();
-    await page.getByLabel("Your name").fill("Anna");
+    await page.getByRole("textbox", { name: "Your name" }).fill("Anna");
     expect(await barriers(page)).toEqual([]);
     await page.keyboard.press("Enter");
     await line.waitFor({ state: "detached" });

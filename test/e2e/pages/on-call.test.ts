@@ -250,7 +250,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     await nav.getByText("More").click();
     expect(await barriers(page)).toEqual([]);
     await nav.getByRole("link", { name: "Handlers" }).click();
-    await page.getByRole("heading", { name: "Handlers" }).waitFor();
+    await page.getByRole("heading", { name: "Handlers", exact: true }).waitFor();
     expect(await nav.getByRole("link").count()).toBe(4);
     expect(faults).toEqual([]);
     await page.close();
