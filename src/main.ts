@@ -4,8 +4,8 @@
  */
 
 import { basename } from "node:path";
-import { compileAsUsual } from "#cli/process/jit-policy.ts";
-import { beginAsDaemon, runsDaemon } from "#cli/process/runtime-environment.ts";
+import { enableDefaultJit } from "#cli/process/jit-policy.ts";
+import { prepareDaemonRuntime, runsDaemon } from "#cli/process/runtime-environment.ts";
 
 type Role = "kapacitord" | "kapacitorctl" | "kapacitor";
 
@@ -26,22 +26,22 @@ async function main(role: Role, words: readonly string[]): Promise<number> {
       return (await import("#cli/kapacitord.ts")).runKapacitord(words);
     case "kapacitorctl": {
       const { runKapacitorctl } = await import("#cli/kapacitorctl.ts");
-      compileAsUsual();
+      enableDefaultJit();
       return runKapacitorctl(words);
     }
     case "kapacitor": {
       const { runKapacitor } = await import("#cli/kapacitor.ts");
-      compileAsUsual();
+      enableDefaultJit();
       return runKapacitor(words);
     }
   }
 }
 
 const [role, words] = roleOf(basename(process.argv0), process.argv.slice(2));
-if (role === "kapacitord" && runsDaemon(words)) await beginAsDaemon();
+if (role === "kapacitord" && runsDaemon(words)) await prepareDaemonRuntime();
 // Hardly any environment names one, and starts shall be quick.
 if (["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"].some((name) => process.env[name])) {
-  (await import("#cli/process/proxies.ts")).chooseProxies(process.env);
+  (await import("#cli/process/proxies.ts")).installProxyRules(process.env);
 }
 const code = await main(role, words);
 // A stopped daemon may have connections of others still open; nothing is left to wait for.

@@ -7,7 +7,7 @@ import { bashCompletion } from "#cli/completion/bash.ts";
 import { fishCompletion } from "#cli/completion/fish.ts";
 import { completionPrograms } from "#cli/completion/programs.ts";
 import { zshCompletion } from "#cli/completion/zsh.ts";
-import { firstConfig, PACKAGED } from "#cli/init/first-config.ts";
+import { initialConfig, PACKAGED } from "#cli/init/first-config.ts";
 import { printServiceUnit } from "#cli/process/service-unit.ts";
 import { manPages } from "./man-pages.ts";
 
@@ -35,7 +35,7 @@ export async function layOut(root: string, binary: string, version: string): Pro
   write("usr/lib/systemd/system/kapacitor.service", printServiceUnit(unit));
   const template = printServiceUnit({ ...unit, isTemplate: true });
   write("usr/lib/systemd/system/kapacitor@.service", template);
-  write("usr/share/kapacitor/kapacitor.conf", firstConfig(PACKAGED));
+  write("usr/share/kapacitor/kapacitor.conf", initialConfig(PACKAGED));
   mkdirSync(join(root, "etc/logrotate.d"), { recursive: true });
   copyFileSync(join(SOURCES, "logrotate"), join(root, "etc/logrotate.d/kapacitor"));
 

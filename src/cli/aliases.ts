@@ -1,6 +1,6 @@
-/** Commands that other programs have, and lists that people ask for by their name alone. */
+/** Commands that users know from other tools or tend to guess, with our equivalents. */
 
-const OTHERS: Readonly<Record<string, string>> = {
+const ALIASES: Readonly<Record<string, string>> = {
   tasks: "kapacitor list tasks",
   templates: "kapacitor list templates",
   topics: "kapacitor list topics",
@@ -22,8 +22,8 @@ const OTHERS: Readonly<Record<string, string>> = {
   login: "kapacitor -url http://USER:PASSWORD@HOST:9092 COMMAND",
 };
 
-/** The command line that does what somebody means by a word that is no command. */
-export function commandFor(word: string): string | undefined {
+/** The command line to suggest for an unknown command. */
+export function suggestCommand(word: string): string | undefined {
   const folded = word.toLowerCase();
-  return Object.hasOwn(OTHERS, folded) ? OTHERS[folded] : undefined;
+  return Object.hasOwn(ALIASES, folded) ? ALIASES[folded] : undefined;
 }

@@ -1,13 +1,13 @@
 /**
- * The tree of commands: citty's, with what help, completion and the manual say of each.
+ * Builds citty commands, with the metadata for help, completion and the manual.
  *
- * A command may have verbs, as `alert list`. The flags of a line are read once, by the command that the line names; `runLine`
- * finds the verb and lets citty run it.
+ * A command can have verbs (subcommands), such as `alert list`. `dispatch` selects the verb and
+ * lets citty run it.
  */
 
 import { defineCommand, runCommand } from "citty";
-import { cittyArgs, cittyWords, flagsIn, type Line, unknownFlag } from "./arguments/flags.ts";
-import { NO_WORDS, type WordOrder } from "./arguments/positionals.ts";
+import { cittyArgs, cittyArgv, flagsIn, type ParsedArgv, unknownFlag } from "./arguments/flags.ts";
+import { NO_POSITIONALS, type Positionals } from "./arguments/positionals.ts";
 import {
   type Command,
   type CommandContext,
@@ -19,48 +19,53 @@ import {
 
 function runnable({ flags = {}, run }: Pick<Verb, "flags" | "run">): Runnable {
   const runs: Omit<Runnable, "flags"> = defineCommand({
-    // Only of the command that runs.
+    // Lazy, so that only the command that runs builds its definitions.
     args: () => cittyArgs(flags),
     run: ({ args, data }) => run(flagsIn(args), data),
   });
   return { ...runs, flags };
 }
 
-/** A command as its file describes it. One with verbs has the flags and words of all of them. */
+/** Creates a command from its spec. A command with verbs accepts the flags of all its verbs. */
 export function command({
   verbs = {},
-  words = NO_WORDS,
+  positionals: words = NO_POSITIONALS,
   flags = {},
   ...spec
 }: CommandSpec): Command {
-  const refuse = (): never => {
+  const rejectMissingVerb = (): never => {
     throw new UsageError(`Must provide one of ${Object.keys(verbs).join(", ")}.`);
   };
-  const { run = refuse, ...about } = spec;
+  const { run = rejectMissingVerb, ...about } = spec;
   const { name, summary: description, hidden = false } = about;
-  const own = { ...about, ...runnable({ flags, run }), meta: { name, description, hidden }, words };
+  const own = {
+    ...about,
+    ...runnable({ flags, run }),
+    meta: { name, description, hidden },
+    positionals: words,
+  };
   const all = Object.entries(verbs);
   if (all.length === 0) return own;
-  const orders = all.map(([verb, one]): [string, WordOrder] => [verb, one.words]);
+  const orders = all.map(([verb, one]): [string, Positionals] => [verb, one.positionals]);
   return {
     ...own,
     flags: Object.assign({}, ...all.map(([, one]) => one.flags)),
-    words: { verbs: Object.fromEntries(orders) },
+    positionals: { verbs: Object.fromEntries(orders) },
     subCommands: Object.fromEntries(all.map(([verb, one]) => [verb, runnable(one)])),
   };
 }
 
-/** Rejects with `UsageError` for wrong arguments, and with whatever keeps the command from doing its work. */
-export async function runLine(
-  { subCommands = {}, default: usual = "", ...own }: Command,
-  { flags, words }: Line,
+/** Rejects with `UsageError` for invalid arguments, or with the command's own error. */
+export async function dispatch(
+  { subCommands = {}, default: defaultVerb = "", ...own }: Command,
+  { flags, positionals: words }: ParsedArgv,
   data: CommandContext,
 ): Promise<void> {
-  const [verb = usual, ...more] = words;
+  const [verb = defaultVerb, ...more] = words;
   const found = Object.hasOwn(subCommands, verb) ? subCommands[verb] : undefined;
   const runs = found ?? own;
   const known = Object.keys(runs.flags);
   for (const name of flags.keys()) if (!known.includes(name)) throw unknownFlag(name, known);
-  const rawArgs = cittyWords({ flags, words: found === undefined ? words : more });
+  const rawArgs = cittyArgv({ flags, positionals: found === undefined ? words : more });
   await runCommand(runs, { rawArgs, data });
 }

@@ -1,7 +1,8 @@
 /**
- * The surroundings of a command: output, files, environment variables, interruption.
+ * The I/O of a command: output, files, environment variables and signals.
  *
- * Commands get them as an argument, so tests can run commands in process and capture their text. The real ones are at the end.
+ * It is passed in so that tests can run commands in process. `processEnvironment` is the real
+ * implementation.
  */
 
 import {
@@ -27,33 +28,35 @@ export interface CliEnvironment {
   out(text: string): void;
   /** Standard error: usage, help and errors. */
   err(text: string): void;
-  /** Is standard output a terminal? */
   readonly outIsTerminal: boolean;
-  /** The width of that terminal, characters. */
+  /** The terminal width in characters. */
   readonly columns?: number | undefined;
-  /** Shows a long text where one can look through it. */
+  /** Shows a long text in a pager. */
   page(text: string): Promise<void>;
-  /** Is somebody looking at standard error? Then progress of long work is shown there. */
+  /** Progress is shown only if this is true. */
   readonly errIsTerminal: boolean;
-  /** Asks a person, and gives the answer; absent where nobody is asked: in pipes and scripts. */
+  /** Asks a yes/no question. Undefined if the session is not interactive. */
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
   /** A text file, see `lib/formats/user-text.ts`. Throws `FileError`. */
   readFile(path: string): string;
   /** All of standard input, read like a file. Rejects with `FileError`. */
   readInput(): Promise<string>;
-  /** Replaces what a file holds, at once or not at all; its mode, mark and line ends stay. Throws `FileError`. */
+  /**
+   * Replaces a file atomically, keeping its mode, byte order mark and line endings. Throws
+   * `FileError`.
+   */
   replaceFile(path: string, text: string): void;
-  /** Makes or empties a file that only its owner may read, to be written piece by piece. Throws `FileError`. */
+  /** Creates or truncates a file with mode 0600. Throws `FileError`. */
   createFile(path: string): OutputFile;
-  /** Aborted when the person interrupts a command that runs until then (`watch`, `logs`). */
+  /** Aborted on SIGINT, for commands that run until interrupted (`watch`, `logs`). */
   interrupted(): AbortSignal;
   /** Wall-clock time, ms since 1970. */
   nowMs(): number;
-  /** Resolves after so many milliseconds, or when the signal is aborted. */
+  /** Resolves after `ms`, or when the signal is aborted. */
   wait(ms: number, signal?: AbortSignal): Promise<void>;
-  /** Time zone of local times, an IANA name; `undefined` is the machine's. */
+  /** The IANA time zone for local times. `undefined` means the system's. */
   readonly timeZone: string | undefined;
-  /** The file of this program; `undefined` when it runs from its sources. */
+  /** The path of the executable. `undefined` when running from source. */
   readonly executable: string | undefined;
 }
 
@@ -63,7 +66,7 @@ export interface OutputFile {
   close(): void;
 }
 
-/** A file that cannot be read or written, in the words of Go's errors, which scripts look for. */
+/** A file error, worded like Go's because scripts match on the text. */
 export class FileError extends Error {
   override name = "FileError";
 }
@@ -78,12 +81,12 @@ const REASONS: Readonly<Record<string, string>> = {
   EROFS: "read-only file system",
 };
 
-/** As a shell shows a program that ended because nobody read on: 128 and the number of SIGPIPE. */
+/** 128 + SIGPIPE, as a shell reports it. */
 const EXIT_BROKEN_PIPE = 141;
 
 export function processEnvironment(): CliEnvironment {
-  process.stdout.on("error", (error) => endWithout("stdout", error));
-  process.stderr.on("error", (error) => endWithout("stderr", error));
+  process.stdout.on("error", (error) => exitOnWriteError("stdout", error));
+  process.stderr.on("error", (error) => exitOnWriteError("stderr", error));
   return {
     variables: process.env,
     out: (text) => process.stdout.write(text),
@@ -92,7 +95,7 @@ export function processEnvironment(): CliEnvironment {
     columns: process.stdout.columns,
     page,
     errIsTerminal: process.stderr.isTTY === true,
-    // The runtime takes long to find out about standard input, and few commands ask.
+    // A getter, because checking stdin is slow and few commands need it.
     get confirm() {
       return process.stdin.isTTY && process.stderr.isTTY ? confirm : undefined;
     },
@@ -118,13 +121,13 @@ export function processEnvironment(): CliEnvironment {
 
 async function confirm(question: string): Promise<boolean> {
   const { consola } = await import("consola");
-  // An interruption counts as no.
-  const answer = await consola.prompt(question, {
+  // Ctrl-C counts as no.
+  const reply = await consola.prompt(question, {
     type: "confirm",
     initial: false,
     cancel: "null",
   });
-  return answer === true;
+  return reply === true;
 }
 
 function wait(ms: number, signal?: AbortSignal): Promise<void> {
@@ -138,10 +141,10 @@ function wait(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** Leaves what fits on the screen there, and shows colours. */
+/** These flags skip paging for short texts and keep colours. */
 const LESS = "less -FRX";
 
-/** In `PAGER`, or `less`; printed when there is none. */
+/** Uses `PAGER` or `less`, and prints the text if the pager is not installed. */
 async function page(text: string): Promise<void> {
   const command = process.env["PAGER"] || LESS;
   const { exited } = Bun.spawn(["sh", "-c", command], {
@@ -150,12 +153,15 @@ async function page(text: string): Promise<void> {
     stderr: "ignore",
     env: { LESS: "FRX", ...process.env },
   });
-  // The shell's word for a program that is not there.
+  // 127 means that the command was not found.
   if ((await exited) === 127) process.stdout.write(text);
 }
 
-/** Ends the program, because the rest of its output reaches nobody. The end of `kapacitor … | head` needs no message. */
-function endWithout(stream: "stdout" | "stderr", error: Error): never {
+/**
+ * Exits because output can no longer be written. A broken pipe, as in `kapacitor … | head`, exits
+ * silently.
+ */
+function exitOnWriteError(stream: "stdout" | "stderr", error: Error): never {
   const code = "code" in error ? String(error.code) : "";
   if (code === "EPIPE") process.exit(EXIT_BROKEN_PIPE);
   if (stream === "stdout") {
@@ -164,7 +170,7 @@ function endWithout(stream: "stdout" | "stderr", error: Error): never {
   process.exit(EXIT_FAILED);
 }
 
-/** Runs a call on a file and says what the system objects to. Throws `FileError`. */
+/** Runs a file operation and converts system errors to `FileError`. */
 export function fileCall<T>(path: string, call: () => T): T {
   try {
     return call();
@@ -175,7 +181,7 @@ export function fileCall<T>(path: string, call: () => T): T {
   }
 }
 
-/** Throws `FileError` for bytes that are no text. */
+/** Throws `FileError` if the bytes are not valid text. */
 export function decodeText(path: string, bytes: Uint8Array): string {
   return textCall(() => readWithForm(bytes, path)).text;
 }
@@ -189,31 +195,34 @@ function textCall<T>(call: () => T): T {
   }
 }
 
-/** Written beside the file that a link leads to, then renamed, so that a full disk cannot cost the text. */
+/**
+ * Follows symlinks, writes a temporary file and renames it, so that a full disk cannot destroy the
+ * original.
+ */
 export function replaceFile(path: string, text: string): void {
   fileCall(path, () => {
     const target = realpathSync(path);
     const { form } = textCall(() => readWithForm(readFileSync(target), path));
-    const beside = `${target}.${process.pid}.tmp`;
+    const tempPath = `${target}.${process.pid}.tmp`;
     try {
-      writeFileSync(beside, encodeUserText(text, form), {
+      writeFileSync(tempPath, encodeUserText(text, form), {
         mode: statSync(target).mode & 0o7777,
         flag: "wx",
       });
-      renameSync(beside, target);
+      renameSync(tempPath, target);
     } catch (error) {
-      rmSync(beside, { force: true });
+      rmSync(tempPath, { force: true });
       throw error;
     }
   });
 }
 
-/** Copies of the store hold passwords. */
+/** Backups contain secrets. */
 const OWNER_ONLY = 0o600;
 
 export function createFile(path: string): OutputFile {
   const file = fileCall(path, () => openSync(path, "w", OWNER_ONLY));
-  // It may have been there with other rights; devices and pipes keep theirs.
+  // An existing file may have another mode. Devices and pipes keep theirs.
   fileCall(path, () => {
     if (fstatSync(file).isFile()) fchmodSync(file, OWNER_ONLY);
   });

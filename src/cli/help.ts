@@ -8,7 +8,7 @@ export function helpOf({ help, json, changes }: Command): string {
   return help + dry + form;
 }
 
-/** Behind a mistake: the whole help would push it off the screen. Of a command with verbs the lines of the one that was typed. */
+/** The short usage printed after an error. If a verb was given, only its lines are shown. */
 export function synopsisOf({ name, help }: Command, verb = ""): string {
   const lines = help.slice(0, help.indexOf("\n\n")).split("\n");
   const start = `kapacitor ${name} ${verb}`;

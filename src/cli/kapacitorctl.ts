@@ -1,16 +1,15 @@
 /**
- * The cluster control `kapacitorctl`: `member list|add|remove`, `topic owners`, `doctor` and `help`.
+ * The cluster CLI `kapacitorctl`: `member`, `topic owners`, `doctor` and `help`.
  *
- * Options may stand before or after the command, and credentials in the URL's query. A failure is one line
- * on standard error and exit code 1.
+ * Flags may precede or follow the command. Every failure exits with code 1.
  */
 
 import { errorMessage } from "#lib/errors.ts";
 import { CONNECTION_FLAGS, connect } from "./api-client/connection.ts";
-import { DryRun, readingOnly, shownSteps } from "./api-client/dry-run.ts";
-import { type FlagSpec, type Flags, meant, parsed, readLine } from "./arguments/flags.ts";
-import { type Command, type CommandContext, FaultsFound, UsageError } from "./command.ts";
-import { runLine } from "./command-tree.ts";
+import { DryRun, formatSteps, readOnlyClient } from "./api-client/dry-run.ts";
+import { didYouMean, type FlagSpec, type Flags, parseArgv, toFlags } from "./arguments/flags.ts";
+import { type Command, type CommandContext, ProblemsFound, UsageError } from "./command.ts";
+import { dispatch } from "./command-tree.ts";
 import { completeId } from "./commands/complete-id.ts";
 import { DOCTOR_HELP, doctor } from "./commands/doctor.ts";
 import { member } from "./commands/member.ts";
@@ -19,8 +18,13 @@ import { version } from "./commands/version.ts";
 import { type CliEnvironment, processEnvironment } from "./environment.ts";
 import { EXIT_OK } from "./exit-codes.ts";
 import { MEMBER_HELP } from "./member.ts";
-import { say } from "./output/messages.ts";
-import { errorLine, type OutputForm, takeDryRun, takeOutputForm } from "./output/output-form.ts";
+import { printMessage } from "./output/messages.ts";
+import {
+  errorLine,
+  extractDryRun,
+  extractOutputFormat,
+  type OutputFormat,
+} from "./output/output-form.ts";
 
 const EXIT_CTL_FAILED = 1;
 
@@ -52,41 +56,41 @@ export async function runKapacitorctl(
   args: readonly string[],
   environment: CliEnvironment = processEnvironment(),
 ): Promise<number> {
-  let output: OutputForm = "table";
-  let about = KAPACITORCTL_USAGE;
+  let output: OutputFormat = "table";
+  let usage = KAPACITORCTL_USAGE;
   try {
-    const taken = takeOutputForm(args);
+    const taken = extractOutputFormat(args);
     output = taken.output;
-    const dry = takeDryRun(taken.rest);
-    const line = readLine(dry.rest, { ...FLAGS, ...member.flags }, "anywhere");
-    const flags = parsed(line, FLAGS);
-    const [name, ...words] = line.words;
-    const help = helpAskedFor(line.words, flags);
+    const dry = extractDryRun(taken.rest);
+    const line = parseArgv(dry.rest, { ...FLAGS, ...member.flags }, "anywhere");
+    const flags = toFlags(line, FLAGS);
+    const [name, ...words] = line.positionals;
+    const help = requestedHelp(line.positionals, flags);
     if (help !== undefined) {
       environment.out(`${help}\n`);
       return EXIT_OK;
     }
-    about = usageOf(name);
+    usage = usageOf(name);
     const command = flags.isSet("version") ? version : commandOf(name);
-    const { requestTimeMaxMs } = command;
-    const limits = requestTimeMaxMs === undefined ? {} : { requestTimeMaxMs };
+    const { requestTimeoutMs } = command;
+    const limits = requestTimeoutMs === undefined ? {} : { requestTimeoutMs };
     const api = connect(flags, environment, limits);
     const own = new Map([...line.flags].filter(([flag]) => !Object.hasOwn(FLAGS, flag)));
     const dryRun = dry.isDry ? new DryRun() : undefined;
     const context: CommandContext = {
       environment,
       output,
-      ...(dryRun === undefined ? { api } : { api: readingOnly(api, dryRun), dryRun }),
+      ...(dryRun === undefined ? { api } : { api: readOnlyClient(api, dryRun), dryRun }),
     };
-    await runLine(command, { flags: own, words }, context);
-    if (dryRun !== undefined) environment.out(shownSteps(dryRun, output));
+    await dispatch(command, { flags: own, positionals: words }, context);
+    if (dryRun !== undefined) environment.out(formatSteps(dryRun, output));
     return EXIT_OK;
   } catch (error) {
-    if (error instanceof FaultsFound) return EXIT_CTL_FAILED;
-    const help = error instanceof UsageError ? `\n${about}` : "";
+    if (error instanceof ProblemsFound) return EXIT_CTL_FAILED;
+    const help = error instanceof UsageError ? `\n${usage}` : "";
     const message = errorMessage(error);
     if (output === "json") environment.err(errorLine(message));
-    else await say(environment, "error", `Error: ${message}${help}`);
+    else await printMessage(environment, "error", `Error: ${message}${help}`);
     return EXIT_CTL_FAILED;
   }
 }
@@ -101,17 +105,17 @@ function commandOf(name: string | undefined): Command {
 }
 
 /** The text of `help`, `help X`, `-h` and `X -h`; throws `UsageError` for help about an unknown command. */
-function helpAskedFor([command, about]: readonly string[], flags: Flags): string | undefined {
+function requestedHelp([command, usage]: readonly string[], flags: Flags): string | undefined {
   const isHelp = command === "help";
   if (!isHelp && !flags.isSet("h") && !flags.isSet("help")) return undefined;
-  const wanted = isHelp ? about : command;
+  const wanted = isHelp ? usage : command;
   if (wanted === undefined) return KAPACITORCTL_USAGE;
   const text = HELP.get(wanted);
   if (text === undefined) throw unknownCommand(wanted);
   return text;
 }
 
-/** Behind a mistake: how the command is called, or all of them. */
+/** The short usage printed after an error. */
 function usageOf(command = ""): string {
   const help = HELP.get(command);
   if (help === undefined) return KAPACITORCTL_USAGE;
@@ -119,10 +123,10 @@ function usageOf(command = ""): string {
 }
 
 function unknownCommand(name: string): UsageError {
-  return new UsageError(`Unknown command ${name}${meant(name, [...HELP.keys()])}`);
+  return new UsageError(`Unknown command ${name}${didYouMean(name, [...HELP.keys()])}`);
 }
 
-/** They may stand anywhere on the line. */
+/** Accepted anywhere on the command line. */
 const FLAGS: FlagSpec = {
   ...CONNECTION_FLAGS,
   h: "boolean",

@@ -1,6 +1,6 @@
 /**
- * From a valid configuration to the end of the process: log, daemon, signals. Loaded by `run` alone, so that
- * the other commands do not pay for the server.
+ * Runs the daemon with a valid configuration: opens the log, starts the daemon and handles signals.
+ * Only `run` imports this file, so that other commands do not load the server.
  */
 
 import type { BlockList } from "node:net";
@@ -14,8 +14,8 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Random } from "#lib/random.ts";
 import type { DaemonShell } from "./kapacitord.ts";
-import { CompilePolicy } from "./process/jit-policy.ts";
-import { RETURNS_MS, returnStartPages } from "./process/release-startup-memory.ts";
+import { JitPolicy } from "./process/jit-policy.ts";
+import { RELEASE_DELAYS_MS, releaseStartupMemory } from "./process/release-startup-memory.ts";
 import { serviceManager } from "./process/service-notify.ts";
 
 export interface ServeOptions {
@@ -23,11 +23,11 @@ export interface ServeOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly configPath: string | undefined;
-  /** The configuration read anew; throws `ConfigError`. */
+  /** Reloads the configuration. Throws `ConfigError`. */
   readonly reread: () => LoadedConfig;
   readonly removePidFile: () => void;
   readonly signals: SignalSource;
-  /** One of several on this host, whose directories lie in one that may be new. */
+  /** Started with `-instance`, so the parent of the data directory may not exist yet. */
   readonly isInstance: boolean;
   readonly blocked: BlockList | undefined;
   readonly disabled: ReadonlySet<string>;
@@ -75,7 +75,7 @@ async function serveWith(
   });
   log.info("kapacitor hostname", { hostname: loaded.config.hostname });
   for (const note of loaded.notes) log.info(note);
-  const compiling = new CompilePolicy();
+  const jitPolicy = new JitPolicy();
   const startFailed = (error: unknown): void => {
     log.error("start failed", { err: errorMessage(error) });
     writer.flush();
@@ -99,16 +99,18 @@ async function serveWith(
       blockedAddresses: options.blocked,
       disabledHandlers: options.disabled,
       startFailed,
-      taskStarting: compiling.taskStarting,
-      written: compiling.written,
+      taskStarting: jitPolicy.taskStarting,
+      written: jitPolicy.written,
     });
   } catch {
     return 1;
   }
   const manager = await serviceManager(options.shell.environment, log);
   void daemon.loaded.then(() => manager.ready(options.clock));
-  compiling.watch(options.clock);
-  const returns = RETURNS_MS.map((ms) => options.clock.after(ms, () => void returnStartPages(log)));
+  jitPolicy.watch(options.clock);
+  const releaseTimers = RELEASE_DELAYS_MS.map((ms) =>
+    options.clock.after(ms, () => void releaseStartupMemory(log)),
+  );
   const code = await untilStopped(
     options.signals,
     {
@@ -120,8 +122,8 @@ async function serveWith(
     },
     { clock: options.clock, log, ended: daemon.ended },
   );
-  compiling.close();
-  for (const cancel of returns) cancel();
+  jitPolicy.close();
+  for (const cancel of releaseTimers) cancel();
   if (code === 0) options.removePidFile();
   return code;
 }

@@ -1,9 +1,4 @@
-/**
- * The daemon's own commands: run (default), init, config, unit, version, help, downgrade.
- *
- * `run` brings configuration, log, process file and signals together and hands over to the daemon, which is
- * loaded only then.
- */
+/** The `kapacitord` commands: run (default), init, config, unit, version, help and downgrade. */
 
 import { existsSync, writeSync } from "node:fs";
 import type { BlockList } from "node:net";
@@ -14,9 +9,9 @@ import { type LoadedConfig, type LoadOptions, loadConfig } from "#config/load.ts
 import { printConfig } from "#config/print.ts";
 import { instanceNumber } from "#config/sections/instance.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { type Flags, meant, parsed, readLine } from "./arguments/flags.ts";
-import { HelpWanted } from "./command.ts";
-import type { Ask } from "./init/questions.ts";
+import { didYouMean, type Flags, parseArgv, toFlags } from "./arguments/flags.ts";
+import { HelpRequested } from "./command.ts";
+import type { Prompt } from "./init/questions.ts";
 import {
   CONFIG_FLAGS,
   type DaemonFlag,
@@ -29,15 +24,15 @@ import { ProcessSignals } from "./process/process-signals.ts";
 import { programFile } from "./process/program-file.ts";
 import type { Environment } from "./process/runtime-environment.ts";
 
-/** The parts of the process that commands need; tests provide their own. */
+/** The process I/O that commands use. Tests provide their own. */
 export interface DaemonShell {
   readonly environment: Environment;
   /** The compiled program; undefined when run from source. */
   readonly executable: string | undefined;
   out(text: string): void;
   err(text: string): void;
-  /** Asks a person; absent in pipes and scripts. */
-  readonly ask?: Ask | undefined;
+  /** Undefined if the session is not interactive. */
+  readonly ask?: Prompt | undefined;
 }
 
 const processShell: DaemonShell = {
@@ -45,15 +40,15 @@ const processShell: DaemonShell = {
   executable: programFile(),
   out: (text) => writeAll(1, text),
   err: (text) => writeAll(2, text),
-  // The runtime takes long to find out, and hardly any start asks.
+  // A getter, because checking stdin is slow and only `init` needs it.
   get ask() {
     if (!process.stdin.isTTY || !process.stdout.isTTY) return undefined;
-    return async (...words: Parameters<Ask>) =>
-      (await import("./init/ask.ts")).askOnTerminal(...words);
+    return async (...args: Parameters<Prompt>) =>
+      (await import("./init/ask.ts")).promptOnTerminal(...args);
   },
 };
 
-/** Writes everything before it returns; a reader that went away is no error of ours. */
+/** Writes synchronously, and ignores a closed pipe. */
 function writeAll(file: number, text: string): void {
   const bytes = Buffer.from(text);
   for (let at = 0; at < bytes.length; ) {
@@ -174,7 +169,7 @@ export async function runKapacitord(
   const command = COMMANDS.get(first);
   if (command === undefined) {
     const names = [...COMMANDS.keys(), "downgrade", "help"];
-    const near = /^(re)?start$/.test(first) ? "; did you mean run?" : meant(first, names);
+    const near = /^(re)?start$/.test(first) ? "; did you mean run?" : didYouMean(first, names);
     shell.err(`unknown command ${JSON.stringify(first)}${near}\nRun 'kapacitord help' for usage\n`);
     return 1;
   }
@@ -191,7 +186,7 @@ async function help(args: readonly string[], shell: DaemonShell): Promise<number
   return runKapacitord([topic, "-h"], shell);
 }
 
-/** `undefined` when it has said why not, or has given help. */
+/** Returns `undefined` after printing an error or the help. */
 function readFlags(
   name: string,
   args: readonly string[],
@@ -201,11 +196,11 @@ function readFlags(
   const spec = Object.fromEntries(flags.map((flag) => [flag.name, flag.kind]));
   const hidden = flags.flatMap((flag) => (flag.hidden === true ? [flag.name] : []));
   try {
-    return parsed(readLine(args, spec, "first", hidden), spec);
+    return toFlags(parseArgv(args, spec, "first", hidden), spec);
   } catch (error) {
     const message = errorMessage(error);
-    // Scripts know the last line and the exit code from the original.
-    if (error instanceof HelpWanted) shell.out(`${usage}\n`);
+    // The last line and the exit code match upstream's, for scripts.
+    if (error instanceof HelpRequested) shell.out(`${usage}\n`);
     else shell.err(`${message}\n${usage}\n`);
     shell.err(`${name}: ${message}\n`);
     return undefined;
@@ -220,7 +215,7 @@ async function version(_flags: Flags, shell: DaemonShell): Promise<number> {
 
 async function init(flags: Flags, shell: DaemonShell): Promise<number> {
   const given = flags.rest[0];
-  if (given !== undefined) return refuse(shell, "init", `unexpected argument ${quoted(given)}`);
+  if (given !== undefined) return fail(shell, "init", `unexpected argument ${quoted(given)}`);
   const { initialise } = await import("./init/init.ts");
   return initialise(flags, shell);
 }
@@ -231,7 +226,7 @@ async function unit(flags: Flags, shell: DaemonShell): Promise<number> {
     shell.out(unit(flags, shell.executable));
     return 0;
   } catch (error) {
-    if (error instanceof UnitError) return refuse(shell, "unit", error.message);
+    if (error instanceof UnitError) return fail(shell, "unit", error.message);
     throw error;
   }
 }
@@ -254,7 +249,10 @@ async function config(flags: Flags, shell: DaemonShell): Promise<number> {
   }
 }
 
-/** Says everything that a start would refuse, and what it would say of it in its log. */
+/**
+ * `config -check`: prints the errors that would prevent startup, and the warnings that startup
+ * would log.
+ */
 async function check(path: string, flags: Flags, shell: DaemonShell): Promise<number> {
   const { startMistakes } = await import("#daemon/preflight.ts");
   const { endpointTemplateWarnings } = await import("#daemon/endpoint-templates.ts");
@@ -271,7 +269,7 @@ async function check(path: string, flags: Flags, shell: DaemonShell): Promise<nu
   return 0;
 }
 
-/** `rooted`: paths that the file leaves out lie under the user's directory, not the working directory. */
+/** With `rooted`, default paths are under the user's directory instead of the working directory. */
 function load(
   flags: Flags,
   path: string | undefined,
@@ -306,10 +304,10 @@ function load(
 
 async function run(flags: Flags, shell: DaemonShell): Promise<number> {
   if (flags.rest.length > 0)
-    return refuse(shell, "run", `unexpected argument ${quoted(flags.rest[0] ?? "")}`);
+    return fail(shell, "run", `unexpected argument ${quoted(flags.rest[0] ?? "")}`);
   for (const name of ["cpuprofile", "memprofile"])
     if (flags.text(name) !== undefined)
-      return refuse(
+      return fail(
         shell,
         "run",
         `-${name} is not available; set BUN_OPTIONS=--${name === "cpuprofile" ? "cpu" : "heap"}-prof`,
@@ -321,7 +319,7 @@ async function run(flags: Flags, shell: DaemonShell): Promise<number> {
     try {
       blocked = parseCidrs(cidrs);
     } catch (error) {
-      return refuse(shell, "run", `flag error: improper CIDRs: ${errorMessage(error)}`);
+      return fail(shell, "run", `flag error: improper CIDRs: ${errorMessage(error)}`);
     }
   }
   const handlers = (flags.text("disable-handlers") ?? "").split(",").map((kind) => kind.trim());
@@ -329,7 +327,7 @@ async function run(flags: Flags, shell: DaemonShell): Promise<number> {
   return start(flags, shell, { blocked, disabled });
 }
 
-function refuse(shell: DaemonShell, command: "run" | "init" | "unit", message: string): number {
+function fail(shell: DaemonShell, command: "run" | "init" | "unit", message: string): number {
   for (const line of message.split("\n")) shell.err(`${command}: ${line}\n`);
   return 1;
 }
@@ -354,7 +352,7 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
     try {
       removePidFile = writePidFile(pidPath, process.pid);
     } catch (error) {
-      return refuse(shell, "run", `write pid file: ${systemErrorText(error, pidPath)}`);
+      return fail(shell, "run", `write pid file: ${systemErrorText(error, pidPath)}`);
     }
   }
   const path = findConfigFile(flags.text("config"), shell.environment);
@@ -370,7 +368,7 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
   try {
     loaded = read();
   } catch (error) {
-    if (error instanceof ConfigError) return refuse(shell, "run", error.message);
+    if (error instanceof ConfigError) return fail(shell, "run", error.message);
     throw error;
   }
   const { serve } = await import("./kapacitord-serve.ts");

@@ -1,10 +1,12 @@
-/** `help TOPIC`: a page of the manual in the terminal, or as the Markdown that it is when something else reads it. */
+/**
+ * `help TOPIC`: shows a section of the manual, rendered on a terminal and as Markdown otherwise.
+ */
 
 import type { CliEnvironment } from "./environment.ts";
 
 const COLUMNS_MAX = 100;
 
-/** False when the manual says nothing of it. */
+/** Returns false if the manual has no such topic. */
 export async function showManual(word: string, environment: CliEnvironment): Promise<boolean> {
   const { findTopics } = await import("#manual/find-topic.ts");
   const topics = findTopics(word);
@@ -21,33 +23,37 @@ export async function showManual(word: string, environment: CliEnvironment): Pro
 
 const MENTIONS_MAX = 6;
 
-/** `Example` is a heading of many pages; whoever asks for `slack` gets handler and configuration. */
-const ALIKE_MAX = 2;
+/**
+ * A heading is suggested as a topic only if few sections share it: two for `slack`, but many for
+ * `Example`.
+ */
+const SAME_NAME_MAX = 2;
 
-/** Finds places where the manual mentions a word, for words after which no part of it is named. */
+/** Full-text search, for terms that are not the name of a section. */
 export async function mentionsOf(word: string): Promise<readonly string[]> {
   const [{ findTopics }, { searchManual }] = await Promise.all([
     import("#manual/find-topic.ts"),
     import("#manual/search.ts"),
   ]);
-  const told = new Map<string, string>();
+  const results = new Map<string, string>();
   for (const { place, page, heading, line } of searchManual(word, 2 * MENTIONS_MAX)) {
     const name = heading.toLowerCase().replace(/[^\p{L}\p{N}\s-]/gu, "");
     const named = findTopics(name);
-    const leadsThere = named.length <= ALIKE_MAX && named.some((one) => one.place === place);
-    const topic = leadsThere ? name : place.replace(/\.md.*/, "");
+    const isReachableByName =
+      named.length <= SAME_NAME_MAX && named.some((one) => one.place === place);
+    const topic = isReachableByName ? name : place.replace(/\.md.*/, "");
     const where = heading === page ? page : `${page}, ${heading}`;
-    if (!told.has(topic)) told.set(topic, `${where}${line === "" ? "" : `: ${line}`}`);
+    if (!results.has(topic)) results.set(topic, `${where}${line === "" ? "" : `: ${line}`}`);
   }
-  return [...told]
+  return [...results]
     .slice(0, MENTIONS_MAX)
-    .flatMap(([topic, says]) => [`  kapacitor help ${topic}`, `      ${says}`]);
+    .flatMap(([topic, excerpt]) => [`  kapacitor help ${topic}`, `      ${excerpt}`]);
 }
 
 /** Types in error texts: `*pipeline.WindowNode`, `*pipeline.SlackHandler`. */
 const GO_TYPE = /\*pipeline\.(\w+?)(?:Node|Handler)\b/;
 
-/** The command that shows what the manual says of the node or handler that an error names. */
+/** The `help` command for the node or handler that one of upstream's error texts names. */
 export async function manualCommandFor(message: string): Promise<string | undefined> {
   const topic = message.includes("Cannot call function")
     ? "functions"

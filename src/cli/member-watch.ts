@@ -1,7 +1,7 @@
 /**
- * `member list -watch`: the list again and again on a terminal, elsewhere a line per change. Ends when interrupted.
+ * `member list -watch`: redraws the list on a terminal, and otherwise prints one line per change.
  *
- * A member that cannot be asked for a while is said to be so and asked again: watching is for bad times.
+ * If the member becomes unreachable, this is reported and polling continues.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -9,16 +9,15 @@ import { encodeJson } from "#lib/formats/json.ts";
 import { type JsonRecord, records, text } from "./api-client/api.ts";
 import type { CommandContext } from "./command.ts";
 
-/** Between two questions, milliseconds. */
-const EVERY_MS = 1_000;
+const POLL_MS = 1_000;
 
-/** Control sequences: to the top, empty the rest of a line, empty the rest of the screen, empty the screen. */
+/** ANSI sequences: cursor home, clear to end of line, clear to end of screen, clear screen. */
 const TOP = "\x1b[H";
 const CLEAR_LINE = "\x1b[K";
 const CLEAR_BELOW = "\x1b[J";
 const CLEAR = "\x1b[2J";
 
-/** `linesOf` makes the list of one answer. Throws when the first question fails. */
+/** `linesOf` formats one response. Throws if the first request fails. */
 export async function watchMembers(
   context: CommandContext,
   linesOf: (cluster: JsonRecord) => readonly string[],
@@ -26,24 +25,24 @@ export async function watchMembers(
   const { environment, api, output } = context;
   const stop = environment.interrupted();
   const screen = output === "table" && environment.outIsTerminal;
-  const watch = screen ? new Screen(context, linesOf) : new Changes(context);
+  const renderer = screen ? new ScreenRenderer(context, linesOf) : new ChangeRenderer(context);
   for (let first = true; first || !stop.aborted; first = false) {
     try {
-      watch.show(await api.get("/cluster", {}, first ? undefined : stop));
+      renderer.show(await api.get("/cluster", {}, first ? undefined : stop));
     } catch (error) {
       if (first) throw error;
-      if (!stop.aborted) watch.failed(errorMessage(error));
+      if (!stop.aborted) renderer.showError(errorMessage(error));
     }
-    await environment.wait(EVERY_MS, stop);
+    await environment.wait(POLL_MS, stop);
   }
 }
 
-interface Watch {
+interface Renderer {
   show(cluster: JsonRecord): void;
-  failed(why: string): void;
+  showError(reason: string): void;
 }
 
-class Screen implements Watch {
+class ScreenRenderer implements Renderer {
   readonly #context: CommandContext;
   readonly #linesOf: (cluster: JsonRecord) => readonly string[];
   #last: readonly string[] = [];
@@ -59,8 +58,8 @@ class Screen implements Watch {
     this.#draw(stamp(this.#context));
   }
 
-  failed(why: string): void {
-    this.#draw(`${stamp(this.#context)}  no answer, the list is old: ${why}`);
+  showError(reason: string): void {
+    this.#draw(`${stamp(this.#context)}  no answer, the list is old: ${reason}`);
   }
 
   #draw(head: string): void {
@@ -70,11 +69,11 @@ class Screen implements Watch {
   }
 }
 
-class Changes implements Watch {
+class ChangeRenderer implements Renderer {
   readonly #context: CommandContext;
   #cluster = "";
   #before = new Map<string, Row>();
-  #silent = false;
+  #isUnreachable = false;
 
   constructor(context: CommandContext) {
     this.#context = context;
@@ -91,8 +90,8 @@ class Changes implements Watch {
       ...changesOf(this.#before, now),
     ];
     const at = stamp(this.#context);
-    if (this.#silent) environment.err(`${at} answers again\n`);
-    this.#silent = false;
+    if (this.#isUnreachable) environment.err(`${at} answers again\n`);
+    this.#isUnreachable = false;
     this.#cluster = name;
     this.#before = now;
     if (changes.length === 0) return;
@@ -103,10 +102,10 @@ class Changes implements Watch {
     );
   }
 
-  failed(why: string): void {
-    if (this.#silent) return;
-    this.#silent = true;
-    this.#context.environment.err(`${stamp(this.#context)} no answer: ${why}\n`);
+  showError(reason: string): void {
+    if (this.#isUnreachable) return;
+    this.#isUnreachable = true;
+    this.#context.environment.err(`${stamp(this.#context)} no answer: ${reason}\n`);
   }
 }
 

@@ -1,13 +1,9 @@
-/**
- * `member list`, `add`, `remove` and others: the cluster as its members see it.
- *
- * Shared by `kapacitorctl` and `kapacitor member`.
- */
+/** `member`: lists and changes the cluster membership. Shared by `kapacitorctl` and `kapacitor`. */
 
 import { splitAtPort } from "#lib/host-port.ts";
 import {
   ApiClient,
-  ApiFailure,
+  ApiError,
   type JsonRecord,
   pathPart,
   record,
@@ -15,7 +11,7 @@ import {
   text,
 } from "./api-client/api.ts";
 import type { Flags } from "./arguments/flags.ts";
-import { NO_WORDS } from "./arguments/positionals.ts";
+import { NO_POSITIONALS } from "./arguments/positionals.ts";
 import { type CommandContext, UsageError, type Verb } from "./command.ts";
 import { watchMembers } from "./member-watch.ts";
 import { left, report } from "./output/output.ts";
@@ -41,13 +37,13 @@ kapacitorctl help lists the options -url, -skipVerify and -output.`;
 export const MEMBER_JSON =
   "list: the cluster as GET /kapacitor/v1/cluster gives it; with -watch a line per change, with its time";
 
-/** `add` and `remove` print no data; on a terminal they say what has changed. */
+/** `add` and `remove` print only a confirmation, and only on a terminal. */
 export const MEMBER_VERBS: Readonly<Record<string, Verb>> = {
-  list: { flags: { watch: "boolean" }, words: NO_WORDS, run: listMembers },
-  add: { flags: { token: "text" }, words: { each: ["text"] }, run: addMember },
-  token: { words: NO_WORDS, run: makeToken },
-  remove: { words: { each: ["members"] }, run: removeMember },
-  resume: { words: NO_WORDS, run: resume },
+  list: { flags: { watch: "boolean" }, positionals: NO_POSITIONALS, run: listMembers },
+  add: { flags: { token: "text" }, positionals: { each: ["text"] }, run: addMember },
+  token: { positionals: NO_POSITIONALS, run: createToken },
+  remove: { positionals: { each: ["members"] }, run: removeMember },
+  resume: { positionals: NO_POSITIONALS, run: resume },
 };
 
 async function addMember(flags: Flags, context: CommandContext): Promise<void> {
@@ -60,24 +56,24 @@ async function addMember(flags: Flags, context: CommandContext): Promise<void> {
   await context.api
     .post("/cluster/members", { "rpc-address": address, token })
     .catch((error: unknown) =>
-      explainPort(token === undefined ? error : refusedToken(error), address),
+      explainPort(token === undefined ? error : explainRejectedToken(error), address),
     );
-  await tellWhoIsIn(address, context);
+  await printAdded(address, context);
 }
 
-/** The new member does not say what is wrong with a token. */
-function refusedToken(error: unknown): unknown {
-  if (!(error instanceof ApiFailure) || !error.message.includes("joins only with a token"))
+/** The joining member does not reveal why it rejected a token, so list the possible causes. */
+function explainRejectedToken(error: unknown): unknown {
+  if (!(error instanceof ApiError) || !error.message.includes("joins only with a token"))
     return error;
   const message =
     "failed to add member: it does not accept this token, which is of another member, older than ten minutes or used. " +
     "Make a new one: kapacitorctl member token -url http://USER:PASSWORD@NEW_MEMBER:9092";
-  return new ApiFailure(error.status, message, { cause: error });
+  return new ApiError(error.status, message, { cause: error });
 }
 
-async function makeToken(_flags: Flags, context: CommandContext): Promise<void> {
-  const made = record(await context.api.post("/cluster/tokens", {}));
-  report(context, made, [text(made, "token")]);
+async function createToken(_flags: Flags, context: CommandContext): Promise<void> {
+  const created = record(await context.api.post("/cluster/tokens", {}));
+  report(context, created, [text(created, "token")]);
 }
 
 async function removeMember({ rest }: Flags, context: CommandContext): Promise<void> {
@@ -86,10 +82,10 @@ async function removeMember({ rest }: Flags, context: CommandContext): Promise<v
     throw new UsageError("Must provide the ID of the member to remove.");
   }
   await context.api.delete(`/cluster/members/${pathPart(await idOf(id, context))}`);
-  tellWhatIsLeft(context);
+  printRemoved(context);
 }
 
-/** The ID of the only member with this address, by which people have added it; what is none stays. */
+/** Resolves an RPC address to a member ID. Anything else is returned unchanged. */
 async function idOf(member: string, { api }: CommandContext): Promise<string> {
   if (/^[\da-f]{8}-[\da-f-]{27}$/i.test(member)) return member;
   const address = withPort(member);
@@ -107,40 +103,42 @@ async function resume({ rest }: Flags, { api }: CommandContext): Promise<void> {
   await api.post("/cluster/resume", {});
 }
 
-/** An address without its port may have been another member's. */
-async function tellWhoIsIn(address: string, { environment, dryRun, api }: CommandContext) {
+/** Prints the full address, because the default port may have selected an unintended member. */
+async function printAdded(address: string, { environment, dryRun, api }: CommandContext) {
   if (!environment.errIsTerminal || dryRun !== undefined) return;
   const members = records(await api.get("/cluster"), "members");
   environment.err(`${address} is in the cluster, which has ${members.length} members now.\n`);
 }
 
-function tellWhatIsLeft({ environment, dryRun }: CommandContext): void {
+function printRemoved({ environment, dryRun }: CommandContext): void {
   if (!environment.errIsTerminal || dryRun !== undefined) return;
   environment.err("It sends no alerts any more. Stop it, if it still runs.\n");
 }
 
 const RPC_PORT = 9091;
 
-const PING_MS_MAX = 2_000;
+const PING_TIMEOUT_MS = 2_000;
 
-/** The API's port is the one that people know. Throws the failure, with a word when it was that. */
+/**
+ * Rethrows the error, with a hint if the address is the HTTP API's port instead of the RPC port.
+ */
 async function explainPort(error: unknown, address: string): Promise<never> {
-  if (!(error instanceof ApiFailure) || error.status === 0) throw error;
-  const answers = ["http", "https"].map((scheme) =>
+  if (!(error instanceof ApiError) || error.status === 0) throw error;
+  const pings = ["http", "https"].map((scheme) =>
     new ApiClient({
       url: `${scheme}://${address}`,
       skipVerify: true,
-      requestTimeMaxMs: PING_MS_MAX,
+      requestTimeoutMs: PING_TIMEOUT_MS,
     }).bytes("/ping"),
   );
-  const isApi = await Promise.any(answers).then(
+  const isApi = await Promise.any(pings).then(
     ({ headers }) => headers.has("x-kapacitor-version"),
     () => false,
   );
   if (!isApi) throw error;
   const port = splitAtPort(address)?.port ?? address;
   const message = `${error.message.replace(/: frame of .*/, "")}; ${port} is the API's port, RPC is ${RPC_PORT} by default`;
-  throw new ApiFailure(error.status, message, { cause: error });
+  throw new ApiError(error.status, message, { cause: error });
 }
 
 function withPort(address: string): string {
@@ -163,16 +161,16 @@ function listLines(cluster: JsonRecord): readonly string[] {
     addressWidth("RPC Address", rows, 2),
     addressWidth("API Address", rows, 3),
     width("Roles", rows, 4),
-    // Without zones the table is that of releases that have none.
+    // Omit the Zone column if it is empty, so that the table stays as in earlier releases.
     ...(rows.some((row) => row[5] !== "") ? [width("Zone", rows, 5)] : []),
   ];
   const line = (row: Cells): string => {
     const shown = widths.map((wide, i) => left(row[i], wide));
     return shown.join("") + left(row[6], 0);
   };
-  const isAside = cluster["sends-alerts"] === false;
+  const isSuspended = cluster["sends-alerts"] === false;
   return [
-    ...(isAside ? ["Alerts: not sent, because this member was removed from its cluster"] : []),
+    ...(isSuspended ? ["Alerts: not sent, because this member was removed from its cluster"] : []),
     `State: ${text(cluster, "state")}`,
     `Cluster ID: ${text(cluster, "id")}`,
     `Local Member ID: ${text(cluster, "local-member-id")}`,

@@ -7,7 +7,7 @@ export function userName({ variables }: Pick<CliEnvironment, "variables">): stri
   return variables["USER"] ?? variables["LOGNAME"] ?? ownName();
 }
 
-/** Services and containers run without the variables that a login sets. */
+/** Services and containers often run without `USER` and `LOGNAME`. */
 function ownName(): string {
   try {
     return userInfo().username;

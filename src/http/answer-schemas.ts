@@ -1,6 +1,6 @@
 /**
- * The schemas of successful answers, for the OpenAPI document. A test (`answer-schemas.test.ts`) compares them with every answer
- * in the transcripts of the API, so a schema has exactly the fields that its route sends.
+ * Response schemas for the OpenAPI document. A test validates every response in the API transcripts
+ * against them, so each schema has exactly the fields that its route sends.
  */
 
 import { type TProperties, type TSchema, Type } from "@sinclair/typebox";
@@ -8,8 +8,8 @@ import { levelName } from "#alert/level.ts";
 import { V2_WRITE } from "./route.ts";
 
 const text = Type.String();
-const whole = Type.Integer();
-const flag = Type.Boolean();
+const integer = Type.Integer();
+const boolean = Type.Boolean();
 const time = Type.String({ description: "RFC 3339." });
 const duration = Type.String({ description: "As 1m30s." });
 const level = Type.Union(([0, 1, 2, 3] as const).map((one) => Type.Literal(levelName(one))));
@@ -32,7 +32,7 @@ const ruleGroup = Type.Object({
   name: text,
   file: text,
   interval: Type.Number(),
-  limit: whole,
+  limit: integer,
   ...evaluated,
   rules: Type.Array(
     Type.Object({
@@ -53,11 +53,11 @@ const ruleGroup = Type.Object({
 });
 
 const error = Type.Object({ error: text, message: Type.Optional(text) });
-/** Clients of InfluxDB 2 know errors by a code. */
+/** InfluxDB 2 clients expect an error code. */
 const codedError = Type.Object({ code: text, message: text });
 
-/** The schema of error answers of the route at `path`. */
-export const errorAnswer = (path: string): TSchema => (path === V2_WRITE ? codedError : error);
+/** The schema of the error responses of the route at `path`. */
+export const errorSchema = (path: string): TSchema => (path === V2_WRITE ? codedError : error);
 
 const variables = Type.Record(
   text,
@@ -74,7 +74,7 @@ const task = Type.Object({
   ...changes,
   dbrps: Type.Array(Type.Object({ db: text, rp: text })),
   status: text,
-  executing: flag,
+  executing: boolean,
   stats: Type.Union([Type.Null(), anything]),
   "last-enabled": time,
   cluster: Type.Optional(Type.Unknown()),
@@ -94,13 +94,13 @@ const series = Type.Object({
 });
 
 const progress = { date: time, error: text, status: text, progress: Type.Number() };
-const recording = Type.Object({ link, id: text, type: text, size: whole, ...progress });
+const recording = Type.Object({ link, id: text, type: text, size: integer, ...progress });
 const replay = Type.Object({
   link,
   id: text,
   task: text,
   recording: text,
-  "recording-time": flag,
+  "recording-time": boolean,
   clock: text,
   ...progress,
   stats: Type.Optional(Type.Union([Type.Null(), anything])),
@@ -110,7 +110,7 @@ const topic = Type.Object({
   link,
   id: text,
   level,
-  collected: whole,
+  collected: integer,
   "events-link": link,
   "handlers-link": link,
 });
@@ -130,7 +130,7 @@ const handler = Type.Object({
   after: Type.Optional(text),
   repeat: Type.Optional(text),
 });
-const matcher = Type.Object({ name: text, value: text, isRegex: flag, isEqual: flag });
+const matcher = Type.Object({ name: text, value: text, isRegex: boolean, isEqual: boolean });
 const silence = Type.Object({
   link,
   id: text,
@@ -167,7 +167,7 @@ const historyEvent = Type.Partial(
     ),
   }),
 );
-const noise = { task: text, alerts: whole, trouble: duration, level };
+const noise = { task: text, alerts: integer, trouble: duration, level };
 const mark = Type.Object({ id: text, time, text, user: text });
 const trace = Type.Object({
   time,
@@ -190,7 +190,7 @@ const session = Type.Object({
   name: text,
   type: text,
   permissions: Type.Array(text),
-  authentication: flag,
+  authentication: boolean,
 });
 const configElement = Type.Object({
   link,
@@ -208,7 +208,7 @@ const ack = Type.Object({
   event: text,
   level,
   user: text,
-  verified: flag,
+  verified: boolean,
   since: time,
   until: nullableTime,
   comment: text,
@@ -236,7 +236,7 @@ const rota = Type.Object({
   hours: Type.Optional(text),
   rest: Type.Optional(text),
 });
-const turn = Type.Object({
+const shift = Type.Object({
   from: time,
   until: nullableTime,
   who: Type.Union([Type.Null(), text]),
@@ -253,15 +253,15 @@ const swap = Type.Object({
   from: time,
   until: time,
   by: text,
-  asked: flag,
+  asked: boolean,
 });
 const calendarAddress = Type.Object({
   path: Type.Union([Type.Null(), text]),
   url: Type.Optional(text),
 });
-const rehearsedWay = Type.Object({
+const testNotification = Type.Object({
   who: text,
-  way: whole,
+  way: integer,
   kind: text,
   error: Type.Optional(text),
 });
@@ -293,21 +293,21 @@ const nightReport = Type.Object({
   rules: Type.Array(
     Type.Object({
       task: text,
-      woke: whole,
+      woke: integer,
       last: time,
       why: text,
       change: maybe(
         Type.Object({
           words: text,
-          leaves: whole,
-          of: whole,
-          edit: maybe(Type.Object({ from: whole, to: whole, text })),
+          leaves: integer,
+          of: integer,
+          edit: maybe(Type.Object({ from: integer, to: integer, text })),
         }),
       ),
     }),
   ),
 });
-const dutyProblem = Type.Object({
+const coverageProblem = Type.Object({
   rota: text,
   kind: text,
   from: time,
@@ -315,7 +315,7 @@ const dutyProblem = Type.Object({
   who: Type.Optional(text),
   says: text,
 });
-const told = Type.Object({ handler: text, outcome: text, reason: text, at: time });
+const handlerOutcome = Type.Object({ handler: text, outcome: text, reason: text, at: time });
 const listedEvent = Type.Object({
   topic: text,
   id: text,
@@ -328,7 +328,7 @@ const listedEvent = Type.Object({
   stuck: text,
   tags: Type.Union([Type.Null(), Type.Record(text, text)]),
   changes: Type.Array(Type.Object({ time, level })),
-  handlers: Type.Array(told),
+  handlers: Type.Array(handlerOutcome),
   acknowledged: Type.Union([Type.Null(), ack]),
   next: Type.Array(Type.Object({ handler: text, at: time })),
 });
@@ -336,7 +336,7 @@ const health = Type.Object({
   topic: text,
   handler: text,
   health: text,
-  waiting: whole,
+  waiting: integer,
   reason: text,
   shownIn: Type.Optional(text),
 });
@@ -345,22 +345,22 @@ const queue = Type.Object({
   topic: text,
   handler: text,
   kind: text,
-  sent: whole,
-  failed: whole,
-  retried: whole,
-  superseded: whole,
-  expired: whole,
-  dropped: whole,
-  waiting: whole,
-  inFlight: whole,
-  slowed: whole,
-  stopped: Type.Object({ matchFalse: whole, matchError: whole, silenced: whole }),
+  sent: integer,
+  failed: integer,
+  retried: integer,
+  superseded: integer,
+  expired: integer,
+  dropped: integer,
+  waiting: integer,
+  inFlight: integer,
+  slowed: integer,
+  stopped: Type.Object({ matchFalse: integer, matchError: integer, silenced: integer }),
   lastError: text,
   broken: text,
   health: text,
   perSecond: Type.Union([Type.Null(), Type.Number()]),
-  waits: Type.Array(Type.Object({ reason: text, events: whole, next: Type.Optional(time) })),
-  groups: Type.Optional(Type.Array(Type.Object({ name: text, count: whole, due: time }))),
+  waits: Type.Array(Type.Object({ reason: text, events: integer, next: Type.Optional(time) })),
+  groups: Type.Optional(Type.Array(Type.Object({ name: text, count: integer, due: time }))),
 });
 
 const addresses = { "gossip-address": text, "rpc-address": text, "api-address": text };
@@ -379,21 +379,21 @@ const cluster = Type.Object({
   encryption: Type.Optional(anything),
 });
 const number = Type.Number();
-const nullable = Type.Union([Type.Null(), whole]);
+const nullable = Type.Union([Type.Null(), integer]);
 const between = { from: text, to: text };
-const checkUp = Type.Object({
+const doctorReport = Type.Object({
   id: text,
   "local-member-id": text,
-  ok: flag,
+  ok: boolean,
   members: Type.Array(
-    Type.Object({ id: text, "api-address": text, status: text, answered: flag, version: text }),
+    Type.Object({ id: text, "api-address": text, status: text, answered: boolean, version: text }),
   ),
   checks: Type.Array(
     Type.Object({
       ...between,
       check: text,
       address: text,
-      ok: flag,
+      ok: boolean,
       ms: number,
       fault: text,
       detail: text,
@@ -406,9 +406,9 @@ const owner = Type.Object({
   id: text,
   "api-address": text,
   status: text,
-  home: flag,
-  acting: flag,
-  answered: flag,
+  home: boolean,
+  acting: boolean,
+  answered: boolean,
   handlers: nullable,
   pending: nullable,
   sending: nullable,
@@ -422,13 +422,13 @@ const udf = Type.Object({
 
 const place = Type.Union([
   Type.Null(),
-  Type.Object({ from: whole, to: whole }),
+  Type.Object({ from: integer, to: integer }),
   Type.Object({ var: text }),
 ]);
 const threshold = { operator: text, value: Type.Number(), place };
 const backtested = Type.Object({
   node: text,
-  line: whole,
+  line: integer,
   topic: text,
   handlers: Type.Array(text),
   field: text,
@@ -438,9 +438,9 @@ const backtested = Type.Object({
     Type.Object({ ...threshold, counts: text, "unit-ms": Type.Number() }),
   ]),
   "repeats-ms": Type.Union([Type.Null(), Type.Number()]),
-  "changes-only": flag,
-  simple: flag,
-  counts: Type.Record(text, whole),
+  "changes-only": boolean,
+  simple: boolean,
+  counts: Type.Record(text, integer),
   events: Type.Array(Type.Object({ id: text, time, level, message: text, group: text })),
   series: Type.Array(
     Type.Object({
@@ -451,25 +451,25 @@ const backtested = Type.Object({
       values: Type.Array(Type.Number()),
     }),
   ),
-  "series-left-out": whole,
-  thinned: flag,
+  "series-left-out": integer,
+  thinned: boolean,
 });
-const scriptFault = Type.Object({ line: whole, char: whole, message: text, hint: text });
-const scriptNode = Type.Object({ name: text, line: whole, parents: Type.Array(text) });
+const diagnostic = Type.Object({ line: integer, char: integer, message: text, hint: text });
+const scriptNode = Type.Object({ name: text, line: integer, parents: Type.Array(text) });
 const word = { name: text, takes: text, doc: text };
 
 /** By method, path of the route and status. */
-export const ANSWERS: Readonly<Record<string, TSchema>> = {
+export const RESPONSE_SCHEMAS: Readonly<Record<string, TSchema>> = {
   "GET /alerts/events 200": list("events", listedEvent, {
-    total: whole,
-    levels: Type.Record(text, whole),
+    total: integer,
+    levels: Type.Record(text, integer),
   }),
   "GET /alerts/acks 200": list("acks", ack),
   "POST /alerts/acks 200": list("acks", ack, { unreached: Type.Array(text) }),
   "POST /alerts/ends 200": Type.Object({
     ended: Type.Array(Type.Object({ topic: text, event: text })),
   }),
-  "GET /alerts/health 200": list("handlers", health, { "own-receivers": whole }),
+  "GET /alerts/health 200": list("handlers", health, { "own-receivers": integer }),
   "GET /alerts/kinds 200": list(
     "kinds",
     Type.Object({ name: text, doc: text, options: Type.Array(Type.Object(word)) }),
@@ -477,7 +477,7 @@ export const ANSWERS: Readonly<Record<string, TSchema>> = {
   "POST /alerts/tests 200": Type.Object({
     topic: text,
     handler: text,
-    success: flag,
+    success: boolean,
     message: text,
   }),
   "GET /alerts/topics/:topic/handlers/:handler/queue 200": queue,
@@ -492,9 +492,9 @@ export const ANSWERS: Readonly<Record<string, TSchema>> = {
   "GET /backtests/:name 200": Type.Object({ read: Type.Number() }),
   "POST /backtests/case 200": Type.Object({ case: text }),
   "POST /scripts/vet 200": Type.Object({
-    faults: Type.Array(scriptFault),
+    faults: Type.Array(diagnostic),
     type: text,
-    template: flag,
+    template: boolean,
     vars: variables,
     dbrps: Type.Array(Type.Object({ db: text, rp: text })),
     nodes: Type.Array(scriptNode),
@@ -516,12 +516,12 @@ export const ANSWERS: Readonly<Record<string, TSchema>> = {
     "rotas",
     Type.Object({
       ...rota.properties,
-      now: turn,
-      next: Type.Union([Type.Null(), turn]),
-      turns: Type.Array(turn),
+      now: shift,
+      next: Type.Union([Type.Null(), shift]),
+      turns: Type.Array(shift),
       swaps: Type.Array(swap),
     }),
-    { from: time, until: time, problems: Type.Array(dutyProblem) },
+    { from: time, until: time, problems: Type.Array(coverageProblem) },
   ),
   "GET /oncall/report 200": nightReport,
   "POST /oncall/swaps 200": swap,
@@ -534,22 +534,22 @@ export const ANSWERS: Readonly<Record<string, TSchema>> = {
   "PUT /rotas/:id 200": rota,
   "GET /rotas/:id/calendar 200": calendarAddress,
   "POST /rotas/:id/calendar 200": calendarAddress,
-  "POST /rotas/:id/rehearse 200": list("sent", rehearsedWay),
-  "POST /rotas/preview 200": list("turns", turn),
+  "POST /rotas/:id/rehearse 200": list("sent", testNotification),
+  "POST /rotas/preview 200": list("turns", shift),
   "GET /measurements 200": list(
     "measurements",
     Type.Object({
       db: text,
       rp: text,
       measurement: text,
-      points: whole,
+      points: integer,
       fields: Type.Record(text, text),
       tags: Type.Array(text),
-      "tag-values": Type.Record(text, whole),
+      "tag-values": Type.Record(text, integer),
     }),
   ),
   "GET /cluster 200": cluster,
-  "GET /cluster/doctor 200": checkUp,
+  "GET /cluster/doctor 200": doctorReport,
   "GET /cluster/owners/* 200": list("members", owner, { topic: text }),
   "POST /cluster/tokens 200": Type.Object({ token: text, valid: duration }),
   "GET /storage/stores 200": list("storage", Type.Object({ link, name: text }), { link }),
@@ -576,10 +576,10 @@ export const ANSWERS: Readonly<Record<string, TSchema>> = {
     since: time,
     until: time,
     step: duration,
-    alerts: whole,
-    recoveries: whole,
+    alerts: integer,
+    recoveries: integer,
     meanTimeToRecovery: text,
-    counts: Type.Array(Type.Object({ time, INFO: whole, WARNING: whole, CRITICAL: whole })),
+    counts: Type.Array(Type.Object({ time, INFO: integer, WARNING: integer, CRITICAL: integer })),
     events: Type.Array(Type.Object({ topic: text, id: text, message: text, ...noise })),
     tasks: Type.Array(Type.Object(noise)),
   }),
@@ -622,7 +622,7 @@ export const ANSWERS: Readonly<Record<string, TSchema>> = {
   "POST /replays/query 201": replay,
   "GET /service-tests 200": list("services", service, { link }),
   "GET /service-tests/* 200": service,
-  "POST /service-tests/* 200": Type.Object({ success: flag, message: text }),
+  "POST /service-tests/* 200": Type.Object({ success: boolean, message: text }),
   "GET /sessions 200": session,
   "POST /sessions 200": session,
   "GET /cluster/tasks 200": list(
@@ -630,28 +630,28 @@ export const ANSWERS: Readonly<Record<string, TSchema>> = {
     Type.Object({
       id: text,
       "api-address": text,
-      answered: flag,
+      answered: boolean,
       tasks: Type.Array(
         Type.Object({
           id: text,
-          cluster: flag,
+          cluster: boolean,
           status: text,
-          executing: flag,
+          executing: boolean,
           error: text,
-          points: whole,
-          alerts: whole,
-          errors: whole,
+          points: integer,
+          alerts: integer,
+          errors: integer,
         }),
       ),
     }),
   ),
   "GET /task-errors/* 200": list(
     "nodes",
-    Type.Object({ node: text, errors: whole, message: text }),
+    Type.Object({ node: text, errors: integer, message: text }),
     { id: text, empty: Type.Optional(text) },
   ),
   "GET /tasks 200": list("tasks", Type.Partial(task), {
-    counts: Type.Optional(Type.Object({ tasks: whole, enabled: whole, failed: whole })),
+    counts: Type.Optional(Type.Object({ tasks: integer, enabled: integer, failed: integer })),
   }),
   "GET /tasks/* 200": Type.Union([task, series]),
   "POST /tasks 200": task,

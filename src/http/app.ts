@@ -1,17 +1,17 @@
 /**
- * The API without a socket: from a request to its answer, with everything that all routes share.
+ * The HTTP API as a function from request to response, independent of the socket.
  *
- * Elysia finds and runs the route. Around it stands what clients of the original rely on and what a router
- * would do differently: wrong methods are 404, OPTIONS is always 200, HEAD works for ping only, unclean
- * paths redirect, every answer carries version and request ID, and is packed when the client can unpack.
+ * Elysia does the routing. This file adds the behaviour that upstream's clients rely on: a wrong
+ * method gives 404, OPTIONS always gives 200, HEAD works only for ping, unclean paths redirect, and
+ * responses carry the version and a request ID and are gzipped if the client accepts that.
  */
 
 import { administrator, type Principal } from "#auth/permissions.ts";
 import { ACK_PATH } from "#lib/http/ack-path.ts";
 import { formatTime } from "#lib/time.ts";
 import { TimeUuids } from "#lib/uuid.ts";
-import type { AckAnswerer } from "./ack/ack-route.ts";
-import { type Direct, DirectRoutes } from "./direct-routes.ts";
+import type { AckRouteHandler } from "./ack/ack-route.ts";
+import { type DirectMatch, DirectRoutes } from "./direct-routes.ts";
 import { ApiError, asCoded, badRequest, errorResponse, isUnexpected, notFound } from "./errors.ts";
 import { HEADERS_LENGTH_MAX, URL_LENGTH_MAX } from "./limits.ts";
 import { httpCounters } from "./metrics/http-counters.ts";
@@ -21,8 +21,8 @@ import {
   basicOfToken,
   isOpenForProfiling,
 } from "./middleware/authenticate.ts";
-import { ForeignPages } from "./middleware/csrf.ts";
-import { OwnHosts } from "./middleware/host-check.ts";
+import { CsrfGuard } from "./middleware/csrf.ts";
+import { HostCheck } from "./middleware/host-check.ts";
 import { isDirectToLoopback } from "./middleware/local-request.ts";
 import { pageUser } from "./middleware/page-session.ts";
 import {
@@ -31,22 +31,22 @@ import {
   type RequestPath,
   requestPath,
 } from "./middleware/request-path.ts";
-import { WaitingAnswers, wireBytes } from "./middleware/response-streaming.ts";
+import { ResponseStreamer, wireBytes } from "./middleware/response-streaming.ts";
 import { prometheusWrite } from "./resources/prometheus-write.ts";
 import { write } from "./resources/write.ts";
 import {
   API_ROOT,
-  answerNothing,
   longBodyOf,
+  NO_COMPRESSION,
+  noContent,
   PREVIEW_ROOT,
-  UNPACKED,
   WRITTEN,
 } from "./response.ts";
 import { DATA_WRITES, POINT_WRITES, V2_WRITE } from "./route.ts";
-import type { Around, Router } from "./router.ts";
+import type { RequestContext, Router } from "./router.ts";
 import type { HttpServices } from "./services.ts";
-import { answerManual } from "./static/manual.ts";
-import { answerPage } from "./static/web-pages.ts";
+import { manualResponse } from "./static/manual.ts";
+import { webUiResponse } from "./static/web-pages.ts";
 
 /** The client at the other end of the connection. */
 export interface Peer {
@@ -57,54 +57,59 @@ export interface Peer {
   keepOpen(): void;
 }
 
-/** Nobody but this process can ask without a connection. */
+/** A request without a connection can only come from this process. */
 const NO_PEER: Peer = { address: "-", isLocal: true, keepOpen: () => {} };
 
 export interface App {
-  /** Never rejects: every failure is an answer. */
+  /** Never rejects: errors become responses. */
   handle(request: Request, peer?: Peer): Promise<Response>;
 }
 
 const NO_PARAMS = {};
 
-const NOBODY: Around = { peer: NO_PEER, user: administrator("-") };
+const DEFAULT_CONTEXT: RequestContext = { peer: NO_PEER, user: administrator("-") };
 
-/** Somebody who has not said who he is. */
-const NO_RIGHTS: Principal = { name: "", isAdmin: false, permissions: [] };
+/** A client without credentials. */
+const ANONYMOUS: Principal = { name: "", isAdmin: false, permissions: [] };
 
 export function createApp(services: HttpServices): App {
   let router: Promise<Router> | undefined;
-  let acks: Promise<AckAnswerer> | undefined;
+  let acks: Promise<AckRouteHandler> | undefined;
   const ids = new TimeUuids(services.random);
   const log = services.log.with({ service: "http" });
   const counters = httpCounters(services);
-  const foreignPages = new ForeignPages(services.settings.allowedOrigins, log);
-  const ownHosts = new OwnHosts(services, foreignPages, log);
-  const writtenAnswer = writtenAnswers(services);
-  const waiting = new WaitingAnswers(services.clock);
+  const csrf = new CsrfGuard(services.settings.allowedOrigins, log);
+  const hostCheck = new HostCheck(services, csrf, log);
+  const writeResponse = writeResponseFactory(services);
+  const streamer = new ResponseStreamer(services.clock);
   const directs = new DirectRoutes([...write.routes, ...prometheusWrite.routes]);
 
-  /** The router and all that it leads to are a quarter of what there is to load: many daemons get pings and points alone. */
-  const routed = async (request: Request, beside: Around): Promise<Response> => {
+  /**
+   * Imported lazily: the router and its resources are a quarter of the code, and many daemons
+   * receive only pings and writes.
+   */
+  const routed = async (request: Request, context: RequestContext): Promise<Response> => {
     router ??= import("./router.ts").then(({ createRouter }) => createRouter(services));
-    return (await router)(request, beside);
+    return (await router)(request, context);
   };
-  /** Answer pages need no credentials: the token in their address is enough. */
-  const answeredAck = async (request: Request, path: string, peer: Peer): Promise<Response> => {
-    acks ??= import("./ack/ack-route.ts").then(({ ackAnswerer }) => ackAnswerer(services));
+  /** Acknowledgement pages are authorized by the token in their URL. */
+  const handleAck = async (request: Request, path: string, peer: Peer): Promise<Response> => {
+    acks ??= import("./ack/ack-route.ts").then(({ createAckHandler: ackAnswerer }) =>
+      ackAnswerer(services),
+    );
     return (await acks)(request, path, peer.address);
   };
-  const answered = (
+  const dispatch = (
     request: Request,
-    direct: Direct | undefined,
-    beside: Around,
+    direct: DirectMatch | undefined,
+    context: RequestContext,
   ): Response | Promise<Response> => {
     if (direct === undefined) {
-      return isPing(request) ? answerNothing() : routed(request, beside);
+      return isPing(request) ? noContent() : routed(request, context);
     }
-    const { peer, user } = beside;
+    const { peer, user } = context;
     const { route, query, uri } = direct;
-    return route.answer(
+    return route.handler(
       {
         request,
         params: NO_PARAMS,
@@ -126,29 +131,30 @@ export function createApp(services: HttpServices): App {
       const requestId = ids.next(start);
       const direct = directs.find(request);
       const target = direct?.target ?? requestPath(request.url);
-      let { user } = NOBODY;
+      let { user } = DEFAULT_CONTEXT;
       const isAck = target.path.startsWith(ACK_PATH);
       let response: Response;
       try {
         if (direct === undefined && !isAck) {
           const isWrite = POINT_WRITES.has(belowRoot(target.path));
-          foreignPages.check(request, isWrite);
-          if (!isWrite && !PING.has(target.path)) ownHosts.check(request);
+          csrf.check(request, isWrite);
+          if (!isWrite && !PING.has(target.path)) hostCheck.check(request);
         }
         const early = isAck
-          ? await answeredAck(request, target.path, peer)
+          ? await handleAck(request, target.path, peer)
           : direct === undefined
-            ? (answerEarly(request, target) ??
-              (await answerManual(request.method, target)) ??
-              (await answerPage(request, target.path, services.pages)))
+            ? (earlyResponse(request, target) ??
+              (await manualResponse(request.method, target)) ??
+              (await webUiResponse(request, target.path, services.pages)))
             : undefined;
         if (early === undefined && services.settings.authEnabled) {
-          user = await admit(request, target, peer, services);
+          user = await checkAccess(request, target, peer, services);
         }
-        response = early ?? (await answered(request, direct, { peer, user }));
+        response = early ?? (await dispatch(request, direct, { peer, user }));
         if (direct === undefined) {
           const body = longBodyOf(response);
-          if (body !== undefined) response = await inPieces(request, response, body, waiting);
+          if (body !== undefined)
+            response = await streamResponse(request, response, body, streamer);
         }
       } catch (error) {
         if (isUnexpected(error)) log.error("request failed", { uri: target.path, err: error });
@@ -157,11 +163,11 @@ export function createApp(services: HttpServices): App {
       }
       counters.count(response.status);
       const isWritten = response === WRITTEN;
-      if (isWritten) response = writtenAnswer(request, requestId);
-      // The internet need not know what runs here.
-      const told = isAck ? undefined : services.version;
-      const finished = isWritten ? response : finish(request, response, requestId, told);
-      foreignPages.allowReading(request, response);
+      if (isWritten) response = writeResponse(request, requestId);
+      // Acknowledgement pages may face the internet, so they do not reveal the version.
+      const version = isAck ? undefined : services.version;
+      const finished = isWritten ? response : finish(request, response, requestId, version);
+      csrf.addCorsHeaders(request, response);
       response = finished instanceof Promise ? await finished : finished;
       if (services.settings.logEnabled) {
         log.info("http request", {
@@ -186,13 +192,16 @@ export function createApp(services: HttpServices): App {
 const METHODS = new Set(["GET", "POST", "PATCH", "PUT", "DELETE", "HEAD", "OPTIONS"]);
 const PING = new Set([`${API_ROOT}/ping`, `${PREVIEW_ROOT}/ping`]);
 
-/** Load balancers ask again and again; whoever may not is refused before. */
+/**
+ * Pings bypass the router, because load balancers send them constantly. Authentication has already
+ * been checked.
+ */
 function isPing({ method, url }: Request): boolean {
   return (method === "GET" || method === "HEAD") && PING.has(requestPath(url).path);
 }
 
-/** Answers that need no route. Throws `ApiError` for what no route may see. */
-function answerEarly(request: Request, target: RequestPath): Response | undefined {
+/** Handles requests that need no route. Throws `ApiError` for malformed requests. */
+function earlyResponse(request: Request, target: RequestPath): Response | undefined {
   const { method } = request;
   if (method === "OPTIONS") return new Response(null, { status: 200 });
   if (!METHODS.has(method)) return plainNotFound();
@@ -204,7 +213,10 @@ function answerEarly(request: Request, target: RequestPath): Response | undefine
   return undefined;
 }
 
-/** For verbs outside the API; the type is spelled so that it is not taken for the runtime's default. */
+/**
+ * For unsupported methods. The space in the content type distinguishes it from Bun's default, which
+ * `finish` replaces.
+ */
 function plainNotFound(): Response {
   return new Response("Not Found\n", {
     status: 404,
@@ -216,7 +228,7 @@ function checkSizes(request: Request, target: RequestPath): void {
   if (target.path.length + target.query.length > URL_LENGTH_MAX) {
     throw new ApiError(414, `URL is too long, at most ${URL_LENGTH_MAX} characters are accepted`);
   }
-  // Write requests are many and small: counting their headers would be a tenth of their cost.
+  // Skipped for writes: measuring the headers would add a tenth to the cost of a small write.
   if (target.path.endsWith("/write")) return;
   let length = 0;
   for (const [name, value] of request.headers) length += name.length + value.length;
@@ -240,8 +252,8 @@ function redirect(path: string, query: string): Response {
   });
 }
 
-/** Checks credentials and privileges where they are wanted. */
-async function admit(
+/** Authenticates and authorizes a request. */
+async function checkAccess(
   request: Request,
   target: RequestPath,
   peer: Peer,
@@ -249,11 +261,12 @@ async function admit(
 ): Promise<Principal> {
   const { settings } = services;
   const path = belowRoot(target.path);
-  if (settings.pprofEnabled && isOpenForProfiling(path, target.query)) return NOBODY.user;
-  if (request.method === "HEAD") return NOBODY.user;
-  // Without credentials, a page may ask whether the server needs a login, and sign in.
+  if (settings.pprofEnabled && isOpenForProfiling(path, target.query)) return DEFAULT_CONTEXT.user;
+  if (request.method === "HEAD") return DEFAULT_CONTEXT.user;
+  // The web UI calls `/sessions` without credentials to find out whether it must sign in, and to
+  // sign in.
   if (path === "/sessions" && !request.headers.has("authorization"))
-    return pageUser(request, services) ?? NO_RIGHTS;
+    return pageUser(request, services) ?? ANONYMOUS;
   const isV2 = path === V2_WRITE;
   const authorization = request.headers.get("authorization");
   const user = await authenticate(
@@ -281,12 +294,14 @@ function belowRoot(path: string): string {
 const JSON_TYPE = "application/json; charset=utf-8";
 
 /**
- * Answers to writes. Naming the headers to the runtime costs more than any other part of a write of one line: all but the
- * ID are named once, and copied.
+ * Builds the 204 response to writes. Setting headers is the most expensive part of a one-line
+ * write, so they are prepared once.
  */
-function writtenAnswers({ version }: HttpServices): (request: Request, id: string) => Response {
+function writeResponseFactory({
+  version,
+}: HttpServices): (request: Request, id: string) => Response {
   const headers = new Headers({
-    // Keeps its place, so that these answers are like all others to the byte.
+    // A placeholder that keeps the header order the same as in other responses.
     "Request-Id": "",
     "X-Kapacitor-Version": version.api,
     "X-Kapacitor-Build": version.build,
@@ -295,12 +310,12 @@ function writtenAnswers({ version }: HttpServices): (request: Request, id: strin
   return (request, id) => {
     headers.set("Request-Id", id);
     const response = new Response(null, { status: 204, headers });
-    if (takesPacked(request)) response.headers.set("Content-Encoding", "gzip");
+    if (acceptsGzip(request)) response.headers.set("Content-Encoding", "gzip");
     return response;
   };
 }
 
-function takesPacked({ headers }: Request): boolean {
+function acceptsGzip({ headers }: Request): boolean {
   return headers.get("accept-encoding")?.includes("gzip") === true;
 }
 
@@ -317,45 +332,46 @@ function finish(
     headers.set("X-Kapacitor-Version", version.api);
     headers.set("X-Kapacitor-Build", version.build);
   }
-  // Bun names a type for every text body; only a type that the route itself chose stays.
+  // Bun sets this default type on every string body. Replace it, but keep a type that the route
+  // chose.
   const type = headers.get("Content-Type");
   if (type === null || type === "text/plain;charset=utf-8") {
     headers.set("Content-Type", JSON_TYPE);
   }
-  const isUnpacked = headers.has(UNPACKED);
-  if (isUnpacked) headers.delete(UNPACKED);
-  return takesPacked(request) && !isUnpacked && !headers.has("Content-Length")
-    ? pack(response)
+  const skipsCompression = headers.has(NO_COMPRESSION);
+  if (skipsCompression) headers.delete(NO_COMPRESSION);
+  return acceptsGzip(request) && !skipsCompression && !headers.has("Content-Length")
+    ? compress(response)
     : response;
 }
 
-async function pack(response: Response): Promise<Response> {
+async function compress(response: Response): Promise<Response> {
   const { headers, status } = response;
   headers.set("Content-Encoding", "gzip");
-  // Asking an answer for its body is slow, and most answers to writes have none.
+  // Check the status first, because accessing `body` is slow.
   if (status === 204 || response.body === null) return response;
   const bytes = new Uint8Array(await response.arrayBuffer());
   return new Response(Bun.gzipSync(bytes, { level: 1 }), { status, headers });
 }
 
-/** The same answer, which a slow client does not keep in memory for itself. */
-async function inPieces(
+/** Streams a large response, so that slow clients do not each hold a copy in memory. */
+async function streamResponse(
   request: Request,
   { status, headers }: Response,
   body: string | Uint8Array<ArrayBuffer>,
-  waiting: WaitingAnswers,
+  streamer: ResponseStreamer,
 ): Promise<Response> {
-  const isPacked = takesPacked(request) && !headers.has(UNPACKED);
-  if (isPacked) headers.set("Content-Encoding", "gzip");
-  headers.set(UNPACKED, "1");
-  return new Response(waiting.send(await wireBytes(body, isPacked)), { status, headers });
+  const isCompressed = acceptsGzip(request) && !headers.has(NO_COMPRESSION);
+  if (isCompressed) headers.set("Content-Encoding", "gzip");
+  headers.set(NO_COMPRESSION, "1");
+  return new Response(streamer.send(await wireBytes(body, isCompressed)), { status, headers });
 }
 
 function withoutPassword({ path, query }: RequestPath): string {
   return query === "" ? path : hidePassword(`${path}?${query}`);
 }
 
-/** Of a URL's query, where old clients put it. */
+/** Redacts the `p` query parameter, in which old clients send the password. */
 function hidePassword(url: string): string {
   return url.replace(/([?&])p=[^&]*/g, "$1p=[REDACTED]");
 }

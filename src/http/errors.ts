@@ -1,8 +1,9 @@
 /**
- * Errors as clients see them: the only file that knows which status a failure gets.
+ * Maps errors to HTTP responses.
  *
- * The body is `{"error", "message"}` with the same text twice, indented by four spaces; write errors are a
- * plain line (of the 2.x write API `{"code", "message"}`), authentication errors compact JSON.
+ * The default body is `{"error", "message"}` with the same text in both, indented by four spaces.
+ * Write errors are plain text, or `{"code", "message"}` for the InfluxDB 2 API. Authentication
+ * errors are compact JSON.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -11,15 +12,15 @@ import { StorageError } from "#storage/store.ts";
 import { TaskError } from "#tasks/task-error.ts";
 
 /** `json`: indented. `compact`: one line. `text`: the message and a line feed. `coded`: InfluxDB 2's shape. */
-export type ErrorForm = "json" | "compact" | "text" | "coded";
+export type ErrorFormat = "json" | "compact" | "text" | "coded";
 
-/** A refusal with the exact text that clients expect. The status says whether the client or the server is at fault. */
+/** An error with the status and message to send to the client. */
 export class ApiError extends Error {
   override name = "ApiError";
   readonly status: number;
-  readonly form: ErrorForm;
+  readonly form: ErrorFormat;
 
-  constructor(status: number, message: string, form: ErrorForm = "json") {
+  constructor(status: number, message: string, form: ErrorFormat = "json") {
     super(message);
     this.status = status;
     this.form = form;
@@ -33,15 +34,15 @@ export const tooLarge = (message: string): ApiError => new ApiError(413, message
 export const overloaded = (message: string): ApiError => new ApiError(503, message, "text");
 export const unauthorized = (message: string): ApiError => new ApiError(401, message, "compact");
 
-/** The answer to any path and method that is not ours. */
+/** The error for an unknown path or method. */
 export const notFound = (): ApiError => new ApiError(404, "Not Found");
 
-/** A plain-text refusal with the same status: how the write endpoint answers. */
+/** Converts an error to plain text, the format of the write endpoint. */
 export function asText(error: ApiError): ApiError {
   return new ApiError(error.status, error.message, "text");
 }
 
-/** The same refusal in the shape of the InfluxDB 2 API. */
+/** Converts an error to the format of the InfluxDB 2 API. */
 export function asCoded(error: ApiError): ApiError {
   return new ApiError(error.status, error.message, "coded");
 }
@@ -49,12 +50,12 @@ export function asCoded(error: ApiError): ApiError {
 export function errorResponse(thrown: unknown): Response {
   const error = asApiError(thrown);
   const headers = new Headers(error.status === 503 ? { "Retry-After": "1" } : {});
-  // Spelled so that it is not taken for the runtime's default, which stands for JSON.
+  // The space distinguishes this from Bun's default type, which `app.ts` replaces with JSON.
   if (error.form === "text") headers.set("Content-Type", "text/plain; charset=utf-8");
   return new Response(errorBody(error), { status: error.status, headers });
 }
 
-/** True when the failure is ours and nobody has foreseen it, so that it belongs in the log. */
+/** True for errors that indicate a bug or an internal failure, and should be logged. */
 export function isUnexpected(thrown: unknown): boolean {
   return !(thrown instanceof ApiError || thrown instanceof TaskError);
 }
@@ -68,7 +69,7 @@ function asApiError(thrown: unknown): ApiError {
 
 const STATUS = { invalid: 400, "not-found": 404, changed: 409, failed: 500 } as const;
 
-/** The 2.x API's words for what went wrong. */
+/** The error codes of the InfluxDB 2 API. */
 const CODES: ReadonlyMap<number, string> = new Map([
   [400, "invalid"],
   [401, "unauthorized"],

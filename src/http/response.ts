@@ -1,8 +1,4 @@
-/**
- * Answers in the three spellings clients expect: indented JSON, compact JSON, nothing.
- *
- * The content type and all common headers are added by `app.ts`.
- */
+/** Response constructors. `app.ts` adds the content type and the common headers. */
 
 import type { TaskStats } from "#engine/ports.ts";
 import { compareBytes, encodeJson, encodePlainJson, sorted } from "#lib/formats/json.ts";
@@ -10,45 +6,51 @@ import { WHOLE_LIST_LENGTH_MAX } from "./limits.ts";
 
 type Body = string | Uint8Array<ArrayBuffer>;
 
-/** `app.ts` sends them in pieces. */
+/** Large bodies, which `app.ts` streams. */
 const longBodies = new WeakMap<Response, Body>();
 
-/** An answer of any length: every body that can be long is made here. */
-export function answerText(body: Body, init?: ResponseInit): Response {
+/** Use this for any body that can be large. */
+export function textResponse(body: Body, init?: ResponseInit): Response {
   const response = new Response(body, init);
   if (body.length > WHOLE_LIST_LENGTH_MAX) longBodies.set(response, body);
   return response;
 }
 
-/** The body of a long answer; `undefined` for others. */
+/** The body of a large response, or `undefined` for a small one. */
 export function longBodyOf(response: Response): Body | undefined {
   return longBodies.get(response);
 }
 
 /** Indented by four spaces, no line feed at the end. Key order is the given one. */
-export function answerJson(value: unknown, status = 200): Response {
-  return answerText(encodeJson(value, 4), { status });
+export function jsonResponse(value: unknown, status = 200): Response {
+  return textResponse(encodeJson(value, 4), { status });
 }
 
-/** The same for what `encodePlainJson` takes. */
-export function answerPlain(value: unknown): Response {
-  return answerText(encodePlainJson(value, 4));
+/** A faster `jsonResponse` for values that `encodePlainJson` supports. */
+export function plainJsonResponse(value: unknown): Response {
+  return textResponse(encodePlainJson(value, 4));
 }
 
 /** One line, no line feed at the end. */
-export function answerCompact(value: unknown): Response {
-  return answerText(encodeJson(value));
+export function compactJsonResponse(value: unknown): Response {
+  return textResponse(encodeJson(value));
 }
 
-export function answerNothing(): Response {
+export function noContent(): Response {
   return new Response(null, { status: 204 });
 }
 
-/** Of a write that was taken. One for all, since they are many: `app.ts` sends a new one in its place. */
-export const WRITTEN = answerNothing();
+/**
+ * A shared sentinel for a successful write, which saves an allocation. `app.ts` replaces it with a
+ * real response.
+ */
+export const WRITTEN = noContent();
 
-/** Marks an answer that must never be packed because it has no end (log sessions); `app.ts` removes it. */
-export const UNPACKED = "X-Unpacked";
+/**
+ * An internal header that disables compression, for example for endless streams. `app.ts` removes
+ * it.
+ */
+export const NO_COMPRESSION = "X-Unpacked";
 
 export const API_ROOT = "/kapacitor/v1";
 export const PREVIEW_ROOT = "/kapacitor/v1preview";
@@ -58,24 +60,25 @@ export interface Link {
   readonly href: string;
 }
 
-/** A link below the API root: path only. Names that may have other characters than IDs must go through `pathPart`. */
+/** A link to a path under the API root. Escape arbitrary names with `pathPart`. */
 export function link(path: string, rel = "self"): Link {
   return { rel, href: `${API_ROOT}${path}` };
 }
 
 /**
- * A name as one part of a path: what would end the part, or be read as an escape, is escaped. Letters of all alphabets
- * stay, as clients know them.
+ * Escapes a name as one path segment. Non-ASCII letters are left as they are, as clients expect.
  */
 export function pathPart(name: string): string {
   return name.replace(/[\s\p{Cc}%/?#\\]/gu, encodeURIComponent);
 }
 
-/** A copy with the keys of all objects in ascending byte order, as maps of the original are printed. */
+/** A deep copy with keys sorted by bytes, the order in which Go prints maps. */
 export function sortedDeep(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sortedDeep);
   if (typeof value !== "object" || value === null) return value;
-  const entries = Object.entries(value).map(([key, member]) => [key, sortedDeep(member)] as const);
+  const entries = Object.entries(value).map(
+    ([key, property]) => [key, sortedDeep(property)] as const,
+  );
   return Object.fromEntries(entries.sort(([a], [b]) => compareBytes(a, b)));
 }
 

@@ -1,9 +1,8 @@
 /**
- * A route as data: method, path, documentation and the function that answers.
+ * Route definitions. `router.ts` registers them with Elysia, and `openapi.ts` documents them.
  *
- * Resources are lists of routes; `app.ts` puts them into Elysia, `openapi.ts` prints them. Schemas describe
- * queries and bodies for the OpenAPI document; bodies whose refusals have exact texts are checked where
- * they are read.
+ * The schemas here are for documentation only. Handlers validate bodies themselves, because the
+ * error texts are part of the API.
  */
 
 import type { TSchema } from "@sinclair/typebox";
@@ -13,25 +12,31 @@ import type { HttpServices } from "./services.ts";
 
 export type Method = "GET" | "POST" | "PATCH" | "PUT" | "DELETE" | "HEAD";
 
-/** One request, with what the path said. */
-export interface Call {
+/** A request with its parsed path and authenticated user. */
+export interface RouteRequest {
   readonly request: Request;
   /** Values of `:name` parts and of a final `*`, percent-decoded. */
   readonly params: Readonly<Record<string, string>>;
-  /** The parts of a final `*`, cut before they were decoded: an escaped slash belongs to its part. */
+  /**
+   * The segments of a trailing `*`. They are split before decoding, so an escaped slash stays in
+   * its segment.
+   */
   readonly rest: readonly string[];
   readonly query: URLSearchParams;
   /** The path as sent, with the preview prefix replaced by the stable one. */
   readonly uri: string;
-  /** The user who sends the request; an administrator where authentication is off. */
+  /** An administrator if authentication is disabled. */
   readonly user: Principal;
-  /** The address that the request came from; `-` where there is none. */
+  /** The client's IP address, or `-` if there is none. */
   sender(): string;
-  /** Keeps a long answer (a log stream) from being cut by the idle timeout. */
+  /** Disables the idle timeout for a long-running response. */
   keepOpen(): void;
 }
 
-export type Answerer = (call: Call, services: HttpServices) => Response | Promise<Response>;
+export type RouteHandler = (
+  call: RouteRequest,
+  services: HttpServices,
+) => Response | Promise<Response>;
 
 export interface Route {
   readonly method: Method;
@@ -40,13 +45,18 @@ export interface Route {
   readonly summary: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: TSchema;
-  /** Status → what the body is. */
-  readonly answers: Readonly<Record<number, string>>;
-  /** `both` (default): below v1 and v1preview. `preview`: only there. */
+  /** A description of the body for each status. */
+  readonly responses: Readonly<Record<number, string>>;
+  /**
+   * Whether the route exists under both `v1` and `v1preview` (the default), or only under
+   * `v1preview`.
+   */
   readonly root?: "both" | "preview";
-  /** All who may ask get the same answer, so one answer serves many: see `http/middleware/response-cache.ts`. */
-  readonly isShared?: true;
-  readonly answer: Answerer;
+  /**
+   * The response is the same for all users and may be cached; see `middleware/response-cache.ts`.
+   */
+  readonly isCacheable?: true;
+  readonly handler: RouteHandler;
 }
 
 export interface Resource {
@@ -62,7 +72,10 @@ export function defineResource(resource: Resource): Resource {
 /** Clients of InfluxDB 2 write here. */
 export const V2_WRITE = "/api/v2/write";
 
-/** All ways to write points, which web pages of others may use, too. They also answer at the server's root. */
+/**
+ * The routes that receive points. They accept cross-origin requests, and also exist at the server's
+ * root.
+ */
 export const POINT_WRITES = new Set(["/write", V2_WRITE, "/api/v1/write", "/api/v1/prom/write"]);
 
 /** Alertmanager's clients send alerts here. */
@@ -71,7 +84,7 @@ export const V2_ALERTS = "/api/v2/alerts";
 /** The routes that receive data. They need the permission to write points, and no other. */
 export const DATA_WRITES = new Set([...POINT_WRITES, V2_ALERTS]);
 
-/** Prometheus, and what shows its rules, look for them there. */
+/** Prometheus and Grafana expect these at the server's root. */
 const READ_AT_ROOT = new Set([
   "/metrics",
   "/api/v1/rules",

@@ -1,25 +1,24 @@
-/** Finds and runs the route of a request, with Elysia. Loaded when somebody asks for more than pings and writes. */
+/** Routes requests with Elysia. Imported on the first request that is not a ping or a write. */
 
 import { Elysia } from "elysia";
 import type { Principal } from "#auth/permissions.ts";
 import type { Peer } from "./app.ts";
 import { errorResponse, isUnexpected, notFound } from "./errors.ts";
-import { SingleFile } from "./middleware/list-throttle.ts";
+import { ListThrottle } from "./middleware/list-throttle.ts";
 import { pathParams, requestPath, restParts, stableUri } from "./middleware/request-path.ts";
-import { SharedAnswers } from "./middleware/response-cache.ts";
+import { ResponseCache } from "./middleware/response-cache.ts";
 import { resources } from "./resources/registry.ts";
-import { type Call, pathsOf, type Route } from "./route.ts";
+import { pathsOf, type Route, type RouteRequest } from "./route.ts";
 import type { HttpServices } from "./services.ts";
 
-/** The data that a route gets beside its request. */
-export interface Around {
+export interface RequestContext {
   readonly peer: Peer;
   readonly user: Principal;
 }
 
-export type Router = (request: Request, around: Around) => Promise<Response>;
+export type Router = (request: Request, contexts: RequestContext) => Promise<Response>;
 
-/** The router finds the path behind a fixed number of characters, those of `http://`. */
+/** Elysia locates the path by assuming that the URL starts with `http://`. */
 function plainUrl(request: Request): Request {
   const { url } = request;
   if (url.startsWith("http:")) return request;
@@ -28,7 +27,7 @@ function plainUrl(request: Request): Request {
 }
 
 export function createRouter(services: HttpServices): Router {
-  const around = new WeakMap<Request, Around>();
+  const contexts = new WeakMap<Request, RequestContext>();
   const app = new Elysia({ strictPath: true, handler: { standardHostname: false } });
   app.onError(({ error, code, request }) => {
     if (code === "NOT_FOUND") return errorResponse(notFound());
@@ -38,36 +37,44 @@ export function createRouter(services: HttpServices): Router {
     }
     return errorResponse(error);
   });
-  const shared = new SharedAnswers(services.clock);
-  const lists = new SingleFile(services.clock);
+  const cache = new ResponseCache(services.clock);
+  const throttle = new ListThrottle(services.clock);
   for (const route of resources.flatMap((resource) => resource.routes)) {
     for (const path of pathsOf(route)) {
-      const answer = ({ request }: { readonly request: Request }): Response | Promise<Response> => {
-        const beside = around.get(request);
-        if (beside === undefined) throw new Error("the router was given another request");
-        const call = callOf(request, path, beside);
+      const response = ({
+        request,
+      }: {
+        readonly request: Request;
+      }): Response | Promise<Response> => {
+        const context = contexts.get(request);
+        if (context === undefined) throw new Error("the router was given another request");
+        const call = routeRequestOf(request, path, context);
         const begin = (): Response | Promise<Response> => {
-          if (route.isShared !== true) return route.answer(call, services);
-          return shared.answer(call, () => route.answer(call, services));
+          if (route.isCacheable !== true) return route.handler(call, services);
+          return cache.respond(call, () => route.handler(call, services));
         };
-        return (isList(route) ? lists.turn()?.then(begin) : undefined) ?? begin();
+        return (isList(route) ? throttle.acquire()?.then(begin) : undefined) ?? begin();
       };
-      app.route(route.method, path, answer, { parse: "none" });
+      app.route(route.method, path, response, { parse: "none" });
     }
   }
-  return (request, beside) => {
-    const asked = plainUrl(request);
-    around.set(asked, beside);
-    return app.handle(asked);
+  return (request, context) => {
+    const httpRequest = plainUrl(request);
+    contexts.set(httpRequest, context);
+    return app.handle(httpRequest);
   };
 }
 
-/** Does the route list many things? A path that ends in a name of the user's leads to one. */
+/** True for a GET route whose path does not end in a parameter. */
 function isList({ method, path }: Route): boolean {
   return method === "GET" && !/\/[:*][^/]*$/.test(path);
 }
 
-function callOf(request: Request, pattern: string, { peer, user }: Around): Call {
+function routeRequestOf(
+  request: Request,
+  pattern: string,
+  { peer, user }: RequestContext,
+): RouteRequest {
   const target = requestPath(request.url);
   return {
     request,

@@ -1,8 +1,8 @@
 /**
- * The listening socket of the API: plain or TLS, over Bun's server.
+ * The API's HTTP or HTTPS listener.
  *
- * The app answers everything; what the runtime answers itself (malformed requests, headers beyond its
- * own limit) has an empty body and cannot be changed here.
+ * Bun itself responds to malformed requests and oversized headers, with an empty body that cannot
+ * be changed.
  */
 
 import type { App, Peer } from "./app.ts";
@@ -13,7 +13,7 @@ import type { ServerTls } from "./tls.ts";
 export interface ListenOptions {
   /** Empty listens on all addresses, v4 and v6. */
   readonly host: string;
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly tls?: ServerTls;
 }
@@ -21,13 +21,13 @@ export interface ListenOptions {
 export interface Listening {
   readonly port: number;
   /**
-   * Stops taking connections and lets running requests finish for at most `graceMs`; then cuts them.
-   * `wait` is the clock's timer, so that tests need no real time.
+   * Stops accepting connections, and closes the remaining ones after `graceMs`. `wait` is injected
+   * for tests.
    */
   close(graceMs: number, wait: (ms: number) => Promise<void>): Promise<void>;
 }
 
-/** Starts listening. Throws `Error` when the address is taken or the certificate is bad. */
+/** Starts listening. Throws `Error` if the address is in use or the certificate is invalid. */
 export function listen(app: App, options: ListenOptions): Listening {
   const server = Bun.serve({
     ...(options.host === "" ? {} : { hostname: options.host }),
@@ -38,7 +38,7 @@ export function listen(app: App, options: ListenOptions): Listening {
     // Without this, `development: false` shares the port: a second daemon would silently take half the traffic.
     reusePort: false,
     ...(options.tls === undefined ? {} : { tls: options.tls }),
-    fetch: (request, bun) => app.handle(request, new Connected(request, bun)),
+    fetch: (request, bun) => app.handle(request, new ConnectionPeer(request, bun)),
     error: (error) => errorResponse(error),
   });
   return {
@@ -50,8 +50,8 @@ export function listen(app: App, options: ListenOptions): Listening {
   };
 }
 
-/** The client of a request. Its address is looked up when it is needed, because few requests need it. */
-class Connected implements Peer {
+/** Looks up the client's address lazily, because few requests need it. */
+class ConnectionPeer implements Peer {
   readonly #request: Request;
   readonly #server: Bun.Server<undefined>;
 

@@ -47,7 +47,7 @@ import type { CpuProfile } from "./profile/cpu-profile.ts";
 import type { PageFiles } from "./static/web-pages.ts";
 
 export interface VersionInfo {
-  /** API level we implement, in `X-Kapacitor-Version` and answers (`1.8.3`). */
+  /** The upstream API version that we implement, such as `1.8.3`. Sent in `X-Kapacitor-Version`. */
   readonly api: string;
   /** Our own version and commit, in `X-Kapacitor-Build`. */
   readonly build: string;
@@ -74,15 +74,15 @@ export interface HttpSettings {
   readonly sharedSecret: string;
   /** Logs the bodies of writes. */
   readonly writeTracing: boolean;
-  /** Origins whose web pages may use the API; `*` is all. */
+  /** Origins that may make cross-origin requests. `*` allows all. */
   readonly allowedOrigins: readonly string[];
-  /** Names under which browsers may ask, beside those of this machine; `*` is all. */
+  /** Host names that browsers may use, in addition to this machine's own. `*` allows all. */
   readonly allowedHosts: readonly string[];
-  /** The address at which people reach the pages; may be empty. */
+  /** The external URL of the web UI. May be empty. */
   readonly publicUrl: string;
 }
 
-/** Bytes; keys of the process's memory that `debug/vars` shows. */
+/** In bytes. */
 export interface ProcessMemory {
   readonly rss: number;
   readonly heapTotal: number;
@@ -95,16 +95,16 @@ export const CPU_INTERVAL_US = 1000;
 /** Takes profiles of the running process. */
 export interface Profiler {
   /**
-   * Samples until the time has passed or the signal comes, every `CPU_INTERVAL_US`; `undefined` when another
-   * profile is being taken.
+   * Samples every `CPU_INTERVAL_US` until the duration ends or the signal is aborted. Resolves to
+   * `undefined` if another profile is running.
    */
   cpu(durationMs: number, signal: AbortSignal): Promise<CpuProfile | undefined>;
-  /** Bytes in use, and how many objects of each type there are. `collectFirst` counts after a collection. */
+  /** The heap size and object counts by type. `collectFirst` runs a garbage collection first. */
   heap(collectFirst: boolean): {
     readonly bytes: number;
     readonly objects: Readonly<Record<string, number>>;
   };
-  /** JSON for browsers' developer tools. The process stands still while it is made. */
+  /** A snapshot in the DevTools format. It blocks the process. */
   heapSnapshot(): string;
 }
 
@@ -124,7 +124,7 @@ export interface LogControl {
   setLevel(level: LogLevel): void;
   /** Calls the listener for every entry until cancelled. */
   subscribe(listener: (entry: TimedEntry) => void): Cancel;
-  /** The last entries that were written, the latest at the end. */
+  /** The most recent entries, oldest first. */
   recent(): readonly TimedEntry[];
   /** An entry as a line, without its line feed: `key=value` pairs, or a JSON object of strings. */
   print(entry: TimedEntry, form: "logfmt" | "json"): string;
@@ -137,11 +137,11 @@ export interface Subscriptions {
    * The permission of a token that InfluxDB sends with the writes of one of our subscriptions; `undefined` for any other token.
    */
   permissionOf(token: string): Permission | undefined;
-  /** Are there such secrets? */
+  /** True if any subscription has a token. */
   hasTokens(): boolean;
   /** Checks and repairs them now; rejects with the reason when that fails. */
   relink(): Promise<void>;
-  /** Writes that may come twice from InfluxDB. */
+  /** Deduplicates writes that InfluxDB may send twice. */
   readonly doubled: WriteDedup;
 }
 
@@ -163,11 +163,14 @@ export interface Statistic {
   readonly values: Readonly<Record<string, unknown>>;
 }
 
-/** The databases that are asked in PromQL. */
+/** The configured `[[prometheus]]` servers. */
 export interface MetricNames {
-  /** Their names, that of the default one first. */
+  /** The server names, with the default first. */
   readonly databases: readonly string[];
-  /** Metrics of a database, or the labels of one; "" is the default database. Rejects with why there are none. */
+  /**
+   * Lists a server's metrics, or the labels of `metric`. An empty `database` selects the default
+   * server.
+   */
   names(
     database: string,
     metric: string | undefined,
@@ -182,44 +185,44 @@ export interface HttpServices {
   readonly clusterTasks: Pick<ClusterTasks, "members" | "showOf" | "endpointOf" | "runsEverywhere">;
   readonly language: Language;
   readonly topics: Topics;
-  /** Of all members, where `topics` knows this one's alone. */
+  /** Reads topics across the cluster. `topics` has only this member's state. */
   readonly topicReads: TopicReads;
   readonly handlers: HandlerDefinitions;
   /** Reports on the outcome of events and on the queues of handlers. */
   readonly delivery: DeliveryReports;
-  /** Warnings about a task: the parts that do not work on this member as its author may expect. */
+  /** Lint warnings for a task on this member. */
   readonly advice: (task: StoredTask) => Promise<readonly string[]>;
   readonly silences: SilenceDefinitions;
   readonly plans: Pick<PlanService, "list" | "save" | "delete" | "check">;
-  /** The acknowledgements: which person has which alert. */
   readonly acks: AckDefinitions;
-  /** Ends alerts that no task ends, and says which they are. */
+  /** Finds and resolves firing alerts. */
   readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end">;
   readonly stuck: Pick<StuckAlerts, "why" | "learn">;
-  /** Takes alerts that other programs judge. */
+  /** Receives alerts from Alertmanager clients. */
   readonly receivedAlerts: Pick<ReceivedAlerts, "hasCapacity" | "take">;
   readonly oncall: OncallService;
-  /** Reads what opens an alert's answer page without a login. */
+  /** Creates and verifies acknowledgement links. */
   readonly ackLinks: Pick<AckLinks, "open" | "urlOf">;
-  /** Of all members. */
+  /** Reads the history of all members. */
   readonly history: HistoryReads;
   readonly marks: MarkDefinitions;
   readonly recordings: RecordingService;
   readonly replays: ReplayService;
   readonly backtests: Pick<BacktestService, "run" | "progressOf">;
   readonly membership: Membership;
-  /** Was this member removed from its cluster, so that it sends no alerts? */
+  /** Whether notifications are suspended because this member was removed from its cluster. */
   readonly aside: { readonly isSo: boolean; resume(): Promise<void> };
   readonly joinTokens: Pick<JoinTokens, "issue" | "revokeIssuedTo">;
-  /** Check-ups of the cluster. */
   readonly doctor: ClusterDoctor;
   /** Shows the encryption keys that are configured, and those that were in use during the last minute. */
   readonly keyReport: () => KeyReport;
   readonly store: Store;
   readonly config: ConfigService;
-  /** Passes changes of the configuration on to the other members. */
+  /** Forwards configuration overrides to the other members. */
   readonly settingsChanges: Pick<SettingsChanges, "forwardToOthers">;
-  /** Present when `[auth]` is enabled or users are stored; without it names prove nothing. */
+  /**
+   * Present if `[auth]` is enabled or users are stored. Without it, usernames cannot be verified.
+   */
   readonly users?: UserService | undefined;
   readonly subscriptions: Subscriptions;
   /** The functions that scripts may call with `@`. */
@@ -236,7 +239,7 @@ export interface HttpServices {
   readonly identity: Identity;
   readonly process: ProcessInfo;
   readonly settings: HttpSettings;
-  /** The web pages; absent where they are switched off. */
+  /** The web UI's files. Absent if the UI is disabled. */
   readonly pages?: PageFiles | undefined;
   /** Further counters for `debug/vars`: cluster, delivery, load directory. */
   statistics(isWanted: (name: string) => boolean): readonly Statistic[];

@@ -1,9 +1,8 @@
 /**
- * TLS of the API: `[http]` and `[tls]` as the runtime's server wants them.
+ * Converts `[http]` and `[tls]` to the server's TLS options.
  *
- * Certificate and key are read and checked before anything listens, so that a wrong file is one clear line and not
- * a library's code. Cipher suites are named as in Go and passed on in OpenSSL's words; those of TLS 1.3 cannot be
- * chosen, there as here.
+ * The certificate and key are validated before listening, to give a clear error instead of an
+ * OpenSSL code. Cipher suites use Go's names. As in Go, TLS 1.3 suites cannot be selected.
  */
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
@@ -18,7 +17,9 @@ export interface ServerTls {
   readonly cert: string;
   /** PEM. */
   readonly key: string;
-  /** OpenSSL names joined by colons; absent: the runtime's choice, which has no weak ones. */
+  /**
+   * OpenSSL names joined by colons. The default is the runtime's list, which has no weak ciphers.
+   */
   readonly ciphers?: string;
   readonly minVersion: number;
   readonly maxVersion: number;
@@ -29,7 +30,7 @@ const FIRST_VERSION = 0x0301;
 const TLS_1_2 = 0x0303;
 const TLS_1_3 = 0x0304;
 
-/** Go's name → OpenSSL's, for what the runtime still speaks. */
+/** Maps Go's names to OpenSSL's, for the suites that the runtime supports. */
 const CIPHERS: Readonly<Record<string, string>> = {
   TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA: "ECDHE-ECDSA-AES128-SHA",
   TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: "ECDHE-ECDSA-AES128-GCM-SHA256",
@@ -71,7 +72,7 @@ function readPem(key: string, path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
-    throw wrong(key, `cannot read ${path}: ${reasonOf(error)}`);
+    throw configError(key, `cannot read ${path}: ${reasonOf(error)}`);
   }
 }
 
@@ -88,7 +89,7 @@ function reasonOf(error: unknown): string {
 
 interface Pair {
   readonly cert: string;
-  /** Its file. */
+  /** The path of `cert`. */
   readonly certificate: string;
   readonly key: string;
   readonly privateKey: string;
@@ -99,17 +100,17 @@ function checkPair({ cert, certificate, key, privateKey }: Pair): void {
   try {
     leaf = new X509Certificate(cert);
   } catch {
-    throw wrong("https-certificate", `${certificate} holds no certificate in PEM form`);
+    throw configError("https-certificate", `${certificate} holds no certificate in PEM form`);
   }
   const keyName = privateKey === certificate ? "https-certificate" : "https-private-key";
   let secret: KeyObject;
   try {
     secret = createPrivateKey(key);
   } catch {
-    throw wrong(keyName, `${privateKey} holds no unencrypted private key in PEM form`);
+    throw configError(keyName, `${privateKey} holds no unencrypted private key in PEM form`);
   }
   if (!leaf.checkPrivateKey(secret))
-    throw wrong(
+    throw configError(
       keyName,
       `the private key in ${privateKey} does not belong to the certificate in ${certificate}`,
     );
@@ -122,13 +123,13 @@ function versionsAndCiphers(
     .map((name) => name.toUpperCase())
     .filter((name) => !IS_TLS_1_3.test(name))
     .map(opensslCipher);
-  // A list without any suite of older versions leaves only TLS 1.3 to talk.
+  // If only TLS 1.3 suites are listed, older versions cannot be negotiated.
   const only13 = tls.ciphers.length > 0 && ciphers.length === 0;
   const minVersion = only13 ? TLS_1_3 : versionOf(tls["min-version"], TLS_1_2);
   const maxVersion = versionOf(tls["max-version"], TLS_1_3);
   if (minVersion > maxVersion)
     throw new ConfigError(
-      `section [tls]: min-version ${shown(minVersion)} is above max-version ${shown(maxVersion)}`,
+      `section [tls]: min-version ${formatVersion(minVersion)} is above max-version ${formatVersion(maxVersion)}`,
       { section: "tls", key: "min-version" },
     );
   return {
@@ -147,16 +148,18 @@ function opensslCipher(name: string): string {
   });
 }
 
-/** `1.2` or `tls1.2` as its wire number; the section has checked the form. */
+/**
+ * Converts `1.2` or `tls1.2` to its wire number. The configuration loader has validated the format.
+ */
 function versionOf(text: string, fallback: number): number {
   const at = VERSIONS.findIndex((version) => text.endsWith(version));
   return at < 0 ? fallback : FIRST_VERSION + at;
 }
 
-function shown(version: number): string {
+function formatVersion(version: number): string {
   return VERSIONS[version - FIRST_VERSION] ?? String(version);
 }
 
-function wrong(key: string, problem: string): ConfigError {
+function configError(key: string, problem: string): ConfigError {
   return new ConfigError(`section [http], key ${key}: ${problem}`, { section: "http", key });
 }

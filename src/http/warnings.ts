@@ -1,24 +1,27 @@
-/** Warnings about requests that succeed without the expected effect. A header has them, so the body stays as clients know it. */
+/**
+ * Warnings about requests that succeed but may not have the intended effect. They go in a header,
+ * so that the body stays compatible.
+ */
 
 import { headerText, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import type { HttpServices } from "./services.ts";
 
-type Off = Parameters<HttpServices["delivery"]["switchedOff"]>[0];
+type ServiceUser = Parameters<HttpServices["delivery"]["switchedOff"]>[0];
 
-/** The answer with a warning: services that handlers need are switched off, or `more`. */
-export function warned(
+/** Adds a warning for each disabled service that the handlers need, plus those in `more`. */
+export function withWarnings(
   response: Response,
   { delivery }: HttpServices,
-  of: Off,
+  of: ServiceUser,
   more: readonly string[] = [],
 ): Response {
-  const off = delivery.switchedOff(of).map((name) => `[${name}]`);
-  const texts = [...(off.length === 0 ? [] : [offText(off)]), ...more];
+  const disabled = delivery.switchedOff(of).map((name) => `[${name}]`);
+  const texts = [...(disabled.length === 0 ? [] : [disabledServicesWarning(disabled)]), ...more];
   if (texts.length > 0) response.headers.set(WARNING_HEADER, headerText(texts.join("; ")));
   return response;
 }
 
-function offText(off: readonly string[]): string {
-  const [are, they] = off.length === 1 ? ["is", "it is"] : ["are", "they are"];
-  return `${off.join(" and ")} ${are} not enabled in the configuration: alerts wait until ${they}`;
+function disabledServicesWarning(disabled: readonly string[]): string {
+  const [are, they] = disabled.length === 1 ? ["is", "it is"] : ["are", "they are"];
+  return `${disabled.join(" and ")} ${are} not enabled in the configuration: alerts wait until ${they}`;
 }

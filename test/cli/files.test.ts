@@ -193,9 +193,9 @@ describe("progress", () => {
 
   test("short work shows nothing, not even at its end", () => {
     const { line, at, written } = progress(true);
-    line.bytes(1, 2);
+    line.showBytes(1, 2);
     at(299);
-    line.bytes(2, 2);
+    line.showBytes(2, 2);
     line.close();
     expect(written()).toEqual([]);
   });
@@ -203,15 +203,15 @@ describe("progress", () => {
   test("long work rewrites one line, ten times a second, and takes it away", () => {
     const { line, at, written } = progress(true);
     at(300);
-    line.bytes(1_500_000, 3_000_000);
+    line.showBytes(1_500_000, 3_000_000);
     at(399);
-    line.bytes(1_600_000, 3_000_000);
+    line.showBytes(1_600_000, 3_000_000);
     at(400);
-    line.bytes(12_000_000, undefined);
+    line.showBytes(12_000_000, undefined);
     at(500);
-    line.part(0.999);
+    line.showFraction(0.999);
     at(600);
-    line.part(7);
+    line.showFraction(7);
     line.close();
     line.close();
     expect(written()).toEqual([
@@ -226,7 +226,7 @@ describe("progress", () => {
   test("where nobody looks nothing is shown", () => {
     const { line, at, written } = progress(false);
     at(1000);
-    line.part(0.5);
+    line.showFraction(0.5);
     line.close();
     expect(written()).toEqual([]);
   });

@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runKapacitord } from "#cli/kapacitord.ts";
 import {
-  forget,
+  environmentToRestartWith,
   isService,
-  missedEnvironment,
   RUNTIME_ENVIRONMENT,
+  removeRuntimeVariables,
   runsDaemon,
 } from "#cli/process/runtime-environment.ts";
 import { loadConfig } from "#config/load.ts";
@@ -73,18 +73,18 @@ describe("what the runtime is told", () => {
   );
 
   test("a service lacks it once", () => {
-    const whole = missedEnvironment(bare);
+    const whole = environmentToRestartWith(bare);
     expect(whole).toEqual({ ...bare, ...RUNTIME_ENVIRONMENT });
-    expect(missedEnvironment(whole ?? {})).toBeUndefined();
+    expect(environmentToRestartWith(whole ?? {})).toBeUndefined();
   });
 
   test("what an operator has set stays", () => {
-    expect(missedEnvironment({ ...bare, [name]: "7" })?.[name]).toBe("7");
+    expect(environmentToRestartWith({ ...bare, [name]: "7" })?.[name]).toBe("7");
   });
 
   test("programs that it starts are not told", () => {
     const environment = { ...bare, ...RUNTIME_ENVIRONMENT, [name]: "7" };
-    forget(environment);
+    removeRuntimeVariables(environment);
     expect(environment).toEqual({ ...bare, [name]: "7" });
   });
 

@@ -40,11 +40,11 @@ test("a section of a program has its place, and other files have none", () => {
 test("a process goes on with less resident memory of its file", () => {
   const script = `
     import { readFileSync } from "node:fs";
-    import { returnStartPages } from "${join(import.meta.dir, "../../src/cli/process/release-startup-memory.ts")}";
+    import { releaseStartupMemory } from "${join(import.meta.dir, "../../src/cli/process/release-startup-memory.ts")}";
     import { silentLog } from "${join(import.meta.dir, "../../src/lib/log.ts")}";
     const resident = () => Number(/RssFile:\\s+(\\d+)/.exec(readFileSync("/proc/self/status", "utf8"))[1]);
     const before = resident();
-    await returnStartPages(silentLog);
+    await releaseStartupMemory(silentLog);
     console.log(JSON.stringify({ before, after: resident(), sum: [1, 2, 3].reduce((a, b) => a + b) }));`;
   const child = Bun.spawnSync([process.execPath, "-e", script]);
   expect(child.stderr.toString()).toBe("");

@@ -3,7 +3,7 @@ import { ApiClient } from "#cli/api-client/api.ts";
 import { parseDbrp } from "#cli/arguments/dbrp-flag.ts";
 import { UrlError, UsageError } from "#cli/command.ts";
 import { columnWidth, formatLocalTime, formatServerTime, left, right } from "#cli/output/output.ts";
-import { takeOutputForm } from "#cli/output/output-form.ts";
+import { extractOutputFormat } from "#cli/output/output-form.ts";
 import { formatSize } from "#cli/output/size.ts";
 import { formatVar } from "#cli/output/var-value.ts";
 import { readDefinition, readVars } from "#lib/formats/definition-file.ts";
@@ -19,7 +19,7 @@ describe("the form of the output", () => {
     [["a", "--", "-output", "json"], "table", ["a", "--", "-output", "json"]],
     [["-outputs", "x", "output", "-"], "table", ["-outputs", "x", "output", "-"]],
   ] as const)("%j", (args, output, rest) => {
-    expect(takeOutputForm(args)).toEqual({ output, rest: [...rest] });
+    expect(extractOutputFormat(args)).toEqual({ output, rest: [...rest] });
   });
 
   test.each([
@@ -27,7 +27,7 @@ describe("the form of the output", () => {
     [["list", "-output", "yaml"], 'invalid value "yaml" for flag -output: must be table or json'],
     [["-output="], 'invalid value "" for flag -output: must be table or json'],
   ])("%j is refused", async (args, message) => {
-    expect(() => takeOutputForm(args)).toThrow(new UsageError(message));
+    expect(() => extractOutputFormat(args)).toThrow(new UsageError(message));
     const ran = await runCli(["kapacitor", ...args]);
     expect([ran.code, ran.err.split("\n")[0]]).toEqual([2, message]);
   });

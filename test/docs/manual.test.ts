@@ -1,8 +1,8 @@
 /** The manual inside the program: in the terminal and at `/docs`. */
 
 import { describe, expect, test } from "bun:test";
-import { answerManual } from "#http/static/manual.ts";
-import { GUARDS } from "#http/static/policy.ts";
+import { manualResponse } from "#http/static/manual.ts";
+import { SECURITY_HEADERS } from "#http/static/policy.ts";
 import { topicsAt } from "#manual/find-topic.ts";
 import { MOVED_PAGES, MOVED_SECTIONS } from "#manual/moved.ts";
 import { PAGES } from "#manual/pages.ts";
@@ -46,7 +46,7 @@ describe("kapacitor help", () => {
   });
 });
 
-const get = (path: string, query = "") => answerManual("GET", { path, query });
+const get = (path: string, query = "") => manualResponse("GET", { path, query });
 
 const textOf = async (path: string, query = ""): Promise<string> =>
   (await (await get(path, query))?.text()) ?? "";
@@ -79,7 +79,7 @@ describe("/docs", () => {
     for (const path of ["README.md", "nodes/alert.md", "search"]) {
       const answer = await get(`/docs/${path}`);
       expect(answer?.headers.get("content-security-policy")).toBe(
-        GUARDS["Content-Security-Policy"],
+        SECURITY_HEADERS["Content-Security-Policy"],
       );
       expect(await answer?.text()).not.toMatch(/<style|\sstyle=|<script|"data:/);
     }
@@ -150,6 +150,6 @@ describe("/docs", () => {
   test("what is not there is no page, and other paths are others' business", async () => {
     await expect(get("/docs/nothing.md")).rejects.toThrow("Not Found");
     expect(await get("/docsx")).toBeUndefined();
-    expect(await answerManual("POST", { path: "/docs", query: "" })).toBeUndefined();
+    expect(await manualResponse("POST", { path: "/docs", query: "" })).toBeUndefined();
   });
 });

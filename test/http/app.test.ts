@@ -4,7 +4,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { UserService } from "#auth/user-service.ts";
 import { createApp } from "#http/app.ts";
 import { URL_LENGTH_MAX, WRITES_IN_FLIGHT_MAX } from "#http/limits.ts";
-import { firstJson, readBody, unpack } from "#http/middleware/body.ts";
+import { firstJson, gunzipBody, readBody } from "#http/middleware/body.ts";
 import { cleanPath } from "#http/middleware/request-path.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
@@ -63,11 +63,13 @@ describe("packing", () => {
     "a %s body that unpacks beyond the bound is refused, up to it it is taken",
     async (_, size) => {
       const bomb = gzipSync(Buffer.alloc(size));
-      const unpacked = async (most: number) => (await unpack(bomb, most)).length;
+      const unpacked = async (most: number) => (await gunzipBody(bomb, most)).length;
       expect(await unpacked(size)).toBe(size);
       const refusal = `request body unpacks to more than ${size - 1} bytes`;
       expect(unpacked(size - 1)).rejects.toThrow(refusal);
-      expect((async () => unpack(bomb.subarray(0, -9), size))()).rejects.toThrow("unexpected EOF");
+      expect((async () => gunzipBody(bomb.subarray(0, -9), size))()).rejects.toThrow(
+        "unexpected EOF",
+      );
     },
   );
 });

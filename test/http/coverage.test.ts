@@ -88,7 +88,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["POST /api/v2/alerts 503", "as many posts as may wait"],
   ["PUT /silences/plans/:id 503", "as many plans as there may be"],
   ...routes
-    .filter(({ isShared }) => isShared === true)
+    .filter(({ isCacheable: isShared }) => isShared === true)
     .map((route): [string, string] => [
       `${nameOf(route)} 304`,
       "the tag of an earlier answer: shared-answers.test.ts",
@@ -103,7 +103,7 @@ test.each(routes.map((route) => [nameOf(route), route] as const))(
   "%s: each status it names has a transcript",
   (name, route) => {
     const statuses = new Set((byRoute.get(name) ?? []).map(({ status }) => status));
-    const missing = Object.keys(route.answers).filter(
+    const missing = Object.keys(route.responses).filter(
       (status) => !statuses.has(Number(status)) && !ELSEWHERE.has(`${name} ${status}`),
     );
     expect(missing).toEqual([]);

@@ -80,14 +80,14 @@ describe("bodies", () => {
     };
     const before = await shown();
     const body = unfinishedBodies.open(() => {});
-    body.take(1234);
+    body.add(1234);
     expect((await shown())?.["bodies_unfinished_bytes"]).toBe(
       (before?.["bodies_unfinished_bytes"] ?? 0) + 1234,
     );
     body.close();
     expect(await shown()).toMatchObject({
       bodies_unfinished_bytes: before?.["bodies_unfinished_bytes"],
-      bodies_given_up: unfinishedBodies.givenUp,
+      bodies_given_up: unfinishedBodies.evicted,
     });
   });
 });

@@ -4,7 +4,7 @@ import { afterAll, beforeEach, describe, expect, test } from "bun:test";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { serviceTests } from "#http/resources/service-tests.ts";
 import { OTHER_SERVICES } from "#http/service-tests/service-test-table.ts";
-import { type ServiceTesterParts, serviceTestsOf } from "#http/service-tests/service-tester.ts";
+import { type ServiceTesterDeps, serviceTestsOf } from "#http/service-tests/service-tester.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { fakeServices } from "./support/fake-services.ts";
@@ -39,7 +39,7 @@ beforeEach(() => {
 
 type Sections = Readonly<Record<string, unknown>>;
 
-function parts(sections: Sections, more: Partial<ServiceTesterParts> = {}): ServiceTesterParts {
+function parts(sections: Sections, more: Partial<ServiceTesterDeps> = {}): ServiceTesterDeps {
   return {
     kinds: HANDLER_KINDS,
     services: {
@@ -59,7 +59,7 @@ const OWN_WORDS: Readonly<Record<string, string>> = {
   opsgenie2: "failed to prepare API request: service is not enabled",
 };
 
-async function ask(given: ServiceTesterParts, method: string, path: string, body?: unknown) {
+async function ask(given: ServiceTesterDeps, method: string, path: string, body?: unknown) {
   const services = { ...fakeServices(), serviceTests: serviceTestsOf(given) };
   const response = await oneResource(serviceTests, services).handle(
     new Request(`http://localhost/kapacitor/v1/service-tests${path}`, {

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { gunzipSync } from "node:zlib";
 import { createApp } from "#http/app.ts";
-import { SHARED_MS } from "#http/limits.ts";
+import { RESPONSE_CACHE_MS } from "#http/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { fakeServices } from "./support/fake-services.ts";
 
@@ -41,7 +41,7 @@ describe("answers for many", () => {
     const packed = { ...SHARED, "accept-encoding": "gzip" };
     const all = await Promise.all([ask(SHARED), ask(packed), ask(SHARED), ask(packed)]);
     expect(all.map(({ look }) => look)).toEqual(Array(4).fill("look-1"));
-    clock.advance(SHARED_MS - 1);
+    clock.advance(RESPONSE_CACHE_MS - 1);
     expect((await ask(SHARED)).look).toBe("look-1");
     clock.advance(1);
     expect((await ask(SHARED)).look).toBe("look-2");
@@ -64,7 +64,7 @@ describe("answers for many", () => {
     const { etag } = await ask(SHARED);
     const known = { ...SHARED, "if-none-match": etag };
     expect(await ask(known)).toEqual({ status: 304, look: "", etag });
-    clock.advance(SHARED_MS);
+    clock.advance(RESPONSE_CACHE_MS);
     expect((await ask(known)).look).toBe("look-2");
   });
 

@@ -102,10 +102,10 @@ test("of bodies that together are too large the one that stalled longest is give
   await Bun.sleep(0);
   going.part(20);
   await Bun.sleep(0);
-  expect(budget.givenUp).toBe(0);
+  expect(budget.evicted).toBe(0);
   going.part(1);
   expect(await refused).toMatchObject({ status: 503 });
-  expect(budget.givenUp).toBe(1);
+  expect(budget.evicted).toBe(1);
   going.end();
   expect((await reads[2])?.length).toBe(61);
   silent.part(100);

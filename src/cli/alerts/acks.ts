@@ -1,4 +1,4 @@
-/** `alert ack`, `alert unack`, `alert hand` and `alert note`: who has an alert, and what there is to say of it. */
+/** `alert ack`, `alert unack`, `alert hand` (reassign) and `alert note`. */
 
 import { record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
@@ -10,26 +10,27 @@ export const NOTE_FLAGS = { user: "text" } as const;
 export const HAND_FLAGS = { comment: "text", ...NOTE_FLAGS } as const;
 export const ACK_FLAGS = { for: "text", ...HAND_FLAGS } as const;
 
-export async function takeAlerts(flags: Flags, context: CommandContext): Promise<void> {
-  const body = { ...saidBy(flags, context), duration: flags.text("for") };
-  await change(flags.rest, body, context, (who) => `${who} has it`);
+export async function acknowledgeAlerts(flags: Flags, context: CommandContext): Promise<void> {
+  const body = { ...userAndComment(flags, context), duration: flags.text("for") };
+  await postAck(flags.rest, body, context, (user) => `${user} has it`);
 }
 
-export async function giveAlertsBack({ rest }: Flags, context: CommandContext): Promise<void> {
-  await change(rest, { action: "give back" }, context, () => "nobody has it");
+export async function unacknowledgeAlerts({ rest }: Flags, context: CommandContext): Promise<void> {
+  await postAck(rest, { action: "give back" }, context, () => "nobody has it");
 }
 
-export async function handAlertOver(flags: Flags, context: CommandContext): Promise<void> {
+export async function reassignAlert(flags: Flags, context: CommandContext): Promise<void> {
   const [topic, event, handler, ...more] = flags.rest;
   if (topic === undefined || event === undefined || handler === undefined || more.length > 0) {
     throw new UsageError("Must provide a topic ID, an event ID and a handler ID.");
   }
-  const body = { ...saidBy(flags, context), action: "hand", handler };
-  const said = (who: string) => `${handler} notifies; ${who} has it until somebody takes it`;
-  await change([topic, event], body, context, said);
+  const body = { ...userAndComment(flags, context), action: "hand", handler };
+  const formatResult = (user: string) =>
+    `${handler} notifies; ${user} has it until somebody takes it`;
+  await postAck([topic, event], body, context, formatResult);
 }
 
-export async function noteOnAlert(flags: Flags, context: CommandContext): Promise<void> {
+export async function addNote(flags: Flags, context: CommandContext): Promise<void> {
   const [topic, event, comment, ...more] = flags.rest;
   if (topic === undefined || event === undefined || comment === undefined || more.length > 0) {
     throw new UsageError("Must provide a topic ID, an event ID and a text.");
@@ -39,29 +40,29 @@ export async function noteOnAlert(flags: Flags, context: CommandContext): Promis
     comment,
     user: flags.text("user") ?? userName(context.environment),
   };
-  await change([topic, event], body, context, (who) => `${who} has it, and sees the note`);
+  await postAck([topic, event], body, context, (user) => `${user} has it, and sees the note`);
 }
 
-function saidBy(flags: Flags, { environment }: CommandContext) {
+function userAndComment(flags: Flags, { environment }: CommandContext) {
   return { user: flags.text("user") ?? userName(environment), comment: flags.text("comment") };
 }
 
-async function change(
+async function postAck(
   names: readonly string[],
   body: object,
   context: CommandContext,
-  said: (who: string) => string,
+  formatResult: (user: string) => string,
 ): Promise<void> {
   const [topic, event, ...more] = names;
   if (topic === undefined || event === undefined || more.length > 0) {
     throw new UsageError("Must provide a topic ID and an event ID.");
   }
   const alerts = [{ topic, event }];
-  const answer = record(await context.api.post("/alerts/acks", { alerts, ...body }));
-  const lines = records(answer, "acks").map(
-    (ack) => `${text(ack, "event")}: ${said(text(ack, "user"))}`,
+  const response = record(await context.api.post("/alerts/acks", { alerts, ...body }));
+  const lines = records(response, "acks").map(
+    (ack) => `${text(ack, "event")}: ${formatResult(text(ack, "user"))}`,
   );
-  const unreached = Array.isArray(answer["unreached"]) ? answer["unreached"] : [];
+  const unreached = Array.isArray(response["unreached"]) ? response["unreached"] : [];
   const warning = `Not reached, may still notify: ${unreached.join(", ")}`;
-  report(context, answer, unreached.length === 0 ? lines : [...lines, warning]);
+  report(context, response, unreached.length === 0 ? lines : [...lines, warning]);
 }

@@ -1,17 +1,17 @@
-/** `alert end`, and what commands say of alerts that no task ends any more. */
+/** `alert end`, and the warnings about orphaned alerts, which no task will resolve. */
 
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { type JsonRecord, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type CommandContext, UsageError } from "../command.ts";
-import { visible } from "../output/escape-controls.ts";
-import { say } from "../output/messages.ts";
+import { escapeControls } from "../output/escape-controls.ts";
+import { printMessage } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 import { userName } from "../user-name.ts";
 
 export const END_FLAGS = { task: "text", force: "boolean", user: "text" } as const;
 
-export async function endAlerts(flags: Flags, context: CommandContext): Promise<void> {
+export async function resolveAlerts(flags: Flags, context: CommandContext): Promise<void> {
   const [topic, event, ...more] = flags.rest;
   const task = flags.text("task");
   const isNamed = topic !== undefined && event !== undefined && more.length === 0;
@@ -21,39 +21,42 @@ export async function endAlerts(flags: Flags, context: CommandContext): Promise<
   const user = flags.text("user") ?? userName(context.environment);
   const which = task === undefined ? { alerts: [{ topic, event }] } : { task };
   const body = { ...which, user, force: flags.isSet("force") };
-  const answer = record(await context.api.post("/alerts/ends", body));
-  const lines = records(answer, "ended").map((one) => `${text(one, "event")}: over`);
-  report(context, answer, lines);
+  const response = record(await context.api.post("/alerts/ends", body));
+  const lines = records(response, "ended").map((one) => `${text(one, "event")}: over`);
+  report(context, response, lines);
 }
 
-/** Says which alerts of these tasks stay open, and how to end them. Servers that do not know say nothing. */
-export async function tellStuck(context: CommandContext, tasks: readonly string[]): Promise<void> {
+/** Warns about the orphaned alerts of these tasks. Older servers do not report orphans. */
+export async function warnOfOrphansOfTasks(
+  context: CommandContext,
+  tasks: readonly string[],
+): Promise<void> {
   const { api, dryRun, output } = context;
   if (tasks.length === 0 || dryRun !== undefined || output !== "table") return;
-  const answer = await api.get("/alerts/events?min-level=INFO").catch(() => undefined);
+  const response = await api.get("/alerts/events?min-level=INFO").catch(() => undefined);
   const changed = new Set(tasks);
-  const events = answer === undefined ? [] : records(answer, "events");
-  await sayStuck(
+  const events = response === undefined ? [] : records(response, "events");
+  await warnOfOrphans(
     context,
     events.filter((event) => changed.has(text(event, "task"))),
   );
 }
 
-/** Lines for so many reasons; the rest is counted. */
+/** Further reasons are only counted. */
 const REASONS_MAX = 10;
 
-/** The same of events as the server lists them, a line for each reason. */
-export async function sayStuck(
+/** Prints one warning per reason for the orphaned alerts among `events`. */
+export async function warnOfOrphans(
   { api, environment, output }: CommandContext,
   events: readonly JsonRecord[],
 ): Promise<void> {
   if (output !== "table") return;
   const warn = (line: string): Promise<void> =>
-    say(environment, "warn", `warning: ${visible(line)}`);
-  const stuck = events.filter((event) => text(event, "stuck") !== "");
-  const reasons = [...Map.groupBy(stuck, (event) => text(event, "stuck"))];
-  const usual = environment.variables["KAPACITOR_URL"] || "http://localhost:9092";
-  const server = usual.includes(new URL(api.origin).host) ? "" : `-url ${api.origin} `;
+    printMessage(environment, "warn", `warning: ${escapeControls(line)}`);
+  const orphans = events.filter((event) => text(event, "stuck") !== "");
+  const reasons = [...Map.groupBy(orphans, (event) => text(event, "stuck"))];
+  const defaultUrl = environment.variables["KAPACITOR_URL"] || "http://localhost:9092";
+  const server = defaultUrl.includes(new URL(api.origin).host) ? "" : `-url ${api.origin} `;
   for (const [reason, alerts] of reasons.slice(0, REASONS_MAX)) {
     const isOne = alerts.length === 1;
     const what = isOne ? "1 alert stays open" : `${alerts.length} alerts stay open`;

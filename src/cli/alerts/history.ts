@@ -1,4 +1,4 @@
-/** `alert history`: what happened, with the marks that people made. */
+/** `alert history`: level changes and marks, newest first. */
 
 import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
@@ -31,23 +31,23 @@ export async function showHistory(flags: Flags, context: CommandContext): Promis
       return given === undefined ? [] : [[name, readPastTime(given, environment)]];
     }),
   );
-  const words = flags.text("text");
+  const searchText = flags.text("text");
   const query = {
     ...times,
     ...(topic === undefined ? {} : { topic }),
     ...(id === undefined ? {} : { id }),
     level: (flags.text("level") ?? "").split(",").filter((one) => one !== ""),
     match: flags.text("match") ?? "",
-    ...(words === undefined ? {} : { text: words }),
+    ...(searchText === undefined ? {} : { text: searchText }),
   };
   const { events, next } = await readEvents(context, query, limit);
-  const marks = await readMarks(context, times, { events, isWhole: next === "" });
+  const marks = await readMarks(context, times, { events, isComplete: next === "" });
   const { timeZone } = environment;
   const rows = [...events.map(eventRow), ...marks.map(markRow)]
     .sort((a, b) => b.atMs - a.atMs)
     .map(({ time, cells }) => [formatLocalTime(time, timeZone, true), ...cells]);
-  const heads = ["Time", "Level", "Topic", "Event", "Notified", "Message"];
-  report(context, { events, marks, next }, tableLines(heads, rows));
+  const headers = ["Time", "Level", "Topic", "Event", "Notified", "Message"];
+  report(context, { events, marks, next }, tableLines(headers, rows));
 }
 
 async function readEvents(
@@ -59,22 +59,22 @@ async function readEvents(
   let next = "";
   do {
     const page = String(Math.min(PAGE, limit - events.length));
-    const answer = await api.get("/alerts/history", { ...query, limit: page, after: next });
-    events.push(...records(answer, "events"));
-    next = text(answer, "next");
+    const response = await api.get("/alerts/history", { ...query, limit: page, after: next });
+    events.push(...records(response, "events"));
+    next = text(response, "next");
   } while (next !== "" && events.length < limit);
   return { events, next };
 }
 
-/** Those of the time that is shown. */
+/** Fetches the marks in the time range that the listed events cover. */
 async function readMarks(
   { api }: CommandContext,
   times: Readonly<Record<string, string>>,
-  shown: { readonly events: readonly JsonRecord[]; readonly isWhole: boolean },
+  shown: { readonly events: readonly JsonRecord[]; readonly isComplete: boolean },
 ): Promise<readonly JsonRecord[]> {
   const marks = records(await api.get("/alerts/marks", times), "marks");
   const first = shown.events.at(-1);
-  if (shown.isWhole || first === undefined) return marks;
+  if (shown.isComplete || first === undefined) return marks;
   return marks.filter((mark) => Date.parse(text(mark, "time")) >= Date.parse(text(first, "time")));
 }
 
@@ -88,12 +88,12 @@ function eventRow(event: JsonRecord): Row {
   const time = text(event, "time");
   // Only the last outcome of a handler counts: its notification may have been sent after a silence.
   const last = new Map(records(event, "handlers").map((end) => [text(end, "handler"), end]));
-  // Handlers that did not want the event are shown only in its trace.
-  const wanted = [...last.values()].filter((end) => text(end, "outcome") !== "unwanted");
-  const told = last.size > 0 && wanted.length === 0 ? ["nobody"] : wanted.map(shownEnd);
+  // Handlers that did not match the event appear only in its trace.
+  const matched = [...last.values()].filter((end) => text(end, "outcome") !== "unwanted");
+  const notified = last.size > 0 && matched.length === 0 ? ["nobody"] : matched.map(formatOutcome);
   const level = `${text(event, "previousLevel")}→${text(event, "level")}`;
   const names = [text(event, "topic"), text(event, "id")];
-  const cells = [level, ...names, told.join(", "), text(event, "message")];
+  const cells = [level, ...names, notified.join(", "), text(event, "message")];
   return { time, atMs: Date.parse(time), cells };
 }
 
@@ -103,8 +103,8 @@ function markRow(mark: JsonRecord): Row {
   return { time, atMs: Date.parse(time), cells };
 }
 
-/** The name alone when the handler has sent its notification; otherwise with the outcome, or the reason of a failure. */
-function shownEnd(end: JsonRecord): string {
+/** The handler's name, followed by the outcome or the error if it sent no notification. */
+function formatOutcome(end: JsonRecord): string {
   const [handler, outcome, reason] = ["handler", "outcome", "reason"].map((key) => text(end, key));
   if (outcome === "told") return handler ?? "";
   return handler === "" ? `${outcome}` : `${handler} (${outcome === "failed" ? reason : outcome})`;

@@ -1,4 +1,4 @@
-/** `alert mark`, `alert unmark` and `alert marks`: moments that people name in the history. */
+/** `alert mark`, `alert unmark` and `alert marks`: annotations in the alert history. */
 
 import { pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
@@ -11,17 +11,17 @@ import { userName } from "../user-name.ts";
 export const MARK_FLAGS = { at: "text", user: "text" } as const;
 export const MARKS_FLAGS = { since: "text" } as const;
 
-export async function markMoment(flags: Flags, context: CommandContext): Promise<void> {
-  const said = flags.rest.join(" ");
-  if (said.trim() === "") throw new UsageError("Must provide what happened.");
+export async function addMark(flags: Flags, context: CommandContext): Promise<void> {
+  const note = flags.rest.join(" ");
+  if (note.trim() === "") throw new UsageError("Must provide what happened.");
   const { environment, api } = context;
   const at = flags.text("at");
-  const made = await api.post("/alerts/marks", {
-    text: said,
+  const created = await api.post("/alerts/marks", {
+    text: note,
     time: at === undefined ? undefined : readPastTime(at, environment),
     user: flags.text("user") ?? userName(environment),
   });
-  report(context, record(made), [text(record(made), "id")]);
+  report(context, record(created), [text(record(created), "id")]);
 }
 
 export async function unmark({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {
@@ -34,12 +34,12 @@ export async function listMarks(flags: Flags, context: CommandContext): Promise<
   const { environment, api } = context;
   const since = flags.text("since");
   const query = since === undefined ? {} : { since: readPastTime(since, environment) };
-  const answer = await api.get("/alerts/marks", query);
-  const rows = records(answer, "marks").map((mark) => [
+  const response = await api.get("/alerts/marks", query);
+  const rows = records(response, "marks").map((mark) => [
     text(mark, "id"),
     formatLocalTime(text(mark, "time"), environment.timeZone),
     text(mark, "user"),
     text(mark, "text"),
   ]);
-  report(context, answer, tableLines(["ID", "Time", "User", "Text"], rows));
+  report(context, response, tableLines(["ID", "Time", "User", "Text"], rows));
 }

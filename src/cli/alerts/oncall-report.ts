@@ -1,4 +1,4 @@
-/** `oncall report`: what woke whom, when somebody had it, and what would have let people sleep. */
+/** `oncall report`: which alerts notified whom, and which rule changes would reduce the noise. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { record, text } from "../api-client/api.ts";
@@ -16,6 +16,6 @@ export async function showOncallReport(flags: Flags, context: CommandContext): P
     throw new UsageError(`-past ${past}: write how long, as 1d or 12h`);
   }
   const query = { from: past, tried: "true", ...(rota === undefined ? {} : { rota }) };
-  const answer = record(await context.api.get("/oncall/report", query));
-  report(context, answer, text(answer, "text").split("\n"));
+  const response = record(await context.api.get("/oncall/report", query));
+  report(context, response, text(response, "text").split("\n"));
 }

@@ -1,4 +1,6 @@
-/** `alert summary`: how many alerts a time had, how long they lasted, and who was the noisiest. */
+/**
+ * `alert summary`: alert counts and durations for a time range, and the noisiest alerts and tasks.
+ */
 
 import { records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
@@ -16,23 +18,27 @@ export async function showSummary(flags: Flags, context: CommandContext): Promis
     since: readPastTime(flags.text("since") ?? "7d", environment),
     until: readPastTime(flags.text("until") ?? "0s", environment),
   };
-  const answer = await api.get("/alerts/history/summary", query);
-  const [since, until] = [text(answer, "since"), text(answer, "until")].map((time) =>
+  const response = await api.get("/alerts/history/summary", query);
+  const [since, until] = [text(response, "since"), text(response, "until")].map((time) =>
     formatLocalTime(time, environment.timeZone),
   );
-  const noise = (list: string, name: string, more: readonly string[]): readonly string[] => {
-    const rows = records(answer, list).map((one) =>
+  const noisiestTable = (
+    list: string,
+    name: string,
+    more: readonly string[],
+  ): readonly string[] => {
+    const rows = records(response, list).map((one) =>
       ["alerts", "trouble", "level", ...more].map((key) => text(one, key)),
     );
-    const heads = ["Alerts", "Trouble", "Worst", ...more.map((_, i) => (i === 0 ? name : ""))];
-    return rows.length === 0 ? [] : ["", ...tableLines(heads, rows)];
+    const headers = ["Alerts", "Trouble", "Worst", ...more.map((_, i) => (i === 0 ? name : ""))];
+    return rows.length === 0 ? [] : ["", ...tableLines(headers, rows)];
   };
-  report(context, answer, [
+  report(context, response, [
     `From ${since} to ${until}`,
-    `Alerts: ${text(answer, "alerts")}`,
-    `Recoveries: ${text(answer, "recoveries")}`,
-    `Mean time to recovery: ${text(answer, "meanTimeToRecovery") || "-"}`,
-    ...noise("events", "Event", ["topic", "id"]),
-    ...noise("tasks", "Task", ["task"]),
+    `Alerts: ${text(response, "alerts")}`,
+    `Recoveries: ${text(response, "recoveries")}`,
+    `Mean time to recovery: ${text(response, "meanTimeToRecovery") || "-"}`,
+    ...noisiestTable("events", "Event", ["topic", "id"]),
+    ...noisiestTable("tasks", "Task", ["task"]),
   ]);
 }

@@ -1,9 +1,9 @@
 /**
- * The API from the client's side: requests, credentials, and answers read into plain records.
+ * The HTTP client of the CLI.
  *
- * Credentials come from the URL: `user:password@` becomes Basic, `?u=…&p=…` goes with every request.
- * Answers are checked where their members are read, so a server of another version gives an error, not
- * nonsense. A failure carries the server's own text.
+ * Credentials come from the URL: `user:password@` becomes Basic authentication, and `?u=…&p=…` is
+ * added to every request. Responses are validated where their properties are read, so an
+ * incompatible server causes an error instead of wrong output.
  */
 
 import { errorCode, errorMessage } from "#lib/errors.ts";
@@ -12,8 +12,8 @@ import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { UrlError } from "../command.ts";
 
-/** The server refused, or cannot be reached. `status` 0 means there was no answer. */
-export class ApiFailure extends Error {
+/** The server rejected a request or is unreachable. `status` is 0 if there was no response. */
+export class ApiError extends Error {
   override name = "ApiFailure";
   readonly status: number;
 
@@ -28,45 +28,45 @@ export type Query = Readonly<Record<string, string | readonly string[]>>;
 
 const ROOT = "/kapacitor/v1";
 
-/** The number of rows that a list request asks for at once. */
+/** The page size of list requests. */
 const PAGE_ROWS = 100;
 
-/** The longest time in which a port that closed a plain connection may answer by TLS, ms. */
-const TLS_TRIAL_MS = 2_000;
+/** Timeout of the probe that checks whether a port expects TLS. */
+const TLS_PROBE_TIMEOUT_MS = 2_000;
 
-/** Pages fetched for one list; beyond, the list is refused rather than endless. */
+/** Guards against a server whose pagination never ends. */
 const PAGES_MAX = 100_000;
 
 export interface ApiOptions {
   readonly url: string;
   readonly skipVerify: boolean;
-  /** Advice in the error message when the server does not answer. */
-  readonly advice?: string;
-  /** Called with the server's warning about a request that it has carried out. */
+  /** Appended to the error message when the server is unreachable. */
+  readonly hint?: string;
+  /** Called with the warning header of a successful response. */
   readonly warn?: (text: string) => Promise<void>;
-  /** Milliseconds after which a request is given up; no limit when absent. */
-  readonly requestTimeMaxMs?: number;
+  /** The default is no timeout. */
+  readonly requestTimeoutMs?: number;
 }
 
-interface Extra {
+interface RequestOptions {
   readonly body?: unknown;
   readonly signal?: AbortSignal;
   readonly accept?: string | undefined;
-  /** False: the answer may be quiet for as long as it likes; else the runtime gives up after five minutes. */
+  /** `false` disables the runtime's idle timeout of five minutes. */
   readonly timeout?: false;
 }
 
-/** Servers that know `restart=true` say so with it. */
+/** Set by servers that support `restart=true`. */
 const RESTARTED_HEADER = "X-Kapacitor-Restarted";
 
 export class ApiClient {
-  /** `http://host:9092`, without who asks. */
+  /** For example `http://host:9092`, without credentials. */
   readonly origin: string;
   readonly #authorization: string | undefined;
   readonly #credentials: readonly (readonly [string, string])[];
   readonly #skipVerify: boolean;
-  readonly #requestTimeMaxMs: number | undefined;
-  readonly #advice: string;
+  readonly #requestTimeoutMs: number | undefined;
+  readonly #hint: string;
   readonly #warn: ApiOptions["warn"];
 
   /** Throws `UrlError`. */
@@ -75,8 +75,8 @@ export class ApiClient {
     this.origin = url.origin;
     this.#skipVerify = options.skipVerify;
     this.#warn = options.warn;
-    this.#requestTimeMaxMs = options.requestTimeMaxMs;
-    this.#advice = options.advice === undefined ? "" : `; ${options.advice}`;
+    this.#requestTimeoutMs = options.requestTimeoutMs;
+    this.#hint = options.hint === undefined ? "" : `; ${options.hint}`;
     this.#authorization =
       url.username === ""
         ? undefined
@@ -87,7 +87,7 @@ export class ApiClient {
     });
   }
 
-  /** A path below the API root, or a link's `href` as the server gave it. */
+  /** `path` is relative to the API root, or is the `href` of a link from the server. */
   async get(path: string, query: Query = {}, signal?: AbortSignal): Promise<JsonRecord> {
     return record(await this.#json("GET", path, query, undefined, signal));
   }
@@ -105,8 +105,8 @@ export class ApiClient {
   }
 
   /**
-   * Changes a running task and has it started anew; a server that can do both at once changes it whole or not at all.
-   * `force`: whatever its handlers lack.
+   * Updates and restarts a running task, atomically if the server supports that. With `force`, the
+   * task starts even if a service that it uses is disabled.
    */
   async restart(path: string, body: unknown, force: boolean): Promise<unknown> {
     const forced: Query = force ? { force: "true" } : {};
@@ -120,39 +120,36 @@ export class ApiClient {
     await this.#json("DELETE", path, {});
   }
 
-  /** `undefined` when there is no such thing. */
+  /** Like `get`, but returns `undefined` for a 404. */
   async find(path: string, query: Query = {}): Promise<JsonRecord | undefined> {
     try {
       return await this.get(path, query);
     } catch (error) {
-      if (error instanceof ApiFailure && error.status === 404) return undefined;
+      if (error instanceof ApiError && error.status === 404) return undefined;
       throw error;
     }
   }
 
-  /** All rows of a list, page by page. `key` names the list in the answer. */
+  /** Fetches all pages of a list. `key` is the property of the response that holds the rows. */
   async list(path: string, key: string, query: Query): Promise<readonly JsonRecord[]> {
     const rows: JsonRecord[] = [];
     for (let page = 0; page < PAGES_MAX; page++) {
       const offset = String(page * PAGE_ROWS);
-      const answer = await this.get(path, { ...query, limit: String(PAGE_ROWS), offset });
-      const found = records(answer, key);
+      const response = await this.get(path, { ...query, limit: String(PAGE_ROWS), offset });
+      const found = records(response, key);
       rows.push(...found);
       if (found.length < PAGE_ROWS) return rows;
     }
     throw new Error(`the server's list of ${key} does not end`);
   }
 
-  /** The body as it is. */
+  /** Fetches the raw response body. */
   async bytes(path: string): Promise<{ readonly bytes: Uint8Array; readonly headers: Headers }> {
     const response = await this.#send("GET", path, {});
     return { bytes: await response.bytes(), headers: response.headers };
   }
 
-  /**
-   * Hands on the body piece by piece until it ends or the signal is aborted. `accept` is the form wanted, for
-   * answers that have several.
-   */
+  /** Passes the body to the callback in chunks until it ends or the signal is aborted. */
   async stream(
     path: string,
     options: {
@@ -160,37 +157,38 @@ export class ApiClient {
       readonly signal: AbortSignal;
       readonly accept?: string | undefined;
     },
-    take: (text: string) => void,
+    onChunk: (text: string) => void,
   ): Promise<void> {
     const { query, signal, accept } = options;
     try {
       const response = await this.#send("GET", path, query, { signal, accept, timeout: false });
       const decoder = new TextDecoder();
-      for await (const chunk of response.body ?? []) take(decoder.decode(chunk, { stream: true }));
+      for await (const chunk of response.body ?? [])
+        onChunk(decoder.decode(chunk, { stream: true }));
     } catch (error) {
       if (!signal.aborted) throw error;
     }
   }
 
   /**
-   * Hands on a big body piece by piece; `total` is its announced length. Resolves with both lengths, which
-   * differ when the body broke off; without an announced length that is an `ApiFailure`.
+   * Streams a large body to the callback. `received` is less than `total` if the download was cut
+   * short. Without a Content-Length, a download that is cut short throws `ApiError`.
    */
   async download(
     path: string,
-    take: (bytes: Uint8Array, total: number | undefined) => void,
+    onChunk: (bytes: Uint8Array, total: number | undefined) => void,
   ): Promise<{ readonly received: number; readonly total: number }> {
     const response = await this.#send("GET", path, {});
     const announced = response.headers.get("content-length");
     const total = announced === null ? undefined : Number(announced);
     let received = 0;
     try {
-      for await (const piece of pieces(response)) {
+      for await (const piece of chunks(response)) {
         received += piece.length;
-        take(piece, total);
+        onChunk(piece, total);
       }
     } catch (error) {
-      if (!(error instanceof ApiFailure) || total === undefined) throw error;
+      if (!(error instanceof ApiError) || total === undefined) throw error;
     }
     return { received, total: total ?? received };
   }
@@ -210,28 +208,37 @@ export class ApiClient {
     const text = await response.text();
     if (text.trim() === "") return undefined;
     const parsed = parseJson(text);
-    if (!parsed.ok) throw new ApiFailure(response.status, `invalid response: ${parsed.error}`);
+    if (!parsed.ok) throw new ApiError(response.status, `invalid response: ${parsed.error}`);
     return parsed.value;
   }
 
-  async #send(method: string, path: string, query: Query, extra: Extra = {}): Promise<Response> {
+  async #send(
+    method: string,
+    path: string,
+    query: Query,
+    extra: RequestOptions = {},
+  ): Promise<Response> {
     const response = await this.#fetch(method, this.#url(path, query), extra);
     const warning = response.headers.get(WARNING_HEADER);
     if (warning !== null) await this.#warn?.(textOfHeader(warning));
     if (response.ok) return response;
     const text = failureText(response.status, await response.text());
-    const isUnnamed = this.#authorization === undefined && this.#credentials.length === 0;
-    const name = response.status === 401 && isUnnamed ? `; ${this.#wantsUser()}` : "";
-    throw new ApiFailure(response.status, text + name);
+    const isAnonymous = this.#authorization === undefined && this.#credentials.length === 0;
+    const name = response.status === 401 && isAnonymous ? `; ${this.#credentialsHint()}` : "";
+    throw new ApiError(response.status, text + name);
   }
 
-  #wantsUser(): string {
+  #credentialsHint(): string {
     const { protocol, host } = new URL(this.origin);
     return `say who asks: ${protocol}//USER:PASSWORD@${host} as -url or KAPACITOR_URL`;
   }
 
-  async #fetch(method: string, url: string, { body, accept, ...extra }: Extra): Promise<Response> {
-    const timeMax = this.#requestTimeMaxMs;
+  async #fetch(
+    method: string,
+    url: string,
+    { body, accept, ...extra }: RequestOptions,
+  ): Promise<Response> {
+    const timeMax = this.#requestTimeoutMs;
     const signal = timeMax === undefined ? extra.signal : AbortSignal.timeout(timeMax);
     try {
       return await fetch(url, {
@@ -249,12 +256,12 @@ export class ApiClient {
       });
     } catch (error) {
       const reason = reasonOf(error, this.origin);
-      const way = (await schemeAdvice(this.origin, reason)) ?? this.#advice;
+      const remedy = (await schemeHint(this.origin, reason)) ?? this.#hint;
       const trust = /certificate/i.test(reason)
         ? "; SSL_CERT_FILE=ca.pem in the environment trusts its authority"
         : "";
-      const message = `cannot reach ${this.origin}: ${reason}${trust}${way}`;
-      throw new ApiFailure(0, message, { cause: error });
+      const message = `cannot reach ${this.origin}: ${reason}${trust}${remedy}`;
+      throw new ApiError(0, message, { cause: error });
     }
   }
 
@@ -271,16 +278,16 @@ export class ApiClient {
 }
 
 /**
- * The pieces of a body. A body that breaks off throws `ApiFailure`, which distinguishes it from errors of the code that reads the
- * pieces.
+ * Yields the chunks of a body. Read errors become `ApiError`, to distinguish them from errors in
+ * the consumer.
  */
-async function* pieces(response: Response): AsyncGenerator<Uint8Array> {
+async function* chunks(response: Response): AsyncGenerator<Uint8Array> {
   const reader = response.body?.getReader();
   if (reader === undefined) return;
   try {
     for (;;) {
       const { value } = await reader.read().catch((cause: unknown) => {
-        throw new ApiFailure(200, `the answer broke off: ${errorMessage(cause)}`, { cause });
+        throw new ApiError(200, `the answer broke off: ${errorMessage(cause)}`, { cause });
       });
       if (value === undefined) return;
       yield value;
@@ -302,16 +309,19 @@ function reasonOf(error: unknown, origin: string): string {
   }
 }
 
-/** Advice to use the other scheme, if that works. Ports that speak TLS close a plain HTTP connection without an answer. */
-async function schemeAdvice(origin: string, reason: string): Promise<string | undefined> {
+/**
+ * Suggests the other URL scheme if that would work. A TLS port closes plain HTTP connections
+ * without a response.
+ */
+async function schemeHint(origin: string, reason: string): Promise<string | undefined> {
   const { protocol, host } = new URL(origin);
   if (protocol === "https:") {
     return reason.includes("TLS handshake") ? `; without TLS: http://${host}` : undefined;
   }
   if (!/closed unexpectedly/.test(reason)) return undefined;
-  const signal = AbortSignal.timeout(TLS_TRIAL_MS);
-  const asked = { method: "HEAD", signal, tls: { rejectUnauthorized: false } };
-  const speaksTls = await fetch(`https://${host}${ROOT}/ping`, asked).then(
+  const signal = AbortSignal.timeout(TLS_PROBE_TIMEOUT_MS);
+  const probe = { method: "HEAD", signal, tls: { rejectUnauthorized: false } };
+  const speaksTls = await fetch(`https://${host}${ROOT}/ping`, probe).then(
     () => true,
     () => false,
   );
@@ -338,7 +348,7 @@ function failureText(status: number, body: string): string {
   return `invalid response: code ${status}: body: ${body}`;
 }
 
-/** One part of a path; everything that could end or change it is escaped. */
+/** Escapes one path segment. */
 export function pathPart(text: string): string {
   return encodeURIComponent(text);
 }
@@ -347,17 +357,17 @@ export function record(value: unknown): JsonRecord {
   if (isRecord(value)) {
     return Object.fromEntries(Object.entries(value));
   }
-  throw new ApiFailure(200, "invalid response: an object was expected");
+  throw new ApiError(200, "invalid response: an object was expected");
 }
 
 export function records(from: JsonRecord, key: string): readonly JsonRecord[] {
   const value = from[key];
   if (value === null || value === undefined) return [];
-  if (!Array.isArray(value)) throw new ApiFailure(200, `invalid response: ${key} is not a list`);
+  if (!Array.isArray(value)) throw new ApiError(200, `invalid response: ${key} is not a list`);
   return value.map(record);
 }
 
-/** A member as text; absent ones are empty. */
+/** A property as a string; empty if it is missing. */
 export function text(from: JsonRecord, key: string): string {
   const value = from[key];
   return value === undefined || value === null ? "" : String(value);

@@ -1,39 +1,39 @@
-/** Connects to the server that `-url` and `-skipVerify` name, else the environment, else the default. */
+/** Creates the API client from `-url` and `-skipVerify`, the environment, or the defaults. */
 
 import { parseGoBool } from "#config/go-values.ts";
 import type { FlagSpec, Flags } from "../arguments/flags.ts";
 import type { CliEnvironment } from "../environment.ts";
-import { say } from "../output/messages.ts";
+import { printMessage } from "../output/messages.ts";
 import { ApiClient } from "./api.ts";
 
 export const CONNECTION_FLAGS: FlagSpec = { url: "text", skipVerify: "boolean" };
 
 const DEFAULT_URL = "http://localhost:9092";
-const NAME_ONE = "start kapacitord here, or name another server with -url or KAPACITOR_URL";
+const NO_SERVER_HINT = "start kapacitord here, or name another server with -url or KAPACITOR_URL";
 
 /** Throws `UrlError`, or `Error` when `KAPACITOR_UNSAFE_SSL` is not a boolean. */
 export function connect(
   flags: Flags,
   environment: CliEnvironment,
-  limits: { readonly requestTimeMaxMs?: number } = {},
+  limits: { readonly requestTimeoutMs?: number } = {},
 ): ApiClient {
   const { variables } = environment;
-  const named = flags.text("url") ?? (variables["KAPACITOR_URL"] || undefined);
-  const said = new Set<string>();
+  const givenUrl = flags.text("url") ?? (variables["KAPACITOR_URL"] || undefined);
+  const printed = new Set<string>();
   return new ApiClient({
-    url: named ?? DEFAULT_URL,
-    ...(named === undefined ? { advice: NAME_ONE } : {}),
+    url: givenUrl ?? DEFAULT_URL,
+    ...(givenUrl === undefined ? { hint: NO_SERVER_HINT } : {}),
     async warn(text) {
-      if (said.has(text)) return;
-      said.add(text);
-      await say(environment, "warn", `warning: ${text}`);
+      if (printed.has(text)) return;
+      printed.add(text);
+      await printMessage(environment, "warn", `warning: ${text}`);
     },
-    skipVerify: flags.isSet("skipVerify") || unsafe(variables),
+    skipVerify: flags.isSet("skipVerify") || isUnsafeSsl(variables),
     ...limits,
   });
 }
 
-function unsafe(variables: CliEnvironment["variables"]): boolean {
+function isUnsafeSsl(variables: CliEnvironment["variables"]): boolean {
   const text = variables["KAPACITOR_UNSAFE_SSL"] ?? "";
   if (text === "") return false;
   const value = parseGoBool(text);

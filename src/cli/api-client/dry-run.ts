@@ -1,15 +1,16 @@
 /**
- * `-dry-run`: commands run as always, but requests that would change something are described instead of sent.
+ * `-dry-run`: commands run normally, but mutating requests are described instead of sent.
  *
- * So no command can change anything by mistake. The server still checks definitions, and names of objects to change must exist.
+ * Because this wraps the API client, no command can change the server by accident. The server still
+ * validates definitions, and the objects to change must exist.
  */
 
 import { encodeJson } from "#lib/formats/json.ts";
-import { visible } from "../output/escape-controls.ts";
-import type { OutputForm } from "../output/output-form.ts";
+import { escapeControls } from "../output/escape-controls.ts";
+import type { OutputFormat } from "../output/output-form.ts";
 import {
   type ApiClient,
-  ApiFailure,
+  ApiError,
   type JsonRecord,
   pathPart,
   record,
@@ -27,44 +28,48 @@ export class DryRun {
 
   would(step: string): void {
     const stop = this.#steps.indexOf(step.replace(/^enable /, "disable "));
-    // Stopped and started again.
+    // A disable followed by an enable is reported as a restart.
     if (step.startsWith("enable ") && stop >= 0)
       this.#steps[stop] = step.replace(/^enable /, "restart ");
     else this.#steps.push(step);
   }
 }
 
-/** A line for each step, or JSON. */
-export function shownSteps({ steps }: DryRun, output: OutputForm): string {
+/** One line per step, or JSON. */
+export function formatSteps({ steps }: DryRun, output: OutputFormat): string {
   if (output === "json") return steps.length === 0 ? "" : `${encodeJson({ would: steps }, 2)}\n`;
-  return steps.map((step) => `would ${visible(step)}\n`).join("");
+  return steps.map((step) => `would ${escapeControls(step)}\n`).join("");
 }
 
-/** Changes nothing, and is asked before anything is changed. */
-export const CHECK = "/definitions/check";
+/** The route that validates definitions without storing them. */
+export const CHECK_PATH = "/definitions/check";
 
-/** A stand-in for answers to changes, with the fields that commands read. */
-const ANSWER = { id: "", status: "finished", success: true, link: { href: "" } };
+/**
+ * Returned in place of the response to a mutating request. It has the fields that commands read.
+ */
+const STUB_RESPONSE = { id: "", status: "finished", success: true, link: { href: "" } };
 
-/** A client that reads and does not write. */
-export function readingOnly(api: ApiClient, run: DryRun): ApiClient {
+/** Wraps a client so that mutating requests are recorded in `run` instead of sent. */
+export function readOnlyClient(api: ApiClient, run: DryRun): ApiClient {
   const change =
     (method: string) =>
     async (path: string, body: unknown = {}): Promise<unknown> => {
-      if (path === CHECK) return api.post(path, body);
+      if (path === CHECK_PATH) return api.post(path, body);
       const [plain = "", query = ""] = path.replace(/^\/kapacitor\/v1/, "").split("?");
-      const names = plain.split("/").slice(1).map(decodeURIComponent);
-      const request = { method, path: plain, names, query, body: record(body ?? {}) };
-      run.would(await stepOf(request, api));
-      return ANSWER;
+      const segments = plain.split("/").slice(1).map(decodeURIComponent);
+      const request = { method, path: plain, segments, query, body: record(body ?? {}) };
+      run.would(await describeRequest(request, api));
+      return STUB_RESPONSE;
     };
   return new Proxy(api, {
     get(target, name) {
       switch (name) {
-        // Commands that wait look whether it is done.
+        // Commands that wait for a job poll the link of the stub response.
         case "get":
           return (path: string, ...more: unknown[]): unknown =>
-            path === ANSWER.link.href ? ANSWER : Reflect.apply(target.get, target, [path, ...more]);
+            path === STUB_RESPONSE.link.href
+              ? STUB_RESPONSE
+              : Reflect.apply(target.get, target, [path, ...more]);
         case "post":
           return change("POST");
         case "patch":
@@ -73,15 +78,15 @@ export function readingOnly(api: ApiClient, run: DryRun): ApiClient {
           return async (path: string, body: unknown): Promise<unknown> => {
             for (const one of [body, { status: "disabled" }, { status: "enabled" }])
               await change("PATCH")(path, one);
-            return ANSWER;
+            return STUB_RESPONSE;
           };
         case "put":
           return change("PUT");
         case "delete":
           return change("DELETE");
         default: {
-          const member: unknown = Reflect.get(target, name, target);
-          return typeof member === "function" ? member.bind(target) : member;
+          const property: unknown = Reflect.get(target, name, target);
+          return typeof property === "function" ? property.bind(target) : property;
         }
       }
     },
@@ -90,18 +95,21 @@ export function readingOnly(api: ApiClient, run: DryRun): ApiClient {
 
 interface Request {
   readonly method: string;
-  /** Below the API's root. */
+  /** Relative to the API root. */
   readonly path: string;
-  /** Its parts, decoded. */
-  readonly names: readonly string[];
+  /** The decoded segments of `path`. */
+  readonly segments: readonly string[];
   readonly query: string;
   readonly body: JsonRecord;
 }
 
-/** Describes the effect of a request. Throws `ApiFailure` if the server would refuse it, as far as this can be checked. */
-async function stepOf(request: Request, api: ApiClient): Promise<string> {
-  const { method, path, names, body } = request;
-  const [kind = "", ...rest] = names[0] === "alerts" ? names.slice(1) : names;
+/**
+ * Describes the effect of a request. Throws `ApiError` if validation shows that the server would
+ * reject it.
+ */
+async function describeRequest(request: Request, api: ApiClient): Promise<string> {
+  const { method, path, segments, body } = request;
+  const [kind = "", ...rest] = segments[0] === "alerts" ? segments.slice(1) : segments;
   const id = rest.join("/");
   switch (kind) {
     case "tasks":
@@ -140,7 +148,7 @@ async function stepOf(request: Request, api: ApiClient): Promise<string> {
     case "recordings":
       return method === "DELETE"
         ? `delete ${kind.slice(0, -1)} ${id}`
-        : workStep(kind, id, body, api);
+        : jobStep(kind, id, body, api);
     case "cluster":
       return clusterStep(request, api);
     case "users":
@@ -164,22 +172,28 @@ const VERBS: Readonly<Record<string, string>> = {
   DELETE: "delete",
 };
 
-async function planStep({ method, path, names, body }: Request, api: ApiClient): Promise<string> {
-  const id = names[2] ?? "";
+async function planStep(
+  { method, path, segments, body }: Request,
+  api: ApiClient,
+): Promise<string> {
+  const id = segments[2] ?? "";
   if (method === "DELETE") await api.get(path);
   else await check(api, { plans: [{ ...body, id }] });
   return `${VERBS[method]} plan ${id}`;
 }
 
-async function rotaStep({ method, names }: Request, api: ApiClient): Promise<string> {
-  const [, id = "", what] = names;
+async function rotaStep({ method, segments }: Request, api: ApiClient): Promise<string> {
+  const [, id = "", what] = segments;
   await api.get(`/rotas/${pathPart(id)}`);
   if (what !== "calendar") return `send a marked test through all ways of the people of ${id}`;
   return `${method === "DELETE" ? "end" : "make"} the address of the calendar of ${id}`;
 }
 
-async function swapStep({ method, names, body }: Request, api: ApiClient): Promise<string> {
-  const [, , id = ""] = names;
+async function swapStep(
+  { method, segments, body }: Request,
+  api: ApiClient,
+): Promise<string> {
+  const [, , id = ""] = segments;
   if (method === "DELETE") return `end swap ${id}`;
   if (id !== "") return `accept swap ${id}`;
   const [rota, who] = [text(body, "rota"), text(body, "who")];
@@ -187,15 +201,18 @@ async function swapStep({ method, names, body }: Request, api: ApiClient): Promi
   return `give ${rota} to ${who}`;
 }
 
-/** Values may be secrets, and the server alone knows which. */
-function configStep(place: string, { set, delete: reset, remove }: JsonRecord): string {
-  if (Array.isArray(remove)) return `remove ${place}/${remove.join(", ")} from the configuration`;
-  if (Array.isArray(reset)) return `reset ${reset.join(", ")} of ${place}`;
-  return `set ${Object.keys(set ?? {}).join(", ")} of ${place}`;
+/** Prints only option names: values may be secrets, and only the server knows which are. */
+function configStep(element: string, { set, delete: reset, remove }: JsonRecord): string {
+  if (Array.isArray(remove)) return `remove ${element}/${remove.join(", ")} from the configuration`;
+  if (Array.isArray(reset)) return `reset ${reset.join(", ")} of ${element}`;
+  return `set ${Object.keys(set ?? {}).join(", ")} of ${element}`;
 }
 
-async function taskStep({ method, path, names, body }: Request, api: ApiClient): Promise<string> {
-  const id = names.slice(1).join("/") || text(body, "id");
+async function taskStep(
+  { method, path, segments, body }: Request,
+  api: ApiClient,
+): Promise<string> {
+  const id = segments.slice(1).join("/") || text(body, "id");
   if (method === "DELETE") return `delete task ${id}`;
   if (method === "POST") {
     await check(api, { tasks: [body] });
@@ -209,7 +226,10 @@ async function taskStep({ method, path, names, body }: Request, api: ApiClient):
   return `change task ${id}`;
 }
 
-/** The task after a change. Members that `body` lacks stay, except dbrps when the old or the new script declares them. */
+/**
+ * Applies a PATCH body to a task. Omitted properties keep their values, except `dbrps` when the old
+ * or new script declares them.
+ */
 function changedTask(id: string, old: JsonRecord, body: JsonRecord): JsonRecord {
   const templateId = text(body, "template-id") || text(old, "template-id");
   const script = text(body, "script") || text(old, "script");
@@ -225,7 +245,7 @@ function changedTask(id: string, old: JsonRecord, body: JsonRecord): JsonRecord 
 
 const NAMES_DBRP = /^\s*dbrp\s+"/m;
 
-async function workStep(
+async function jobStep(
   kind: "replays" | "recordings",
   how: string,
   body: JsonRecord,
@@ -244,26 +264,29 @@ async function workStep(
   return how === "stream" ? `record what task ${task} gets` : `record ${what}`;
 }
 
-async function clusterStep({ method, names, body }: Request, api: ApiClient): Promise<string> {
-  const [, kind, id = ""] = names;
+async function clusterStep(
+  { method, segments, body }: Request,
+  api: ApiClient,
+): Promise<string> {
+  const [, kind, id = ""] = segments;
   if (kind === "tokens") return "make a token";
   if (method === "POST") return `add member ${text(body, "rpc-address")}`;
   const members = records(await api.get("/cluster"), "members");
-  if (members.every((member) => text(member, "id") !== id))
-    throw new ApiFailure(404, `unknown member ${id}`);
+  if (members.every((property) => text(property, "id") !== id))
+    throw new ApiError(404, `unknown member ${id}`);
   return `remove member ${id}`;
 }
 
-/** Throws the first thing that the server would refuse. */
+/** Validates definitions on the server and throws the first error. */
 async function check(api: ApiClient, set: JsonRecord, query = ""): Promise<void> {
-  let answer: unknown;
+  let response: unknown;
   try {
-    answer = await api.post(`${CHECK}${query === "" ? "" : `?${query}`}`, set);
+    response = await api.post(`${CHECK_PATH}${query === "" ? "" : `?${query}`}`, set);
   } catch (error) {
-    // An older server has no such check, so nothing is refused.
-    if (error instanceof ApiFailure && error.status === 404) return;
+    // Older servers do not have the validation route.
+    if (error instanceof ApiError && error.status === 404) return;
     throw error;
   }
-  const [problem] = records(record(answer), "problems");
-  if (problem !== undefined) throw new ApiFailure(400, text(problem, "error"));
+  const [problem] = records(record(response), "problems");
+  if (problem !== undefined) throw new ApiError(400, text(problem, "error"));
 }

@@ -1,11 +1,11 @@
-/** Live logs of the server until interrupted. */
+/** Follows the server's log until interrupted. */
 
 import type { CommandContext } from "../command.ts";
-import { visible } from "../output/escape-controls.ts";
+import { escapeControls } from "../output/escape-controls.ts";
 
 /**
- * Streams entries that match all `key=value` pairs: logfmt, or one JSON object a line. Throws `Error` for a
- * word that is not a pair.
+ * Streams the entries that match all `key=value` pairs, as logfmt or JSON lines. Throws `Error` for
+ * an argument that is not a pair.
  */
 export async function streamLogs(
   pairs: readonly string[],
@@ -21,5 +21,5 @@ export async function streamLogs(
   const path = "/kapacitor/v1preview/logs";
   const accept = output === "json" ? "application/json" : undefined;
   const options = { query, accept, signal: environment.interrupted() };
-  await api.stream(path, options, (text) => environment.out(visible(text)));
+  await api.stream(path, options, (text) => environment.out(escapeControls(text)));
 }

@@ -1,9 +1,9 @@
-/** Finding what patterns on the command line mean: the server matches, the client pages. */
+/** Resolves ID patterns from the command line. The server does the matching. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
 import type { CommandContext } from "../command.ts";
-import { visibleCell } from "../output/escape-controls.ts";
-import { say } from "../output/messages.ts";
+import { escapeCell } from "../output/escape-controls.ts";
+import { printMessage } from "../output/messages.ts";
 import { type ApiClient, type JsonRecord, link, pathPart, records, text } from "./api.ts";
 
 /** Links and IDs of tasks, templates, recordings or replays that match a glob. */
@@ -20,34 +20,43 @@ export async function matchingLinks(
   return rows.map((row) => ({ id: text(row, "id"), href: link(row) }));
 }
 
-/** A name that matches nothing is no failure, because scripts delete things that may be missing; people get a warning. */
-export async function warnOfNone(
+/**
+ * A pattern without matches is only a warning, because scripts delete objects that may not exist.
+ */
+export async function warnNoMatch(
   { environment, output }: Pick<CommandContext, "environment" | "output">,
   what: string,
   pattern: string,
-  near?: string,
+  nearest?: string,
 ): Promise<void> {
   // JSON output shows the empty list.
   if (output !== "table") return;
-  const meant = near === undefined ? "" : `; did you mean ${visibleCell(near)}?`;
-  await say(environment, "warn", `warning: no ${what} matches ${visibleCell(pattern)}${meant}`);
+  const suggestion = nearest === undefined ? "" : `; did you mean ${escapeCell(nearest)}?`;
+  await printMessage(
+    environment,
+    "warn",
+    `warning: no ${what} matches ${escapeCell(pattern)}${suggestion}`,
+  );
 }
 
-/** Tasks among which a mistyped ID is looked for. */
+/** The most task IDs that are fetched to suggest a correction. */
 const NEAR_TASKS_MAX = 10_000;
 
-/** The task that somebody means who has mistyped its ID. */
+/** The task ID that is closest to a mistyped one. */
 export async function nearestTask(api: ApiClient, id: string): Promise<string | undefined> {
   if (/[*?[]/.test(id)) return undefined;
-  const asked = { ...LIST_DEFAULTS.tasks, fields: "id", limit: String(NEAR_TASKS_MAX) };
-  const tasks = records(await api.get("/tasks", asked), "tasks");
+  const query = { ...LIST_DEFAULTS.tasks, fields: "id", limit: String(NEAR_TASKS_MAX) };
+  const tasks = records(await api.get("/tasks", query), "tasks");
   return nearestName(
     id,
     tasks.map((task) => text(task, "id")),
   );
 }
 
-/** One failure does not hold up the rest of a pattern; all failures are reported at the end. */
+/**
+ * Throws the errors collected while processing a pattern, so that one failure does not stop the
+ * rest.
+ */
 export function throwAll(failures: readonly Error[]): void {
   const [first, ...more] = failures;
   if (first === undefined) return;

@@ -1,7 +1,8 @@
 /**
- * Recordings and replays from the command line: starts them, waits for their end, and prints their ID.
+ * Starts a recording or replay, waits for it to finish, and prints its ID.
  *
- * The server is asked every half second, as the original does. A failure is reported after the ID, because scripts read the ID.
+ * Like upstream, it polls twice a second. A failure is reported after the ID, because scripts read
+ * the ID.
  */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
@@ -15,34 +16,33 @@ import { report } from "../output/output.ts";
 import { Progress } from "../output/progress.ts";
 import { type JsonRecord, link, record, text } from "./api.ts";
 
-/** Milliseconds between two looks at the server. */
 const POLL_MS = 500;
 
 /** Posts the request, waits until the work has ended unless `noWait` is set, and prints its ID. */
-export async function runLongWork(
+export async function runJob(
   path: string,
   body: JsonRecord,
   { label, noWait }: { readonly label: string; readonly noWait: boolean },
   context: CommandContext,
 ): Promise<void> {
-  const begun = record(await context.api.post(path, body));
-  const ended = noWait ? begun : await finished(begun, label, context);
+  const started = record(await context.api.post(path, body));
+  const ended = noWait ? started : await waitForJob(started, label, context);
   report(context, ended, [text(ended, "id")]);
   if (text(ended, "status") === "failed") throw new Error(text(ended, "error"));
 }
 
-async function finished(
-  begun: JsonRecord,
+async function waitForJob(
+  started: JsonRecord,
   label: string,
   { api, environment }: CommandContext,
 ): Promise<JsonRecord> {
-  const progress = new Progress(environment, `${label} ${text(begun, "id")}`);
-  const href = link(begun);
+  const progress = new Progress(environment, `${label} ${text(started, "id")}`);
+  const href = link(started);
   try {
     for (;;) {
       const now = await api.get(href);
       if (text(now, "status") !== "running") return now;
-      progress.part(Number(now["progress"] ?? 0));
+      progress.showFraction(Number(now["progress"] ?? 0));
       await environment.wait(POLL_MS);
     }
   } finally {
@@ -50,13 +50,19 @@ async function finished(
   }
 }
 
-/** Shows the command's help, then fails: what the original does for missing options. */
-export function missing(message: string, command: Command, context: CommandContext): Error {
+/**
+ * Prints the command's help and returns the error to throw, as upstream does for missing options.
+ */
+export function missingOptionError(
+  message: string,
+  command: Command,
+  context: CommandContext,
+): Error {
   if (context.output !== "json") context.environment.err(`${command.help}\n`);
   return new Error(message);
 }
 
-/** Times of `-start` or `-past` and `-stop`, as the API wants them. */
+/** Converts `-start` or `-past`, and `-stop`, to the time range of a request. */
 export function readRange(
   flags: Flags,
   { environment }: CommandContext,
@@ -74,7 +80,7 @@ export function readRange(
   return { start: formatTime(from.ms, from.ns), stop: formatTime(stop.ms, stop.ns) };
 }
 
-/** So long from now, as the API wants it. */
+/** The current time plus `duration`, in RFC 3339. */
 export function readDeadline(duration: string, { environment }: CommandContext): string {
   const now = timeOf(environment.nowMs());
   const { ms, ns } = addDuration(now.ms, now.ns, readDuration(duration));
@@ -82,7 +88,7 @@ export function readDeadline(duration: string, { environment }: CommandContext):
 }
 
 /** The clock and the times of a replay, as the API expects them. */
-export function readPace(flags: Flags): JsonRecord {
+export function readReplayClock(flags: Flags): JsonRecord {
   return {
     "recording-time": flags.isSet("rec-time"),
     clock: flags.isSet("real-clock") ? "real" : "fast",

@@ -2,10 +2,11 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { type CommandContext, UsageError } from "../command.ts";
-import { matchingLinks, nearestTask, throwAll, warnOfNone } from "./matching.ts";
+import { matchingLinks, nearestTask, throwAll, warnNoMatch } from "./matching.ts";
 
 /**
- * Sets the status of every task that matches; a pattern without a match is fine. Gives the IDs. Throws `UsageError`.
+ * Sets the status of all matching tasks and returns their IDs. A pattern without matches is not an
+ * error. Throws `UsageError`.
  */
 export async function setStatus(
   context: CommandContext,
@@ -21,7 +22,7 @@ export async function setStatus(
   for (const pattern of patterns) {
     const found = await matchingLinks(api, "tasks", pattern);
     if (found.length === 0)
-      await warnOfNone(context, "task", pattern, await nearestTask(api, pattern));
+      await warnNoMatch(context, "task", pattern, await nearestTask(api, pattern));
     for (const { id, href } of found) {
       try {
         await api.patch(`${href}${query}`, { status });

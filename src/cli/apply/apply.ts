@@ -1,25 +1,24 @@
-/** One pass of `apply`, and passes for as long as somebody edits the files. */
+/** Runs `apply` once, or after every change with `-watch`. */
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "#lib/errors.ts";
-import { tellStuck } from "../alerts/ends.ts";
+import { warnOfOrphansOfTasks } from "../alerts/ends.ts";
 import type { CommandContext } from "../command.ts";
 import { fileCall } from "../environment.ts";
-import { visibleCell } from "../output/escape-controls.ts";
-import { say } from "../output/messages.ts";
+import { escapeCell } from "../output/escape-controls.ts";
+import { printMessage } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 import { type CompareOptions, compare } from "./compare.ts";
-import { carryOut, checkChanges } from "./execute-plan.ts";
-import { FOLDERS, RULES } from "./from-files.ts";
-import { type Change, planJson, showPlan, summaryOf, verbOf } from "./plan.ts";
+import { checkChanges, executePlan } from "./execute-plan.ts";
+import { FOLDERS, RULES_FOLDER } from "./from-files.ts";
+import { type Change, formatPlan, planJson, summaryOf, verbOf } from "./plan.ts";
 
 export interface ApplyOptions extends CompareOptions {
-  /** Nobody is asked. */
-  readonly isAgreed: boolean;
+  readonly skipConfirmation: boolean;
 }
 
-/** Throws `Error` when nothing was changed, or says what could not be put back. */
+/** On failure, throws an `Error` that says whether the rollback was complete. */
 export async function applyOnce(
   directory: string,
   context: CommandContext,
@@ -29,15 +28,15 @@ export async function applyOnce(
   const plan = await compare(directory, context, options);
   if (plan.length > 0) await checkChanges(api, plan);
   if (dryRun !== undefined) {
-    const { lines, marks } = showPlan(plan);
+    const { lines, colours: marks } = formatPlan(plan);
     return report(context, planJson(plan), lines, marks);
   }
-  if (!options.isAgreed) await askFirst(plan, context);
-  await carryOut(api, plan, environment.nowMs());
+  if (!options.skipConfirmation) await confirmDeletions(plan, context);
+  await executePlan(api, plan, environment.nowMs());
   const lines = plan.map((change) => `${DONE[verbOf(change)]} ${change.kind} ${change.name}`);
   report(context, planJson(plan), plan.length === 0 ? [summaryOf(plan)] : lines);
   const tasks = plan.filter(({ kind, before }) => kind === "task" && before !== undefined);
-  await tellStuck(
+  await warnOfOrphansOfTasks(
     context,
     tasks.map(({ key }) => key),
   );
@@ -45,48 +44,59 @@ export async function applyOnce(
 
 const DONE = { create: "created", change: "changed", delete: "deleted" } as const;
 
-/** Names in the question; the rest is counted. */
-const NAMED_MAX = 10;
+/** Further names in the prompt are only counted. */
+const LISTED_NAMES_MAX = 10;
 
-async function askFirst(plan: readonly Change[], { environment }: CommandContext): Promise<void> {
-  const gone = plan.filter(({ after }) => after === undefined);
-  if (gone.length === 0 || environment.confirm === undefined) return;
-  const names = gone.slice(0, NAMED_MAX).map(({ kind, name }) => `${kind} ${visibleCell(name)}`);
-  const more = gone.length > NAMED_MAX ? ` and ${gone.length - NAMED_MAX} more` : "";
-  const question = `Delete ${gone.length}, which ${gone.length === 1 ? "has" : "have"} no file: ${names.join(", ")}${more}?`;
+async function confirmDeletions(
+  plan: readonly Change[],
+  { environment }: CommandContext,
+): Promise<void> {
+  const deletions = plan.filter(({ after }) => after === undefined);
+  if (deletions.length === 0 || environment.confirm === undefined) return;
+  const names = deletions
+    .slice(0, LISTED_NAMES_MAX)
+    .map(({ kind, name }) => `${kind} ${escapeCell(name)}`);
+  const more =
+    deletions.length > LISTED_NAMES_MAX ? ` and ${deletions.length - LISTED_NAMES_MAX} more` : "";
+  const question = `Delete ${deletions.length}, which ${deletions.length === 1 ? "has" : "have"} no file: ${names.join(", ")}${more}?`;
   if (!(await environment.confirm(question))) throw new Error("nothing was changed");
 }
 
-/** Between two looks at the files, ms. Editors and git write several of them: a look must find what the one before did. */
-const LOOK_MS = 500;
+/**
+ * Editors and git write several files in a row, so a change is applied only after two polls have
+ * seen the same state.
+ */
+const POLL_MS = 500;
 
-/** Runs at once and after every change; what goes wrong is said, and the next change is awaited. */
-export async function whenChanged(
+/** Calls `run` now and after every change. Errors are printed, and watching continues. */
+export async function watchDirectory(
   directory: string,
   { environment }: CommandContext,
   run: () => Promise<void>,
 ): Promise<void> {
   const signal = environment.interrupted();
   let applied: string | undefined;
-  let seen = look(directory);
+  let seen = fingerprint(directory);
   while (true) {
     if (seen !== applied) {
       applied = seen;
-      await run().catch((error) => say(environment, "error", `Error: ${errorMessage(error)}`));
+      await run().catch((error) =>
+        printMessage(environment, "error", `Error: ${errorMessage(error)}`),
+      );
     }
-    let next = look(directory);
+    let next = fingerprint(directory);
     do {
       seen = next;
       if (signal.aborted) return;
-      await environment.wait(LOOK_MS, signal);
-      next = look(directory);
+      await environment.wait(POLL_MS, signal);
+      next = fingerprint(directory);
     } while (next !== seen);
   }
 }
 
-/** Changes whenever a file does. */
-function look(directory: string): string {
-  return [...Object.values(FOLDERS), RULES]
+/** A string that changes whenever a definition file does. */
+function fingerprint(directory: string): string {
+  return [...Object.values(FOLDERS), RULES_FOLDER]
     .flatMap((folder) => {
       try {
         const path = join(directory, folder);
@@ -95,7 +105,7 @@ function look(directory: string): string {
           return `${folder}/${name} ${size} ${mtimeMs}`;
         });
       } catch {
-        // The file is missing or just being replaced: the next look sees the change.
+        // The file is missing or being replaced. The next poll sees the result.
         return [];
       }
     })

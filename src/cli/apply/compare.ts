@@ -1,21 +1,21 @@
-/** A directory against a server, for the commands that show or carry out the difference. */
+/** Compares a directory of definitions with a server, for `diff` and `apply`. */
 
 import type { CommandContext } from "../command.ts";
-import { visibleCell } from "../output/escape-controls.ts";
-import { say } from "../output/messages.ts";
+import { escapeCell } from "../output/escape-controls.ts";
+import { printMessage } from "../output/messages.ts";
 import { userName } from "../user-name.ts";
-import { type Definition, isOfRule } from "./definition.ts";
-import { readDirectory, type Wanted } from "./from-files.ts";
+import { type Definition, isRuleTask } from "./definition.ts";
+import { type DesiredDefinition, readDirectory } from "./from-files.ts";
 import { readServer } from "./from-server.ts";
 import { type Change, makePlan, type PlanOptions } from "./plan.ts";
 import { unreadFiles } from "./unread-files.ts";
 
 export interface CompareOptions extends PlanOptions {
-  /** New tasks whose file does not say whose they are belong to the cluster. */
+  /** The default of `cluster` for new tasks whose file does not set it. */
   readonly cluster: boolean;
 }
 
-/** Throws `Error` that names all that is wrong with the files. */
+/** Throws an `Error` that lists all errors in the files. */
 export async function compare(
   directory: string,
   { api, environment }: CommandContext,
@@ -32,18 +32,24 @@ export async function compare(
     readRules,
   });
   if (files.errors.length > 0) throw new Error(files.errors.join("\n"));
-  for (const note of files.notes ?? []) await say(environment, "warn", note);
-  for (const unread of unreadFiles(directory)) await say(environment, "warn", `warning: ${unread}`);
+  for (const note of files.notes ?? []) await printMessage(environment, "warn", note);
+  for (const unread of unreadFiles(directory))
+    await printMessage(environment, "warn", `warning: ${unread}`);
   if (!options.prune) {
-    const left = rulesLeft(files.wanted, actual);
-    const more = left.length > NAMED_MAX ? ` and ${left.length - NAMED_MAX} more` : "";
-    const names = left.slice(0, NAMED_MAX).map(visibleCell).join(", ");
+    const leftover = tasksOfRemovedRules(files.desired, actual);
+    const more =
+      leftover.length > LISTED_NAMES_MAX ? ` and ${leftover.length - LISTED_NAMES_MAX} more` : "";
+    const names = leftover.slice(0, LISTED_NAMES_MAX).map(escapeCell).join(", ");
     const what =
-      left.length === 1
+      leftover.length === 1
         ? "a rule is gone from its file, and its task goes"
         : "rules are gone from their files, and their tasks go";
-    if (left.length > 0)
-      await say(environment, "warn", `warning: ${what} on without -prune: ${names}${more}`);
+    if (leftover.length > 0)
+      await printMessage(
+        environment,
+        "warn",
+        `warning: ${what} on without -prune: ${names}${more}`,
+      );
   }
   return makePlan(files, actual, options);
 }
@@ -53,19 +59,22 @@ export function scriptsOf(actual: readonly Definition[]): ReadonlyMap<string, st
   return new Map(templates.map(({ key, body }) => [key, String(body["script"])]));
 }
 
-/** Names in a warning; the rest is counted. */
-const NAMED_MAX = 10;
+/** Further names in the warning are only counted. */
+const LISTED_NAMES_MAX = 10;
 
-/** Tasks of rules that their file, which is there, does not have any more. */
-function rulesLeft(wanted: readonly Wanted[], actual: readonly Definition[]): readonly string[] {
+/** IDs of the tasks whose rule file still exists but no longer contains the rule. */
+function tasksOfRemovedRules(
+  wanted: readonly DesiredDefinition[],
+  actual: readonly Definition[],
+): readonly string[] {
   const files = new Set(
     wanted.flatMap(({ isRule, path }) =>
       isRule ? (/^rules\/(.*)\.\w+: /.exec(path)?.[1] ?? []) : [],
     ),
   );
-  const asked = new Set(wanted.filter(({ kind }) => kind === "task").map(({ key }) => key));
+  const declaredIds = new Set(wanted.filter(({ kind }) => kind === "task").map(({ key }) => key));
   return actual.flatMap((one) => {
     const file = /^\s*\.group\(.*, '(.*)'\)$/m.exec(one.texts[".tick"] ?? "")?.[1] ?? "";
-    return isOfRule(one) && files.has(file) && !asked.has(one.key) ? one.key : [];
+    return isRuleTask(one) && files.has(file) && !declaredIds.has(one.key) ? one.key : [];
   });
 }

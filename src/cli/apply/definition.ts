@@ -1,8 +1,8 @@
 /**
- * The common form of templates, tasks, handlers, silences, plans, people and rotas, in which files are compared with a server.
+ * The normalized form in which local files and a server's definitions are compared.
  *
- * The form is the text of the files that `export` writes, so a plan can show it line by line, and the layout of somebody's YAML
- * makes no difference. Members that only repeat a default are left out.
+ * It is the text that `export` writes, so a plan can show a line diff, and the formatting of the
+ * user's YAML does not matter. Properties with default values are omitted.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -15,15 +15,15 @@ export type Kind = (typeof KINDS)[number];
 
 export interface Definition {
   readonly kind: Kind;
-  /** Unique among its kind. */
+  /** Unique within its kind. */
   readonly key: string;
-  /** As people call it. */
+  /** The name shown to users. */
   readonly name: string;
-  /** The definition as the API takes it. */
+  /** The body of the API request. */
   readonly body: JsonRecord;
-  /** The texts of its files, by their endings. */
+  /** The contents of its files, by file extension. */
   readonly texts: Readonly<Record<string, string>>;
-  /** Of silences that a server has: what to delete. */
+  /** The server's ID of a silence, which is needed to delete it. */
   readonly id?: string;
 }
 
@@ -31,33 +31,33 @@ export function areEqual(a: Definition | undefined, b: Definition | undefined): 
   return a !== undefined && b !== undefined && Bun.deepEquals(a.texts, b.texts);
 }
 
-/** A task that a rule file defined: those that people write themselves name no rule group. */
-export function isOfRule({ kind, texts }: Definition): boolean {
+/** True for a task generated from a Prometheus rule file. Only those tasks name a rule group. */
+export function isRuleTask({ kind, texts }: Definition): boolean {
   const script = texts[".tick"] ?? "";
   return kind === "task" && /^\s*\|queryProm\(/m.test(script) && /^\s*\.group\(/m.test(script);
 }
 
 export function templateOf(id: string, script: string): Definition {
-  const texts = { ".tick": readBack(script) };
+  const texts = { ".tick": normalizeScript(script) };
   return { kind: "template", key: id, name: id, body: { id, script }, texts };
 }
 
-export interface TaskParts {
+export interface TaskSpec {
   readonly id: string;
-  /** Empty when the script is its own. */
+  /** Empty if the task has its own script. */
   readonly templateId: string;
-  /** Its own, or its template's. */
+  /** The script of the task or of its template. */
   readonly script: string;
-  /** Those that the script names. */
+  /** The dbrps that the script declares. */
   readonly scriptDbrps: readonly Dbrp[];
   readonly dbrps: readonly Dbrp[];
-  /** As the API has them. */
+  /** In the API's JSON format. */
   readonly vars: JsonRecord;
   readonly status: "enabled" | "disabled";
   readonly isShared: boolean;
 }
 
-export function taskOf(parts: TaskParts): Definition {
+export function taskOf(parts: TaskSpec): Definition {
   const { id, templateId, script, status, isShared } = parts;
   const named = new Set(parts.scriptDbrps.map(formatDbrp));
   const isRepeated = Bun.deepEquals(named, new Set(parts.dbrps.map(formatDbrp)));
@@ -69,26 +69,26 @@ export function taskOf(parts: TaskParts): Definition {
       return [name, { ...plain, ...(description === "" ? {} : { description }) }];
     }),
   );
-  const said = {
+  const declared = {
     ...(templateId === "" ? {} : { "template-id": templateId }),
     ...(dbrps.length === 0 ? {} : { dbrps }),
     ...(Object.keys(vars).length === 0 ? {} : { vars }),
     ...(isShared ? { cluster: true } : {}),
   };
-  const settings = { ...said, ...(status === "disabled" ? { status } : {}) };
+  const settings = { ...declared, ...(status === "disabled" ? { status } : {}) };
   return {
     kind: "task",
     key: id,
     name: id,
-    body: { id, ...(templateId === "" ? { script } : {}), ...said, status },
+    body: { id, ...(templateId === "" ? { script } : {}), ...declared, status },
     texts: {
-      ...(templateId === "" ? { ".tick": readBack(script) } : {}),
+      ...(templateId === "" ? { ".tick": normalizeScript(script) } : {}),
       ...(Object.keys(settings).length === 0 ? {} : { ".yaml": settingsText(settings) }),
     },
   };
 }
 
-/** From the API's JSON, or a file that has the same members. */
+/** Accepts the API's JSON, or a file with the same properties. */
 export function handlerOf(given: JsonRecord): Definition {
   const [topic, id] = [String(given["topic"] ?? ""), String(given["id"] ?? "")];
   const [kind, match] = [String(given["kind"] ?? ""), String(given["match"] ?? "")];
@@ -100,7 +100,7 @@ export function handlerOf(given: JsonRecord): Definition {
       return value === undefined ? [] : [[name, sortedDeep(value)]];
     }),
   );
-  const said = {
+  const declared = {
     topic,
     id,
     kind,
@@ -113,12 +113,12 @@ export function handlerOf(given: JsonRecord): Definition {
     key: JSON.stringify([topic, id]),
     name: `${topic}/${id}`,
     body: { topic, id, kind, match, options: hasOptions ? options : null, ...sending },
-    texts: { ".yaml": settingsText(said) },
+    texts: { ".yaml": settingsText(declared) },
   };
 }
 
-/** As a file gives it back, whatever its line ends are. */
-function readBack(script: string): string {
+/** Normalizes the byte order mark and line endings as reading the script from a file would. */
+function normalizeScript(script: string): string {
   const lines = script.replace(/^\ufeff/, "").toWellFormed();
   if (lines.includes("\r\n")) return lines.replaceAll("\r\n", "\n");
   return lines.includes("\n") ? lines : lines.replaceAll("\r", "\n");
@@ -127,6 +127,6 @@ function readBack(script: string): string {
 export function sortedDeep(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sortedDeep);
   if (typeof value !== "object" || value === null) return value;
-  const members = Object.entries(value).sort(([a], [b]) => compareBytes(a, b));
-  return Object.fromEntries(members.map(([key, member]) => [key, sortedDeep(member)]));
+  const entries = Object.entries(value).sort(([a], [b]) => compareBytes(a, b));
+  return Object.fromEntries(entries.map(([key, property]) => [key, sortedDeep(property)]));
 }

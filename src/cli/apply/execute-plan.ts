@@ -1,56 +1,55 @@
 /**
- * Changes on a server, all or none: whatever was done is undone when a later step fails.
+ * Applies a plan to a server, and rolls back the completed steps if one fails.
  *
- * Before the first step the server says what it would refuse. How a definition is put back is found by looking at it again,
- * because a refused change may have been made by half: a task can be stored and fail to start.
+ * The server validates the whole plan first. A rollback rereads each definition, because a failed
+ * change may have been partly applied: a task can be stored and then fail to start.
  */
 
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import { type ApiClient, ApiFailure, record, records, text } from "../api-client/api.ts";
-import { CHECK } from "../api-client/dry-run.ts";
+import { type ApiClient, ApiError, record, records, text } from "../api-client/api.ts";
+import { CHECK_PATH } from "../api-client/dry-run.ts";
 import { areEqual, type Definition } from "./definition.ts";
 import { pathOf, readOne } from "./from-server.ts";
 import type { Change } from "./plan.ts";
 
-/** Of one request that asks for a check, characters; the server takes 16 MiB. */
-const CHECKED_LENGTH = 4_000_000;
+/** The size of one validation request. The server accepts 16 MiB. */
+const CHECK_BATCH_CHARS = 4_000_000;
 
-/** Requests under way at one time. */
-const TASKS_AT_ONCE = 16;
+const TASK_CONCURRENCY = 16;
 
-/** Throws `Error` that names everything that the server would refuse. Changes nothing. */
+/** Validates the plan without changing anything. Throws an `Error` that lists all errors. */
 export async function checkChanges(api: ApiClient, plan: readonly Change[]): Promise<void> {
   const deleted = plan.filter(({ kind, after }) => kind === "task" && after === undefined);
   const templates = bodiesOf(plan, "template");
-  const problems: string[] = [];
-  for (const part of parts(plan.filter(({ kind }) => kind !== "template"))) {
+  const errors: string[] = [];
+  for (const part of splitBySize(plan.filter(({ kind }) => kind !== "template"))) {
     const silences = part.filter(({ kind, after }) => kind === "silence" && after !== undefined);
-    const answer = await checked(api, {
+    const response = await validate(api, {
       templates,
       tasks: bodiesOf(part, "task"),
       "deleted-tasks": deleted.map(({ key }) => key),
       handlers: bodiesOf(part, "handler"),
-      // Rotas name people and each other.
+      // Rotas refer to people and to each other, so every batch includes all of them.
       people: bodiesOf(plan, "person"),
       rotas: bodiesOf(plan, "rota"),
       plans: bodiesOf(plan, "plan"),
       silences: silences.map(({ after }) => after?.body),
     });
-    for (const { kind, id, error } of records(answer, "problems")) {
+    for (const { kind, id, error } of records(response, "problems")) {
       const name = kind === "silence" ? silences[Number(id)]?.name : id;
-      problems.push(`${kind} ${name}: ${error}`);
+      errors.push(`${kind} ${name}: ${error}`);
     }
   }
-  if (problems.length > 0) throw new Error([...new Set(problems)].join("\n"));
+  if (errors.length > 0) throw new Error([...new Set(errors)].join("\n"));
 }
 
-async function checked(api: ApiClient, body: unknown) {
+async function validate(api: ApiClient, body: unknown) {
   try {
-    return record(await api.post(CHECK, body));
+    return record(await api.post(CHECK_PATH, body));
   } catch (error) {
-    // An older member refuses what is wrong when it is changed.
-    if (error instanceof ApiFailure && error.status === 404) return {};
+    // Older servers have no validation route. They reject invalid changes when these are applied.
+    if (error instanceof ApiError && error.status === 404) return {};
     throw error;
   }
 }
@@ -61,13 +60,15 @@ function bodiesOf(plan: readonly Change[], wanted: Change["kind"]): readonly unk
   );
 }
 
-/** At least one, for the templates alone. */
-function parts(plan: readonly Change[]): readonly (readonly Change[])[] {
+/**
+ * Always returns at least one batch, so that templates are validated even without other changes.
+ */
+function splitBySize(plan: readonly Change[]): readonly (readonly Change[])[] {
   const all: Change[][] = [[]];
   let length = 0;
   for (const change of plan) {
     length += encodeJson(change.after?.body).length;
-    if (length > CHECKED_LENGTH) {
+    if (length > CHECK_BATCH_CHARS) {
       all.push([]);
       length = 0;
     }
@@ -76,8 +77,8 @@ function parts(plan: readonly Change[]): readonly (readonly Change[])[] {
   return all;
 }
 
-/** Throws `Error` that says why, and whether everything is as it was. */
-export async function carryOut(
+/** On failure, throws an `Error` with the cause and the result of the rollback. */
+export async function executePlan(
   api: ApiClient,
   plan: readonly Change[],
   nowMs: number,
@@ -86,18 +87,19 @@ export async function carryOut(
   const isUsed = (template: string) => (change: Change) =>
     change.kind === "task" && change.before?.body["template-id"] === template;
   const actual = new Map(plan.map((change) => [change, change.before]));
-  const made = new Map<Change, string>();
+  const createdIds = new Map<Change, string>();
   const move = async (change: Change, to: Definition | undefined): Promise<void> => {
     if (!done.includes(change)) done.push(change);
-    const id = await moved(api, actual.get(change), to);
-    if (id !== undefined) made.set(change, id);
+    const id = await transition(api, actual.get(change), to);
+    if (id !== undefined) createdIds.set(change, id);
     actual.set(change, to);
   };
-  const carry = async (change: Change): Promise<void> => {
+  const applyChange = async (change: Change): Promise<void> => {
     try {
       await move(change, change.after);
     } catch (error) {
-      // Its tasks may fit the old template or the new one alone: those that change, too, are made anew.
+      // A task's vars may fit only the old or only the new template. Delete the tasks that the plan
+      // changes anyway; their own steps recreate them.
       const tasks = change.kind === "template" ? plan.filter(isUsed(change.key)) : [];
       if (tasks.length === 0)
         throw new Error(`${change.kind} ${change.name}: ${errorMessage(error)}`, {
@@ -108,58 +110,62 @@ export async function carryOut(
     }
   };
   try {
-    for (const some of together(plan)) {
-      // When a change fails, those under way must end before they can be undone.
-      const ends = await Promise.allSettled(some.map(carry));
-      for (const end of ends) if (end.status === "rejected") throw end.reason;
+    for (const some of concurrentBatches(plan)) {
+      // Wait for all requests in flight before rolling back.
+      const results = await Promise.allSettled(some.map(applyChange));
+      for (const end of results) if (end.status === "rejected") throw end.reason;
     }
   } catch (error) {
-    const left = await putBack(api, done, made, nowMs);
+    const failures = await rollBack(api, done, createdIds, nowMs);
     const end =
-      left.length === 0
+      failures.length === 0
         ? "nothing is changed: what had been done was undone"
-        : `not everything could be put back:\n${left.join("\n")}`;
+        : `not everything could be put back:\n${failures.join("\n")}`;
     throw new Error(`${errorMessage(error)}\n${end}`, { cause: error });
   }
 }
 
-/** Tasks do not depend on each other: the server stores several at once as fast as one. */
-function together(plan: readonly Change[]): readonly (readonly Change[])[] {
+/**
+ * Batches consecutive task changes, which are independent and which the server stores faster
+ * together.
+ */
+function concurrentBatches(plan: readonly Change[]): readonly (readonly Change[])[] {
   const all: Change[][] = [];
   for (const change of plan) {
     const last = all.at(-1);
     const joins = last?.[0]?.kind === "task" && change.kind === "task";
-    if (joins && last.length < TASKS_AT_ONCE) last.push(change);
+    if (joins && last.length < TASK_CONCURRENCY) last.push(change);
     else all.push([change]);
   }
   return all;
 }
 
-/** Gives what could not be put back, and why. */
-async function putBack(
+/** Returns a message for each change that could not be rolled back. */
+async function rollBack(
   api: ApiClient,
   done: readonly Change[],
-  made: ReadonlyMap<Change, string>,
+  createdIds: ReadonlyMap<Change, string>,
   nowMs: number,
 ): Promise<readonly string[]> {
-  const left: string[] = [];
+  const failures: string[] = [];
   for (const change of done.toReversed()) {
     const { before, after, kind, name } = change;
     try {
       const known = before ?? after;
       if (known === undefined) continue;
-      const id = made.get(change) ?? known.id;
+      const id = createdIds.get(change) ?? known.id;
       const now = await readOne(api, { ...known, ...(id === undefined ? {} : { id }) }, nowMs);
-      if (!areEqual(now, before) && (now ?? before) !== undefined) await moved(api, now, before);
+      if (!areEqual(now, before) && (now ?? before) !== undefined)
+        await transition(api, now, before);
     } catch (error) {
-      left.push(`${kind} ${name}: ${errorMessage(error)}`);
+      failures.push(`${kind} ${name}: ${errorMessage(error)}`);
     }
   }
-  return left;
+  return failures;
 }
 
-/** Makes one definition of another. Gives the ID of a silence that was made. */
-async function moved(
+/** Creates, updates or deletes a definition. Returns the ID if it created a silence. */
+async function transition(
   api: ApiClient,
   from: Definition | undefined,
   to: Definition | undefined,
@@ -181,7 +187,7 @@ async function moved(
       return undefined;
     }
     case "task":
-      await moveTask(api, from, to);
+      await transitionTask(api, from, to);
       return undefined;
     case "silence": {
       // The new silence comes first, so that no notification is sent in between.
@@ -197,26 +203,26 @@ async function moved(
   }
 }
 
-async function moveTask(
+async function transitionTask(
   api: ApiClient,
   from: Definition | undefined,
   to: Definition,
 ): Promise<void> {
-  if (from !== undefined && !canChange(from, to)) await api.delete(pathOf("task", from.key));
-  if (from === undefined || !canChange(from, to)) {
+  if (from !== undefined && !canPatch(from, to)) await api.delete(pathOf("task", from.key));
+  if (from === undefined || !canPatch(from, to)) {
     await api.post("/tasks", to.body);
     return;
   }
   const path = pathOf("task", to.key);
   const { id: _, status, ...changed } = to.body;
   const isSame = Bun.deepEquals({ ...from.body, status }, to.body);
-  // A running task takes up what has changed when it starts again.
+  // A running task picks up changes only when it restarts.
   if (!isSame) await api.patch(path, { ...changed, status: "disabled" });
   if (!isSame && status === "disabled") return;
   await api.patch(path, { status });
 }
 
-/** The API changes what a request gives; it cannot take away a template, vars, or the cluster. */
-function canChange({ body: from }: Definition, { body: to }: Definition): boolean {
+/** PATCH cannot remove `template-id`, `vars` or `cluster`, so such a task must be recreated. */
+function canPatch({ body: from }: Definition, { body: to }: Definition): boolean {
   return ["template-id", "vars", "cluster"].every((key) => !(key in from) || key in to);
 }

@@ -1,8 +1,9 @@
 /**
- * The definitions in the files of a directory: the form of the load directory, and folders for silences, their plans, people and rotas.
+ * Reads definitions from a directory. The layout is that of the load directory, plus folders for
+ * silences, recurring silences, people and rotas.
  *
- * All files are read before a mistake is reported, so that the report has all of them. A missing folder defines nothing, and
- * definitions of its kind on the server stay as they are.
+ * Errors are collected across all files. If a folder is missing, the server's definitions of that
+ * kind are left alone.
  */
 
 import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
@@ -32,7 +33,7 @@ import {
 import { dbrpsOf, scriptDbrps } from "./from-server.ts";
 import { oncallOf } from "./oncall.ts";
 import { authorOf, planDefinition } from "./silence-plans.ts";
-import { completed, silenceOf } from "./silences.ts";
+import { silenceOf, withDefaults } from "./silences.ts";
 
 export const FOLDERS: Readonly<Record<Kind, string>> = {
   template: "templates",
@@ -44,61 +45,61 @@ export const FOLDERS: Readonly<Record<Kind, string>> = {
   rota: "rotas",
 };
 
-/** Files as Prometheus reads them. */
-export const RULES = "rules";
+/** Holds Prometheus rule files. */
+export const RULES_FOLDER = "rules";
 
-/** One definition, with what its files leave open filled in by what the server has. */
-export interface Wanted {
+/** A definition from the files. `complete` fills in omitted settings from the server's version. */
+export interface DesiredDefinition {
   readonly kind: Kind;
   readonly key: string;
-  /** Its file or files below the directory, without the ending; of a rule's task the rule file, and its ID. */
+  /** The relative path without extension. For a rule task, the rule file and the task ID. */
   readonly path: string;
-  /** No file of its own says it. */
+  /** Generated from a rule file. */
   readonly isRule?: boolean;
   complete(actual: Definition | undefined): Definition;
 }
 
-export interface ReadDirectory {
-  readonly wanted: readonly Wanted[];
+export interface DirectoryContents {
+  readonly desired: readonly DesiredDefinition[];
   /** Kinds that have a folder. */
   readonly kinds: ReadonlySet<Kind>;
-  /** Tasks of rule files are defined here. */
+  /** The directory has a rules folder. */
   readonly hasRules?: boolean;
   /** `file: reason`. */
   readonly errors: readonly string[];
-  /** Parts that are left out on purpose. */
+  /** Warnings about parts of rule files that were skipped. */
   readonly notes?: readonly string[];
 }
 
 export interface ReadOptions {
   readonly nowMs: number;
-  /** Of silences whose file names none. */
+  /** The default author of silences. */
   readonly author: string;
-  /** New tasks whose file does not say whose they are belong to the cluster. */
+  /** The default of `cluster` for new tasks whose file does not set it. */
   readonly isShared: boolean;
   readonly readRules: ReadRules;
-  /** Scripts of templates that the server has. */
+  /** The scripts of the server's templates, by ID. */
   readonly templates: ReadonlyMap<string, string>;
 }
 
 interface TextFile {
-  /** Below the directory. */
+  /** Relative to the directory. */
   readonly path: string;
   readonly stem: string;
   readonly content: string;
 }
 
 /** Throws `FileError` when there is no such directory. */
-export function readDirectory(directory: string, options: ReadOptions): ReadDirectory {
+export function readDirectory(directory: string, options: ReadOptions): DirectoryContents {
   if (!fileCall(directory, () => statSync(directory)).isDirectory())
     throw new Error(`${directory} is no directory`);
-  return new Reading(directory, options).run();
+  return new DirectoryReader(directory, options).run();
 }
 
-class Reading {
+class DirectoryReader {
   readonly #directory: string;
   readonly #options: ReadOptions;
-  readonly #wanted: Wanted[] = [];
+  readonly #desired: DesiredDefinition[] = [];
   readonly #errors: string[] = [];
   readonly #kinds = new Set<Kind>();
   readonly #keys = new Map<string, string>();
@@ -109,52 +110,54 @@ class Reading {
     this.#options = options;
   }
 
-  run(): ReadDirectory {
+  run(): DirectoryContents {
     for (const [file, settings] of this.#scripts("template")) {
-      this.#take(file, () => {
+      this.#add(file, () => {
         const id = idOfFile(file.stem, settings);
         this.#templates.set(id, file.content);
         return constant(templateOf(id, file.content));
       });
     }
     for (const [file, settings] of this.#scripts("task")) {
-      this.#take(file, () => this.#task(file, settings));
+      this.#add(file, () => this.#task(file, settings));
     }
     for (const file of this.#files("handler", SETTINGS))
-      this.#take(file, () => constant(handlerIn(file)));
-    for (const file of this.#files("silence", SETTINGS))
-      this.#take(file, () => this.#silence(file));
-    for (const file of this.#files("plan", SETTINGS)) this.#take(file, () => this.#plan(file));
+      this.#add(file, () => constant(handlerIn(file)));
+    for (const file of this.#files("silence", SETTINGS)) this.#add(file, () => this.#silence(file));
+    for (const file of this.#files("plan", SETTINGS)) this.#add(file, () => this.#plan(file));
     for (const kind of ["person", "rota"] as const) {
       for (const file of this.#files(kind, SETTINGS)) {
-        this.#take(file, () => {
+        this.#add(file, () => {
           const given = readOncall(file.path, file.content);
           return constant(oncallOf(kind, { ...given, id: idOfFile(file.stem, given) }));
         });
       }
     }
     const { hasRules, notes } = this.#rules();
-    const [wanted, kinds, errors] = [this.#wanted, this.#kinds, this.#errors];
-    return { wanted, kinds, hasRules, errors, notes };
+    const [desired, kinds, errors] = [this.#desired, this.#kinds, this.#errors];
+    return { desired, kinds, hasRules, errors, notes };
   }
 
-  /** Each alerting rule is a task of the cluster. */
-  #rules(): Required<Pick<ReadDirectory, "hasRules" | "notes">> {
-    const files = this.#filesIn(RULES, SETTINGS);
+  /** Each alerting rule becomes a cluster task. */
+  #rules(): Required<Pick<DirectoryContents, "hasRules" | "notes">> {
+    const files = this.#filesIn(RULES_FOLDER, SETTINGS);
     if (files === undefined) return { hasRules: false, notes: [] };
     const { tasks, errors, notes } = this.#options.readRules(files);
     this.#errors.push(...errors);
     for (const { id, script, path } of tasks) {
-      const wanted = this.#task(
+      const desired = this.#task(
         { path: `${id}.tick`, stem: id, content: script },
         { cluster: true },
       );
-      this.#take({ path: `${path}: ${id}.tick` }, () => ({ ...wanted, isRule: true }));
+      this.#add({ path: `${path}: ${id}.tick` }, () => ({ ...desired, isRule: true }));
     }
     return { hasRules: true, notes };
   }
 
-  /** Scripts with the settings beside them; of tasks also settings that name a template. */
+  /**
+   * Yields each script with its settings file. For tasks, also yields settings files that have no
+   * script.
+   */
   *#scripts(
     kind: "template" | "task",
   ): Generator<readonly [TextFile, DefinitionFile | undefined], void> {
@@ -166,21 +169,22 @@ class Reading {
       else if (read !== undefined) settings.set(file.stem, [file, read]);
     }
     for (const file of this.#files(kind, SCRIPT)) {
-      const beside = settings.get(file.stem);
-      if (beside !== undefined && text(beside[1], "template-id") === "") settings.delete(file.stem);
-      yield [file, beside?.[1]];
+      const context = settings.get(file.stem);
+      if (context !== undefined && text(context[1], "template-id") === "")
+        settings.delete(file.stem);
+      yield [file, context?.[1]];
     }
     if (kind === "task") yield* settings.values();
   }
 
-  #files(kind: Kind, wanted: RegExp): readonly TextFile[] {
-    const files = this.#filesIn(FOLDERS[kind], wanted);
+  #files(kind: Kind, desired: RegExp): readonly TextFile[] {
+    const files = this.#filesIn(FOLDERS[kind], desired);
     if (files !== undefined) this.#kinds.add(kind);
     return files ?? [];
   }
 
-  /** `undefined`: there is no such folder. */
-  #filesIn(folder: string, wanted: RegExp): readonly TextFile[] | undefined {
+  /** Returns `undefined` if the folder does not exist. */
+  #filesIn(folder: string, desired: RegExp): readonly TextFile[] | undefined {
     let entries: readonly Dirent[];
     try {
       entries = readdirSync(join(this.#directory, folder), { withFileTypes: true });
@@ -189,7 +193,7 @@ class Reading {
       return undefined;
     }
     return entries
-      .filter((entry) => !entry.isDirectory() && wanted.test(entry.name))
+      .filter((entry) => !entry.isDirectory() && desired.test(entry.name))
       .map(({ name }) => name)
       .sort(compareBytes)
       .flatMap((name) => {
@@ -205,15 +209,18 @@ class Reading {
       });
   }
 
-  #take(file: Pick<TextFile, "path">, read: () => Omit<Wanted, "path"> | undefined): void {
+  #add(
+    file: Pick<TextFile, "path">,
+    read: () => Omit<DesiredDefinition, "path"> | undefined,
+  ): void {
     const found = this.#try(file, read);
     if (found === undefined) return;
     const key = JSON.stringify([found.kind, found.key]);
-    // There may be several alike; they have no names.
+    // Silences have no names, so duplicates are allowed.
     const other = found.kind === "silence" ? undefined : this.#keys.get(key);
     if (other !== undefined)
       this.#errors.push(`${file.path}: ${other} defines the same ${found.kind}`);
-    else this.#wanted.push({ ...found, path: file.path.replace(/\.\w+$/, "") });
+    else this.#desired.push({ ...found, path: file.path.replace(/\.\w+$/, "") });
     this.#keys.set(key, file.path);
   }
 
@@ -227,7 +234,7 @@ class Reading {
     }
   }
 
-  #task(file: TextFile, settings: DefinitionFile = {}): Omit<Wanted, "path"> {
+  #task(file: TextFile, settings: DefinitionFile = {}): Omit<DesiredDefinition, "path"> {
     const id = idOfFile(file.stem, settings);
     const templateId = SCRIPT.test(file.path) ? "" : text(settings, "template-id");
     if (templateId === "" && !SCRIPT.test(file.path))
@@ -257,7 +264,7 @@ class Reading {
     };
   }
 
-  #plan(file: TextFile): Omit<Wanted, "path"> {
+  #plan(file: TextFile): Omit<DesiredDefinition, "path"> {
     const read = readOncall(file.path, file.content);
     const given = { ...read, id: idOfFile(file.stem, read) };
     const { author } = this.#options;
@@ -267,14 +274,14 @@ class Reading {
     };
   }
 
-  #silence(file: TextFile): Omit<Wanted, "path"> | undefined {
+  #silence(file: TextFile): Omit<DesiredDefinition, "path"> | undefined {
     const { id: _, ...given } = readSilence(file.path, file.content);
     const { nowMs } = this.#options;
     const silence = silenceOf(given, nowMs);
     if (silence === undefined) return undefined;
     return {
       ...constant(silence),
-      complete: (actual) => completed(silence, actual, this.#options),
+      complete: (actual) => withDefaults(silence, actual, this.#options),
     };
   }
 }
@@ -282,7 +289,7 @@ class Reading {
 const SCRIPT = /\.tick$/i;
 const SETTINGS = /\.(ya?ml|json)$/i;
 
-function constant(definition: Definition): Omit<Wanted, "path"> {
+function constant(definition: Definition): Omit<DesiredDefinition, "path"> {
   const { kind, key } = definition;
   return { kind, key, complete: () => definition };
 }

@@ -1,51 +1,51 @@
-/** Finds the changes that give a server the definitions of a directory, and describes them. */
+/** Computes and formats the changes that make a server match a directory. */
 
 import { diffLines } from "#lib/diff-lines.ts";
 import { FileNames } from "#lib/formats/definition-names.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { JsonRecord } from "../api-client/api.ts";
 import type { Colour } from "../output/messages.ts";
-import { areEqual, type Definition, isOfRule, KINDS, type Kind } from "./definition.ts";
-import { FOLDERS, type ReadDirectory, type Wanted } from "./from-files.ts";
-import { inOrderOfNeed } from "./oncall.ts";
+import { areEqual, type Definition, isRuleTask, KINDS, type Kind } from "./definition.ts";
+import { type DesiredDefinition, type DirectoryContents, FOLDERS } from "./from-files.ts";
+import { inDependencyOrder } from "./oncall.ts";
 
 export interface Change {
   readonly kind: Kind;
   readonly key: string;
   readonly name: string;
-  /** Below the directory, without the ending. */
+  /** The relative path without extension. */
   readonly path: string;
   readonly before: Definition | undefined;
-  /** `undefined`: it is to be deleted. */
+  /** `undefined` for a deletion. */
   readonly after: Definition | undefined;
-  /** A rule file says it. */
+  /** Generated from a rule file. */
   readonly isRule?: boolean;
 }
 
 export interface PlanOptions {
-  /** Delete what the directory does not have, of the kinds that it has a folder for. */
+  /** Delete definitions that have no file, for the kinds that have a folder. */
   readonly prune: boolean;
 }
 
-/** In the order in which they are carried out: what others need first, and what nobody needs any more last. */
+/** Returns the changes in execution order: dependencies first, deletions last. */
 export function makePlan(
-  { wanted, kinds, hasRules }: ReadDirectory,
+  { desired: wanted, kinds, hasRules }: DirectoryContents,
   actual: readonly Definition[],
   { prune }: PlanOptions,
 ): readonly Change[] {
-  const there = byKey(actual, ({ texts }) => texts[".yaml"] ?? "");
-  const asked = byKey(wanted, (one) => one.complete(undefined).texts[".yaml"] ?? "");
-  const changes = [...asked].flatMap(([key, one]): readonly Change[] => {
-    const before = there.get(key);
+  const existing = byKey(actual, ({ texts }) => texts[".yaml"] ?? "");
+  const declared = byKey(wanted, (one) => one.complete(undefined).texts[".yaml"] ?? "");
+  const changes = [...declared].flatMap(([key, one]): readonly Change[] => {
+    const before = existing.get(key);
     const after = one.complete(before);
     if (areEqual(before, after)) return [];
     const { kind, path, isRule = false } = one;
     return [{ kind, key: one.key, name: after.name, path, before, after, isRule }];
   });
   const names = filePaths(actual);
-  const gone = [...there].flatMap(([key, before]): readonly Change[] => {
-    const isOfFolder = kinds.has(before.kind) || (hasRules === true && isOfRule(before));
-    if (!prune || asked.has(key) || !isOfFolder) return [];
+  const deletions = [...existing].flatMap(([key, before]): readonly Change[] => {
+    const isOfFolder = kinds.has(before.kind) || (hasRules === true && isRuleTask(before));
+    if (!prune || declared.has(key) || !isOfFolder) return [];
     const { kind, name } = before;
     return [
       { kind, key: before.key, name, path: names.get(before) ?? "", before, after: undefined },
@@ -53,24 +53,27 @@ export function makePlan(
   });
   const order = (change: Change): number => KINDS.indexOf(change.kind);
   return [
-    ...byNeed(changes.toSorted((a, b) => order(a) - order(b))),
-    ...byNeed(gone.toSorted((a, b) => order(a) - order(b))).toReversed(),
+    ...sortRotasByDependency(changes.toSorted((a, b) => order(a) - order(b))),
+    ...sortRotasByDependency(deletions.toSorted((a, b) => order(a) - order(b))).toReversed(),
   ];
 }
 
-/** Rotas stand together; some need others. */
-function byNeed(changes: readonly Change[]): readonly Change[] {
+/** Reorders the rotas, which are adjacent in `changes`. */
+function sortRotasByDependency(changes: readonly Change[]): readonly Change[] {
   const rotas = changes.flatMap((change) => {
     const { key, kind, after, before } = change;
     return kind === "rota" ? [{ key, change, body: (after ?? before)?.body ?? {} }] : [];
   });
-  const ordered = inOrderOfNeed(rotas).map(({ change }) => change);
+  const ordered = inDependencyOrder(rotas).map(({ change }) => change);
   const at = changes.findIndex(({ kind }) => kind === "rota");
   return at === -1 ? changes : changes.toSpliced(at, ordered.length, ...ordered);
 }
 
-/** Silences may be alike: the first in the order of their texts is the first of the other side, too. */
-function byKey<T extends Pick<Wanted, "kind" | "key">>(
+/**
+ * Silences can share a key. Duplicates are sorted by their text, so that both sides pair them up
+ * the same way.
+ */
+function byKey<T extends Pick<DesiredDefinition, "kind" | "key">>(
   all: readonly T[],
   textOf: (one: T) => string,
 ): ReadonlyMap<string, T> {
@@ -85,7 +88,7 @@ function byKey<T extends Pick<Wanted, "kind" | "key">>(
   return found;
 }
 
-/** The paths to which `export` writes the definitions of a server: below the directory, without endings. */
+/** The relative path, without extension, to which `export` writes each definition. */
 export function filePaths(
   definitions: readonly Definition[],
   /** Paths that other definitions have. */
@@ -122,22 +125,22 @@ export function verbOf({ before, after }: Change): "create" | "change" | "delete
   return before === undefined ? "create" : "change";
 }
 
-export interface ShownPlan {
+export interface FormattedPlan {
   readonly lines: readonly string[];
   /** Colours of lines, by their index. */
-  readonly marks: ReadonlyMap<number, Colour>;
+  readonly colours: ReadonlyMap<number, Colour>;
 }
 
-/** File by file, with the lines that differ. */
-export function showPlan(plan: readonly Change[]): ShownPlan {
+/** A line diff for each file. */
+export function formatPlan(plan: readonly Change[]): FormattedPlan {
   const lines: string[] = [];
-  const marks = new Map<number, Colour>();
+  const colours = new Map<number, Colour>();
   const add = (line: string, colour?: Colour): void => {
-    if (colour !== undefined) marks.set(lines.length, colour);
+    if (colour !== undefined) colours.set(lines.length, colour);
     lines.push(line);
   };
   for (const change of plan) {
-    for (const [path, before, after] of textsOf(change)) {
+    for (const [path, before, after] of changedFiles(change)) {
       const word = before === undefined ? "new" : after === undefined ? "removed" : "changed";
       add(`${path} (${word})`, "cyan");
       for (const line of diffLines(before ?? "", after ?? ""))
@@ -145,11 +148,11 @@ export function showPlan(plan: readonly Change[]): ShownPlan {
     }
   }
   add(summaryOf(plan));
-  return { lines, marks };
+  return { lines, colours };
 }
 
-/** Files that differ: where, and what they hold before and after. */
-function* textsOf({ path, before, after }: Change) {
+/** Yields the path and the old and new content of each file that differs. */
+function* changedFiles({ path, before, after }: Change) {
   const endings = new Set([
     ...Object.keys(before?.texts ?? {}),
     ...Object.keys(after?.texts ?? {}),

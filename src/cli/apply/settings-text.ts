@@ -1,8 +1,8 @@
 /**
- * YAML that is read back as what it was made of.
+ * Serializes settings as YAML that parses back to the same value.
  *
- * Files are read by the rules of YAML 1.1 (`yes` is true, `010` is eight) and some lines are refused as slips of the pen. So the
- * nicest layout that comes back whole is taken; JSON, which is YAML too, always does.
+ * Files are parsed as YAML 1.1 (`yes` is true, `010` is eight), and the parser rejects some likely
+ * typos. The most readable layout that round-trips is used, with JSON as the fallback.
  */
 
 import { stringify, type ToStringOptions } from "yaml";
@@ -18,12 +18,12 @@ const LAYOUTS: readonly ToStringOptions[] = [
 export function settingsText(settings: JsonRecord, read = readDefinition): string {
   for (const layout of LAYOUTS) {
     const text = stringify(settings, { version: "1.1", ...layout });
-    if (isReadBack(text, settings, read)) return text;
+    if (roundTrips(text, settings, read)) return text;
   }
   return `${encodeJson(settings, 2)}\n`;
 }
 
-function isReadBack(text: string, settings: JsonRecord, read: typeof readDefinition): boolean {
+function roundTrips(text: string, settings: JsonRecord, read: typeof readDefinition): boolean {
   try {
     return Bun.deepEquals(read("settings.yaml", text), settings);
   } catch {

@@ -1,15 +1,18 @@
-/** Plans of silences as files: their matchers are words, as on the command line. */
+/** Recurring silences as files. Matchers are strings, as on the command line. */
 
 import { readOncall } from "#lib/formats/definition-file.ts";
 import { type JsonRecord, text } from "../api-client/api.ts";
 import type { Definition } from "./definition.ts";
 import { storedHours } from "./hours.ts";
 import { settingsText } from "./settings-text.ts";
-import { matcherOf, written } from "./silences.ts";
+import { matcherForFile, matcherOf } from "./silences.ts";
 
-/** From the API's JSON, or a file. Keys that nobody knows go to the server, which refuses them. Throws `Error` for a bad matcher. */
+/**
+ * Accepts the API's JSON or a file. Unknown keys are passed on for the server to reject. Throws
+ * `Error` for an invalid matcher.
+ */
 export function planDefinition(given: JsonRecord, author = ""): Definition {
-  const { id, matchers, zone, hours, author: by = author, comment, ...strange } = given;
+  const { id, matchers, zone, hours, author: by = author, comment, ...unknownKeys } = given;
   if (!Array.isArray(matchers)) throw new Error("matchers must be a list");
   const read = matchers.map(matcherOf);
   const more = {
@@ -17,7 +20,7 @@ export function planDefinition(given: JsonRecord, author = ""): Definition {
     hours: storedHours(hours),
     author: by,
     ...(comment === undefined || comment === "" ? {} : { comment }),
-    ...strange,
+    ...unknownKeys,
   };
   const key = String(id ?? "");
   return {
@@ -25,10 +28,12 @@ export function planDefinition(given: JsonRecord, author = ""): Definition {
     key,
     name: key,
     body: { id: key, matchers: read, ...more },
-    texts: { ".yaml": settingsText({ id: key, matchers: read.map(written), ...more }, readOncall) },
+    texts: {
+      ".yaml": settingsText({ id: key, matchers: read.map(matcherForFile), ...more }, readOncall),
+    },
   };
 }
 
-/** The author stays, where the file names nobody. */
+/** Keeps the existing author when the file names none. */
 export const authorOf = (actual: Definition | undefined, author: string): string =>
   actual === undefined ? author : text(actual.body, "author");

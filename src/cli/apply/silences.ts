@@ -1,6 +1,6 @@
 /**
- * Silences as files. A silence has no name that a file could keep, so its matchers and its end identify it. Its author, reason
- * and start are compared where a file has them.
+ * Silences as files. A silence has no stable name, so its matchers and end time identify it.
+ * Author, comment and start time are compared only if the file sets them.
  */
 
 import { readSilence } from "#lib/formats/definition-file.ts";
@@ -13,21 +13,21 @@ import { settingsText } from "./settings-text.ts";
 
 const MATCHER = /^(topic|id|level|tag:[^=!~]+)(=~|!~|!=|=)(.*)$/s;
 
-/** `tag:host=db1` as the API wants it; `undefined` when it is none. */
-export function parseMatcher(word: string): JsonRecord | undefined {
-  const match = MATCHER.exec(word);
+/** Parses a matcher such as `tag:host=db1`. Returns `undefined` if it is invalid. */
+export function parseMatcher(arg: string): JsonRecord | undefined {
+  const match = MATCHER.exec(arg);
   if (match === null) return undefined;
-  const [, name, how = "", value] = match;
-  return { name, value, isRegex: how.endsWith("~"), isEqual: how.startsWith("=") };
+  const [, name, operator = "", value] = match;
+  return { name, value, isRegex: operator.endsWith("~"), isEqual: operator.startsWith("=") };
 }
 
-export function shownMatcher(matcher: JsonRecord): string {
+export function formatMatcher(matcher: JsonRecord): string {
   const isEqual = matcher["isEqual"] === true;
-  const how = matcher["isRegex"] === true ? (isEqual ? "=~" : "!~") : isEqual ? "=" : "!=";
-  return `${text(matcher, "name")}${how}${text(matcher, "value")}`;
+  const operator = matcher["isRegex"] === true ? (isEqual ? "=~" : "!~") : isEqual ? "=" : "!=";
+  return `${text(matcher, "name")}${operator}${text(matcher, "value")}`;
 }
 
-/** `undefined` for one that is over. Throws `Error` for what defines none. */
+/** Returns `undefined` for an expired silence. Throws `Error` for an invalid one. */
 export function silenceOf(given: JsonRecord, nowMs: number): Definition | undefined {
   const { matchers, ends, duration, starts, author, comment } = given;
   if (duration !== undefined)
@@ -45,15 +45,15 @@ export function silenceOf(given: JsonRecord, nowMs: number): Definition | undefi
   return {
     kind: "silence",
     key: encodeJson([read, endsAt]),
-    name: read.map(shownMatcher).join(" ") || "of everything",
+    name: read.map(formatMatcher).join(" ") || "of everything",
     body: { matchers: read, ...more },
-    texts: { ".yaml": settingsText({ matchers: read.map(written), ...more }, readSilence) },
+    texts: { ".yaml": settingsText({ matchers: read.map(matcherForFile), ...more }, readSilence) },
     ...(typeof given["id"] === "string" ? { id: given["id"] } : {}),
   };
 }
 
-/** Completes a silence: members that the file lacks come from the silence on the server, and a new silence gets `author`. */
-export function completed(
+/** Fills in omitted properties from the silence on the server. A new silence gets `author`. */
+export function withDefaults(
   wanted: Definition,
   actual: Definition | undefined,
   { nowMs, author }: { readonly nowMs: number; readonly author: string },
@@ -87,8 +87,8 @@ export function matcherOf(given: unknown): JsonRecord {
   return { name, value, isRegex, isEqual };
 }
 
-/** In a word, where a word can say it. */
-export function written(matcher: JsonRecord): unknown {
-  const word = shownMatcher(matcher);
-  return Bun.deepEquals(parseMatcher(word), matcher) ? word : matcher;
+/** Uses the short string form if it round-trips. */
+export function matcherForFile(matcher: JsonRecord): unknown {
+  const arg = formatMatcher(matcher);
+  return Bun.deepEquals(parseMatcher(arg), matcher) ? arg : matcher;
 }

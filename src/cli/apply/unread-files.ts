@@ -1,50 +1,52 @@
-/** Files that look like definitions and are none where they are: what nobody reads would silently notify nobody. */
+/**
+ * Warns about files that look like definitions but are ignored because of their name or location.
+ */
 
 import { readdirSync } from "node:fs";
 import { join, sep } from "node:path";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { FOLDERS, RULES } from "./from-files.ts";
+import { FOLDERS, RULES_FOLDER } from "./from-files.ts";
 
-const READ = [...Object.values(FOLDERS), RULES];
+const KNOWN_FOLDERS = [...Object.values(FOLDERS), RULES_FOLDER];
 const SCRIPTS = new Set([FOLDERS.template, FOLDERS.task]);
 
-/** Notepad adds `.txt`. Other files beside them, as README.md, are nobody's mistake. */
+/** Includes `.txt`, which Notepad appends. Other files, such as README.md, are ignored silently. */
 const DEFINITION = /\.(tick|ya?ml|json|txt)$/i;
 
-/** One sentence for each, with what to do. */
+/** Returns one warning per file, with the fix. */
 export function unreadFiles(directory: string): readonly string[] {
   const entries = readdirSync(directory, { withFileTypes: true }).toSorted((a, b) =>
     compareBytes(a.name, b.name),
   );
   const folders = entries.filter((entry) => !entry.isFile()).map(({ name }) => name);
-  const found = folders.filter((name) => READ.includes(name));
+  const found = folders.filter((name) => KNOWN_FOLDERS.includes(name));
   const unread = [
-    ...entries.filter((entry) => entry.isFile()).flatMap(({ name }) => atTop(name)),
-    ...folders.flatMap((name) => misspelt(name, found)),
-    ...found.flatMap((folder) => within(directory, folder)),
+    ...entries.filter((entry) => entry.isFile()).flatMap(({ name }) => checkTopLevelFile(name)),
+    ...folders.flatMap((name) => checkFolderName(name, found)),
+    ...found.flatMap((folder) => checkFolder(directory, folder)),
   ];
   if (unread.length > 0 || found.length > 0) return unread;
-  return [`${directory} has none of the folders that are read: ${READ.join(", ")}`];
+  return [`${directory} has none of the folders that are read: ${KNOWN_FOLDERS.join(", ")}`];
 }
 
-/** Other programs have YAML and JSON files there. */
-function atTop(name: string): readonly string[] {
+/** Only scripts are reported, because top-level YAML and JSON files may belong to other tools. */
+function checkTopLevelFile(name: string): readonly string[] {
   return /\.tick(\.txt)?$/i.test(name)
     ? [`${name} is not read: move it into the folder ${FOLDERS.task}`]
     : [];
 }
 
-function misspelt(name: string, found: readonly string[]): readonly string[] {
-  const meant = nearestName(name, READ);
+function checkFolderName(name: string, found: readonly string[]): readonly string[] {
+  const meant = nearestName(name, KNOWN_FOLDERS);
   return meant === undefined || found.includes(name) || found.includes(meant)
     ? []
     : [`the folder ${name} is not read: name it ${meant}`];
 }
 
-function within(directory: string, folder: string): readonly string[] {
+function checkFolder(directory: string, folder: string): readonly string[] {
   const isRead = SCRIPTS.has(folder) ? /\.(tick|ya?ml|json)$/i : /\.(ya?ml|json)$/i;
-  const endings = SCRIPTS.has(folder) ? ".tick or .yaml" : ".yaml";
+  const extensions = SCRIPTS.has(folder) ? ".tick or .yaml" : ".yaml";
   return readdirSync(join(directory, folder), { recursive: true, encoding: "utf8" })
     .filter((path) => DEFINITION.test(path))
     .toSorted(compareBytes)
@@ -53,6 +55,6 @@ function within(directory: string, folder: string): readonly string[] {
         return [`${folder}/${path} is not read: move it into the folder ${folder} itself`];
       }
       const isNamed = isRead.test(path);
-      return isNamed ? [] : [`${folder}/${path} is not read: its name must end in ${endings}`];
+      return isNamed ? [] : [`${folder}/${path} is not read: its name must end in ${extensions}`];
     });
 }

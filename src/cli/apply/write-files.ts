@@ -7,36 +7,36 @@ import { isShortened } from "#lib/formats/definition-names.ts";
 import { fileCall } from "../environment.ts";
 import { scriptsOf } from "./compare.ts";
 import { type Definition, KINDS } from "./definition.ts";
-import { type ReadDirectory, type ReadOptions, readDirectory } from "./from-files.ts";
+import { type DirectoryContents, type ReadOptions, readDirectory } from "./from-files.ts";
 import { filePaths, makePlan } from "./plan.ts";
 import { settingsText } from "./settings-text.ts";
 
 export interface FilePlan {
-  /** Files to write, by their paths below the directory. */
+  /** The files to write, by relative path. */
   readonly texts: ReadonlyMap<string, string>;
-  /** Files that have the same definitions in another form. */
+  /** Files to delete because their definition is now written with another extension. */
   readonly outdated: readonly string[];
-  /** Paths of definitions that the server does not have, without endings. */
+  /** Paths, without extension, of local definitions that the server does not have. */
   readonly left: readonly string[];
-  /** Rules whose tasks say something else on the server: a rule file cannot say it. */
+  /** Rules whose task on the server differs. A task cannot be converted back to a rule. */
   readonly rules: readonly string[];
 }
 
-/** Throws `Error` for files that are there and cannot be read. */
+/** Throws `Error` if an existing file is invalid. */
 export function planFiles(
   directory: string,
   actual: readonly Definition[],
-  around: Pick<ReadOptions, "nowMs" | "readRules">,
+  deps: Pick<ReadOptions, "nowMs" | "readRules">,
 ): FilePlan {
-  const options = { ...around, author: "", isShared: false, templates: scriptsOf(actual) };
-  const there = existsSync(directory) ? readDirectory(directory, options) : NOTHING;
-  if (there.errors.length > 0) throw new Error(there.errors.join("\n"));
+  const options = { ...deps, author: "", isShared: false, templates: scriptsOf(actual) };
+  const existing = existsSync(directory) ? readDirectory(directory, options) : EMPTY_DIRECTORY;
+  if (existing.errors.length > 0) throw new Error(existing.errors.join("\n"));
   const names = filePaths(
     actual,
-    there.wanted.map(({ path }) => path),
+    existing.desired.map(({ path }) => path),
   );
-  // `after` is the definition in the files; where it is missing, there is no file yet.
-  const differences = makePlan({ ...there, kinds: new Set(KINDS) }, actual, { prune: true });
+  // `after` is the local definition, and is missing if there is no file yet.
+  const differences = makePlan({ ...existing, kinds: new Set(KINDS) }, actual, { prune: true });
   const texts = new Map<string, string>();
   const outdated: string[] = [];
   const rules: string[] = [];
@@ -49,14 +49,16 @@ export function planFiles(
     const path = after === undefined ? (names.get(before) ?? known) : known;
     const wanted = textsAt(path, before);
     for (const [ending, text] of Object.entries(wanted)) texts.set(path + ending, text);
-    const others = ENDINGS.filter((ending) => !(ending in wanted)).map((ending) => path + ending);
+    const others = EXTENSIONS.filter((ending) => !(ending in wanted)).map(
+      (ending) => path + ending,
+    );
     outdated.push(...others.filter((file) => existsSync(join(directory, file))));
   }
   const left = differences.filter(({ before }) => before === undefined).map(({ path }) => path);
   return { texts, outdated, left, rules };
 }
 
-const NOTHING: ReadDirectory = { wanted: [], kinds: new Set(), errors: [] };
+const EMPTY_DIRECTORY: DirectoryContents = { desired: [], kinds: new Set(), errors: [] };
 
 /** Throws `FileError`. */
 export function writeFiles(directory: string, { texts, outdated }: FilePlan): void {
@@ -74,11 +76,11 @@ export function writeFiles(directory: string, { texts, outdated }: FilePlan): vo
   }
 }
 
-/** A task or template whose file cannot have its name says it in the settings. */
+/** If the file name had to be shortened, the full ID goes into the settings file. */
 function textsAt(path: string, { kind, key, texts }: Definition): Definition["texts"] {
   if (!isShortened(path) || (kind !== "task" && kind !== "template")) return texts;
   const settings = readDefinition("settings.yaml", texts[".yaml"] ?? "{}");
   return { ...texts, ".yaml": settingsText({ id: key, ...settings }) };
 }
 
-const ENDINGS = [".tick", ".yaml", ".yml", ".json"];
+const EXTENSIONS = [".tick", ".yaml", ".yml", ".json"];

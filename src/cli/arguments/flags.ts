@@ -1,16 +1,16 @@
 /**
- * Flags as Go programs take them: `-x v`, `-x=v`, `--x v`, `--x=v`; booleans `-x` or `-x=false`.
+ * Go-style flags: `-x v`, `-x=v`, `--x v`, `--x=v`, and for booleans `-x` or `-x=false`.
  *
- * citty reads command lines. Before that, the flags are checked here and put into citty's spelling, once for each line. The error
- * texts begin as those that Go users know, because scripts and people look for them.
+ * Flags are validated here and then translated to citty's syntax. Error messages begin like those
+ * of Go's flag package, because scripts match on them.
  */
 
 import { type ArgsDef, type ParsedArgs, parseArgs } from "citty";
 import { parseGoBool } from "#config/go-values.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
-import { HelpWanted, UsageError } from "../command.ts";
+import { HelpRequested, UsageError } from "../command.ts";
 
-/** A `list` may be given several times and keeps all values; the others keep the last. */
+/** A `list` flag is repeatable and keeps all values. Other flags keep the last value. */
 export type FlagKind = "text" | "boolean" | "list";
 
 export type FlagSpec = Readonly<Record<string, FlagKind>>;
@@ -22,46 +22,47 @@ export interface Flags {
   isSet(name: string): boolean;
   /** All values given, in order. */
   list(name: string): readonly string[];
-  /** The words that are no flags. */
+  /** The positional arguments. */
   readonly rest: readonly string[];
 }
 
-/** A command line whose flags are known to be right. */
-export interface Line {
-  /** By name; the values of a list with `NEXT` between them. */
+/** A command line whose flags have been validated. */
+export interface ParsedArgv {
+  /** By name. The values of a list are joined with `LIST_SEPARATOR`. */
   readonly flags: ReadonlyMap<string, string>;
-  readonly words: readonly string[];
+  readonly positionals: readonly string[];
 }
 
-/** No argument of a program holds it. */
-const NEXT = "\0";
+/** NUL cannot occur in a program argument. */
+const LIST_SEPARATOR = "\0";
 
 const FLAG = /^--?([^-=][^=]*)(?:=(.*))?$/s;
 
 /**
- * Takes flags and words apart. Throws `UsageError` for an unknown flag, a missing value or a bad boolean.
+ * Separates flags from positionals. Throws `UsageError` for an unknown flag, a missing value or an
+ * invalid boolean.
  *
- * `place`: flags end at the first word, or they may stand between the words, too. They always end at a `--`. `hidden` flags are
- * not proposed.
+ * With `"first"`, flags end at the first positional. They always end at `--`. `hidden` flags are
+ * never suggested.
  */
-export function readLine(
+export function parseArgv(
   args: readonly string[],
   spec: FlagSpec,
-  place: "first" | "anywhere",
+  flagPosition: "first" | "anywhere",
   hidden: readonly string[] = [],
-): Line {
+): ParsedArgv {
   const flags = new Map<string, string>();
-  const words: string[] = [];
+  const positionals: string[] = [];
   let at = 0;
-  while (at < args.length && (place === "anywhere" || words.length === 0)) {
-    const word = args[at++] ?? "";
-    if (word === "--") break;
-    if (word === "-" || !word.startsWith("-")) {
-      words.push(word);
+  while (at < args.length && (flagPosition === "anywhere" || positionals.length === 0)) {
+    const arg = args[at++] ?? "";
+    if (arg === "--") break;
+    if (arg === "-" || !arg.startsWith("-")) {
+      positionals.push(arg);
       continue;
     }
-    const [, name, inline] = FLAG.exec(word) ?? [];
-    if (name === undefined) throw new UsageError(`bad flag syntax: ${word}`);
+    const [, name, inline] = FLAG.exec(arg) ?? [];
+    if (name === undefined) throw new UsageError(`bad flag syntax: ${arg}`);
     const kind = Object.hasOwn(spec, name) ? spec[name] : undefined;
     if (kind === undefined) {
       throw unknownFlag(
@@ -73,9 +74,9 @@ export function readLine(
     if (value === undefined) throw new UsageError(`flag needs an argument: -${name}`);
     const before = kind === "list" ? flags.get(name) : undefined;
     const read = kind === "boolean" ? readBoolean(name, value) : value;
-    flags.set(name, before === undefined ? read : before + NEXT + read);
+    flags.set(name, before === undefined ? read : before + LIST_SEPARATOR + read);
   }
-  return { flags, words: [...words, ...args.slice(at)] };
+  return { flags, positionals: [...positionals, ...args.slice(at)] };
 }
 
 function readBoolean(name: string, value: string): string {
@@ -85,24 +86,26 @@ function readBoolean(name: string, value: string): string {
 }
 
 export function unknownFlag(name: string, known: readonly string[]): UsageError {
-  if (name === "h" || name === "help") return new HelpWanted("flag: help requested");
+  if (name === "h" || name === "help") return new HelpRequested("flag: help requested");
   return new UsageError(unknownFlagText(name, known));
 }
 
-/** Begins with the words of Go's flag package. */
+/** The message begins like that of Go's flag package. */
 export function unknownFlagText(name: string, known: readonly string[]): string {
-  return `flag provided but not defined: -${name}${meant(name, known, "-")}`;
+  return `flag provided but not defined: -${name}${didYouMean(name, known, "-")}`;
 }
 
-/** `; did you mean …?` when a name was nearly right, or is the beginning of only one. */
-export function meant(name: string, known: readonly string[], mark = ""): string {
+/**
+ * Returns `; did you mean …?` for a near match or a unique prefix, and otherwise an empty string.
+ */
+export function didYouMean(name: string, known: readonly string[], mark = ""): string {
   if (name.length < 2) return "";
-  const [begun, another] = known.filter((each) => each.startsWith(name));
-  const near = nearestName(name, known) ?? (another === undefined ? begun : undefined);
+  const [prefixMatch, another] = known.filter((each) => each.startsWith(name));
+  const near = nearestName(name, known) ?? (another === undefined ? prefixMatch : undefined);
   return near === undefined ? "" : `; did you mean ${mark}${near}?`;
 }
 
-/** Flags as citty declares them. */
+/** Converts a flag spec to citty's argument definitions. */
 export function cittyArgs(spec: FlagSpec): ArgsDef {
   return Object.fromEntries(
     Object.entries(spec).map(([name, kind]) => [
@@ -112,16 +115,16 @@ export function cittyArgs(spec: FlagSpec): ArgsDef {
   );
 }
 
-/** The line as citty reads it. */
-export function cittyWords({ flags, words }: Line): string[] {
+/** Converts a command line to citty's syntax. */
+export function cittyArgv({ flags, positionals: words }: ParsedArgv): string[] {
   return [...[...flags].map(([name, value]) => `--${cittyName(name)}=${value}`), "--", ...words];
 }
 
-/** citty reads `--no-x` as "not x". */
+/** Camel case prevents citty from reading `--no-x` as the negation of `x`. */
 const cittyName = (name: string): string =>
   name.replace(/-(.)/g, (_, next: string) => next.toUpperCase());
 
-/** The flags that citty has read. */
+/** Wraps citty's parse result. */
 export function flagsIn(args: ParsedArgs): Flags {
   const text = (name: string): string | undefined => {
     const value: unknown = args[cittyName(name)];
@@ -130,12 +133,12 @@ export function flagsIn(args: ParsedArgs): Flags {
   return {
     text,
     isSet: (name) => text(name) === "true",
-    list: (name) => text(name)?.split(NEXT) ?? [],
+    list: (name) => text(name)?.split(LIST_SEPARATOR) ?? [],
     rest: args._,
   };
 }
 
-/** The flags of a line that no command reads. */
-export function parsed(line: Line, spec: FlagSpec): Flags {
-  return flagsIn(parseArgs(cittyWords(line), cittyArgs(spec)));
+/** Parses flags without running a command. */
+export function toFlags(line: ParsedArgv, spec: FlagSpec): Flags {
+  return flagsIn(parseArgs(cittyArgv(line), cittyArgs(spec)));
 }

@@ -1,7 +1,7 @@
-/** Asking for help: `-h`, `-help` or `--help` anywhere behind a command, up to a `--`. */
+/** Detects `-h`, `-help` or `--help` anywhere before a `--`. */
 
-export function asksForHelp(words: readonly string[]): boolean {
-  const end = words.indexOf("--");
-  const read = end < 0 ? words : words.slice(0, end);
+export function asksForHelp(args: readonly string[]): boolean {
+  const end = args.indexOf("--");
+  const read = end < 0 ? args : args.slice(0, end);
   return read.some((word) => /^--?h(elp)?$/.test(word));
 }

@@ -1,9 +1,6 @@
-/**
- * The kinds of words that may stand at each place of a command line. Every command declares its own words and options, and shell
- * completions are made from them.
- */
+/** Types with which each command declares its positional arguments, for shell completion. */
 
-/** Things the server knows by ID; the running shell asks for them through `__complete`. */
+/** Kinds of IDs that the shell fetches from the server through `__complete`. */
 export const ID_KINDS = [
   "tasks",
   "templates",
@@ -21,20 +18,22 @@ export const ID_KINDS = [
 
 export type IdKind = (typeof ID_KINDS)[number];
 
-/** One place: a path, text of which nothing is known, an ID, or one of a list. */
-export type Word = "file" | "directory" | "text" | IdKind | readonly string[];
+/** One positional: a path, free text, an ID, or one of a list of choices. */
+export type Positional = "file" | "directory" | "text" | IdKind | readonly string[];
 
-/** The words of a command in order, without its options. */
-export interface WordOrder {
-  readonly each: readonly Word[];
-  /** Any number of these may follow. */
-  readonly rest?: Word;
+/** The positionals of a command, in order. */
+export interface Positionals {
+  readonly each: readonly Positional[];
+  /** The kind of any further positionals. */
+  readonly rest?: Positional;
 }
 
-/** A command's words; with `verbs` the first word is one of them and says what may follow. */
-export type CommandWords = WordOrder | { readonly verbs: Readonly<Record<string, WordOrder>> };
+/** With `verbs`, the first positional is a subcommand that determines the rest. */
+export type CommandPositionals =
+  | Positionals
+  | { readonly verbs: Readonly<Record<string, Positionals>> };
 
-export const NO_WORDS: WordOrder = { each: [] };
+export const NO_POSITIONALS: Positionals = { each: [] };
 
 /** Values of `-type`. */
 export const TASK_TYPES = ["stream", "batch"] as const;

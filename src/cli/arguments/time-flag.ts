@@ -14,16 +14,16 @@ const EXAMPLES = {
 } as const;
 
 interface Options extends Pick<TimeContext, "dayStart"> {
-  /** An RFC 3339 time to count from, in place of the present. */
+  /** An RFC 3339 time that relative times count from. The default is now. */
   readonly after?: string | undefined;
 }
 
-/** `14:18` is the last time that the clock showed it. Returns RFC 3339. Throws `UsageError`. */
+/** `14:18` means its most recent occurrence. Returns RFC 3339. Throws `UsageError`. */
 export function readPastTime(text: string, clock: Clock): string {
   return rfc3339(parseTimeFlag(text, clock, "past"));
 }
 
-/** `14:18` is the next time that the clock shows it. Returns RFC 3339. Throws `UsageError`. */
+/** `14:18` means its next occurrence. Returns RFC 3339. Throws `UsageError`. */
 export function readFutureTime(text: string, clock: Clock, options: Options = {}): string {
   return rfc3339(parseTimeFlag(text, clock, "future", options));
 }

@@ -1,21 +1,21 @@
-/** `alert` shows open alerts, why somebody was or was not notified, and the queue of a handler. The original does not have it. */
+/** `alert`: lists, explains, acknowledges and resolves alerts. Not in upstream. */
 
 import {
   ACK_FLAGS,
-  giveAlertsBack,
+  acknowledgeAlerts,
+  addNote,
   HAND_FLAGS,
-  handAlertOver,
   NOTE_FLAGS,
-  noteOnAlert,
-  takeAlerts,
+  reassignAlert,
+  unacknowledgeAlerts,
 } from "../alerts/acks.ts";
-import { END_FLAGS, endAlerts, sayStuck } from "../alerts/ends.ts";
+import { END_FLAGS, resolveAlerts, warnOfOrphans } from "../alerts/ends.ts";
 import { HISTORY_FLAGS, showHistory } from "../alerts/history.ts";
-import { listMarks, MARK_FLAGS, MARKS_FLAGS, markMoment, unmark } from "../alerts/marks.ts";
+import { addMark, listMarks, MARK_FLAGS, MARKS_FLAGS, unmark } from "../alerts/marks.ts";
 import { SUMMARY_FLAGS, showSummary } from "../alerts/summary.ts";
 import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatLocalTime, report } from "../output/output.ts";
@@ -90,25 +90,32 @@ mark: {"id", "time", "text", "user"}
 marks: {"marks": [as mark]}`,
   changes: true,
   verbs: {
-    list: { flags: { all: "boolean" }, words: NO_WORDS, run: listAlerts },
-    history: { flags: HISTORY_FLAGS, words: { each: ["topics", "text"] }, run: showHistory },
-    summary: { flags: SUMMARY_FLAGS, words: NO_WORDS, run: showSummary },
-    trace: { words: { each: ["topics", "text"] }, run: showTrace },
-    queue: { words: { each: ["topics", "text"] }, run: showQueue },
-    test: { words: { each: ["topics", "text"] }, run: testHandler },
-    ack: { flags: ACK_FLAGS, words: { each: ["topics", "text"] }, run: takeAlerts },
-    unack: { words: { each: ["topics", "text"] }, run: giveAlertsBack },
-    hand: { flags: HAND_FLAGS, words: { each: ["topics", "text", "text"] }, run: handAlertOver },
-    note: { flags: NOTE_FLAGS, words: { each: ["topics", "text", "text"] }, run: noteOnAlert },
-    end: { flags: END_FLAGS, words: { each: ["topics", "text"] }, run: endAlerts },
-    mark: { flags: MARK_FLAGS, words: { each: ["text"] }, run: markMoment },
-    marks: { flags: MARKS_FLAGS, words: NO_WORDS, run: listMarks },
-    unmark: { words: { each: ["text"], rest: "text" }, run: unmark },
+    list: { flags: { all: "boolean" }, positionals: NO_POSITIONALS, run: listAlerts },
+    history: { flags: HISTORY_FLAGS, positionals: { each: ["topics", "text"] }, run: showHistory },
+    summary: { flags: SUMMARY_FLAGS, positionals: NO_POSITIONALS, run: showSummary },
+    trace: { positionals: { each: ["topics", "text"] }, run: showTrace },
+    queue: { positionals: { each: ["topics", "text"] }, run: showQueue },
+    test: { positionals: { each: ["topics", "text"] }, run: testHandler },
+    ack: { flags: ACK_FLAGS, positionals: { each: ["topics", "text"] }, run: acknowledgeAlerts },
+    unack: { positionals: { each: ["topics", "text"] }, run: unacknowledgeAlerts },
+    hand: {
+      flags: HAND_FLAGS,
+      positionals: { each: ["topics", "text", "text"] },
+      run: reassignAlert,
+    },
+    note: { flags: NOTE_FLAGS, positionals: { each: ["topics", "text", "text"] }, run: addNote },
+    end: { flags: END_FLAGS, positionals: { each: ["topics", "text"] }, run: resolveAlerts },
+    mark: { flags: MARK_FLAGS, positionals: { each: ["text"] }, run: addMark },
+    marks: { flags: MARKS_FLAGS, positionals: NO_POSITIONALS, run: listMarks },
+    unmark: { positionals: { each: ["text"], rest: "text" }, run: unmark },
   },
 });
 
-/** A topic's ID and that of something in it. Throws `UsageError` when there are not these two. */
-function idsIn({ rest: [topic, id, ...more] }: Flags, what: string): readonly [string, string] {
+/** Returns the two positionals: a topic ID, and an event or handler ID. Throws `UsageError`. */
+function topicAndId(
+  { rest: [topic, id, ...more] }: Flags,
+  what: string,
+): readonly [string, string] {
   if (topic === undefined || id === undefined || more.length > 0) {
     throw new UsageError(`Must provide a topic ID and ${what} ID.`);
   }
@@ -116,50 +123,53 @@ function idsIn({ rest: [topic, id, ...more] }: Flags, what: string): readonly [s
 }
 
 async function testHandler(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, handler] = idsIn(flags, "a handler");
-  const answer = record(await context.api.post("/alerts/tests", { topic, handler }));
-  const isTaken = answer["success"] === true;
-  const line = isTaken
+  const [topic, handler] = topicAndId(flags, "a handler");
+  const response = record(await context.api.post("/alerts/tests", { topic, handler }));
+  const isAccepted = response["success"] === true;
+  const line = isAccepted
     ? "The receiver accepted it."
-    : `It did not arrive: ${text(answer, "message")}`;
-  report(context, answer, [line]);
+    : `It did not arrive: ${text(response, "message")}`;
+  report(context, response, [line]);
 }
 
 async function listAlerts(flags: Flags, context: CommandContext): Promise<void> {
   if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
   const recovered = flags.isSet("all") ? "&recovered=1d" : "";
-  const answer = await context.api.get(`/alerts/events?min-level=INFO${recovered}`);
+  const response = await context.api.get(`/alerts/events?min-level=INFO${recovered}`);
   const { timeZone } = context.environment;
-  const holders = records(answer, "events").map((event) => shownHolder(event, timeZone));
-  const isAnyHeld = holders.some((holder) => holder !== "");
-  const rows = records(answer, "events").map((event, i) => [
+  const assignees = records(response, "events").map((event) => formatAssignee(event, timeZone));
+  const hasAssignees = assignees.some((assignee) => assignee !== "");
+  const rows = records(response, "events").map((event, i) => [
     text(event, "level"),
     formatLocalTime(text(event, "time"), timeZone),
     text(event, "topic"),
     text(event, "id"),
-    shownTold(event),
-    ...(isAnyHeld ? [holders[i] || (text(event, "level") === "OK" ? "" : "nobody")] : []),
+    formatNotified(event),
+    ...(hasAssignees ? [assignees[i] || (text(event, "level") === "OK" ? "" : "nobody")] : []),
     text(event, "message"),
   ]);
-  const heads = ["Level", "Time", "Topic", "Event", "Notified"];
-  if (isAnyHeld) heads.push("Who has it");
-  report(context, answer, tableLines([...heads, "Message"], rows));
-  await sayStuck(context, records(answer, "events"));
+  const headers = ["Level", "Time", "Topic", "Event", "Notified"];
+  if (hasAssignees) headers.push("Who has it");
+  report(context, response, tableLines([...headers, "Message"], rows));
+  await warnOfOrphans(context, records(response, "events"));
 }
 
-/** Empty when the server has not evaluated the event since its start: notifications may have been sent before. */
-function shownTold(event: JsonRecord): string {
+/**
+ * Empty if the server has not evaluated the event since it started, because earlier notifications
+ * are unknown.
+ */
+function formatNotified(event: JsonRecord): string {
   const isSeen = Array.isArray(event["handlers"]);
-  // Handlers that did not want the event are shown only in its trace.
-  const told = records(event, "handlers").filter((one) => text(one, "outcome") !== "unwanted");
+  // Handlers that did not match the event appear only in its trace.
+  const matched = records(event, "handlers").filter((one) => text(one, "outcome") !== "unwanted");
   return [
     ...(text(event, "silence") === "" ? [] : ["silenced"]),
-    ...(isSeen && told.length === 0 ? ["nobody"] : told.map(shownOutcome)),
+    ...(isSeen && matched.length === 0 ? ["nobody"] : matched.map(formatOutcome)),
   ].join(", ");
 }
 
-/** The person who has the alert, or the next handler that notifies. */
-function shownHolder(
+/** The assignee, or the next escalation step. */
+function formatAssignee(
   event: JsonRecord,
   timeZone: CommandContext["environment"]["timeZone"],
 ): string {
@@ -170,17 +180,17 @@ function shownHolder(
   return `nobody; ${text(next, "handler")} ${formatLocalTime(text(next, "at"), timeZone)}`;
 }
 
-/** The name alone when the handler has sent its notification. */
-function shownOutcome(one: JsonRecord): string {
+/** The handler's name, followed by the outcome if it sent no notification. */
+function formatOutcome(one: JsonRecord): string {
   const [handler, outcome] = [text(one, "handler"), text(one, "outcome")];
   return outcome === "told" ? handler : `${handler} (${outcome})`;
 }
 
 async function showTrace(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, id] = idsIn(flags, "an event").map(pathPart);
-  const answer = await context.api.get(`/alerts/topics/${topic}/events/${id}/trace`);
+  const [topic, id] = topicAndId(flags, "an event").map(pathPart);
+  const response = await context.api.get(`/alerts/topics/${topic}/events/${id}/trace`);
   const { timeZone } = context.environment;
-  const rows = records(answer, "evaluations").flatMap((evaluation) => {
+  const rows = records(response, "evaluations").flatMap((evaluation) => {
     const time = formatLocalTime(text(evaluation, "time"), timeZone, true);
     const level = `${text(evaluation, "previousLevel")}→${text(evaluation, "level")}`;
     const steps = records(evaluation, "steps");
@@ -193,48 +203,48 @@ async function showTrace(flags: Flags, context: CommandContext): Promise<void> {
       text(step, "reason"),
     ]);
   });
-  const heads = ["Time", "Level", "Handler", "Stage", "Verdict", "At", "Reason"];
-  report(context, answer, tableLines(heads, rows));
+  const headers = ["Time", "Level", "Handler", "Stage", "Verdict", "At", "Reason"];
+  report(context, response, tableLines(headers, rows));
 }
 
-/** Nothing where there is none, as nearly always. */
-function shownCount(answer: JsonRecord, key: string): string {
-  const count = text(answer, key);
+/** Empty for zero, which hides the row. */
+function formatNonZero(response: JsonRecord, key: string): string {
+  const count = text(response, key);
   return count === "0" ? "" : count;
 }
 
 async function showQueue(flags: Flags, context: CommandContext): Promise<void> {
-  const [topic, id] = idsIn(flags, "a handler").map(pathPart);
-  const answer = await context.api.get(`/alerts/topics/${topic}/handlers/${id}/queue`);
-  const stopped = record(answer["stopped"]);
+  const [topic, id] = topicAndId(flags, "a handler").map(pathPart);
+  const response = await context.api.get(`/alerts/topics/${topic}/handlers/${id}/queue`);
+  const stopped = record(response["stopped"]);
   const counters = ["sent", "failed", "retried", "superseded", "expired", "dropped", "waiting"];
   const rows = [
-    ...["topic", "handler", "kind", ...counters].map((key) => [key, text(answer, key)] as const),
-    ["in flight", text(answer, "inFlight")] as const,
-    ["put off by the receiver", shownCount(answer, "slowed")] as const,
-    ["accepted per second", text(answer, "perSecond")] as const,
+    ...["topic", "handler", "kind", ...counters].map((key) => [key, text(response, key)] as const),
+    ["in flight", text(response, "inFlight")] as const,
+    ["put off by the receiver", formatNonZero(response, "slowed")] as const,
+    ["accepted per second", text(response, "perSecond")] as const,
     ["stopped by match", text(stopped, "matchFalse")] as const,
     ["stopped by a failing match", text(stopped, "matchError")] as const,
     ["silenced", text(stopped, "silenced")] as const,
-    ["health", text(answer, "health")] as const,
-    ["last error", text(answer, "lastError")] as const,
-    ["cannot run here", text(answer, "broken")] as const,
+    ["health", text(response, "health")] as const,
+    ["last error", text(response, "lastError")] as const,
+    ["cannot run here", text(response, "broken")] as const,
   ].filter(([name, shown]) => shown !== "" || name === "last error");
   const lines = rows.map(
     ([name, shown]) => `${name.charAt(0).toUpperCase()}${name.slice(1)}: ${shown}`,
   );
   const { timeZone } = context.environment;
-  const groups = records(answer, "groups").map((group) => [
+  const groups = records(response, "groups").map((group) => [
     text(group, "name"),
     text(group, "count"),
     formatLocalTime(text(group, "due"), timeZone, true),
   ]);
   const table = groups.length === 0 ? [] : tableLines(["Group", "Events", "Due"], groups);
-  const waits = records(answer, "waits").map((wait) => [
+  const waits = records(response, "waits").map((wait) => [
     text(wait, "reason"),
     text(wait, "events"),
     wait["next"] === undefined ? "" : formatLocalTime(text(wait, "next"), timeZone, true),
   ]);
   const why = waits.length === 0 ? [] : tableLines(["Why they wait", "Events", "Next"], waits);
-  report(context, answer, [...lines, ...why, ...table]);
+  report(context, response, [...lines, ...why, ...table]);
 }

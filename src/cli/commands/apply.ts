@@ -1,4 +1,4 @@
-/** `apply`: makes the server have what files say, all of it or nothing. Ours. */
+/** `apply`: makes the server match a directory of files, or changes nothing. Not in upstream. */
 
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
@@ -43,7 +43,7 @@ Examples:
   json: '{"changes": [{"kind", "name", "path", "change"}]}; change is create, change or delete',
   changes: true,
   flags: FLAGS,
-  words: { each: ["directory"] },
+  positionals: { each: ["directory"] },
   run: applyDirectory,
 });
 
@@ -52,7 +52,7 @@ async function applyDirectory(flags: Flags, context: CommandContext): Promise<vo
   if (directory === undefined || more.length > 0) {
     throw new UsageError("Must provide one directory.");
   }
-  const { applyOnce, whenChanged } = await import("../apply/apply.ts");
+  const { applyOnce, watchDirectory: whenChanged } = await import("../apply/apply.ts");
   const options = optionsOf(flags);
   if (!flags.isSet("watch")) return applyOnce(directory, context, options);
   await whenChanged(directory, context, () => applyOnce(directory, context, options));
@@ -62,6 +62,6 @@ function optionsOf(flags: Flags) {
   return {
     prune: flags.isSet("prune"),
     cluster: flags.isSet("cluster"),
-    isAgreed: flags.isSet("yes"),
+    skipConfirmation: flags.isSet("yes"),
   };
 }

@@ -1,4 +1,4 @@
-/** `backtest`: shows the alerts that a script would have raised over past data. Sends no notifications. Ours. */
+/** `backtest`: shows the alerts that a script would have raised on past data. Not in upstream. */
 
 import { basename } from "node:path";
 import { parseJson } from "#lib/formats/json.ts";
@@ -43,12 +43,12 @@ Examples:
     case: "boolean",
   },
   flagValues: { recording: "recordings", data: "file", vars: "file" },
-  words: { each: ["file"] },
+  positionals: { each: ["file"] },
   offline: true,
-  run: showAlerts,
+  run: runBacktestCommand,
 });
 
-async function showAlerts(flags: Flags, context: CommandContext): Promise<void> {
+async function runBacktestCommand(flags: Flags, context: CommandContext): Promise<void> {
   const [path, extra] = flags.rest;
   if (path === undefined) throw new UsageError("Must provide a script.");
   if (extra !== undefined) throw new UsageError(`unexpected ${JSON.stringify(extra)}`);
@@ -94,16 +94,16 @@ function readVars(path: string | undefined, environment: CommandContext["environ
   return parsed.value;
 }
 
-const HEADS = ["Level", "Time", "Event", "Message"] as const;
+const HEADERS = ["Level", "Time", "Event", "Message"] as const;
 
 function linesOf(found: JsonRecord): readonly string[] {
   const lines: string[] = [];
   for (const alert of records(found, "alerts")) {
     const counts = alert["counts"] as Readonly<Record<string, number>>;
-    const told = Object.values(counts).reduce((sum, count) => sum + count, 0);
-    const raised = told - (counts["OK"] ?? 0);
-    const words = Object.entries(counts).map(([level, count]) => `${count} ${level}`);
-    const more = told === 0 ? "" : `: ${words.join(", ")}`;
+    const total = Object.values(counts).reduce((sum, count) => sum + count, 0);
+    const raised = total - (counts["OK"] ?? 0);
+    const levelCounts = Object.entries(counts).map(([level, count]) => `${count} ${level}`);
+    const more = total === 0 ? "" : `: ${levelCounts.join(", ")}`;
     lines.push(
       `${text(alert, "node")} would have alerted ${raised === 1 ? "once" : `${raised} times`}${more}`,
     );
@@ -111,8 +111,8 @@ function linesOf(found: JsonRecord): readonly string[] {
       ["level", "time", "id", "message"].map((key) => text(event, key)),
     );
     if (rows.length === 0) continue;
-    const table = [HEADS, ...rows];
-    const widths = HEADS.map((_, i) =>
+    const table = [HEADERS, ...rows];
+    const widths = HEADERS.map((_, i) =>
       columnWidth(
         table.map((row) => row[i] ?? ""),
         0,
@@ -121,10 +121,10 @@ function linesOf(found: JsonRecord): readonly string[] {
     for (const row of table) {
       lines.push(row.map((cell, i) => (i === 3 ? cell : left(cell, widths[i] ?? 0))).join(""));
     }
-    if (told > rows.length) lines.push(`and ${told - rows.length} more`);
+    if (total > rows.length) lines.push(`and ${total - rows.length} more`);
   }
-  for (const fault of records(found, "errors")) {
-    lines.push(`${text(fault, "node")}: ${text(fault, "error")}`);
+  for (const error of records(found, "errors")) {
+    lines.push(`${text(error, "node")}: ${text(error, "error")}`);
   }
   return lines;
 }

@@ -1,4 +1,4 @@
-/** `backup`: a copy of the server's store. */
+/** `backup`: downloads a copy of the server's database. */
 
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
@@ -16,11 +16,11 @@ Writes a copy of all that the server stores, except recordings, to a file. The s
   json: '{"path", "bytes"}',
   changes: true,
   flags: {},
-  words: { each: ["file"] },
-  run: copyStore,
+  positionals: { each: ["file"] },
+  run: downloadBackup,
 });
 
-async function copyStore({ rest }: Flags, context: CommandContext) {
+async function downloadBackup({ rest }: Flags, context: CommandContext) {
   const { api, environment } = context;
   const [path, ...more] = rest;
   if (path === undefined || more.length > 0) throw new UsageError("Must provide file path.");
@@ -29,12 +29,13 @@ async function copyStore({ rest }: Flags, context: CommandContext) {
   let written = 0;
   let file: OutputFile | undefined;
   try {
-    // Made when the server has answered, so that a refusal does not cost an older copy.
+    // Create the file only after the server responds, so that an error does not truncate an older
+    // backup.
     const { received, total } = await api.download("/storage/backup", (bytes, of) => {
       file ??= environment.createFile(path);
       file.write(bytes);
       written += bytes.length;
-      progress.bytes(written, of);
+      progress.showBytes(written, of);
     });
     file ??= environment.createFile(path);
     if (received !== total)

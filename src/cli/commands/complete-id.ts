@@ -1,8 +1,8 @@
 /**
- * `__complete`: IDs for the completion scripts, one a line. Not for people.
+ * `__complete`: prints IDs for the completion scripts, one per line.
  *
- * A person waits with a finger on the tab key: one request, a short time limit, a bounded answer, and the
- * scripts throw away what goes wrong.
+ * It runs on a key press, so it makes one request with a short timeout and a bounded result. The
+ * scripts discard errors.
  */
 
 import { type ApiClient, type JsonRecord, pathPart, records, text } from "../api-client/api.ts";
@@ -11,10 +11,9 @@ import { ID_KINDS, type IdKind } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 
-/** Milliseconds that a tab key may wait for the server. */
-const REQUEST_TIME_MAX_MS = 1000;
+const REQUEST_TIMEOUT_MS = 1000;
 
-/** Most IDs offered; beyond, the person has to type more. */
+/** With more matches, the user must type a longer prefix. */
 const IDS_MAX = 500;
 
 export const completeId: Command = command({
@@ -24,9 +23,9 @@ export const completeId: Command = command({
 
 Prints the IDs that begin with a prefix, one a line. Used by completion scripts.`,
   hidden: true,
-  requestTimeMaxMs: REQUEST_TIME_MAX_MS,
+  requestTimeoutMs: REQUEST_TIMEOUT_MS,
   flags: {},
-  words: { each: [ID_KINDS, "text", "text"] },
+  positionals: { each: [ID_KINDS, "text", "text"] },
   run: printIds,
 });
 
@@ -35,20 +34,20 @@ async function printIds({ rest }: Flags, { api, environment }: CommandContext) {
   const kind = ID_KINDS.find((known) => known === word);
   if (kind === undefined) throw new UsageError(`Must provide one of ${ID_KINDS.join(", ")}.`);
   const ids = await idsOf(kind, { api, prefix, before });
-  const offered = ids.filter((id) => id.startsWith(prefix) && isOneWord(id)).slice(0, IDS_MAX);
+  const offered = ids.filter((id) => id.startsWith(prefix) && isPrintable(id)).slice(0, IDS_MAX);
   environment.out(offered.map((id) => `${id}\n`).join(""));
 }
 
-/** Control characters would end the line, or move the cursor of whoever sees the list. */
-const isOneWord = (id: string): boolean => id !== "" && !/\p{Cc}/u.test(id);
+/** Control characters would break the line or move the cursor. */
+const isPrintable = (id: string): boolean => id !== "" && !/\p{Cc}/u.test(id);
 
-interface Wanted {
+interface IdQuery {
   readonly api: ApiClient;
   readonly prefix: string;
   readonly before: string;
 }
 
-async function idsOf(kind: IdKind, { api, prefix, before }: Wanted): Promise<readonly string[]> {
+async function idsOf(kind: IdKind, { api, prefix, before }: IdQuery): Promise<readonly string[]> {
   const pattern = `${prefix.replace(/[\\*?[]/g, "\\$&")}*`;
   const limit = String(IDS_MAX);
   const named = (rows: readonly JsonRecord[], key = "id") => rows.map((row) => text(row, key));
@@ -63,8 +62,8 @@ async function idsOf(kind: IdKind, { api, prefix, before }: Wanted): Promise<rea
     case "topics":
       return named(records(await api.get("/alerts/topics"), "topics"));
     case "topic-handlers": {
-      const answer = await api.get(`/alerts/topics/${pathPart(before)}/handlers`);
-      return named(records(answer, "handlers"));
+      const response = await api.get(`/alerts/topics/${pathPart(before)}/handlers`);
+      return named(records(response, "handlers"));
     }
     case "service-tests":
       return named(records(await api.get("/service-tests", { pattern }), "services"), "name");

@@ -1,4 +1,7 @@
-/** `completion`: the script that teaches a shell the commands of kapacitor, kapacitorctl and kapacitord. Ours. */
+/**
+ * `completion`: prints the shell completion script for kapacitor, kapacitorctl and kapacitord. Not
+ * in upstream.
+ */
 
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
@@ -19,7 +22,7 @@ Examples:
   $ source <(kapacitor completion bash)
   $ kapacitor completion fish > ~/.config/fish/completions/kapacitor.fish`,
   flags: {},
-  words: { each: [["bash", "zsh", "fish"]] },
+  positionals: { each: [["bash", "zsh", "fish"]] },
   offline: true,
   run: printScript,
 });
@@ -29,7 +32,7 @@ async function printScript({ rest }: Flags, { environment }: CommandContext) {
   if (shell === undefined || more.length > 0) {
     throw new UsageError("Must specify one of bash, zsh, fish.");
   }
-  // The list of commands contains this one, so it is looked up when it is complete.
+  // Imported lazily, because the registry imports this file.
   const { COMMANDS } = await import("./registry.ts");
   const programs = completionPrograms(COMMANDS);
   switch (shell) {

@@ -1,4 +1,4 @@
-/** `config`: the sections that can change while the daemon runs, as they are in effect, and changes of them. Ours. */
+/** `config`: shows and overrides the sections that can change at run time. Not in upstream. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
@@ -33,32 +33,32 @@ Examples:
   json: 'show: {"sections": {SECTION: {"elements": [{"link", "options", "redacted", "file", "added"}]}}}',
   changes: true,
   verbs: {
-    show: { words: { each: ["text"] }, run: show },
-    set: { flags: EVERYWHERE, words: { each: ["text"], rest: "text" }, run: set },
-    reset: { flags: EVERYWHERE, words: { each: ["text"], rest: "text" }, run: reset },
+    show: { positionals: { each: ["text"] }, run: show },
+    set: { flags: EVERYWHERE, positionals: { each: ["text"], rest: "text" }, run: set },
+    reset: { flags: EVERYWHERE, positionals: { each: ["text"], rest: "text" }, run: reset },
   },
   default: "show",
 });
 
-/** One table of the file. */
+/** One TOML table of the configuration. */
 interface Element {
   readonly section: string;
-  /** Empty in sections that are one table. */
+  /** Empty unless the section is an array of tables. */
   readonly name: string;
   readonly options: JsonRecord;
-  /** Options that are secret: their value is whether there is one. */
+  /** The redacted options. Their value is a boolean that says whether the secret is set. */
   readonly secret: ReadonlySet<unknown>;
-  /** The file's values of the changed options. */
+  /** The file's values of the overridden options. */
   readonly file: JsonRecord;
-  /** The file does not have it. */
+  /** Added through the API, and not in the file. */
   readonly isAdded: boolean;
-  /** As the API gave it. */
+  /** The element as the API returned it. */
   readonly json: JsonRecord;
 }
 
 async function elementsOf(api: ApiClient): Promise<readonly Element[]> {
-  const answer = await api.get("/config", { overrides: "true" });
-  return Object.entries(record(answer["sections"])).flatMap(([section, value]) =>
+  const response = await api.get("/config", { overrides: "true" });
+  return Object.entries(record(response["sections"])).flatMap(([section, value]) =>
     records(record(value), "elements").map((json) => {
       const href = String(record(json["link"])["href"]);
       const redacted = json["redacted"];
@@ -75,48 +75,52 @@ async function elementsOf(api: ApiClient): Promise<readonly Element[]> {
   );
 }
 
-const placeOf = ({ section, name }: Element): string =>
+const elementName = ({ section, name }: Element): string =>
   name === "" ? section : `${section}/${name}`;
 
-/** Those of a section, or the one named. */
-async function named(elements: readonly Element[], place: string): Promise<readonly Element[]> {
-  const found = elements.filter((each) => placeOf(each) === place || each.section === place);
+/** Returns all elements of a section, or one element given as `section/name`. */
+async function findElements(
+  elements: readonly Element[],
+  target: string,
+): Promise<readonly Element[]> {
+  const found = elements.filter((each) => elementName(each) === target || each.section === target);
   if (found.length > 0) return found;
-  const known = [...new Set(elements.map(placeOf))].join(", ");
-  const [section = ""] = place.split("/");
+  const known = [...new Set(elements.map(elementName))].join(", ");
+  const [section = ""] = target.split("/");
   const { SECTIONS } = await import("#config/sections/registry.ts");
   const names = SECTIONS.map(({ name }) => name);
   if (!names.some((name) => name === section)) {
     const near = serviceForAlias(section) ?? nearestName(section, names);
-    const advice = near === undefined ? `these can change: ${known}` : `did you mean ${near}?`;
-    throw new Error(`there is no section ${section}; ${advice}`);
+    const hint = near === undefined ? `these can change: ${known}` : `did you mean ${near}?`;
+    throw new Error(`there is no section ${section}; ${hint}`);
   }
-  const near = elements.filter((each) => each.section === section).map(placeOf);
-  if (near.length > 0) throw new Error(`there is no ${place}; did you mean ${near.join(" or ")}?`);
-  const how = "write it into the configuration file, and restart the daemon";
-  throw new Error(`${place} cannot change while the daemon runs: ${how}. These can: ${known}`);
+  const near = elements.filter((each) => each.section === section).map(elementName);
+  if (near.length > 0) throw new Error(`there is no ${target}; did you mean ${near.join(" or ")}?`);
+  const remedy = "write it into the configuration file, and restart the daemon";
+  throw new Error(`${target} cannot change while the daemon runs: ${remedy}. These can: ${known}`);
 }
 
-async function one(place: string | undefined, api: ApiClient): Promise<Element> {
-  if (place === undefined) throw new UsageError("Must provide a section.");
+async function findElement(target: string | undefined, api: ApiClient): Promise<Element> {
+  if (target === undefined) throw new UsageError("Must provide a section.");
   const elements = await elementsOf(api);
-  const found = await named(elements, place);
-  const [first] = found.filter((each) => placeOf(each) === place || found.length === 1);
+  const found = await findElements(elements, target);
+  const [first] = found.filter((each) => elementName(each) === target || found.length === 1);
   if (first !== undefined) return first;
-  throw new UsageError(`${place} has several elements: ${found.map(placeOf).join(", ")}`);
+  throw new UsageError(`${target} has several elements: ${found.map(elementName).join(", ")}`);
 }
 
-async function show({ rest: [place, extra] }: Flags, context: CommandContext): Promise<void> {
+async function show({ rest: [target, extra] }: Flags, context: CommandContext): Promise<void> {
   if (extra !== undefined) throw new UsageError(`unexpected word ${extra}`);
   const elements = await elementsOf(context.api);
-  const isOn = ({ options }: Element): boolean => options["enabled"] !== false;
+  const isEnabled = ({ options }: Element): boolean => options["enabled"] !== false;
   const shown =
-    place === undefined
-      ? elements.filter((each) => isOn(each) || isChanged(each))
-      : await named(elements, place);
-  const off = elements.filter((each) => !shown.includes(each)).map(placeOf);
+    target === undefined
+      ? elements.filter((each) => isEnabled(each) || isChanged(each))
+      : await findElements(elements, target);
+  const disabled = elements.filter((each) => !shown.includes(each)).map(elementName);
   const lines = shown.flatMap((each, i) => [...(i === 0 ? [] : [""]), ...tableOf(each)]);
-  const others = place === undefined && off.length > 0 ? ["", `Off: ${off.join(", ")}`] : [];
+  const others =
+    target === undefined && disabled.length > 0 ? ["", `Off: ${disabled.join(", ")}`] : [];
   const sections = Object.fromEntries(
     [...Map.groupBy(shown, ({ section }) => section)].map(([section, all]) => [
       section,
@@ -135,7 +139,7 @@ function tableOf(element: Element): readonly string[] {
     return from[option] === null ? "(none)" : encodeJson(from[option]);
   };
   return [
-    `[${placeOf(element)}]${isAdded ? "  # not in the file" : ""}`,
+    `[${elementName(element)}]${isAdded ? "  # not in the file" : ""}`,
     ...Object.keys(options).map((option) => {
       const before = Object.hasOwn(file, option) ? `  # in the file: ${value(option, file)}` : "";
       return `  ${option} = ${value(option, options)}${before}`;
@@ -143,34 +147,36 @@ function tableOf(element: Element): readonly string[] {
   ];
 }
 
-/** Throws `Error` that names the members that did not take it. */
+/** With `-everywhere`, throws an `Error` that lists the members on which the change failed. */
 async function change(flags: Flags, api: ApiClient, path: string, body: unknown): Promise<void> {
   if (!flags.isSet("everywhere")) return void (await api.post(path, body));
-  const answer = record(await api.post(`${path}?everywhere=true`, body));
-  const failed = records(answer, "failed").map((one) => `${one["member"]}: ${one["error"]}`);
+  const response = record(await api.post(`${path}?everywhere=true`, body));
+  const failed = records(response, "failed").map(
+    (findElement) => `${findElement["member"]}: ${findElement["error"]}`,
+  );
   if (failed.length === 0) return;
   throw new Error(`changed, but not on all members:\n${failed.join("\n")}`);
 }
 
 async function set(flags: Flags, { api }: CommandContext): Promise<void> {
-  const [place, ...words] = flags.rest;
-  const element = await one(place, api);
-  if (words.length === 0) throw new UsageError("Must provide OPTION=VALUE.");
-  const values = words.map((word) => {
-    const at = word.indexOf("=");
-    if (at < 1) throw new UsageError(`${word} is not OPTION=VALUE`);
-    const option = word.slice(0, at);
-    return [option, readValue(element, option, word.slice(at + 1))] as const;
+  const [target, ...args] = flags.rest;
+  const element = await findElement(target, api);
+  if (args.length === 0) throw new UsageError("Must provide OPTION=VALUE.");
+  const values = args.map((arg) => {
+    const at = arg.indexOf("=");
+    if (at < 1) throw new UsageError(`${arg} is not OPTION=VALUE`);
+    const option = arg.slice(0, at);
+    return [option, readValue(element, option, arg.slice(at + 1))] as const;
   });
   await change(flags, api, pathOf(element), { set: Object.fromEntries(values) });
 }
 
-/** As the option is now: a text is taken as it stands, whatever it looks like. */
+/** Parses a value by the option's current type. String options take the text literally. */
 function readValue(element: Element, option: string, text: string): unknown {
   const { options, secret } = element;
   if (!Object.hasOwn(options, option)) {
     throw new Error(
-      `${placeOf(element)} has no option ${option}; it has ${Object.keys(options).join(", ")}`,
+      `${elementName(element)} has no option ${option}; it has ${Object.keys(options).join(", ")}`,
     );
   }
   const parsed = parseJson(text);
@@ -185,14 +191,14 @@ function readValue(element: Element, option: string, text: string): unknown {
 }
 
 async function reset(flags: Flags, { api }: CommandContext): Promise<void> {
-  const [place, ...words] = flags.rest;
-  const element = await one(place, api);
+  const [target, ...args] = flags.rest;
+  const element = await findElement(target, api);
   const { section, name, file, isAdded } = element;
-  if (isAdded && words.length === 0) {
+  if (isAdded && args.length === 0) {
     await change(flags, api, `/config/${pathPart(section)}`, { remove: [name] });
     return;
   }
-  const options = words.length === 0 ? Object.keys(file) : words;
+  const options = args.length === 0 ? Object.keys(file) : args;
   if (options.length > 0) await change(flags, api, pathOf(element), { delete: options });
 }
 

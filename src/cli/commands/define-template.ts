@@ -3,7 +3,7 @@
 import { pathPart, record } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { TASK_TYPES } from "../arguments/positionals.ts";
-import { typeMember } from "../arguments/type-flag.ts";
+import { typeProperty } from "../arguments/type-flag.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
@@ -26,24 +26,24 @@ Examples:
   changes: true,
   flags: { tick: "text", type: "text" },
   flagValues: { tick: "file", type: TASK_TYPES },
-  words: { each: ["templates"] },
-  run: defineIt,
+  positionals: { each: ["templates"] },
+  run: saveTemplate,
 });
 
-async function defineIt(flags: Flags, context: CommandContext): Promise<void> {
+async function saveTemplate(flags: Flags, context: CommandContext): Promise<void> {
   const [id] = flags.rest;
   if (id === undefined) throw new UsageError("Must provide a template ID.");
   const { api, environment } = context;
   const tick = flags.text("tick");
   const script = tick === undefined ? undefined : environment.readFile(tick);
   const body = {
-    ...typeMember(flags),
+    ...typeProperty(flags),
     ...(script === undefined ? {} : { script }),
   };
   const path = `/templates/${pathPart(id)}`;
   const existing = await api.find(path, { "script-format": "formatted" });
-  const atHand = script === undefined ? undefined : { text: script, template: true };
-  await withScriptExcerpt(atHand, async () => {
+  const localScript = script === undefined ? undefined : { text: script, template: true };
+  await withScriptExcerpt(localScript, async () => {
     const defined = await (existing === undefined
       ? api.post("/templates", { id, ...body })
       : api.patch(path, body));

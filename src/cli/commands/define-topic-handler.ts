@@ -31,11 +31,11 @@ Examples:
   json: "the handler as GET /kapacitor/v1/alerts/topics/TOPIC/handlers/ID gives it",
   changes: true,
   flags: { force: "boolean" },
-  words: { each: ["file"] },
-  run: defineIt,
+  positionals: { each: ["file"] },
+  run: saveHandler,
 });
 
-async function defineIt({ rest, isSet }: Flags, context: CommandContext) {
+async function saveHandler({ rest, isSet }: Flags, context: CommandContext) {
   const { api, environment } = context;
   const [path] = rest;
   if (path === undefined || rest.length !== 1) {

@@ -7,7 +7,7 @@
 import type { DefinitionFile } from "#lib/formats/definition-file.ts";
 import {
   type ApiClient,
-  ApiFailure,
+  ApiError,
   type JsonRecord,
   pathPart,
   record,
@@ -16,11 +16,11 @@ import {
 import { parseDbrp } from "../arguments/dbrp-flag.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { TASK_TYPES } from "../arguments/positionals.ts";
-import { typeMember } from "../arguments/type-flag.ts";
+import { typeProperty } from "../arguments/type-flag.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
-import { type ScriptAtHand, withScriptExcerpt } from "../output/script-error.ts";
+import { type LocalScript, withScriptExcerpt } from "../output/script-error.ts";
 
 const FLAGS = {
   tick: "text",
@@ -34,8 +34,7 @@ const FLAGS = {
   force: "boolean",
 } as const;
 
-/** Flags that say what the task is. */
-const WHAT = ["tick", "type", "dbrp", "template", "vars", "file"] as const;
+const DEFINITION_FLAGS = ["tick", "type", "dbrp", "template", "vars", "file"] as const;
 
 export const define: Command = command({
   name: "define",
@@ -71,19 +70,20 @@ Examples:
     vars: "file",
     file: "file",
   },
-  words: { each: ["tasks"] },
+  positionals: { each: ["tasks"] },
   run: defineTask,
 });
 
 async function defineTask(flags: Flags, context: CommandContext): Promise<void> {
   const [id, ...more] = flags.rest;
-  // The original takes a -no-reload that nothing goes with for half of something.
-  const isOdd = flags.isSet("no-reload") && !WHAT.some((name) => flags.text(name) !== undefined);
-  if (id === undefined || more.length > 0 || isOdd) {
-    throw new UsageError(`Must provide a task ID.${flagAdvice(flags.rest)}`);
+  // Upstream treats `-no-reload` without any definition flag as a usage error.
+  const isNoReloadAlone =
+    flags.isSet("no-reload") && !DEFINITION_FLAGS.some((name) => flags.text(name) !== undefined);
+  if (id === undefined || more.length > 0 || isNoReloadAlone) {
+    throw new UsageError(`Must provide a task ID.${missingFlagHint(flags.rest)}`);
   }
   const shared = flags.isSet("cluster") ? { cluster: true } : {};
-  const definition = { ...(await readFlagged(id, flags, context)), ...shared };
+  const definition = { ...(await readDefinitionFlags(id, flags, context)), ...shared };
   const existing = await findTask(context.api, id);
   const wasRunning = existing !== undefined && text(existing, "status") === "enabled";
   const path = `/tasks/${pathPart(id)}`;
@@ -94,28 +94,28 @@ async function defineTask(flags: Flags, context: CommandContext): Promise<void> 
       : wasRunning && !flags.isSet("no-reload")
         ? context.api.restart(path, definition, flags.isSet("force"))
         : context.api.patch(path, definition)
-    ).catch(withFlagOf);
+    ).catch(addDbrpHint);
   });
   report(context, record(defined), []);
 }
 
-/** A file among the words has lost its flag. */
-function flagAdvice(words: readonly string[]): string {
-  const file = words.find((word) => /\.(tick|ya?ml|json)$/i.test(word));
+/** A file name among the positionals usually means that its flag was forgotten. */
+function missingFlagHint(args: readonly string[]): string {
+  const file = args.find((arg) => /\.(tick|ya?ml|json)$/i.test(arg));
   if (file === undefined) return "";
   const flag = /\.tick$/i.test(file) ? "-tick" : "-file";
-  const id = words.find((word) => word !== file) ?? "TASK_ID";
+  const id = args.find((arg) => arg !== file) ?? "TASK_ID";
   return ` Put ${flag} before ${file}: kapacitor define ${id} ${flag} ${file}`;
 }
 
-/** The server knows no flags. */
-function withFlagOf(error: unknown): never {
-  if (!(error instanceof ApiFailure) || !error.message.endsWith("must specify dbrp")) throw error;
-  const way = `with -dbrp DB.RP, or dbrp "DB"."RP" in the script`;
-  throw new ApiFailure(error.status, `${error.message}: ${way}`, { cause: error });
+/** Adds the CLI flag to upstream's error, whose text is part of the API. */
+function addDbrpHint(error: unknown): never {
+  if (!(error instanceof ApiError) || !error.message.endsWith("must specify dbrp")) throw error;
+  const hint = `with -dbrp DB.RP, or dbrp "DB"."RP" in the script`;
+  throw new ApiError(error.status, `${error.message}: ${hint}`, { cause: error });
 }
 
-function scriptOf({ script, vars }: JsonRecord): ScriptAtHand | undefined {
+function scriptOf({ script, vars }: JsonRecord): LocalScript | undefined {
   return typeof script === "string" ? { text: script, template: false, vars } : undefined;
 }
 
@@ -127,7 +127,7 @@ function findTask(api: ApiClient, id: string): Promise<JsonRecord | undefined> {
   });
 }
 
-async function readFlagged(
+async function readDefinitionFlags(
   id: string,
   flags: Flags,
   { environment }: CommandContext,
@@ -147,7 +147,7 @@ async function readFlagged(
   const dbrps = flags.list("dbrp").map(parseDbrp);
   const script = tick === undefined ? {} : { script: environment.readFile(tick) };
   const own = {
-    ...typeMember(flags),
+    ...typeProperty(flags),
     ...script,
     ...(dbrps.length > 0 ? { dbrps } : {}),
   };
@@ -163,12 +163,12 @@ async function varsFile(path: string, content: string): Promise<Record<string, u
 }
 
 function fromFile(definition: DefinitionFile): Record<string, unknown> {
-  const wanted: Record<string, unknown> = {};
+  const body: Record<string, unknown> = {};
   for (const key of ["template-id", "dbrps", "vars"]) {
-    if (definition[key] !== undefined) wanted[key] = definition[key];
+    if (definition[key] !== undefined) body[key] = definition[key];
   }
-  if (wanted["vars"] !== undefined) record(wanted["vars"]);
-  return wanted;
+  if (body["vars"] !== undefined) record(body["vars"]);
+  return body;
 }
 
 function optional(key: string, value: string | undefined): Record<string, string> {

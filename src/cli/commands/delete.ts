@@ -1,7 +1,7 @@
 /** `delete`: tasks, templates, recordings, replays, topics and topic handlers by patterns. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
-import { tellStuck } from "../alerts/ends.ts";
+import { warnOfOrphansOfTasks } from "../alerts/ends.ts";
 import { type JsonRecord, link, text } from "../api-client/api.ts";
 import {
   handlersMatching,
@@ -9,12 +9,12 @@ import {
   nearestTask,
   throwAll,
   topicsMatching,
-  warnOfNone,
+  warnNoMatch,
 } from "../api-client/matching.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
-import { visibleCell } from "../output/escape-controls.ts";
+import { escapeCell } from "../output/escape-controls.ts";
 import { report } from "../output/output.ts";
 
 export const deleteCommand: Command = command({
@@ -35,7 +35,7 @@ Examples:
   json: '{"deleted": […]}: the IDs of those that matched',
   changes: true,
   flags: { yes: "boolean" },
-  words: {
+  positionals: {
     verbs: {
       tasks: { each: ["tasks"], rest: "tasks" },
       templates: { each: ["templates"], rest: "templates" },
@@ -54,10 +54,11 @@ async function deleteMatching(flags: Flags, context: CommandContext): Promise<vo
   const [kind, ...ids] = flags.rest;
   if (ids.length === 0) {
     const isId = kind !== undefined && !KINDS.includes(kind);
-    const advice = isId ? `. The kind comes first: kapacitor delete tasks ${kind}` : "";
-    throw new UsageError(`Must pass at least one ID${advice}`);
+    const hint = isId ? `. The kind comes first: kapacitor delete tasks ${kind}` : "";
+    throw new UsageError(`Must pass at least one ID${hint}`);
   }
-  if (context.dryRun === undefined && !flags.isSet("yes")) await askFirst(flags.rest, context);
+  if (context.dryRun === undefined && !flags.isSet("yes"))
+    await confirmDeletion(flags.rest, context);
   const deleted: string[] = [];
   const failures: Error[] = [];
   for await (const { id, href } of matching(flags.rest, context)) {
@@ -69,24 +70,24 @@ async function deleteMatching(flags: Flags, context: CommandContext): Promise<vo
     }
   }
   report(context, { deleted }, []);
-  if (flags.rest[0] === "tasks") await tellStuck(context, deleted);
+  if (flags.rest[0] === "tasks") await warnOfOrphansOfTasks(context, deleted);
   throwAll(failures);
 }
 
-/** Names in the question; the rest is counted. */
-const NAMED_MAX = 10;
+/** Further names in the prompt are only counted. */
+const LISTED_NAMES_MAX = 10;
 
-/** Throws when the person who is asked does not want it. One name without wildcards is meant as it is written. */
-async function askFirst(words: readonly string[], context: CommandContext): Promise<void> {
+/** Asks for confirmation if a pattern has wildcards. Throws if the user declines. */
+async function confirmDeletion(args: readonly string[], context: CommandContext): Promise<void> {
   const { confirm } = context.environment;
-  if (confirm === undefined || !words.slice(1).some((word) => /[*?[{]/.test(word))) return;
+  if (confirm === undefined || !args.slice(1).some((arg) => /[*?[{]/.test(arg))) return;
   const found = new Set<string>();
-  // Warnings come with the deletion itself; JSON has none.
-  for await (const { id } of matching(words, { ...context, output: "json" })) found.add(id);
+  // JSON output suppresses the no-match warnings, which the deletion prints later.
+  for await (const { id } of matching(args, { ...context, output: "json" })) found.add(id);
   if (found.size === 0) return;
-  const names = [...found].slice(0, NAMED_MAX).map(visibleCell).join(", ");
-  const more = found.size > NAMED_MAX ? ` and ${found.size - NAMED_MAX} more` : "";
-  if (!(await confirm(`Delete ${found.size} ${words[0]}: ${names}${more}?`))) {
+  const names = [...found].slice(0, LISTED_NAMES_MAX).map(escapeCell).join(", ");
+  const more = found.size > LISTED_NAMES_MAX ? ` and ${found.size - LISTED_NAMES_MAX} more` : "";
+  if (!(await confirm(`Delete ${found.size} ${args[0]}: ${names}${more}?`))) {
     throw new Error("nothing was deleted");
   }
 }
@@ -108,7 +109,7 @@ async function* matching(
     const found = await findAll(kind, { topic, pattern }, context);
     if (found.length === 0) {
       const near = kind === "tasks" ? await nearestTask(context.api, pattern) : undefined;
-      await warnOfNone(context, kind.replace(/s$/, ""), pattern, near);
+      await warnNoMatch(context, kind.replace(/s$/, ""), pattern, near);
     }
     yield* found;
   }
@@ -132,12 +133,12 @@ async function findAll(
       return (await handlersMatching(api, topic, pattern)).map(linked);
     default:
       throw new Error(
-        `cannot delete '${kind}' did you mean 'tasks', 'templates', 'recordings', 'replays', 'topics' or 'topic-handlers'?${wayOf(kind)}`,
+        `cannot delete '${kind}' did you mean 'tasks', 'templates', 'recordings', 'replays', 'topics' or 'topic-handlers'?${kindHint(kind)}`,
       );
   }
 }
 
-function wayOf(wrong: string): string {
+function kindHint(wrong: string): string {
   const near = nearestName(wrong, KINDS);
   return near === undefined ? "" : ` Write: kapacitor delete ${near}`;
 }

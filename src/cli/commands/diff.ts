@@ -1,8 +1,8 @@
-/** `diff`: what `apply` would change. Ours. */
+/** `diff`: shows what `apply` would change. Not in upstream. */
 
 import { type Command, DifferencesFound, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
-import { EXIT_FAULTS } from "../exit-codes.ts";
+import { EXIT_PROBLEMS } from "../exit-codes.ts";
 import { report } from "../output/output.ts";
 
 const FLAGS = { prune: "boolean", cluster: "boolean" } as const;
@@ -20,18 +20,18 @@ Options:
   -cluster    As for apply.`,
   json: '{"changes": [{"kind", "name", "path", "change"}]}; change is create, change or delete',
   flags: FLAGS,
-  words: { each: ["directory"] },
-  failureCode: EXIT_FAULTS,
+  positionals: { each: ["directory"] },
+  failureCode: EXIT_PROBLEMS,
   async run(flags, context) {
     const [directory, ...more] = flags.rest;
     if (directory === undefined || more.length > 0) {
       throw new UsageError("Must provide one directory.");
     }
     const { compare } = await import("../apply/compare.ts");
-    const { planJson, showPlan } = await import("../apply/plan.ts");
+    const { planJson, formatPlan: showPlan } = await import("../apply/plan.ts");
     const options = { prune: flags.isSet("prune"), cluster: flags.isSet("cluster") };
     const plan = await compare(directory, context, options);
-    const { lines, marks } = showPlan(plan);
+    const { lines, colours: marks } = showPlan(plan);
     report(context, planJson(plan), lines, marks);
     if (plan.length > 0) throw new DifferencesFound();
   },

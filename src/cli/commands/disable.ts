@@ -1,6 +1,6 @@
 /** `disable`: stops tasks. */
 
-import { tellStuck } from "../alerts/ends.ts";
+import { warnOfOrphansOfTasks } from "../alerts/ends.ts";
 import { CHANGED_TASKS, setStatus } from "../api-client/task-status.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
@@ -19,11 +19,11 @@ Examples:
   json: CHANGED_TASKS,
   changes: true,
   flags: {},
-  words: { each: ["tasks"], rest: "tasks" },
+  positionals: { each: ["tasks"], rest: "tasks" },
   async run({ rest }, context) {
     const tasks = await setStatus(context, rest, "disabled");
     report(context, { tasks }, []);
-    // Scripts disable tasks only to start them anew.
-    if (context.environment.errIsTerminal) await tellStuck(context, tasks);
+    // Warn only on a terminal: scripts usually disable a task in order to enable it again.
+    if (context.environment.errIsTerminal) await warnOfOrphansOfTasks(context, tasks);
   },
 });

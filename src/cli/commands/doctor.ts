@@ -1,9 +1,9 @@
-/** `doctor`: a check-up of the cluster by all its members, as a table of what is wrong and what to do. Ours. */
+/** `doctor`: runs the cluster diagnostics and prints each problem with its fix. Not in upstream. */
 
 import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/positionals.ts";
-import { type Command, type CommandContext, FaultsFound, UsageError } from "../command.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
+import { type Command, type CommandContext, ProblemsFound, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
@@ -19,8 +19,8 @@ can be so on purpose, such as a task that only some members have.
 
 kapacitorctl help lists the options -url, -skipVerify and -output.`;
 
-/** A check-up is over after about six seconds, however bad things are; ms. */
-const REQUEST_TIME_MAX_MS = 15_000;
+/** The server finishes its checks within about six seconds, even if members are down. */
+const REQUEST_TIMEOUT_MS = 15_000;
 
 export const doctor: Command = command({
   name: "doctor",
@@ -28,23 +28,23 @@ export const doctor: Command = command({
   help: DOCTOR_HELP,
   json: "every check, and the problems, as GET /kapacitor/v1/cluster/doctor gives them",
   flags: {},
-  words: NO_WORDS,
-  requestTimeMaxMs: REQUEST_TIME_MAX_MS,
-  run: examine,
+  positionals: NO_POSITIONALS,
+  requestTimeoutMs: REQUEST_TIMEOUT_MS,
+  run: runDoctor,
 });
 
-async function examine({ rest }: Flags, context: CommandContext): Promise<void> {
+async function runDoctor({ rest }: Flags, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError("doctor takes no arguments");
   const found = await context.api.get("/cluster/doctor");
   const problems = records(found, "problems");
-  const notes = problems.filter((problem) => NOTES.has(text(problem, "check")));
-  const faults = problems.length - notes.length;
-  report(context, found, [summary(found, faults, notes.length), ...table(problems)]);
-  if (faults > 0) throw new FaultsFound();
+  const notes = problems.filter((problem) => INFORMATIONAL_CHECKS.has(text(problem, "check")));
+  const problemCount = problems.length - notes.length;
+  report(context, found, [summary(found, problemCount, notes.length), ...table(problems)]);
+  if (problemCount > 0) throw new ProblemsFound();
 }
 
-/** Checks whose findings may be meant so, or are of days to come. */
-const NOTES: ReadonlySet<string> = new Set([
+/** Findings of these checks may be intentional or lie in the future, so they count as notes. */
+const INFORMATIONAL_CHECKS: ReadonlySet<string> = new Set([
   "task",
   "handler",
   "section",
@@ -54,21 +54,21 @@ const NOTES: ReadonlySet<string> = new Set([
   "alert",
 ]);
 
-function summary(found: JsonRecord, faults: number, notes: number): string {
+function summary(found: JsonRecord, problemCount: number, notes: number): string {
   const members = records(found, "members");
   const answered = members.filter((member) => member["answered"] === true).length;
   const checks = records(found, "checks").length;
   const seen = `${count(members.length, "member")}, ${answered} answered, ${count(checks, "check")}`;
-  const wrong = faults === 0 ? "nothing is wrong" : count(faults, "problem");
-  return `${seen}: ${wrong}${notes === 0 ? "" : `, ${count(notes, "note")}`}`;
+  const verdict = problemCount === 0 ? "nothing is wrong" : count(problemCount, "problem");
+  return `${seen}: ${verdict}${notes === 0 ? "" : `, ${count(notes, "note")}`}`;
 }
 
 function table(problems: readonly JsonRecord[]): readonly string[] {
   if (problems.length === 0) return [];
   const columns = ["from", "to", "check", "problem", "advice"];
-  const heads = ["From", "To", "Check", "Problem", "What to do"];
+  const headers = ["From", "To", "Check", "Problem", "What to do"];
   return tableLines(
-    heads,
+    headers,
     problems.map((problem) => columns.map((column) => text(problem, column))),
   );
 }

@@ -21,7 +21,7 @@ Examples:
   json: CHANGED_TASKS,
   changes: true,
   flags: { force: "boolean" },
-  words: { each: ["tasks"], rest: "tasks" },
+  positionals: { each: ["tasks"], rest: "tasks" },
   async run({ rest, isSet }, context) {
     const query = isSet("force") ? "?force=true" : "";
     report(context, { tasks: await setStatus(context, rest, "enabled", query) }, []);

@@ -1,7 +1,10 @@
-/** `export`: what the server or a backup has, as files that `apply` and the load directory read. Ours. */
+/**
+ * `export`: writes the definitions of a server or backup as files for `apply` and the load
+ * directory. Not in upstream.
+ */
 
 import { compileGlob } from "#lib/glob.ts";
-import type { ShownDefinitions } from "../apply/from-server.ts";
+import type { ApiDefinitions } from "../apply/from-server.ts";
 import { type Command, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
@@ -27,7 +30,7 @@ To bring a deleted task back:
   changes: true,
   flags: { backup: "text", only: "text" },
   flagValues: { backup: "file" },
-  words: { each: ["directory"] },
+  positionals: { each: ["directory"] },
   async run(flags, context) {
     const { rest } = flags;
     const [directory, ...more] = rest;
@@ -46,9 +49,9 @@ To bring a deleted task back:
       backup === undefined
         ? await readServer(api, nowMs)
         : definitionsOf(await backupOf(backup), nowMs);
-    const isWanted = wantedFiles(flags.text("only"));
+    const isSelected = fileFilter(flags.text("only"));
     const paths = filePaths(all, []);
-    const actual = all.filter((one) => isWanted(paths.get(one) ?? ""));
+    const actual = all.filter((one) => isSelected(paths.get(one) ?? ""));
     if (actual.length === 0 && all.length > 0) {
       throw new Error(`${source} has no ${flags.text("only")}; without -only all is written`);
     }
@@ -56,8 +59,8 @@ To bring a deleted task back:
     const written = [...plan.texts.keys()];
     for (const path of written) dryRun?.would(`write ${path}`);
     if (dryRun === undefined) writeFiles(directory, plan);
-    const left = plan.left.filter(isWanted);
-    const rules = plan.rules.filter(isWanted);
+    const left = plan.left.filter(isSelected);
+    const rules = plan.rules.filter(isSelected);
     report(context, { written, left }, [
       ...written.map((path) => `wrote ${path}`),
       ...left.map((path) => `left ${path}: ${source} does not have it`),
@@ -67,13 +70,13 @@ To bring a deleted task back:
   },
 });
 
-/** People may write the ending of a file. */
-function wantedFiles(pattern: string | undefined): (path: string) => boolean {
+/** The pattern may include the file extension. */
+function fileFilter(pattern: string | undefined): (path: string) => boolean {
   if (pattern === undefined) return () => true;
   return compileGlob(pattern.replace(/\.(tick|ya?ml)$/, ""));
 }
 
-async function backupOf(path: string): Promise<ShownDefinitions> {
+async function backupOf(path: string): Promise<ApiDefinitions> {
   const { readBackup } = await import("#daemon/offline/backup-definitions.ts");
   return readBackup(path);
 }

@@ -1,4 +1,4 @@
-/** `fmt`: scripts in the one standard layout, without a server. */
+/** `fmt`: formats scripts without a server. */
 
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
@@ -20,9 +20,9 @@ Examples:
   $ kapacitor fmt -w cpu.tick`,
   json: '{"files": [{"file", "changed", "script"}]}; script is left out with -w or -l',
   flags: { w: "boolean", l: "boolean" },
-  words: { each: ["file"], rest: "file" },
+  positionals: { each: ["file"], rest: "file" },
   offline: true,
-  // The language is loaded by those who use it.
+  // Imported lazily, so that other commands do not load the parser.
   async run(flags, context) {
     const { formatFiles } = await import("../scripts/format-files.ts");
     await formatFiles(flags, context);

@@ -1,4 +1,4 @@
-/** `install-links`: the other names of this one program. Ours. */
+/** `install-links`: creates the `kapacitord` and `kapacitorctl` symlinks. Not in upstream. */
 
 import { lstatSync, readlinkSync, renameSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -23,12 +23,12 @@ Examples:
   json: '{"links": [{"path", "target"}]}',
   changes: true,
   flags: {},
-  words: { each: ["directory"] },
+  positionals: { each: ["directory"] },
   offline: true,
-  run: installThem,
+  run: createLinks,
 });
 
-async function installThem({ rest }: Flags, context: CommandContext): Promise<void> {
+async function createLinks({ rest }: Flags, context: CommandContext): Promise<void> {
   const [directory, ...more] = rest;
   if (directory === undefined || more.length > 0) throw new UsageError("Must provide a directory.");
   const target = context.environment.executable;
@@ -39,7 +39,7 @@ async function installThem({ rest }: Flags, context: CommandContext): Promise<vo
     throw new FileError(`open ${directory}: not a directory`);
   }
   const paths = NAMES.map((name) => join(directory, name));
-  for (const path of paths) checkFree(path);
+  for (const path of paths) assertReplaceable(path);
   for (const path of paths) {
     if (context.dryRun === undefined) makeLink(path, target);
     else context.dryRun.would(`link ${path}`);
@@ -49,21 +49,21 @@ async function installThem({ rest }: Flags, context: CommandContext): Promise<vo
   report(context, { links }, lines);
 }
 
-/** Throws `FileError` when something that is no link has the name. */
-function checkFree(path: string): void {
-  const there = fileCall(path, () => lstatSync(path, { throwIfNoEntry: false }));
-  if (there !== undefined && !there.isSymbolicLink()) {
+/** Throws `FileError` if the path exists and is not a symlink. */
+function assertReplaceable(path: string): void {
+  const existing = fileCall(path, () => lstatSync(path, { throwIfNoEntry: false }));
+  if (existing !== undefined && !existing.isSymbolicLink()) {
     throw new FileError(`open ${path}: file exists and is not a link`);
   }
 }
 
-/** Beside it first, so that there is no moment without a link. */
+/** Replaces the link atomically, through a temporary name. */
 function makeLink(path: string, target: string): void {
   fileCall(path, () => {
-    const there = lstatSync(path, { throwIfNoEntry: false });
-    if (there !== undefined && readlinkSync(path) === target) return;
-    const beside = `${path}.${process.pid}.tmp`;
-    symlinkSync(target, beside);
-    renameSync(beside, path);
+    const existing = lstatSync(path, { throwIfNoEntry: false });
+    if (existing !== undefined && readlinkSync(path) === target) return;
+    const tempPath = `${path}.${process.pid}.tmp`;
+    symlinkSync(target, tempPath);
+    renameSync(tempPath, path);
   });
 }

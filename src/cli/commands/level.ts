@@ -1,4 +1,4 @@
-/** `level`: how much the server logs. */
+/** `level`: sets the server's log level. */
 
 import { type Command, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
@@ -13,7 +13,7 @@ Sets how much the server logs, until its next start.`,
   json: '{"level"}: what was set',
   changes: true,
   flags: {},
-  words: { each: [["debug", "info", "error"]] },
+  positionals: { each: [["debug", "info", "error"]] },
   async run({ rest }, context) {
     const [wanted, ...more] = rest;
     if (wanted === undefined || more.length > 0) throw new UsageError("Must pass a log level");

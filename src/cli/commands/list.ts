@@ -1,10 +1,10 @@
-/** `list`: tables of everything the server holds. */
+/** `list`: tables of the objects on the server. */
 
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
 import {
   type ApiClient,
-  ApiFailure,
+  ApiError,
   type JsonRecord,
   pathPart,
   record,
@@ -26,7 +26,7 @@ import {
   right,
 } from "../output/output.ts";
 import { formatSize } from "../output/size.ts";
-import { findTrouble, type Trouble, troubleOf } from "../output/task-status.ts";
+import { fetchTaskHealth, type TaskHealth, taskHealthOf } from "../output/task-status.ts";
 
 export const list: Command = command({
   name: "list",
@@ -49,7 +49,7 @@ Examples:
   json: `{"tasks": […]}, {"templates": […]} and so on, rows as the API gives them, of all patterns;
 tasks and templates without script and graph, topic handlers with their "topic"`,
   flags: {},
-  words: {
+  positionals: {
     verbs: {
       tasks: { each: ["tasks"], rest: "tasks" },
       templates: { each: ["templates"], rest: "templates" },
@@ -67,8 +67,8 @@ tasks and templates without script and graph, topic handlers with their "topic"`
 interface Listing {
   readonly rows: readonly JsonRecord[];
   readonly lines: readonly string[];
-  /** Lines that stand out. */
-  readonly marks?: ReadonlyMap<number, Colour>;
+  /** Colours of highlighted lines, by index. */
+  readonly colours?: ReadonlyMap<number, Colour>;
 }
 
 type Lister = (patterns: readonly string[], context: CommandContext) => Promise<Listing>;
@@ -93,18 +93,18 @@ async function listKind({ rest }: Flags, context: CommandContext): Promise<void>
   }
   const lister = LISTERS.get(kind);
   if (lister === undefined) {
-    const other = ELSEWHERE[kind.toLowerCase()];
+    const other = OTHER_LIST_COMMANDS[kind.toLowerCase()];
     throw new Error(
       `cannot list '${kind}' did you mean 'tasks', 'recordings', 'replays', 'topics', 'topic-handlers' or 'service-tests'?${other === undefined ? "" : ` Write: kapacitor ${other}`}`,
     );
   }
-  const { rows, lines, marks } = await lister(patterns, context);
+  const { rows, lines, colours: marks } = await lister(patterns, context);
   const key = kind === "topic-handlers" ? "handlers" : kind === "service-tests" ? "services" : kind;
   report(context, { [key]: rows }, lines, marks);
 }
 
-/** Lists that other commands have. */
-const ELSEWHERE: Readonly<Record<string, string>> = {
+/** Suggestions for kinds that another command lists, or that have another name. */
+const OTHER_LIST_COMMANDS: Readonly<Record<string, string>> = {
   alerts: "alert list",
   alert: "alert list",
   events: "alert list",
@@ -119,7 +119,7 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
 
 type PagedKind = "tasks" | "templates" | "recordings" | "replays";
 
-/** Columns of a kind's table, and the fields that JSON shows besides; none: all that the server has. */
+/** The fields that each table needs, and the additional fields for JSON output. */
 const FIELDS: Readonly<
   Record<PagedKind, { readonly table: readonly string[]; readonly json: readonly string[] }>
 > = {
@@ -135,7 +135,7 @@ const FIELDS: Readonly<
   },
 };
 
-/** Rows of all patterns, one after the other. */
+/** Concatenates the rows that match each pattern. */
 async function rowsOf(
   kind: PagedKind,
   patterns: readonly string[],
@@ -159,19 +159,21 @@ async function listTasks(patterns: readonly string[], context: CommandContext) {
   const rows = found.toSorted((a, b) => compareBytes(text(a, "id"), text(b, "id")));
   const width = columnWidth(ids(rows), 2);
   const dbrpsHead = "Databases and Retention Policies";
-  const troubles = await Promise.all(rows.map((row) => troubleOfRow(row, context)));
-  // Members and errors are further columns, shown only when there are tasks of the cluster, or errors.
+  const healths = await Promise.all(rows.map((row) => healthOfRow(row, context)));
+  // The Members and Errors columns appear only if some task has a value for them.
   const hasMembers = rows.some((row) => row["members"] !== undefined);
-  const ends = [
+  const trailingColumns = [
     { head: dbrpsHead, cells: rows.map(formatDbrps) },
     { head: "Members", cells: hasMembers ? rows.map(formatMembers) : [] },
-    { head: "Errors", cells: troubles.map(({ text }) => text) },
+    { head: "Errors", cells: healths.map(({ text }) => text) },
   ].filter(({ cells }, i) => i === 0 || cells.some((cell) => cell !== ""));
   const endOf = (i: number): string =>
-    ends
+    trailingColumns
       .map(({ head, cells }, at) => {
         const cell = i < 0 ? head : (cells[i] ?? "");
-        return at === ends.length - 1 ? cell : left(cell, columnWidth([head, ...cells], 0));
+        return at === trailingColumns.length - 1
+          ? cell
+          : left(cell, columnWidth([head, ...cells], 0));
       })
       .join("");
   const line = (cells: readonly [string, string, string, string], i: number): string =>
@@ -182,18 +184,21 @@ async function listTasks(patterns: readonly string[], context: CommandContext) {
       line([text(row, "id"), text(row, "type"), text(row, "status"), text(row, "executing")], i),
     ),
   ];
-  const failing = troubles.flatMap(({ isFailing }, i): [number, Colour][] =>
+  const failing = healths.flatMap(({ isFailing }, i): [number, Colour][] =>
     isFailing ? [[i + 1, "red"]] : [],
   );
-  return { rows, lines, marks: new Map(failing) };
+  return { rows, lines, colours: new Map(failing) };
 }
 
-/** Asks for the reason only if a task should run and does not, because the server has to read the script to find it. */
-async function troubleOfRow(row: JsonRecord, { api, output }: CommandContext): Promise<Trouble> {
+/**
+ * Fetches the error only for an enabled task that is not running, because the server must parse the
+ * script to find it.
+ */
+async function healthOfRow(row: JsonRecord, { api, output }: CommandContext): Promise<TaskHealth> {
   const isDead = text(row, "status") === "enabled" && text(row, "executing") === "false";
   if (output === "json") return { text: "", isFailing: false };
-  if (!isDead) return findTrouble({ ...row, error: "" }, api);
-  return troubleOf((await api.find(`/tasks/${pathPart(text(row, "id"))}`)) ?? row);
+  if (!isDead) return fetchTaskHealth({ ...row, error: "" }, api);
+  return taskHealthOf((await api.find(`/tasks/${pathPart(text(row, "id"))}`)) ?? row);
 }
 
 async function listTemplates(patterns: readonly string[], context: CommandContext) {
@@ -290,7 +295,7 @@ async function listHandlers(patterns: readonly string[], { api }: CommandContext
   const widths = ["topic", "id", "kind"].map((key) => columnWidth(ids(rows, key), 10));
   const line = (cells: readonly string[], health: string) =>
     cells.map((cell, i) => left(cell, widths[i] ?? 0)).join("") + health;
-  const health = await healthKnown(api);
+  const health = await fetchHandlerHealth(api);
   const known = new Map(records(health ?? {}, "handlers").map((one) => [handlerKey(one), one]));
   const shown = rows.map((row) => {
     const found = known.get(handlerKey({ topic: row["topic"], handler: row["id"] }));
@@ -303,12 +308,15 @@ async function listHandlers(patterns: readonly string[], { api }: CommandContext
   return { rows: shown.map(({ row }) => row), lines: [head, ...shown.map((one) => one.line)] };
 }
 
-/** `undefined` from a server that knows nothing of it: the list is worth showing without. */
-async function healthKnown(api: ApiClient): Promise<JsonRecord | undefined> {
+/**
+ * Returns `undefined` if the server does not report handler health. The list is still useful
+ * without it.
+ */
+async function fetchHandlerHealth(api: ApiClient): Promise<JsonRecord | undefined> {
   try {
     return await api.get("/alerts/health");
   } catch (error) {
-    if (error instanceof ApiFailure && error.status !== 0) return undefined;
+    if (error instanceof ApiError && error.status !== 0) return undefined;
     throw error;
   }
 }
@@ -317,7 +325,7 @@ function handlerKey(handler: JsonRecord): string {
   return JSON.stringify([text(handler, "topic"), text(handler, "handler")]);
 }
 
-/** In a few words, with the receiver's reason. */
+/** A short status, with the receiver's error. */
 function healthText(handler: JsonRecord): string {
   const reason = text(handler, "reason");
   switch (text(handler, "health")) {
@@ -350,7 +358,7 @@ async function listMeasurements(
   const rows = records(await api.get("/measurements"), "measurements").filter(
     (row) => globs.length === 0 || globs.some((glob) => glob(text(row, "measurement"))),
   );
-  const heads = ["Database", "Measurement", "Points", "Tags", "Fields"];
+  const headers = ["Database", "Measurement", "Points", "Tags", "Fields"];
   const cells = rows.map((row) => [
     `${text(row, "db")}.${text(row, "rp")}`,
     text(row, "measurement"),
@@ -358,13 +366,13 @@ async function listMeasurements(
     (row["tags"] as readonly string[]).join(","),
     Object.keys(record(row["fields"])).join(","),
   ]);
-  const widths = heads.map((_, i) =>
+  const widths = headers.map((_, i) =>
     columnWidth(
-      [heads, ...cells].map((row) => row[i] ?? ""),
+      [headers, ...cells].map((row) => row[i] ?? ""),
       0,
     ),
   );
-  const lines = [heads, ...cells].map((row) =>
+  const lines = [headers, ...cells].map((row) =>
     row.map((cell, i) => (i === row.length - 1 ? cell : left(cell, widths[i] ?? 0))).join(""),
   );
   return { rows, lines };

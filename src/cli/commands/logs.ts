@@ -17,6 +17,6 @@ Examples:
   $ kapacitor logs service=http lvl=info+`,
   json: "one object a line, as the server logs in JSON",
   flags: {},
-  words: { each: ["text"], rest: "text" },
+  positionals: { each: ["text"], rest: "text" },
   run: ({ rest }, context) => streamLogs(rest, context),
 });

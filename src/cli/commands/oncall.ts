@@ -1,12 +1,12 @@
-/** `oncall`: who is on call now and next, and what people take over from each other. Ours. */
+/** `oncall`: shows who is on call, and manages shift swaps. Not in upstream. */
 
 import { parseClock } from "#lib/input/day-and-clock.ts";
 import { REPORT_FLAGS, showOncallReport } from "../alerts/oncall-report.ts";
 import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import { readFutureTime } from "../arguments/time-flag.ts";
-import { type Command, type CommandContext, FaultsFound, UsageError } from "../command.ts";
+import { type Command, type CommandContext, ProblemsFound, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
@@ -69,26 +69,26 @@ rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
   changes: true,
   default: "list",
   verbs: {
-    list: { words: NO_WORDS, run: listRotas },
-    take: { flags: FLAGS, words: { each: ["rotas"] }, run: takeTurn },
-    give: { flags: FLAGS, words: { each: ["rotas", "people"] }, run: giveTurn },
-    swaps: { words: NO_WORDS, run: listSwaps },
+    list: { positionals: NO_POSITIONALS, run: listRotas },
+    take: { flags: FLAGS, positionals: { each: ["rotas"] }, run: takeShift },
+    give: { flags: FLAGS, positionals: { each: ["rotas", "people"] }, run: giveShift },
+    swaps: { positionals: NO_POSITIONALS, run: listSwaps },
     calendar: {
       flags: { renew: "boolean", end: "boolean" },
-      words: { each: ["rotas"] },
+      positionals: { each: ["rotas"] },
       run: showCalendar,
     },
-    rehearse: { words: { each: ["rotas"] }, run: rehearse },
-    report: { flags: REPORT_FLAGS, words: { each: ["rotas"] }, run: showOncallReport },
-    undo: { words: { each: ["text"], rest: "text" }, run: endSwaps },
+    rehearse: { positionals: { each: ["rotas"] }, run: sendTestNotifications },
+    report: { flags: REPORT_FLAGS, positionals: { each: ["rotas"] }, run: showOncallReport },
+    undo: { positionals: { each: ["text"], rest: "text" }, run: cancelSwaps },
   },
 });
 
 async function listRotas({ rest }: Flags, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError(`unexpected word ${rest[0]}`);
-  const answer = await context.api.get("/oncall");
+  const response = await context.api.get("/oncall");
   const { timeZone } = context.environment;
-  const rows = records(answer, "rotas").map((rota) => {
+  const rows = records(response, "rotas").map((rota) => {
     const now = record(rota["now"]);
     const next = rota["next"] === null ? undefined : record(rota["next"]);
     const until = now["until"] === null ? "" : formatLocalTime(text(now, "until"), timeZone);
@@ -103,29 +103,29 @@ async function listRotas({ rest }: Flags, context: CommandContext): Promise<void
   const table = tableLines(["Rota", "Now", "Until", "Next", "Note"], rows);
   const none = ["There is no rota yet: kapacitor help apply shows the files that define one."];
   const problems = [
-    ...new Set(records(answer, "problems").map((one) => problemLine(one, timeZone))),
+    ...new Set(records(response, "problems").map((one) => problemLine(one, timeZone))),
   ];
   const below = problems.length === 0 ? [] : ["", ...problems];
-  report(context, answer, rows.length === 0 ? none : [...table, ...below]);
+  report(context, response, rows.length === 0 ? none : [...table, ...below]);
 }
 
 function problemLine(problem: JsonRecord, timeZone: string | undefined): string {
-  const says = text(problem, "says");
-  if (text(problem, "kind") === "no-way") return says;
+  const description = text(problem, "says");
+  if (text(problem, "kind") === "no-way") return description;
   const [from, until] = [text(problem, "from"), text(problem, "until")].map((time) =>
     formatLocalTime(time, timeZone),
   );
-  return `${says} (from ${from} until ${until})`;
+  return `${description} (from ${from} until ${until})`;
 }
 
-function whoOf(turn: JsonRecord): string {
-  return turn["who"] === null ? "nobody" : text(turn, "who");
+function whoOf(shift: JsonRecord): string {
+  return shift["who"] === null ? "nobody" : text(shift, "who");
 }
 
-function noteOn(turn: JsonRecord): string {
-  const [gap, instead] = [text(turn, "gap"), text(turn, "instead")];
+function noteOn(shift: JsonRecord): string {
+  const [gap, instead] = [text(shift, "gap"), text(shift, "instead")];
   if (gap !== "") return gap;
-  const { missing } = turn;
+  const { missing } = shift;
   if (missing !== undefined) {
     const why = text(record(missing), "why") === "away" ? "is away" : "is no longer there";
     return `${text(record(missing), "who")} ${why}, and nobody has taken over`;
@@ -133,23 +133,23 @@ function noteOn(turn: JsonRecord): string {
   return instead === "" ? "" : `instead of ${instead}`;
 }
 
-async function takeTurn(flags: Flags, context: CommandContext): Promise<void> {
+async function takeShift(flags: Flags, context: CommandContext): Promise<void> {
   const [rota, ...more] = flags.rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
   const who = flags.text("user") ?? userName(context.environment);
   const known = await rotaOf(rota, context);
   const isAccepting = ["for", "from", "until"].every((name) => !flags.isSet(name));
-  const asked = records(known, "swaps").find(
+  const requested = records(known, "swaps").find(
     (swap) => swap["asked"] === true && text(swap, "who") === who,
   );
-  if (isAccepting && asked !== undefined) {
-    const path = `/oncall/swaps/${pathPart(text(asked, "id"))}/accept`;
-    return tell(record(await context.api.post(path, {})), context);
+  if (isAccepting && requested !== undefined) {
+    const path = `/oncall/swaps/${pathPart(text(requested, "id"))}/accept`;
+    return reportSwap(record(await context.api.post(path, {})), context);
   }
   await swap({ rota, who, user: who }, known, flags, context);
 }
 
-async function giveTurn(flags: Flags, context: CommandContext): Promise<void> {
+async function giveShift(flags: Flags, context: CommandContext): Promise<void> {
   const [rota, who, ...more] = flags.rest;
   if (rota === undefined || who === undefined || more.length > 0) {
     throw new UsageError("Must provide a rota ID and the ID of a person.");
@@ -164,7 +164,7 @@ async function rotaOf(rota: string, { api }: CommandContext): Promise<JsonRecord
 }
 
 async function swap(
-  said: JsonRecord,
+  request: JsonRecord,
   rota: JsonRecord,
   flags: Flags,
   context: CommandContext,
@@ -179,28 +179,28 @@ async function swap(
   };
   const from = read("from");
   const until = read("until", from);
-  const body = { ...said, from, until, duration: flags.text("for") };
-  tell(record(await context.api.post("/oncall/swaps", body)), context);
+  const body = { ...request, from, until, duration: flags.text("for") };
+  reportSwap(record(await context.api.post("/oncall/swaps", body)), context);
 }
 
-function tell(made: JsonRecord, context: CommandContext): void {
+function reportSwap(created: JsonRecord, context: CommandContext): void {
   const { timeZone } = context.environment;
-  const [from, until] = [text(made, "from"), text(made, "until")].map((time) =>
+  const [from, until] = [text(created, "from"), text(created, "until")].map((time) =>
     formatLocalTime(time, timeZone),
   );
-  const [who, rota] = [text(made, "who"), text(made, "rota")];
+  const [who, rota] = [text(created, "who"), text(created, "rota")];
   const line =
-    made["asked"] === true
+    created["asked"] === true
       ? `${who} is asked to take ${rota} until ${until}, and has it after kapacitor oncall take ${rota}`
       : `${who} has ${rota} from ${from} until ${until}`;
-  report(context, made, [line]);
+  report(context, created, [line]);
 }
 
 async function listSwaps({ rest }: Flags, context: CommandContext): Promise<void> {
   if (rest.length > 0) throw new UsageError(`unexpected word ${rest[0]}`);
-  const answer = await context.api.get("/oncall");
+  const response = await context.api.get("/oncall");
   const { timeZone } = context.environment;
-  const swaps = records(answer, "rotas").flatMap((rota) => records(rota, "swaps"));
+  const swaps = records(response, "rotas").flatMap((rota) => records(rota, "swaps"));
   const rows = swaps.map((one) => [
     text(one, "id"),
     text(one, "rota"),
@@ -208,26 +208,26 @@ async function listSwaps({ rest }: Flags, context: CommandContext): Promise<void
     ...[text(one, "from"), text(one, "until")].map((time) => formatLocalTime(time, timeZone)),
     one["asked"] === true ? "has not answered" : "",
   ]);
-  report(context, answer, tableLines(["ID", "Rota", "Who", "From", "Until", "Note"], rows));
+  report(context, response, tableLines(["ID", "Rota", "Who", "From", "Until", "Note"], rows));
 }
 
-async function endSwaps({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {
+async function cancelSwaps({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one swap ID.");
   for (const id of ids) await api.delete(`/oncall/swaps/${pathPart(id)}`);
 }
 
-async function rehearse({ rest }: Flags, context: CommandContext): Promise<void> {
+async function sendTestNotifications({ rest }: Flags, context: CommandContext): Promise<void> {
   const [rota, ...more] = rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
-  const answer = record(await context.api.post(`/rotas/${pathPart(rota)}/rehearse`, {}));
-  const ways = records(answer, "sent");
-  const rows = ways.map((way) => [
-    text(way, "who"),
-    text(way, "kind"),
-    text(way, "error") === "" ? "sent" : text(way, "error"),
+  const response = record(await context.api.post(`/rotas/${pathPart(rota)}/rehearse`, {}));
+  const results = records(response, "sent");
+  const rows = results.map((result) => [
+    text(result, "who"),
+    text(result, "kind"),
+    text(result, "error") === "" ? "sent" : text(result, "error"),
   ]);
-  report(context, answer, tableLines(["Who", "Kind", "Sent"], rows));
-  if (ways.some((way) => text(way, "error") !== "")) throw new FaultsFound();
+  report(context, response, tableLines(["Who", "Kind", "Sent"], rows));
+  if (results.some((result) => text(result, "error") !== "")) throw new ProblemsFound();
 }
 
 async function showCalendar(flags: Flags, context: CommandContext): Promise<void> {

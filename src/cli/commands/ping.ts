@@ -1,6 +1,6 @@
-/** `ping`: does the server answer? For health checks, which know nothing but an exit code. Ours. */
+/** `ping`: a health check that reports through its exit code. Not in upstream. */
 
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
@@ -13,8 +13,8 @@ export const ping: Command = command({
 Exit codes: 0 the server answers, 3 it does not. This command needs no login.`,
   json: '{"answers": true}',
   flags: {},
-  words: NO_WORDS,
-  requestTimeMaxMs: 5_000,
+  positionals: NO_POSITIONALS,
+  requestTimeoutMs: 5_000,
   async run(_flags, context) {
     await context.api.bytes("/ping");
     report(context, { answers: true }, ["The server answers."]);

@@ -1,8 +1,8 @@
 /** `record`: makes a recording of a stream, of a batch task's queries, or of one query. */
 
-import { missing, readDeadline, readRange, runLongWork } from "../api-client/poll-job.ts";
+import { missingOptionError, readDeadline, readRange, runJob } from "../api-client/poll-job.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS, TASK_TYPES } from "../arguments/positionals.ts";
+import { NO_POSITIONALS, TASK_TYPES } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 
@@ -44,14 +44,14 @@ Examples:
   changes: true,
   flagValues: { task: "tasks", type: TASK_TYPES },
   verbs: {
-    stream: { flags: STREAM_FLAGS, words: NO_WORDS, run: recordStream },
-    batch: { flags: BATCH_FLAGS, words: NO_WORDS, run: recordBatch },
-    query: { flags: QUERY_FLAGS, words: NO_WORDS, run: recordQuery },
+    stream: { flags: STREAM_FLAGS, positionals: NO_POSITIONALS, run: recordStream },
+    batch: { flags: BATCH_FLAGS, positionals: NO_POSITIONALS, run: recordBatch },
+    query: { flags: QUERY_FLAGS, positionals: NO_POSITIONALS, run: recordQuery },
   },
-  run: refuseKind,
+  run: rejectKind,
 });
 
-function refuseKind({ rest: [kind] }: Flags): never {
+function rejectKind({ rest: [kind] }: Flags): never {
   if (kind === undefined) throw new UsageError("Must specify 'stream', 'batch' or 'query'");
   const shown = JSON.stringify(kind);
   throw new Error(`Unknown record type ${shown}, expected 'stream', 'batch' or 'query'`);
@@ -60,31 +60,31 @@ function refuseKind({ rest: [kind] }: Flags): never {
 async function recordStream(flags: Flags, context: CommandContext): Promise<void> {
   const [task = "", duration = ""] = [flags.text("task"), flags.text("duration")];
   if (task === "" || duration === "") {
-    throw missing("both task and duration are required", recordCommand, context);
+    throw missingOptionError("both task and duration are required", recordCommand, context);
   }
   const stop = readDeadline(duration, context);
   const body = { id: flags.text("recording-id") ?? "", task, stop };
-  await runLongWork("/recordings/stream", body, waiting(flags.isSet("no-wait")), context);
+  await runJob("/recordings/stream", body, jobOptions(flags.isSet("no-wait")), context);
 }
 
 async function recordBatch(flags: Flags, context: CommandContext): Promise<void> {
   const task = flags.text("task") ?? "";
-  if (task === "") throw missing("task is required", recordCommand, context);
+  if (task === "") throw missingOptionError("task is required", recordCommand, context);
   const range = readRange(flags, context);
   const body = { id: flags.text("recording-id") ?? "", task, ...range };
-  await runLongWork("/recordings/batch", body, waiting(flags.isSet("no-wait")), context);
+  await runJob("/recordings/batch", body, jobOptions(flags.isSet("no-wait")), context);
 }
 
 async function recordQuery(flags: Flags, context: CommandContext): Promise<void> {
   const [query = "", type = ""] = [flags.text("query"), flags.text("type")];
   if (query === "" || type === "") {
-    throw missing("both query and type are required", recordCommand, context);
+    throw missingOptionError("both query and type are required", recordCommand, context);
   }
   const id = flags.text("recording-id") ?? "";
   const body = { id, query, type, cluster: flags.text("cluster") ?? "" };
-  await runLongWork("/recordings/query", body, waiting(flags.isSet("no-wait")), context);
+  await runJob("/recordings/query", body, jobOptions(flags.isSet("no-wait")), context);
 }
 
-function waiting(noWait: boolean) {
+function jobOptions(noWait: boolean) {
   return { label: "Recording", noWait };
 }

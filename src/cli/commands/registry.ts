@@ -1,8 +1,8 @@
 /**
- * Every command of the client.
+ * All CLI commands.
  *
- * The commands are loaded together: in the compiled program, finding separate files takes longer than loading all. Each command
- * loads its large parts when it runs.
+ * They are imported statically, which is faster in the compiled executable than loading separate
+ * chunks. Each command imports its heavy dependencies when it runs.
  */
 
 import type { Command } from "../command.ts";
@@ -50,7 +50,7 @@ import { version } from "./version.ts";
 import { vet } from "./vet.ts";
 import { watch } from "./watch.ts";
 
-/** As help lists them: what people do first stands first. */
+/** In the order of the help text, with the most common commands first. */
 export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readonly Command[]])[] = [
   ["Tasks", [define, vet, fmt, enable, disable, reload, list, show, watch, deleteCommand]],
   ["Templates", [defineTemplate, showTemplate]],

@@ -17,7 +17,7 @@ Examples:
   json: CHANGED_TASKS,
   changes: true,
   flags: {},
-  words: { each: ["tasks"], rest: "tasks" },
+  positionals: { each: ["tasks"], rest: "tasks" },
   async run({ rest }, context) {
     const tasks = await setStatus(context, rest, "disabled");
     if (tasks.length > 0) await setStatus(context, tasks, "enabled");

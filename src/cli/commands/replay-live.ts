@@ -1,8 +1,8 @@
-/** `replay-live`: feeds answers to queries to a task at once, without a recording. */
+/** `replay-live`: feeds query results to a task without storing a recording. */
 
-import { missing, readPace, readRange, runLongWork } from "../api-client/poll-job.ts";
+import { missingOptionError, readRange, readReplayClock, runJob } from "../api-client/poll-job.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 
@@ -30,13 +30,13 @@ Examples:
   changes: true,
   flagValues: { task: "tasks" },
   verbs: {
-    batch: { flags: BATCH_FLAGS, words: NO_WORDS, run: replayBatch },
-    query: { flags: QUERY_FLAGS, words: NO_WORDS, run: replayQuery },
+    batch: { flags: BATCH_FLAGS, positionals: NO_POSITIONALS, run: replayBatch },
+    query: { flags: QUERY_FLAGS, positionals: NO_POSITIONALS, run: replayQuery },
   },
-  run: refuseKind,
+  run: rejectKind,
 });
 
-function refuseKind({ rest: [kind] }: Flags): never {
+function rejectKind({ rest: [kind] }: Flags): never {
   if (kind === undefined) throw new UsageError("Must specify 'batch' or 'query'");
   const shown = JSON.stringify(kind);
   throw new Error(`Unknown replay-live type ${shown}, expected 'batch' or 'query'`);
@@ -44,22 +44,22 @@ function refuseKind({ rest: [kind] }: Flags): never {
 
 async function replayBatch(flags: Flags, context: CommandContext): Promise<void> {
   const task = flags.text("task") ?? "";
-  if (task === "") throw missing("task is required", replayLive, context);
+  if (task === "") throw missingOptionError("task is required", replayLive, context);
   const range = readRange(flags, context);
-  const body = { id: flags.text("replay-id") ?? "", task, ...range, ...readPace(flags) };
-  await runLongWork("/replays/batch", body, waiting(flags.isSet("no-wait")), context);
+  const body = { id: flags.text("replay-id") ?? "", task, ...range, ...readReplayClock(flags) };
+  await runJob("/replays/batch", body, jobOptions(flags.isSet("no-wait")), context);
 }
 
 async function replayQuery(flags: Flags, context: CommandContext): Promise<void> {
   const [query = "", task = ""] = [flags.text("query"), flags.text("task")];
   if (query === "" || task === "") {
-    throw missing("both query and task are required", replayLive, context);
+    throw missingOptionError("both query and task are required", replayLive, context);
   }
   const [id = "", cluster = ""] = [flags.text("replay-id"), flags.text("cluster")];
-  const body = { id, task, query, cluster, ...readPace(flags) };
-  await runLongWork("/replays/query", body, waiting(flags.isSet("no-wait")), context);
+  const body = { id, task, query, cluster, ...readReplayClock(flags) };
+  await runJob("/replays/query", body, jobOptions(flags.isSet("no-wait")), context);
 }
 
-function waiting(noWait: boolean) {
+function jobOptions(noWait: boolean) {
   return { label: "Replay", noWait };
 }

@@ -1,6 +1,6 @@
 /** `replay`: feeds a recording to a task. */
 
-import { missing, readPace, runLongWork } from "../api-client/poll-job.ts";
+import { missingOptionError, readReplayClock, runJob } from "../api-client/poll-job.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
@@ -35,7 +35,7 @@ Examples:
   changes: true,
   flags: FLAGS,
   flagValues: { recording: "recordings", task: "tasks" },
-  words: { each: [] },
+  positionals: { each: [] },
   run: replayRecording,
 });
 
@@ -43,9 +43,9 @@ async function replayRecording(flags: Flags, context: CommandContext): Promise<v
   const isEmpty = Object.keys(FLAGS).every((name) => flags.text(name) === undefined);
   if (isEmpty) throw new UsageError("must pass recording ID");
   const [recording = "", task = ""] = [flags.text("recording"), flags.text("task")];
-  if (recording === "") throw missing("must pass recording ID", replay, context);
-  if (task === "") throw missing("must pass task ID", replay, context);
-  const body = { id: flags.text("replay-id") ?? "", task, recording, ...readPace(flags) };
+  if (recording === "") throw missingOptionError("must pass recording ID", replay, context);
+  if (task === "") throw missingOptionError("must pass task ID", replay, context);
+  const body = { id: flags.text("replay-id") ?? "", task, recording, ...readReplayClock(flags) };
   const noWait = flags.isSet("no-wait");
-  await runLongWork("/replays", body, { label: "Replay", noWait }, context);
+  await runJob("/replays", body, { label: "Replay", noWait }, context);
 }

@@ -1,4 +1,4 @@
-/** `restore`: a backup in the place of a lost database. Ours. */
+/** `restore`: recreates a lost database from a backup. Not in upstream. */
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ For a lost member of a cluster, restore on the new host, start the daemon, and t
   changes: true,
   flags: FLAGS,
   flagValues: { config: "file", "data-dir": "directory" },
-  words: { each: ["file"] },
+  positionals: { each: ["file"] },
   offline: true,
   run: restoreFile,
 });

@@ -1,4 +1,7 @@
-/** `__backtest`: one backtest as the daemon orders it, on standard input. Not for people. */
+/**
+ * `__backtest`: the child process in which the daemon runs a backtest. The job arrives on standard
+ * input.
+ */
 
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { BacktestJob } from "#tasks/backtest/backtest-service.ts";
@@ -14,7 +17,7 @@ Runs a backtest that the daemon describes, and puts the report where it says. Us
   hidden: true,
   offline: true,
   flags: {},
-  words: { each: [] },
+  positionals: { each: [] },
   async run(_flags, { environment }) {
     const parsed = parseJson(await environment.readInput());
     if (!parsed.ok) throw new Error(parsed.error);

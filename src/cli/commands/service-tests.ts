@@ -1,4 +1,4 @@
-/** `service-tests`: lets the server try its connections to other services. */
+/** `service-tests`: makes the server test its connections to other services. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
 import { serviceForAlias } from "#lib/service-aliases.ts";
@@ -10,7 +10,7 @@ import {
   records,
   text,
 } from "../api-client/api.ts";
-import { warnOfNone } from "../api-client/matching.ts";
+import { warnNoMatch } from "../api-client/matching.ts";
 import type { Flags } from "../arguments/flags.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command-tree.ts";
@@ -29,7 +29,7 @@ Examples:
   json: '{"services": [{"name", "success", "message"}]}',
   changes: true,
   flags: {},
-  words: { each: ["service-tests"], rest: "service-tests" },
+  positionals: { each: ["service-tests"], rest: "service-tests" },
   run: testServices,
 });
 
@@ -45,7 +45,7 @@ async function testServices({ rest: patterns }: Flags, context: CommandContext) 
   for (const pattern of patterns) {
     const found = records(await api.get("/service-tests", { pattern }), "services");
     if (found.length === 0)
-      await warnOfNone(context, "service", pattern, await meant(pattern, api));
+      await warnNoMatch(context, "service", pattern, await suggestService(pattern, api));
     for (const service of found) {
       const name = text(service, "name");
       const options = service["options"] ?? {};
@@ -56,19 +56,22 @@ async function testServices({ rest: patterns }: Flags, context: CommandContext) 
   }
   report(context, { services }, lines);
   const failed = services.filter((service) => service["success"] !== true);
-  // Beside the table, which scripts read; among thirty rows one word is overlooked.
+  // Summarize failures on standard error: scripts parse the table, and one failed row is easy to
+  // miss.
   if (failed.length > 0 && context.output === "table") {
     const names = failed.map((service) => text(service, "name")).join(", ");
     context.environment.err(`${failed.length} of ${services.length} failed: ${names}\n`);
-    const off = failed.filter((service) => text(service, "message") === "service is not enabled");
-    if (off.length === 1)
+    const disabled = failed.filter(
+      (service) => text(service, "message") === "service is not enabled",
+    );
+    if (disabled.length === 1)
       context.environment.err(
-        `  hint: kapacitor config set ${text(off[0] ?? {}, "name")} enabled=true switches it on\n`,
+        `  hint: kapacitor config set ${text(disabled[0] ?? {}, "name")} enabled=true switches it on\n`,
       );
   }
 }
 
-async function meant(name: string, api: ApiClient): Promise<string | undefined> {
+async function suggestService(name: string, api: ApiClient): Promise<string | undefined> {
   const all = records(await api.get("/service-tests"), "services").map((one) => text(one, "name"));
   return serviceForAlias(name) ?? nearestName(name, all);
 }

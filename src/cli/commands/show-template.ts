@@ -18,11 +18,11 @@ Examples:
   $ kapacitor show-template generic_mean`,
   json: "the template as GET /kapacitor/v1/templates/TEMPLATE_ID gives it",
   flags: {},
-  words: { each: ["templates"] },
-  run: showIt,
+  positionals: { each: ["templates"] },
+  run: printTemplate,
 });
 
-async function showIt({ rest }: Flags, context: CommandContext) {
+async function printTemplate({ rest }: Flags, context: CommandContext) {
   const { api } = context;
   const [id, ...more] = rest;
   if (id === undefined || more.length > 0) throw new UsageError("Must specify one template ID");
@@ -50,8 +50,8 @@ function varsTable(vars: JsonRecord): string[] {
       .sort()
       .map((name) => {
         const each = record(vars[name]);
-        const isOpen = each["value"] === null && text(each, "type") !== "star";
-        const value = isOpen ? "<required>" : formatVar(each);
+        const isRequired = each["value"] === null && text(each, "type") !== "star";
+        const value = isRequired ? "<required>" : formatVar(each);
         return line(name, text(each, "type"), value, text(each, "description"));
       }),
   ];

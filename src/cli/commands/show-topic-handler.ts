@@ -18,11 +18,11 @@ Examples:
   $ kapacitor show-topic-handler cpu slack`,
   json: "the handler as GET /kapacitor/v1/alerts/topics/TOPIC_ID/handlers/HANDLER_ID gives it",
   flags: {},
-  words: { each: ["topics", "topic-handlers"] },
-  run: showIt,
+  positionals: { each: ["topics", "topic-handlers"] },
+  run: printHandler,
 });
 
-async function showIt({ rest }: Flags, context: CommandContext) {
+async function printHandler({ rest }: Flags, context: CommandContext) {
   const { api } = context;
   const [topic, id, ...more] = rest;
   if (topic === undefined || id === undefined || more.length > 0) {

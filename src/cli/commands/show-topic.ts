@@ -19,19 +19,19 @@ Examples:
   json: `the topic as GET /kapacitor/v1/alerts/topics/TOPIC_ID gives it, and
 "handlers" and "events" as GET …/handlers and …/events give them, events by time`,
   flags: {},
-  words: { each: ["topics"] },
-  run: showIt,
+  positionals: { each: ["topics"] },
+  run: printTopic,
 });
 
-async function showIt({ rest }: Flags, context: CommandContext) {
+async function printTopic({ rest }: Flags, context: CommandContext) {
   const { api, environment } = context;
   const [id, ...more] = rest;
   if (id === undefined || more.length > 0) throw new UsageError("Must specify one topic ID");
   const path = `/alerts/topics/${pathPart(id)}`;
   const topic = await api.get(path);
   const handlers = await handlersMatching(api, id, "");
-  const answer = await api.get(`${path}/events`, { "min-level": "OK" });
-  const events = records(answer, "events")
+  const response = await api.get(`${path}/events`, { "min-level": "OK" });
+  const events = records(response, "events")
     .map((event) => ({ event, id: text(event, "id"), state: record(event["state"]) }))
     .sort((a, b) => Date.parse(text(a.state, "time")) - Date.parse(text(b.state, "time")));
   const messages = events.map(({ state }) => text(state, "message"));

@@ -2,7 +2,7 @@
 
 import {
   type ApiClient,
-  ApiFailure,
+  ApiError,
   type JsonRecord,
   pathPart,
   record,
@@ -15,7 +15,7 @@ import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { formatDbrps, formatMembers, formatServerTime, left, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { findEmptiness, findTrouble } from "../output/task-status.ts";
+import { fetchNoDataReason, fetchTaskHealth } from "../output/task-status.ts";
 import { formatVar } from "../output/var-value.ts";
 
 export const show: Command = command({
@@ -35,7 +35,7 @@ Examples:
   json: "the task as GET /kapacitor/v1/tasks/TASK_ID gives it; with -result what TASK_ID/NAME gives",
   flags: { replay: "text", result: "text" },
   flagValues: { replay: "replays" },
-  words: { each: ["tasks"] },
+  positionals: { each: ["tasks"] },
   run: showTask,
 });
 
@@ -51,11 +51,11 @@ async function showTask(flags: Flags, context: CommandContext) {
       "replay-id": flags.text("replay") ?? "",
       "script-format": "formatted",
     })
-    .catch((error: unknown) => failWithNear(error, id, api));
+    .catch((error: unknown) => failWithSuggestion(error, id, api));
   const time = (key: string) => formatServerTime(text(task, key));
-  // An error that keeps it from running has its own line.
-  const trouble = await findTrouble({ ...task, error: "" }, api);
-  const empty = trouble.text === "" ? await findEmptiness(task, api) : "";
+  // An error that stops the task is shown on the `Error:` line instead.
+  const health = await fetchTaskHealth({ ...task, error: "" }, api);
+  const noDataReason = health.text === "" ? await fetchNoDataReason(task, api) : "";
   const lines = [
     `ID: ${text(task, "id")}`,
     `Error: ${text(task, "error")}`,
@@ -64,8 +64,8 @@ async function showTask(flags: Flags, context: CommandContext) {
     `Status: ${text(task, "status")}`,
     `Executing: ${text(task, "executing")}`,
     ...(task["members"] === undefined ? [] : [`Members: ${formatMembers(task)}`]),
-    ...(trouble.text === "" ? [] : [`Errors: ${trouble.text}`]),
-    ...(empty === "" ? [] : [`Gets nothing: ${empty}`]),
+    ...(health.text === "" ? [] : [`Errors: ${health.text}`]),
+    ...(noDataReason === "" ? [] : [`Gets nothing: ${noDataReason}`]),
     `Created: ${time("created")}`,
     `Modified: ${time("modified")}`,
     `LastEnabled: ${time("last-enabled")}`,
@@ -75,30 +75,30 @@ async function showTask(flags: Flags, context: CommandContext) {
     `DOT:\n${text(task, "dot")}`,
   ];
   const failing = lines.findIndex((line) => /^(Errors|Gets nothing): /.test(line));
-  const stands = trouble.isFailing || empty !== "";
-  report(context, task, lines, new Map(stands ? [[failing, "red"]] : []));
+  const isHighlighted = health.isFailing || noDataReason !== "";
+  report(context, task, lines, new Map(isHighlighted ? [[failing, "red"]] : []));
 }
 
-/** A mistyped ID leads to the task that is meant. */
-async function failWithNear(error: unknown, id: string, api: ApiClient): Promise<never> {
-  if (!(error instanceof ApiFailure) || error.message !== "no task exists") throw error;
+/** Suggests the closest task ID. The error text is upstream's and is part of the API. */
+async function failWithSuggestion(error: unknown, id: string, api: ApiClient): Promise<never> {
+  if (!(error instanceof ApiError) || error.message !== "no task exists") throw error;
   const near = await nearestTask(api, id);
   if (near === undefined) throw error;
   const message = `${error.message}; did you mean ${near}?`;
-  throw new ApiFailure(error.status, message, { cause: error });
+  throw new ApiError(error.status, message, { cause: error });
 }
 
-/** Groups of one shape are one table, with their tags as first columns. */
+/** Prints all series as one table, with their tags in the first columns. */
 async function showResult(id: string, name: string, context: CommandContext): Promise<void> {
   const { api } = context;
   const path = name.split("/").map(pathPart).join("/");
-  const answer = await api.find(`/tasks/${pathPart(id)}/${path}`);
-  if (answer === undefined) {
-    // Says it when there is no such task at all.
+  const response = await api.find(`/tasks/${pathPart(id)}/${path}`);
+  if (response === undefined) {
+    // Throws the server's error if the task does not exist.
     await api.get(`/tasks/${pathPart(id)}`, { fields: "id" });
     throw new Error(`task ${id} does not run, or has no httpOut('${name}')`);
   }
-  const series = records(answer, "series").map((one) => ({
+  const series = records(response, "series").map((one) => ({
     tags: record(one["tags"] ?? {}),
     columns: listIn(one, "columns").map(String),
     values: listIn(one, "values").filter(Array.isArray),
@@ -113,7 +113,7 @@ async function showResult(id: string, name: string, context: CommandContext): Pr
   );
   const lines =
     series.length === 0 ? ["No data has come yet."] : tableLines([...tags, ...columns], rows);
-  report(context, answer, lines);
+  report(context, response, lines);
 }
 
 function listIn(from: JsonRecord, key: string): readonly unknown[] {

@@ -1,8 +1,8 @@
-/** `silence`: for a time, handlers send no notifications for matching events. Ours. */
+/** `silence`: mutes the notifications of matching alerts for a period. Not in upstream. */
 
 import { type JsonRecord, pathPart, record, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import { readFutureTime } from "../arguments/time-flag.ts";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
@@ -55,19 +55,19 @@ Examples:
 "author", "comment"}]}; plan: the plan; plans: {"plans": [{"id", "matchers", "zone", "hours", "author", "comment"}]}`,
   changes: true,
   verbs: {
-    add: { flags: ADD_FLAGS, words: { each: ["text"], rest: "text" }, run: addSilence },
-    list: { flags: { all: "boolean" }, words: NO_WORDS, run: listSilences },
+    add: { flags: ADD_FLAGS, positionals: { each: ["text"], rest: "text" }, run: addSilence },
+    list: { flags: { all: "boolean" }, positionals: NO_POSITIONALS, run: listSilences },
     plan: {
       flags: PLAN_FLAGS,
-      words: { each: ["silence-plans", "text"], rest: "text" },
+      positionals: { each: ["silence-plans", "text"], rest: "text" },
       run: savePlan,
     },
-    plans: { words: NO_WORDS, run: listPlans },
+    plans: { positionals: NO_POSITIONALS, run: listPlans },
     "remove-plan": {
-      words: { each: ["silence-plans"], rest: "silence-plans" },
+      positionals: { each: ["silence-plans"], rest: "silence-plans" },
       run: removePlans,
     },
-    expire: { words: { each: ["text"], rest: "text" }, run: expireSilences },
+    expire: { positionals: { each: ["text"], rest: "text" }, run: expireSilences },
   },
 });
 
@@ -79,7 +79,7 @@ async function addSilence(flags: Flags, context: CommandContext): Promise<void> 
     return given ? readFutureTime(given, context.environment, { after }) : undefined;
   };
   const starts = read("starts");
-  const made = record(
+  const created = record(
     await context.api.post("/alerts/silences", {
       matchers,
       starts,
@@ -89,26 +89,26 @@ async function addSilence(flags: Flags, context: CommandContext): Promise<void> 
       comment: flags.text("comment"),
     }),
   );
-  report(context, made, [text(made, "id")]);
+  report(context, created, [text(created, "id")]);
 }
 
-function readMatcher(word: string): JsonRecord {
-  const match = /^(topic|id|level|tag:[^=!~]+)(=~|!~|!=|=)(.*)$/s.exec(word);
+function readMatcher(arg: string): JsonRecord {
+  const match = /^(topic|id|level|tag:[^=!~]+)(=~|!~|!=|=)(.*)$/s.exec(arg);
   if (match === null) {
-    const isTag = /^[^=!~:]+(=|!=|!~)/.test(word);
+    const isTag = /^[^=!~:]+(=|!=|!~)/.test(arg);
     throw new UsageError(
-      `not a matcher: ${word}; write topic, id, level or tag:KEY, then =, !=, =~ or !~` +
-        (isTag ? `; for a tag tag:${word}` : ""),
+      `not a matcher: ${arg}; write topic, id, level or tag:KEY, then =, !=, =~ or !~` +
+        (isTag ? `; for a tag tag:${arg}` : ""),
     );
   }
-  const [, name, how = "", value] = match;
-  return { name, value, isRegex: how.endsWith("~"), isEqual: how.startsWith("=") };
+  const [, name, operator = "", value] = match;
+  return { name, value, isRegex: operator.endsWith("~"), isEqual: operator.startsWith("=") };
 }
 
 async function listSilences(flags: Flags, context: CommandContext): Promise<void> {
   if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
-  const answer = await context.api.get("/alerts/silences");
-  const found = records(answer, "silences").filter(
+  const response = await context.api.get("/alerts/silences");
+  const found = records(response, "silences").filter(
     (one) => flags.isSet("all") || text(one, "status") !== "expired",
   );
   const { timeZone } = context.environment;
@@ -118,37 +118,37 @@ async function listSilences(flags: Flags, context: CommandContext): Promise<void
     formatLocalTime(text(one, "starts"), timeZone),
     formatLocalTime(text(one, "ends"), timeZone),
     text(one, "author"),
-    records(one, "matchers").map(shownMatcher).join(" "),
+    records(one, "matchers").map(formatMatcher).join(" "),
     text(one, "comment"),
   ]);
-  const heads = ["ID", "Status", "Starts", "Ends", "Author", "Matchers", "Comment"];
-  report(context, { silences: found }, tableLines(heads, rows));
+  const headers = ["ID", "Status", "Starts", "Ends", "Author", "Matchers", "Comment"];
+  report(context, { silences: found }, tableLines(headers, rows));
 }
 
-function shownMatcher(matcher: JsonRecord): string {
+function formatMatcher(matcher: JsonRecord): string {
   const isEqual = matcher["isEqual"] === true;
-  const how = matcher["isRegex"] === true ? (isEqual ? "=~" : "!~") : isEqual ? "=" : "!=";
-  return `${text(matcher, "name")}${how}${text(matcher, "value")}`;
+  const operator = matcher["isRegex"] === true ? (isEqual ? "=~" : "!~") : isEqual ? "=" : "!=";
+  return `${text(matcher, "name")}${operator}${text(matcher, "value")}`;
 }
 
 async function savePlan(flags: Flags, context: CommandContext): Promise<void> {
-  const [id, ...words] = flags.rest;
-  if (id === undefined || words.length === 0) {
+  const [id, ...args] = flags.rest;
+  if (id === undefined || args.length === 0) {
     throw new UsageError("Must provide an ID and at least one matcher.");
   }
   const hours = flags.text("hours");
   if (hours === undefined) throw new UsageError("Must provide -hours.");
   const { api, environment } = context;
-  const made = record(
+  const created = record(
     await api.put(`/silences/plans/${pathPart(id)}`, {
-      matchers: words.map(readMatcher),
+      matchers: args.map(readMatcher),
       hours,
       zone: flags.text("zone") ?? environment.timeZone ?? "UTC",
       author: flags.text("author") ?? userName(environment),
       comment: flags.text("comment") ?? "",
     }),
   );
-  report(context, made, [`${id}: ${text(made, "hours")}, ${text(made, "zone")}`]);
+  report(context, created, [`${id}: ${text(created, "hours")}, ${text(created, "zone")}`]);
 }
 
 async function listPlans(flags: Flags, context: CommandContext): Promise<void> {
@@ -156,11 +156,11 @@ async function listPlans(flags: Flags, context: CommandContext): Promise<void> {
   const plans = records(await context.api.get("/silences/plans"), "plans");
   const rows = plans.map((one) => [
     ...["id", "hours", "zone", "author"].map((key) => text(one, key)),
-    records(one, "matchers").map(shownMatcher).join(" "),
+    records(one, "matchers").map(formatMatcher).join(" "),
     text(one, "comment"),
   ]);
-  const heads = ["ID", "Hours", "Zone", "Author", "Matchers", "Comment"];
-  report(context, { plans }, tableLines(heads, rows));
+  const headers = ["ID", "Hours", "Zone", "Author", "Matchers", "Comment"];
+  report(context, { plans }, tableLines(headers, rows));
 }
 
 async function removePlans({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {

@@ -1,9 +1,9 @@
-/** `stats`: the server's counters for people. */
+/** `stats`: prints the server's counters as tables. */
 
 import { compareBytes } from "#lib/formats/json.ts";
 import { type JsonRecord, record, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { columnWidth, left, report, right } from "../output/output.ts";
@@ -22,7 +22,7 @@ Categories:
           "num_subscriptions", "platform", "version"}
 ingress: {"ingress": [{"database", "retention_policy", "measurement", "points_received"}]}`,
   flags: {},
-  words: { verbs: { general: NO_WORDS, ingress: NO_WORDS } },
+  positionals: { verbs: { general: NO_POSITIONALS, ingress: NO_POSITIONALS } },
   run: showStats,
 });
 
@@ -64,7 +64,6 @@ interface IngressRow {
   readonly database: string;
   readonly retention_policy: string;
   readonly measurement: string;
-  /** As the server counts it. */
   readonly points_received: unknown;
 }
 

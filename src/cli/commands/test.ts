@@ -1,11 +1,11 @@
-/** `test`: cases of TICKscripts, and scripts over recordings, without a server. Ours. */
+/** `test`: runs test cases, or a script against recordings, without a server. Not in upstream. */
 
 import { basename } from "node:path";
 import type { CaseOutcome } from "#daemon/offline/offline-cases.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Flags } from "../arguments/flags.ts";
 import { TASK_TYPES } from "../arguments/positionals.ts";
-import { type Command, type CommandContext, FaultsFound, UsageError } from "../command.ts";
+import { type Command, type CommandContext, ProblemsFound, UsageError } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { jsonText } from "../output/output.ts";
 
@@ -56,7 +56,7 @@ Examples:
     out: ["json"],
     precision: ["ns", "u", "ms", "s", "m", "h"],
   },
-  words: { each: ["file"], rest: "file" },
+  positionals: { each: ["file"], rest: "file" },
   offline: true,
   run: runTests,
 });
@@ -99,7 +99,7 @@ async function runAll(
     const more = updates ? `, ${updated} updated` : "";
     environment.out(`${passed} passed, ${failed} failed${more}\n`);
   }
-  if (failed > 0) throw new FaultsFound();
+  if (failed > 0) throw new ProblemsFound();
 }
 
 function isFailure({ problem, differences }: CaseOutcome): boolean {

@@ -1,4 +1,7 @@
-/** `kapacitorctl topic owners` lists the members that notify for a topic, in their order. The original does not have it. */
+/**
+ * `kapacitorctl topic owners`: lists the members that send a topic's notifications, in failover
+ * order. Not in upstream.
+ */
 
 import { type JsonRecord, pathPart, records, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
@@ -27,7 +30,7 @@ export const topic: Command = command({
   summary: "Show which members own a topic.",
   help: TOPIC_HELP,
   json: "all members in order, as GET /kapacitor/v1/cluster/owners/TOPIC gives them",
-  verbs: { owners: { words: { each: ["topics"] }, run: showOwners } },
+  verbs: { owners: { positionals: { each: ["topics"] }, run: showOwners } },
   run({ rest: [verb] }) {
     throw new UsageError(
       verb === undefined ? "Must provide owners." : `unknown topic command "${verb}"`,
@@ -40,18 +43,18 @@ async function showOwners({ rest }: Flags, context: CommandContext): Promise<voi
   if (name === undefined || more.length > 0) throw new UsageError("Must provide a topic.");
   const found = await context.api.get(`/cluster/owners/${pathPart(name)}`);
   const owners = records(found, "members").filter(({ home, acting }) => home || acting);
-  const heads = ["Member ID", "API Address", "Status", "Owner", "Handlers", "Pending", "Sending"];
+  const headers = ["Member ID", "API Address", "Status", "Owner", "Handlers", "Pending", "Sending"];
   const rows = owners.map((one) => [
     text(one, "id"),
     text(one, "api-address"),
     text(one, "status"),
-    dutyOf(one),
+    ownerRole(one),
     ...["handlers", "pending", "sending"].map((key) => String(one[key] ?? "?")),
   ]);
-  report(context, found, tableLines(heads, rows));
+  report(context, found, tableLines(headers, rows));
 }
 
-function dutyOf({ home, acting }: JsonRecord): string {
+function ownerRole({ home, acting }: JsonRecord): string {
   if (acting !== true) return "gone";
   return home === true ? "acting" : "stand-in";
 }

@@ -1,4 +1,4 @@
-/** `user`: users of the API and their permissions. Ours; the original has no command for them. */
+/** `user`: manages API users and their permissions. Not in upstream. */
 
 import { type JsonRecord, pathPart, text } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
@@ -36,44 +36,44 @@ Examples:
   json: 'list: {"users": [{"link", "name", "type", "permissions"}]}',
   changes: true,
   verbs: {
-    list: { words: { each: ["users"] }, run: listUsers },
-    add: { flags: FLAGS, words: { each: ["text"] }, run: addUser },
+    list: { positionals: { each: ["users"] }, run: listUsers },
+    add: { flags: FLAGS, positionals: { each: ["text"] }, run: addUser },
     grant: {
       flags: FLAGS,
-      words: { each: ["users"], rest: ["read", "api", "config_api", "write_points", "all"] },
+      positionals: { each: ["users"], rest: ["read", "api", "config_api", "write_points", "all"] },
       run: grant,
     },
-    remove: { words: { each: ["users"] }, run: removeUser },
+    remove: { positionals: { each: ["users"] }, run: removeUser },
   },
 });
 
-/** The words, of which the first is a name. Throws `UsageError` when there is none. */
-function named({ rest: [name, ...more] }: Flags): readonly [name: string, ...string[]] {
+/** Returns the positionals, which start with a user name. Throws `UsageError` if there is none. */
+function requireName({ rest: [name, ...more] }: Flags): readonly [name: string, ...string[]] {
   if (name === undefined) throw new UsageError("Must provide a user name.");
   return [name, ...more];
 }
 
 async function addUser(flags: Flags, context: CommandContext): Promise<void> {
-  const [name, extra] = named(flags);
+  const [name, extra] = requireName(flags);
   if (extra !== undefined) throw new UsageError(`unexpected word ${extra}`);
   await context.api.post("/users", { name, type: "normal", ...bodyOf(flags, context) });
 }
 
 async function removeUser(flags: Flags, { api }: CommandContext): Promise<void> {
-  const [name] = named(flags);
+  const [name] = requireName(flags);
   await api.delete(`/users/${pathPart(name)}`);
 }
 
-/** The words behind the name come to the rights of `-permissions`, or to what the user has. */
+/** Adds the positionals to `-permissions`, or to the user's current permissions. */
 async function grant(flags: Flags, context: CommandContext): Promise<void> {
   const { api } = context;
-  const [name, ...rights] = named(flags);
+  const [name, ...added] = requireName(flags);
   const body = bodyOf(flags, context);
   const path = `/users/${pathPart(name)}`;
-  if (rights.length === 0) return void (await api.patch(path, body));
+  if (added.length === 0) return void (await api.patch(path, body));
   const { permissions = (await api.get(path))["permissions"] } = body;
-  const had = Array.isArray(permissions) ? permissions : [];
-  await api.patch(path, { ...body, permissions: [...had, ...rights] });
+  const existing = Array.isArray(permissions) ? permissions : [];
+  await api.patch(path, { ...body, permissions: [...existing, ...added] });
 }
 
 function bodyOf(flags: Flags, { environment }: CommandContext): JsonRecord {

@@ -1,6 +1,6 @@
-/** `vars`: the server's counters as they are. */
+/** `vars`: prints the raw `/debug/vars` response. */
 
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 
@@ -12,7 +12,7 @@ export const vars: Command = command({
 Prints all counters of the server as JSON.`,
   json: "the same",
   flags: {},
-  words: NO_WORDS,
+  positionals: NO_POSITIONALS,
   async run(_flags, { api, environment }) {
     const { bytes } = await api.bytes("/debug/vars");
     environment.out(new TextDecoder().decode(bytes));

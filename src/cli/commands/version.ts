@@ -1,6 +1,6 @@
-/** `version`: what this client is. */
+/** `version`: prints the version of this executable. */
 
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
 import { report } from "../output/output.ts";
@@ -13,7 +13,7 @@ export const version: Command = command({
 Shows the version of this program, and the version of InfluxData's Kapacitor whose API it has.`,
   json: '{"platform", "version", "branch", "commit", "api"}',
   flags: {},
-  words: NO_WORDS,
+  positionals: NO_POSITIONALS,
   async run(_flags, context) {
     const { API_LEVEL, BRANCH, COMMIT, ORIGIN, PLATFORM, VERSION } = await import(
       "#daemon/process/version.ts"

@@ -1,4 +1,4 @@
-/** `vet`: all faults of scripts, without a server. Ours; the texts are the language's own. */
+/** `vet`: checks scripts without a server. Not in upstream. */
 
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
@@ -21,9 +21,9 @@ Examples:
   $ kapacitor vet -udf movingAverage cpu.tick`,
   json: '{"faults": [{"file", "line", "char", "message", "source", "hint"}]}; what is not known is left out',
   flags: { udf: "list", ask: "boolean" },
-  words: { each: ["file"], rest: "file" },
+  positionals: { each: ["file"], rest: "file" },
   offline: true,
-  // The language is loaded by those who use it.
+  // Imported lazily, so that other commands do not load the parser.
   async run(flags, context) {
     const { vetFiles } = await import("../scripts/vet-files.ts");
     await vetFiles(flags, context);

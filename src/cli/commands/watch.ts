@@ -4,7 +4,7 @@ import { pathPart } from "../api-client/api.ts";
 import { streamLogs } from "../api-client/log-stream.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command-tree.ts";
-import { say } from "../output/messages.ts";
+import { printMessage } from "../output/messages.ts";
 
 export const watch: Command = command({
   name: "watch",
@@ -18,12 +18,12 @@ Examples:
   $ kapacitor watch cpu_alert node=log2 lvl=info+`,
   json: "one object a line, as the server logs in JSON",
   flags: {},
-  words: { each: ["tasks"], rest: "text" },
+  positionals: { each: ["tasks"], rest: "text" },
   async run({ rest }, context) {
     const [task, ...pairs] = rest;
     if (task === undefined) throw new Error("must provide task ID.");
     if ((await context.api.find(`/tasks/${pathPart(task)}`, { fields: "id" })) === undefined)
-      await say(context.environment, "warn", `warning: there is no task ${task} here yet`);
+      await printMessage(context.environment, "warn", `warning: there is no task ${task} here yet`);
     await streamLogs([`task=${task}`, ...pairs], context);
   },
 });

@@ -1,9 +1,9 @@
 /**
- * Completion for bash 3.2 and later, needing nothing but bash.
+ * Completion for bash 3.2 and later, without the bash-completion package.
  *
- * Bash breaks words at `:` and `=`, which IDs of topics and `-flag=value` contain: pieces are put together
- * again, and what bash holds to be done already is taken off the answers. IDs are compared and quoted as
- * plain text and never expanded, so that no name on the server can run anything here.
+ * Bash splits words at `:` and `=`, which occur in topic IDs and `-flag=value`. The script rejoins
+ * the pieces, and strips from each candidate the prefix that bash considers complete. IDs are never
+ * expanded, so a name from the server cannot execute code.
  */
 
 import type { CompletionProgram } from "./programs.ts";

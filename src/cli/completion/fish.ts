@@ -1,4 +1,4 @@
-/** Completion for fish: the same rules and the same walk, in fish's own language. */
+/** Completion for fish. It uses the same rules and algorithm as the bash script. */
 
 import type { CompletionProgram } from "./programs.ts";
 import { actionOf, type CompletionRule, openPaths } from "./rules.ts";

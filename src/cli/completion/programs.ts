@@ -1,7 +1,7 @@
-/** The three programs as completion knows them: what may follow what in each. */
+/** The completion rules of the three programs. */
 
 import { CONNECTION_FLAGS } from "../api-client/connection.ts";
-import { NO_WORDS } from "../arguments/positionals.ts";
+import { NO_POSITIONALS } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
 import { doctor } from "../commands/doctor.ts";
 import { member } from "../commands/member.ts";
@@ -19,11 +19,11 @@ export interface CompletionProgram {
   readonly name: string;
   readonly rules: readonly CompletionRule[];
   readonly commands: readonly { readonly name: string; readonly summary: string }[];
-  /** Options that say which server may stand behind the command too. */
+  /** Connection flags may also follow the command. */
   readonly flagsAnywhere: boolean;
 }
 
-/** Given the commands of `kapacitor`, one of which asks for this. */
+/** `commands` is a parameter because importing the registry would create a cycle. */
 export function completionPrograms(commands: readonly Command[]): readonly CompletionProgram[] {
   return [
     {
@@ -44,7 +44,7 @@ export function completionPrograms(commands: readonly Command[]): readonly Compl
 
 const HELP = { name: "help", summary: "Show the help of a command." };
 
-/** As `kapacitorctl` takes them: with its options behind the command. */
+/** `kapacitorctl` also accepts connection flags after the command. */
 const CTL_COMMANDS: readonly Command[] = [member, doctor, topic].map((command) => ({
   ...command,
   flags: { ...command.flags, ...CONNECTION_FLAGS },
@@ -64,21 +64,21 @@ const LEVELS = ["DEBUG", "INFO", "WARN", "ERROR"];
 
 function daemonRules(): readonly CompletionRule[] {
   const names = DAEMON_COMMANDS.map(({ name }) => name);
-  const closed = (path: string, flags: readonly DaemonFlag[]): CompletionRule => ({
+  const leafRule = (path: string, flags: readonly DaemonFlag[]): CompletionRule => ({
     path,
     flags: daemonFlags(flags),
-    words: NO_WORDS,
+    words: NO_POSITIONALS,
     isOpen: false,
   });
   return [
-    // Options without a command are those of run.
+    // Flags without a command belong to `run`.
     { path: "", flags: daemonFlags(RUN_FLAGS), words: { each: [names] }, isOpen: true },
-    closed("run", RUN_FLAGS),
-    closed("init", INIT_FLAGS),
-    closed("config", CONFIG_FLAGS),
-    closed("unit", UNIT_FLAGS),
-    closed("version", []),
-    closed("downgrade", []),
+    leafRule("run", RUN_FLAGS),
+    leafRule("init", INIT_FLAGS),
+    leafRule("config", CONFIG_FLAGS),
+    leafRule("unit", UNIT_FLAGS),
+    leafRule("version", []),
+    leafRule("downgrade", []),
     { path: "help", flags: [], words: { each: [names] }, isOpen: false },
   ];
 }

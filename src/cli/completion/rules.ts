@@ -1,33 +1,33 @@
 /**
- * The rules of completion for the client's command line, as one flat table from which the script of every shell is made.
+ * The completion rules as one flat table, from which every shell's script is generated.
  *
- * A path is a command, or a command and its verb. The same walk over the words in each shell finds the path,
- * then the place of the word that is being typed; the table says what belongs there.
+ * A path is a command, optionally with its verb. Each script finds the path and the index of the
+ * word being typed, and looks up in this table what belongs there.
  */
 
 import { CONNECTION_FLAGS } from "../api-client/connection.ts";
 import type { FlagKind } from "../arguments/flags.ts";
-import { ID_KINDS, type Word, type WordOrder } from "../arguments/positionals.ts";
+import { ID_KINDS, type Positional, type Positionals } from "../arguments/positionals.ts";
 import type { Command } from "../command.ts";
-import { OUTPUT_FORMS } from "../output/output-form.ts";
+import { OUTPUT_FORMATS } from "../output/output-form.ts";
 
 export interface CompletionRule {
-  /** `""` is the line's start; `list`, `list tasks`. */
+  /** For example `list` or `list tasks`. Empty at the start of the line. */
   readonly path: string;
   readonly flags: readonly CompletionFlag[];
-  readonly words: WordOrder;
-  /** The next word makes the path longer. */
+  readonly words: Positionals;
+  /** The next word is a command or verb that extends the path. */
   readonly isOpen: boolean;
 }
 
 export interface CompletionFlag {
-  /** With its dash. */
+  /** Including the dash. */
   readonly name: string;
   /** The kind of its value; `undefined` for a flag that takes none. */
-  readonly value: Word | undefined;
+  readonly value: Positional | undefined;
 }
 
-/** Rules of the start, of every command, and of every verb, in the order of the list. */
+/** Builds the rules for the start of the line, each command and each verb. */
 export function completionRules(commands: readonly Command[]): readonly CompletionRule[] {
   const shown = commands.filter(({ hidden }) => hidden !== true);
   const names = [...shown.map(({ name }) => name), "help"];
@@ -43,7 +43,13 @@ export function completionRules(commands: readonly Command[]): readonly Completi
   ];
 }
 
-function rulesOf({ name, flags, flagValues = {}, words, changes }: Command): CompletionRule[] {
+function rulesOf({
+  name,
+  flags,
+  flagValues = {},
+  positionals: words,
+  changes,
+}: Command): CompletionRule[] {
   const dry = changes === true ? ({ "dry-run": "boolean" } as const) : {};
   const own = flagsOf({ ...flags, ...dry }, flagValues);
   if (!("verbs" in words)) return [{ path: name, flags: own, words, isOpen: false }];
@@ -59,27 +65,30 @@ function rulesOf({ name, flags, flagValues = {}, words, changes }: Command): Com
   ];
 }
 
-/** A command's flags and those that are understood everywhere. */
+/** A command's own flags plus the global flags. */
 function flagsOf(
   kinds: Readonly<Record<string, FlagKind>>,
-  values: Readonly<Record<string, Word>>,
+  values: Readonly<Record<string, Positional>>,
 ): readonly CompletionFlag[] {
   const own = Object.entries(kinds).map(([name, kind]) => ({
     name: `-${name}`,
     value: kind === "boolean" ? undefined : (values[name] ?? "text"),
   }));
-  return [...own, { name: "-output", value: OUTPUT_FORMS }, { name: "-help", value: undefined }];
+  return [...own, { name: "-output", value: OUTPUT_FORMATS }, { name: "-help", value: undefined }];
 }
 
-/** A place as the words that the shells' scripts act on: `file`, `directory`, `ids KIND`, `words A B`. */
-export function actionOf(word: Word): readonly string[] {
+/**
+ * Encodes a positional as an action for the scripts: `file`, `directory`, `ids KIND` or `words A
+ * B`.
+ */
+export function actionOf(word: Positional): readonly string[] {
   if (typeof word !== "string") return ["words", ...word];
   const kind = ID_KINDS.find((known) => known === word);
   if (kind !== undefined) return ["ids", kind];
   return word === "text" ? [] : [word];
 }
 
-/** Names of commands that open a second level, for `isOpen` by path. */
+/** The paths that are followed by a command or verb. */
 export function openPaths(rules: readonly CompletionRule[]): readonly string[] {
   return rules.filter(({ isOpen }) => isOpen).map(({ path }) => path);
 }

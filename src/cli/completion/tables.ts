@@ -1,7 +1,8 @@
 /**
- * The rules as shell functions that bash and zsh both understand. Each answers in the array `reply`.
+ * Renders the rules as functions that work in both bash and zsh. Each function returns its result
+ * in the array `reply`.
  *
- * Everything printed comes from this program's own tables; IDs of the server never get into a script's text.
+ * IDs from the server never become part of the script.
  */
 
 import type { CompletionProgram } from "./programs.ts";

@@ -1,4 +1,4 @@
-/** Completion for zsh: the same tables and the same walk as in bash, answers through zsh's own builtins. */
+/** Completion for zsh. It uses the same tables and algorithm as the bash script. */
 
 import type { CompletionProgram } from "./programs.ts";
 import { quoted, shellTables } from "./tables.ts";

@@ -1,32 +1,32 @@
-/** `kapacitord unit`: how systemd runs this program, printed or installed with all that it needs. */
+/** `kapacitord unit`: prints or installs the systemd service. */
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
 import { SYSTEM_FILE, systemErrorText } from "#config/find-file.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { firstConfig, PACKAGED } from "../init/first-config.ts";
+import { initialConfig, PACKAGED } from "../init/first-config.ts";
 import { printServiceUnit, type ServiceUnit } from "../process/service-unit.ts";
 import { HOST_SCRIPTS } from "./scripts.ts";
 
-/** Cannot be done; the message says why. */
+/** An error whose message is shown to the user. */
 export class UnitError extends Error {
   override name = "UnitError";
 }
 
-/** Would end a line of a unit, or be no text. */
+/** Control characters would corrupt the unit file. */
 const UNPRINTABLE = /[\u0000-\u001f\u007f]/;
 
-/** The user whom the scripts make. */
+/** The system user that the install scripts create. */
 const USER = "kapacitor";
 
-/** Of an administrator, who has no package. */
-const UNITS = "/etc/systemd/system";
-/** From where a missing configuration is copied. */
-const TEMPLATE = "/usr/share/kapacitor/kapacitor.conf";
+/** For units that do not come from a package. */
+const UNIT_DIRECTORY = "/etc/systemd/system";
+/** The install script copies this file if there is no configuration yet. */
+const CONFIG_TEMPLATE = "/usr/share/kapacitor/kapacitor.conf";
 
 const quoted = (text: string): string => JSON.stringify(text);
 
-/** Gives what is to be printed. Throws `UnitError`. */
+/** Returns the text to print. Throws `UnitError`. */
 export function unit(flags: Flags, program: string | undefined): string {
   const [given] = flags.rest;
   if (given !== undefined) throw new UnitError(`unexpected argument ${quoted(given)}`);
@@ -52,19 +52,22 @@ export function unit(flags: Flags, program: string | undefined): string {
 
 function installUnit(service: ServiceUnit): string {
   if (process.getuid?.() !== 0) throw new UnitError("only root can install a service: use sudo");
-  put(TEMPLATE, firstConfig(PACKAGED));
-  put(`${UNITS}/kapacitor.service`, printServiceUnit(service));
-  put(`${UNITS}/kapacitor@.service`, printServiceUnit({ ...service, isTemplate: true }));
+  writeSystemFile(CONFIG_TEMPLATE, initialConfig(PACKAGED));
+  writeSystemFile(`${UNIT_DIRECTORY}/kapacitor.service`, printServiceUnit(service));
+  writeSystemFile(
+    `${UNIT_DIRECTORY}/kapacitor@.service`,
+    printServiceUnit({ ...service, isTemplate: true }),
+  );
   const script = HOST_SCRIPTS.makeUser + HOST_SCRIPTS.afterInstall;
   const ran = Bun.spawnSync(["sh", "-e", "-c", script], { stdout: "pipe", stderr: "pipe" });
-  const said = `${ran.stdout}${ran.stderr}`.trim();
-  if (!ran.success) throw new UnitError(said || `the scripts ended with ${ran.exitCode}`);
-  return `${said === "" ? "" : `${said}\n`}The service kapacitor is installed: it reads ${SYSTEM_FILE} and keeps its data in ${PACKAGED.dataDir}.
+  const output = `${ran.stdout}${ran.stderr}`.trim();
+  if (!ran.success) throw new UnitError(output || `the scripts ended with ${ran.exitCode}`);
+  return `${output === "" ? "" : `${output}\n`}The service kapacitor is installed: it reads ${SYSTEM_FILE} and keeps its data in ${PACKAGED.dataDir}.
 \`kapacitord init\` says who is notified.
 `;
 }
 
-function put(path: string, text: string): void {
+function writeSystemFile(path: string, text: string): void {
   try {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);

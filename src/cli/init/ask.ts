@@ -1,9 +1,9 @@
-/** Asks a person on the terminal for a line. */
+/** Prompts for one line on the terminal. */
 
 import { createInterface } from "node:readline/promises";
-import type { Ask } from "./questions.ts";
+import type { Prompt } from "./questions.ts";
 
-export const askOnTerminal: Ask = async (question, hint) => {
+export const promptOnTerminal: Prompt = async (question, hint) => {
   const lines = createInterface({ input: process.stdin, output: process.stdout });
   const ended = new Promise<undefined>((done) => {
     lines.once("close", () => done(undefined));

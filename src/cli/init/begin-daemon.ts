@@ -1,4 +1,6 @@
-/** Has a daemon running with a configuration: as the service of this host, as a process in the background, or as this process. */
+/**
+ * Starts the daemon: as a systemd service, as a background process, or in place of this process.
+ */
 
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -7,63 +9,63 @@ import type { Environment } from "../process/runtime-environment.ts";
 
 const UNIT = "kapacitor.service";
 const SYSTEM_LOGS = "/var/log/kapacitor";
-/** A first start takes a tenth of a second; a slow disk and a taken over database need more. */
-const START_MS_MAX = 60_000;
-const LOOK_MS = 50;
+/** Startup normally takes 100 ms, but a slow disk or importing upstream's database takes longer. */
+const START_TIMEOUT_MS = 60_000;
+const POLL_MS = 50;
 
-export interface Beginning {
+export interface StartOptions {
   readonly program: readonly string[];
   readonly path: string;
   readonly dataDir: string;
-  /** Of its API, on this machine. */
+  /** The local URL of the daemon's API. */
   readonly url: string;
   readonly environment: Environment;
 }
 
-/** The result of the start, as a text for people; `isRunning` is false when no daemon answers. */
-export interface Begun {
+/** `isRunning` is false if no daemon responds. `message` is shown to the user. */
+export interface StartResult {
   readonly isRunning: boolean;
-  readonly said: string;
+  readonly message: string;
 }
 
-/** The only process of a container: when it ends, all ends. */
-export const isFirstProcess = (): boolean => process.pid === 1;
+/** True for the main process of a container, which stops when that process exits. */
+export const isPid1 = (): boolean => process.pid === 1;
 
-/** Goes on as the daemon, under the same number. */
-export function becomeDaemon({ program, path, environment }: Beginning): void {
+/** Replaces this process with the daemon, keeping the PID. */
+export function execDaemon({ program, path, environment }: StartOptions): void {
   const [file = "", ...rest] = program;
   process.execve?.(file, [file, ...rest, "kapacitord", "-config", path], { ...environment });
 }
 
-export async function beginDaemon(beginning: Beginning): Promise<Begun> {
-  if (isService(beginning.path)) return restartService();
-  if (await answers(beginning.url)) {
-    const said = `a daemon runs here already, without this configuration: stop it, and run kapacitord -config ${beginning.path}`;
-    return { isRunning: true, said };
+export async function startDaemon(options: StartOptions): Promise<StartResult> {
+  if (isService(options.path)) return restartService();
+  if (await isReachable(options.url)) {
+    const message = `a daemon runs here already, without this configuration: stop it, and run kapacitord -config ${options.path}`;
+    return { isRunning: true, message };
   }
-  return beginInBackground(beginning);
+  return startInBackground(options);
 }
 
-/** Does systemd run here, and know the daemon? */
+/** True if systemd is running and has the kapacitor unit. */
 function isService(path: string): boolean {
   if (path !== SYSTEM_FILE || !existsSync("/run/systemd/system")) return false;
   return Bun.spawnSync(["systemctl", "cat", UNIT], { stdout: "ignore", stderr: "ignore" }).success;
 }
 
-function restartService(): Begun {
+function restartService(): StartResult {
   const restart = Bun.spawnSync(["systemctl", "restart", UNIT], { stderr: "pipe" });
   return restart.success
-    ? { isRunning: true, said: "the service kapacitor runs" }
-    : { isRunning: false, said: `the service does not start; see: journalctl -u kapacitor` };
+    ? { isRunning: true, message: "the service kapacitor runs" }
+    : { isRunning: false, message: `the service does not start; see: journalctl -u kapacitor` };
 }
 
-async function beginInBackground({
+async function startInBackground({
   program,
   path,
   dataDir,
   url,
   environment,
-}: Beginning): Promise<Begun> {
+}: StartOptions): Promise<StartResult> {
   const owner = ownerOf(dataDir);
   const logPath = join(
     existsSync(SYSTEM_LOGS) && path === SYSTEM_FILE ? SYSTEM_LOGS : dataDir,
@@ -71,35 +73,35 @@ async function beginInBackground({
   );
   mkdirSync(dataDir, { recursive: true });
   const log = openSync(logPath, "a", 0o640);
-  const words = ["kapacitord", "-config", path, "-pidfile", join(dataDir, "kapacitord.pid")];
-  const daemon = Bun.spawn([...program, ...words], {
+  const args = ["kapacitord", "-config", path, "-pidfile", join(dataDir, "kapacitord.pid")];
+  const daemon = Bun.spawn([...program, ...args], {
     stdio: ["ignore", "ignore", log],
     env: { ...environment },
     detached: true,
     ...owner,
   });
   closeSync(log);
-  const deadline = Date.now() + START_MS_MAX;
+  const deadline = Date.now() + START_TIMEOUT_MS;
   while (daemon.exitCode === null && Date.now() < deadline) {
-    if (await answers(url)) {
+    if (await isReachable(url)) {
       daemon.unref();
-      const said = `kapacitord runs as process ${daemon.pid} until \`kill ${daemon.pid}\`; its log is ${logPath}`;
-      return { isRunning: true, said };
+      const message = `kapacitord runs as process ${daemon.pid} until \`kill ${daemon.pid}\`; its log is ${logPath}`;
+      return { isRunning: true, message };
     }
-    await Bun.sleep(LOOK_MS);
+    await Bun.sleep(POLL_MS);
   }
   const last = readFileSync(logPath, "utf8").trimEnd().split("\n").at(-1) ?? "";
-  return { isRunning: false, said: `kapacitord does not start: ${last}` };
+  return { isRunning: false, message: `kapacitord does not start: ${last}` };
 }
 
-/** A service's data belong to a user of its own, as whom a daemon started by root runs, too. */
+/** When root starts the daemon, it runs as the owner of the data directory. */
 function ownerOf(dataDir: string): { readonly uid?: number; readonly gid?: number } {
   const owner = statSync(dataDir, { throwIfNoEntry: false });
   if (process.getuid?.() !== 0 || owner === undefined || owner.uid === 0) return {};
   return { uid: owner.uid, gid: owner.gid };
 }
 
-async function answers(url: string): Promise<boolean> {
+async function isReachable(url: string): Promise<boolean> {
   try {
     const { status } = await fetch(`${url}/kapacitor/v1/ping`, {
       signal: AbortSignal.timeout(2_000),

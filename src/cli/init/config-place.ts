@@ -1,4 +1,7 @@
-/** The place of the first configuration, and the values that it keeps from an existing one. */
+/**
+ * Decides where `init` writes the configuration, and which data paths it keeps from an existing
+ * file.
+ */
 
 import {
   chmodSync,
@@ -21,31 +24,31 @@ import {
 } from "#config/find-file.ts";
 import { loadConfig } from "#config/load.ts";
 import type { Environment } from "../process/runtime-environment.ts";
-import { type FirstAnswers, firstConfig, PACKAGED } from "./first-config.ts";
-import { AnswerError } from "./receiver.ts";
+import { type InitialSettings, initialConfig, PACKAGED } from "./first-config.ts";
+import { InitError } from "./receiver.ts";
 
-export interface ConfigPlace {
+export interface ConfigTarget {
   readonly path: string;
   /** The present content of the file; undefined when there is no file. */
   readonly text: string | undefined;
-  /** It is as the package has brought it: nobody has written anything into it. */
-  readonly isUntouched: boolean;
-  readonly kept: Pick<FirstAnswers, "dataDir" | "database" | "recordings">;
+  /** The file is the unmodified default from the package. */
+  readonly isPackageDefault: boolean;
+  readonly dataPaths: Pick<InitialSettings, "dataDir" | "database" | "recordings">;
 }
 
-/** Throws `AnswerError` when somebody else's file is there. */
-export function configPlace(flag: string | undefined, environment: Environment): ConfigPlace {
+/** Throws `InitError` if the existing file cannot be read. */
+export function findConfigTarget(flag: string | undefined, environment: Environment): ConfigTarget {
   const found = findConfigFile(flag, environment);
   const own = join(userRoot(environment), "kapacitor.conf");
   const path = found ?? own;
   const text = textOf(path);
-  const isUntouched = text === firstConfig(PACKAGED);
-  const kept = keptOf(path, text, environment);
-  // A container's user cannot change what came with the image.
-  if (isUntouched && !isWritable(path)) {
-    return { path: own, text: textOf(own), isUntouched: false, kept };
+  const isPackageDefault = text === initialConfig(PACKAGED);
+  const dataPaths = existingDataPaths(path, text, environment);
+  // A container's user cannot modify the file in the image.
+  if (isPackageDefault && !isWritable(path)) {
+    return { path: own, text: textOf(own), isPackageDefault: false, dataPaths };
   }
-  return { path, text, isUntouched, kept };
+  return { path, text, isPackageDefault, dataPaths };
 }
 
 function textOf(path: string): string | undefined {
@@ -54,8 +57,8 @@ function textOf(path: string): string | undefined {
     return readConfigFile(path).text;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const advice = `write it as its owner, with sudo, or one of your own with -config FILE`;
-    throw new AnswerError(`${error.brief}; ${advice}`);
+    const hint = `write it as its owner, with sudo, or one of your own with -config FILE`;
+    throw new InitError(`${error.brief}; ${hint}`);
   }
 }
 
@@ -65,12 +68,12 @@ function isWritable(path: string): boolean {
   return user === 0 || (user === uid && (mode & 0o200) !== 0);
 }
 
-/** Data that are there stay in use. */
-function keptOf(
+/** Keeps the data paths of an existing configuration, so that its data stays in use. */
+function existingDataPaths(
   path: string,
   text: string | undefined,
   environment: Environment,
-): ConfigPlace["kept"] {
+): ConfigTarget["dataPaths"] {
   const dataDir = path === SYSTEM_FILE ? PACKAGED.dataDir : userRoot(environment);
   if (text === undefined) return { dataDir };
   try {
@@ -90,28 +93,28 @@ function keptOf(
 const OWNER_ONLY = 0o600;
 const OWNER_AND_GROUP = 0o640;
 
-/** Puts the text there at once or not at all; what was there is kept as `PATH.old`. Throws `AnswerError`. */
+/** Writes the file atomically and keeps the previous one as `PATH.old`. Throws `InitError`. */
 export function writeConfig(
-  { path, text: former, isUntouched }: ConfigPlace,
+  { path, text: former, isPackageDefault: isUntouched }: ConfigTarget,
   text: string,
   dataDir: string,
 ): void {
-  const beside = `${path}.${process.pid}.tmp`;
+  const tempPath = `${path}.${process.pid}.tmp`;
   try {
     mkdirSync(dirname(path), { recursive: true });
-    // It may hold passwords.
-    writeFileSync(beside, text, { mode: OWNER_ONLY, flag: "wx" });
-    letServiceRead(beside, dataDir);
+    // The file may contain secrets.
+    writeFileSync(tempPath, text, { mode: OWNER_ONLY, flag: "wx" });
+    grantServiceRead(tempPath, dataDir);
     if (former !== undefined && !isUntouched) renameSync(path, `${path}.old`);
-    renameSync(beside, path);
+    renameSync(tempPath, path);
   } catch (error) {
-    rmSync(beside, { force: true });
-    throw new AnswerError(systemErrorText(error, path, "write"));
+    rmSync(tempPath, { force: true });
+    throw new InitError(systemErrorText(error, path, "write"));
   }
 }
 
-/** A service has a user of its own, whose data these are. */
-function letServiceRead(path: string, dataDir: string): void {
+/** Lets the service user, who owns the data directory, read the file. */
+function grantServiceRead(path: string, dataDir: string): void {
   const owner = statSync(dataDir, { throwIfNoEntry: false });
   if (process.getuid?.() !== 0 || owner === undefined || owner.uid === 0) return;
   chownSync(path, 0, owner.gid);

@@ -1,30 +1,41 @@
-/** The first configuration: few keys, each with its purpose. Packages bring the one without answers. */
+/**
+ * Generates the initial configuration: a few keys, each with a comment. Packages ship the default
+ * version.
+ */
 
 import type { Receiver } from "./receiver.ts";
 
-export interface FirstAnswers {
+export interface InitialSettings {
   readonly dataDir: string;
-  /** May other machines reach the server? */
+  /** Whether the API listens on all interfaces. */
   readonly isShared: boolean;
-  /** An InfluxDB that sends its writes here, and the name by which it reaches this machine when it is on another one. */
+  /**
+   * An InfluxDB to subscribe to. `ownName` is the hostname by which a remote InfluxDB reaches this
+   * host.
+   */
   readonly influxdb?: { readonly url: string; readonly ownName?: string };
-  /** The places of the database and the recordings in a former configuration, when not in `dataDir`. */
+  /**
+   * The database and recording paths of a previous configuration, if they are outside `dataDir`.
+   */
   readonly database?: string;
   readonly recordings?: string;
   readonly receiver?: Receiver;
-  /** Receivers of all alerts get each once. Not in packages: an upgrade replaces their file where people rely on it. */
-  readonly isOnce?: true;
+  /**
+   * Sets `global-once`. Packages omit it, because an upgrade replaces their file and must not
+   * change behaviour.
+   */
+  readonly isGlobalOnce?: true;
 }
 
-/** The answers for the configuration that packages contain. */
-export const PACKAGED: FirstAnswers = { dataDir: "/var/lib/kapacitor", isShared: true };
+/** The settings of the configuration that packages ship. */
+export const PACKAGED: InitialSettings = { dataDir: "/var/lib/kapacitor", isShared: true };
 
 export const API_PORT = 9092;
 
 const quoted = (value: unknown): string =>
   Array.isArray(value) ? `[${value.map(quoted).join(", ")}]` : JSON.stringify(value);
 
-export function firstConfig({ dataDir, ...answers }: FirstAnswers): string {
+export function initialConfig({ dataDir, ...answers }: InitialSettings): string {
   return `# Configuration of kapacitor. Other keys have their defaults: \`kapacitord config\` prints all keys, and \`kapacitor help configuration\`
 # explains them. A variable of the environment wins over this file: KAPACITOR_HTTP_BIND_ADDRESS=:9092.
 # After a change, restart the daemon or send it SIGHUP.
@@ -38,16 +49,16 @@ data_dir = ${quoted(dataDir)}
 # Retention policy of points that name none, such as Telegraf's. Scripts then say "telegraf"."autogen".
 default-retention-policy = "autogen"
 
-${places(answers)}${http(answers)}
+${dataPaths(answers)}${http(answers)}
 [logging]
   level = "INFO"
 
 ${influxdb(answers)}${alert(answers)}${receiver(answers)}`;
 }
 
-type Answers = Omit<FirstAnswers, "dataDir">;
+type Answers = Omit<InitialSettings, "dataDir">;
 
-function places({ database, recordings }: Answers): string {
+function dataPaths({ database, recordings }: Answers): string {
   return [
     database === undefined ? "" : `[storage]\n  boltdb = ${quoted(database)}\n\n`,
     recordings === undefined ? "" : `[replay]\n  dir = ${quoted(recordings)}\n\n`,
@@ -83,8 +94,8 @@ function influxdb({ influxdb }: Answers): string {
 ${influxdb.ownName === undefined ? "" : `  # Name by which InfluxDB reaches this machine.\n  kapacitor-hostname = ${quoted(influxdb.ownName)}\n`}`;
 }
 
-function alert({ isOnce }: Answers): string {
-  if (isOnce !== true) return "";
+function alert({ isGlobalOnce }: Answers): string {
+  if (isGlobalOnce !== true) return "";
   return `
 [alert]
   # A receiver with "global = true" gets every alert, but none that another handler sends there.

@@ -1,8 +1,8 @@
 /**
- * `kapacitord init`: from an installed program to one that runs and notifies somebody.
+ * `kapacitord init`: writes a configuration, tests the receiver and starts the daemon.
  *
- * On a terminal, `init` asks for everything that the flags leave open. The receiver gets a test message before anything is
- * written, so that a mistyped address costs one more try and no file.
+ * On a terminal, it prompts for values that the flags do not give. The test notification is sent
+ * before the file is written, so that a mistyped URL can be corrected.
  */
 
 import { existsSync } from "node:fs";
@@ -12,27 +12,27 @@ import { loadConfig } from "#config/load.ts";
 import { splitAtPort } from "#lib/host-port.ts";
 import type { Flags } from "../arguments/flags.ts";
 import type { Environment } from "../process/runtime-environment.ts";
-import { type Beginning, becomeDaemon, beginDaemon, isFirstProcess } from "./begin-daemon.ts";
-import { type ConfigPlace, configPlace, writeConfig } from "./config-place.ts";
-import { firstConfig } from "./first-config.ts";
+import { execDaemon, isPid1, type StartOptions, startDaemon } from "./begin-daemon.ts";
+import { type ConfigTarget, findConfigTarget, writeConfig } from "./config-place.ts";
+import { initialConfig } from "./first-config.ts";
 import {
   type Answers,
-  type Ask,
   answersOf,
+  askInfluxdb,
   askReceiver,
-  askSource,
   askWhetherShared,
-  type Given,
   Interrupted,
+  type PartialAnswers,
+  type Prompt,
 } from "./questions.ts";
-import { AnswerError } from "./receiver.ts";
+import { InitError } from "./receiver.ts";
 
 export interface InitShell {
   readonly environment: Environment;
   out(text: string): void;
   err(text: string): void;
-  /** Absent where nobody is there to answer. */
-  readonly ask?: Ask | undefined;
+  /** Undefined if the session is not interactive. */
+  readonly ask?: Prompt | undefined;
 }
 
 /** Resolves with the exit code. */
@@ -40,7 +40,7 @@ export async function initialise(flags: Flags, shell: InitShell): Promise<number
   try {
     return await run(flags, shell);
   } catch (error) {
-    if (!(error instanceof AnswerError || error instanceof Interrupted)) throw error;
+    if (!(error instanceof InitError || error instanceof Interrupted)) throw error;
     shell.err(`init: ${error.message}\n`);
     return 1;
   }
@@ -48,69 +48,80 @@ export async function initialise(flags: Flags, shell: InitShell): Promise<number
 
 async function run(flags: Flags, shell: InitShell): Promise<number> {
   const { environment } = shell;
-  const place = configPlace(flags.text("config"), environment);
-  const isThere = place.text !== undefined && !place.isUntouched;
-  const isBegun = !flags.isSet("no-start");
-  // A container is started with the same words again.
-  if (isThere && isFirstProcess() && isBegun) {
-    shell.out(`${place.path} is there and stays as it is\n`);
-    becomeDaemon(await beginningOf(place, place.text ?? "", shell));
+  const target = findConfigTarget(flags.text("config"), environment);
+  const exists = target.text !== undefined && !target.isPackageDefault;
+  const shouldStart = !flags.isSet("no-start");
+  // A restarted container runs the same command again.
+  if (exists && isPid1() && shouldStart) {
+    shell.out(`${target.path} is there and stays as it is\n`);
+    execDaemon(await startOptionsOf(target, target.text ?? "", shell));
   }
-  if (isThere && !flags.isSet("force")) {
-    throw new AnswerError(
-      `${place.path} is there already; -force writes it anew and keeps this one as ${place.path}.old`,
+  if (exists && !flags.isSet("force")) {
+    throw new InitError(
+      `${target.path} is there already; -force writes it anew and keeps this one as ${target.path}.old`,
     );
   }
-  const { text, config } = await settled(flags, place, shell);
-  writeConfig(place, text, config.data_dir);
-  shell.out(`${place.path} is written\n`);
-  if (!isBegun) return 0;
-  const beginning = await beginningOf(place, text, shell);
-  if (isFirstProcess()) becomeDaemon(beginning);
-  const { isRunning, said } = await beginDaemon(beginning);
+  const { text, config } = await resolveConfig(flags, target, shell);
+  writeConfig(target, text, config.data_dir);
+  shell.out(`${target.path} is written\n`);
+  if (!shouldStart) return 0;
+  const startOptions = await startOptionsOf(target, text, shell);
+  if (isPid1()) execDaemon(startOptions);
+  const { isRunning, message: said } = await startDaemon(startOptions);
   (isRunning ? shell.out : shell.err)(`${said}\n`);
   if (!isRunning) return 1;
-  shell.out(`${pageOf(config)} shows in a browser what is wrong and who was notified\n`);
+  shell.out(`${webUiUrl(config)} shows in a browser what is wrong and who was notified\n`);
   return 0;
 }
 
-interface Settled {
+interface ResolvedConfig {
   readonly text: string;
   readonly config: DaemonConfig;
 }
 
-/** The configuration that flags and answers give, whose receiver has taken a message. */
-async function settled(flags: Flags, place: ConfigPlace, shell: InitShell): Promise<Settled> {
+/**
+ * Builds the configuration from flags and prompts, repeating them until the test notification
+ * succeeds.
+ */
+async function resolveConfig(
+  flags: Flags,
+  target: ConfigTarget,
+  shell: InitShell,
+): Promise<ResolvedConfig> {
   const { ask } = shell;
-  let given = givenBy(flags);
-  const isAsked = given.notify === undefined && ask !== undefined;
+  let given = answersFromFlags(flags);
+  const isPrompted = given.notify === undefined && ask !== undefined;
   for (;;) {
-    if (ask !== undefined) given = await completed(given, ask, shell.err);
+    if (ask !== undefined) given = await promptForMissing(given, ask, shell.err);
     const answers = answersOf(given);
-    const text = firstConfig({ ...place.kept, ...answers });
-    const config = configOf(place.path, text, shell.environment);
-    const problem = flags.isSet("no-test") ? undefined : await problemOf(answers, config, shell);
-    if (problem === undefined) return { text, config };
-    if (!isAsked)
-      throw new AnswerError(`${problem}; nothing was written, -no-test writes it all the same`);
-    shell.err(`${problem}\n`);
+    const text = initialConfig({ ...target.dataPaths, ...answers });
+    const config = configOf(target.path, text, shell.environment);
+    const failure = flags.isSet("no-test") ? undefined : await testReceiver(answers, config, shell);
+    if (failure === undefined) return { text, config };
+    if (!isPrompted)
+      throw new InitError(`${failure}; nothing was written, -no-test writes it all the same`);
+    shell.err(`${failure}\n`);
     given = { ...given, notify: undefined, mailServer: undefined };
   }
 }
 
-function givenBy(flags: Flags): Given {
+function answersFromFlags(flags: Flags): PartialAnswers {
   return {
     notify: flags.text("notify"),
     mailServer: flags.text("mail-server"),
     influxdb: flags.text("influxdb"),
-    // A container's published ports say who reaches it.
-    isShared: flags.isSet("network") || isFirstProcess() || undefined,
+    // In a container, the published ports control access.
+    isShared: flags.isSet("network") || isPid1() || undefined,
   };
 }
 
-async function completed(given: Given, ask: Ask, say: (text: string) => void): Promise<Given> {
+async function promptForMissing(
+  given: PartialAnswers,
+  ask: Prompt,
+  say: (text: string) => void,
+): Promise<PartialAnswers> {
   const receiver = given.notify === undefined ? await askReceiver(ask, say) : {};
-  const influxdb = given.influxdb ?? (await askSource(ask, say));
+  const influxdb = given.influxdb ?? (await askInfluxdb(ask, say));
   const isShared = given.isShared ?? (await askWhetherShared(ask));
   return { ...given, ...receiver, influxdb, isShared };
 }
@@ -120,24 +131,24 @@ function configOf(path: string, text: string, environment: Environment): DaemonC
 }
 
 /** Sends a test message to the receiver. Resolves to the reason when that fails. */
-async function problemOf(
+async function testReceiver(
   { receiver }: Answers,
   config: DaemonConfig,
   shell: InitShell,
 ): Promise<string | undefined> {
   if (receiver === undefined) return undefined;
   const { tryReceiver } = await import("#daemon/offline/try-receiver.ts");
-  const problem = await tryReceiver(config, receiver.kind);
-  if (problem !== undefined) return `${receiver.kind} did not take a test message: ${problem}`;
+  const failure = await tryReceiver(config, receiver.kind);
+  if (failure !== undefined) return `${receiver.kind} did not take a test message: ${failure}`;
   shell.out(`${receiver.kind} accepted a test message\n`);
   return undefined;
 }
 
-async function beginningOf(
-  { path }: ConfigPlace,
+async function startOptionsOf(
+  { path }: ConfigTarget,
   text: string,
   { environment }: InitShell,
-): Promise<Beginning> {
+): Promise<StartOptions> {
   const { thisProgram } = await import("#daemon/process/this-program.ts");
   const config = configOf(path, text, environment);
   const { port, scheme } = listenerOf(config);
@@ -152,7 +163,7 @@ function listenerOf({ http }: DaemonConfig) {
   return { port, isLocal, scheme: http["https-enabled"] ? "https" : "http" };
 }
 
-function pageOf(config: DaemonConfig): string {
+function webUiUrl(config: DaemonConfig): string {
   const { port, isLocal, scheme } = listenerOf(config);
   return `${scheme}://${isLocal ? "localhost" : hostname()}:${port}/`;
 }

@@ -1,33 +1,36 @@
 /** The questions that `init` asks when flags leave something open, and how it reads the answers. */
 
 import { hostname } from "node:os";
-import type { FirstAnswers } from "./first-config.ts";
-import { AnswerError, readReceiver } from "./receiver.ts";
+import type { InitialSettings } from "./first-config.ts";
+import { InitError, readReceiver } from "./receiver.ts";
 
-/** Asks a person; `hint` stands in the empty line. Undefined: interrupted. */
-export type Ask = (question: string, hint: string) => Promise<string | undefined>;
+/** Prompts for a line. `hint` describes the default. Resolves to `undefined` if interrupted. */
+export type Prompt = (question: string, hint: string) => Promise<string | undefined>;
 
-/** As flags and questions give them; undefined is still open. */
-export interface Given {
+/** The values from flags and prompts. `undefined` means not answered yet. */
+export interface PartialAnswers {
   readonly notify: string | undefined;
   readonly mailServer: string | undefined;
   readonly influxdb: string | undefined;
   readonly isShared: boolean | undefined;
 }
 
-export type Answers = Pick<FirstAnswers, "influxdb" | "isOnce" | "isShared" | "receiver">;
+export type Answers = Pick<InitialSettings, "influxdb" | "isGlobalOnce" | "isShared" | "receiver">;
 
-/** Nobody wants to answer any more. */
+/** The user interrupted a prompt. */
 export class Interrupted extends Error {
   override name = "Interrupted";
 }
 
 const isMail = (text: string): boolean => text.includes("@") && !text.includes("/");
 
-/** Asks for the receiver of notifications until the answer can be read. */
-export async function askReceiver(ask: Ask, say: (text: string) => void): Promise<Partial<Given>> {
+/** Prompts for the receiver until the answer is valid. */
+export async function askReceiver(
+  ask: Prompt,
+  say: (text: string) => void,
+): Promise<Partial<PartialAnswers>> {
   for (;;) {
-    const notify = await answer(
+    const notify = await promptOrThrow(
       ask,
       "Who is notified? A webhook of Slack, Discord, Teams or Google Chat, an ntfy topic, or a mail address",
       "nobody yet",
@@ -35,19 +38,19 @@ export async function askReceiver(ask: Ask, say: (text: string) => void): Promis
     try {
       if (notify !== "") readReceiver(notify);
       if (!isMail(notify)) return { notify };
-      const mailServer = await answer(ask, "Which server takes the mail?", "localhost:25");
+      const mailServer = await promptOrThrow(ask, "Which server takes the mail?", "localhost:25");
       readReceiver(notify, mailServer);
       return { notify, mailServer };
     } catch (error) {
-      if (!(error instanceof AnswerError)) throw error;
+      if (!(error instanceof InitError)) throw error;
       say(`${error.message}\n`);
     }
   }
 }
 
-export async function askSource(ask: Ask, say: (text: string) => void): Promise<string> {
+export async function askInfluxdb(ask: Prompt, say: (text: string) => void): Promise<string> {
   for (;;) {
-    const text = await answer(
+    const text = await promptOrThrow(
       ask,
       "Which InfluxDB 1.x passes on the points that it gets?",
       "none, they are written here",
@@ -56,40 +59,45 @@ export async function askSource(ask: Ask, say: (text: string) => void): Promise<
       influxdbOf(text);
       return text;
     } catch (error) {
-      if (!(error instanceof AnswerError)) throw error;
+      if (!(error instanceof InitError)) throw error;
       say(`${error.message}\n`);
     }
   }
 }
 
-export async function askWhetherShared(ask: Ask): Promise<boolean> {
+export async function askWhetherShared(ask: Prompt): Promise<boolean> {
   const question = "May other machines reach it? Nobody has to log in yet";
-  return /^(y|yes|true)$/i.test(await answer(ask, question, "no"));
+  return /^(y|yes|true)$/i.test(await promptOrThrow(ask, question, "no"));
 }
 
-async function answer(ask: Ask, question: string, hint: string): Promise<string> {
+async function promptOrThrow(ask: Prompt, question: string, hint: string): Promise<string> {
   const text = await ask(question, hint);
   if (text === undefined) throw new Interrupted("interrupted, nothing was written");
   return text.trim();
 }
 
-/** Throws `AnswerError` when the receiver or the InfluxDB cannot be read. */
-export function answersOf({ notify = "", mailServer, influxdb = "", isShared }: Given): Answers {
+/** Throws `InitError` if the receiver or the InfluxDB URL is invalid. */
+export function answersOf({
+  notify = "",
+  mailServer,
+  influxdb = "",
+  isShared,
+}: PartialAnswers): Answers {
   const source = influxdbOf(influxdb);
   return {
-    // One on another machine has to reach this one.
+    // A remote InfluxDB must be able to connect to this host.
     isShared: isShared === true || source?.ownName !== undefined,
-    isOnce: true,
+    isGlobalOnce: true,
     ...(source === undefined ? {} : { influxdb: source }),
     ...(notify === "" ? {} : { receiver: readReceiver(notify, mailServer) }),
   };
 }
 
-export function influxdbOf(text: string): FirstAnswers["influxdb"] {
+export function influxdbOf(text: string): InitialSettings["influxdb"] {
   if (text === "") return undefined;
   const url = URL.parse(/^https?:\/\//i.test(text) ? text : `http://${text}`);
   if (url === null || url.hostname === "") {
-    throw new AnswerError(
+    throw new InitError(
       `${JSON.stringify(text)} is no address of an InfluxDB; write http://HOST:8086`,
     );
   }

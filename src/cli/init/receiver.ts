@@ -1,24 +1,24 @@
-/** Reads an address as people have it at hand, and finds the kind of receiver and its section of the configuration. */
+/** Derives the kind of receiver and its configuration section from a URL or email address. */
 
 export interface Receiver {
-  /** Kind of handler, and name of its section and self-test. */
+  /** The handler kind, which is also the name of its section and service test. */
   readonly kind: string;
   /** `[[slack]]` instead of `[slack]`. */
   readonly isList: boolean;
   readonly settings: Readonly<Record<string, string | number | readonly string[]>>;
 }
 
-/** An answer that cannot be used; the message says what could be. */
-export class AnswerError extends Error {
+/** Invalid input to `init`. The message says what is expected. */
+export class InitError extends Error {
   override name = "AnswerError";
 }
 
 interface Webhook {
   readonly kind: string;
   readonly isList?: true;
-  /** The key of the section that takes the address. */
+  /** The configuration key for the URL. */
   readonly key: string;
-  /** The hosts of this service's webhooks; absent for servers that people run themselves. */
+  /** Matches the service's webhook hosts. Omitted for self-hosted services. */
   readonly host?: RegExp;
 }
 
@@ -32,14 +32,16 @@ const WEBHOOKS: readonly Webhook[] = [
 
 const NTFY = "ntfy";
 const KINDS = [...WEBHOOKS.map(({ kind }) => kind), NTFY];
-const HOW =
+const RECEIVER_HINT =
   `write KIND=ADDRESS with one of ${KINDS.join(", ")}, or a mail address. ` +
   "Others, such as telegram or pagerduty2, have more keys: kapacitor config set, when the daemon runs";
 
-/** The server that passes mail on. */
 const SMTP_PORT = 25;
 
-/** `https://hooks.slack.com/…`, `mattermost=https://…`, `you@example.com`. Throws `AnswerError`. */
+/**
+ * Accepts `https://hooks.slack.com/…`, `mattermost=https://…` or `you@example.com`. Throws
+ * `InitError`.
+ */
 export function readReceiver(text: string, mailServer = ""): Receiver {
   const given = text.trim();
   const [, named, rest = ""] = /^([a-z0-9]+)=(.*)$/s.exec(given) ?? [];
@@ -47,8 +49,8 @@ export function readReceiver(text: string, mailServer = ""): Receiver {
   const url = URL.parse(named === undefined ? given : rest);
   if (url === null || !/^https?:$/.test(url.protocol)) {
     const isBare = /^[\w-]+(\.[\w-]+)+(:\d+)?\//.test(given);
-    const how = isBare ? `write https://${given}` : HOW;
-    throw new AnswerError(`${JSON.stringify(given)} is no address of a receiver; ${how}`);
+    const hint = isBare ? `write https://${given}` : RECEIVER_HINT;
+    throw new InitError(`${JSON.stringify(given)} is no address of a receiver; ${hint}`);
   }
   if (named === NTFY || (named === undefined && url.hostname === "ntfy.sh")) return ntfy(url);
   const webhook = WEBHOOKS.find(({ kind, host }) =>
@@ -56,7 +58,7 @@ export function readReceiver(text: string, mailServer = ""): Receiver {
   );
   if (webhook === undefined) {
     const what = named ?? url.hostname;
-    throw new AnswerError(`${what} is not known to take alerts; ${HOW}`);
+    throw new InitError(`${what} is not known to take alerts; ${RECEIVER_HINT}`);
   }
   const { kind, isList = false, key } = webhook;
   return { kind, isList, settings: { [key]: url.href } };
@@ -64,16 +66,16 @@ export function readReceiver(text: string, mailServer = ""): Receiver {
 
 function ntfy(url: URL): Receiver {
   const topic = url.pathname.replace(/^\/+|\/+$/g, "");
-  if (topic === "") throw new AnswerError(`${url.href} lacks the topic: ${url.origin}/TOPIC`);
+  if (topic === "") throw new InitError(`${url.href} lacks the topic: ${url.origin}/TOPIC`);
   return { kind: NTFY, isList: false, settings: { url: url.origin, topic } };
 }
 
-/** `server`: `host`, `host:port` or `smtp://user:password@host:port`; empty is this machine. */
+/** `server` is `host`, `host:port` or `smtp://user:password@host:port`. Empty means localhost. */
 function mail(to: string, server: string): Receiver {
   const text = server.trim() || "localhost";
   const url = URL.parse(/^[a-z]+:\/\//i.test(text) ? text : `smtp://${text}`);
   if (url === null || !/^smtps?:$/.test(url.protocol) || url.hostname === "") {
-    throw new AnswerError(
+    throw new InitError(
       `${JSON.stringify(text)} is no mail server; write HOST:PORT or smtp://USER:PASSWORD@HOST:PORT`,
     );
   }
@@ -83,7 +85,7 @@ function mail(to: string, server: string): Receiver {
     host: url.hostname.replace(/^\[|\]$/g, ""),
     port,
     ...(username ? { username, password: password ?? "" } : {}),
-    // Most servers let people send as themselves only.
+    // Most servers accept only the authenticated user as the sender.
     from: username?.includes("@") === true ? username : to,
     to: [to],
   };

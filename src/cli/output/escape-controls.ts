@@ -1,21 +1,21 @@
 /**
- * Text of others made safe to print: names, messages and comments come from anywhere, and a terminal obeys what it reads.
- * Controls are shown as Go writes them (`\x1b`), as are marks that turn the direction of what follows.
+ * Makes untrusted text safe to print on a terminal. Control characters and bidirectional overrides
+ * are escaped as in Go (`\x1b`).
  */
 
-const OBEYED = /[^\P{Cc}\n\t]|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu;
-const OBEYED_IN_CELL = /\p{Cc}|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu;
+const CONTROLS = /[^\P{Cc}\n\t]|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu;
+const CONTROLS_IN_CELL = /\p{Cc}|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu;
 
 const SHORT: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
-/** Line feeds and tabs stay: scripts have lines. */
-export function visible(text: string): string {
-  return text.replace(OBEYED, escaped);
+/** Keeps line feeds and tabs, which scripts contain. */
+export function escapeControls(text: string): string {
+  return text.replace(CONTROLS, escaped);
 }
 
-/** For one cell of a table, which is one line. */
-export function visibleCell(text: string): string {
-  return text.replace(OBEYED_IN_CELL, escaped);
+/** Also escapes line feeds and tabs, because a table cell is a single line. */
+export function escapeCell(text: string): string {
+  return text.replace(CONTROLS_IN_CELL, escaped);
 }
 
 function escaped(char: string): string {

@@ -1,10 +1,10 @@
 /**
- * Hints behind refusals of the server, on a line of their own: scripts know the first line.
+ * Hints that suggest the next command after a server error.
  *
- * The server's words are for all its clients; here the next step is a command.
+ * A hint goes on its own line, because scripts match on the error line.
  */
 
-const STEPS: readonly (readonly [RegExp, string])[] = [
+const HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /^cannot reach \S+: connection refused$/,
     "start kapacitord there: kapacitord &, or systemctl start kapacitor",
@@ -33,7 +33,7 @@ const STEPS: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** `undefined` where the message says it all. */
-export function nextStep(message: string): string | undefined {
-  return STEPS.find(([refusal]) => refusal.test(message))?.[1];
+/** Returns `undefined` if there is no hint for the error. */
+export function hintFor(message: string): string | undefined {
+  return HINTS.find(([pattern]) => pattern.test(message))?.[1];
 }

@@ -1,20 +1,23 @@
 /**
- * Writes messages for people: errors, warnings and questions, through consola.
+ * Prints errors and warnings through consola.
  *
- * Scripts know the texts, so in a pipe they are written as they are; on a terminal their first words have a colour.
+ * On a terminal the prefix is coloured. In a pipe the text is unchanged, because scripts match on
+ * it.
  */
 
 import { styleText } from "node:util";
 import type { CliEnvironment } from "../environment.ts";
-import { visible } from "./escape-controls.ts";
+import { escapeControls } from "./escape-controls.ts";
 
-type Surroundings = Pick<CliEnvironment, "variables" | "err" | "errIsTerminal">;
+type MessageDeps = Pick<CliEnvironment, "variables" | "err" | "errIsTerminal">;
 
 const COLOURS = { error: "red", warn: "yellow" } as const;
 
-/** Says something on standard error. Consola is loaded only then: most commands have nothing to say. */
-export async function say(
-  environment: Surroundings,
+/**
+ * Prints to standard error. Consola is imported lazily, because most commands print no messages.
+ */
+export async function printMessage(
+  environment: MessageDeps,
   type: "error" | "warn",
   message: string,
 ): Promise<void> {
@@ -22,16 +25,16 @@ export async function say(
   const colours = hasColour(environment.variables, environment.errIsTerminal);
   const consola = createConsola({
     level: LogLevels.info,
-    // Consola would leave out what is said several times.
+    // By default, consola suppresses repeated messages.
     throttle: 0,
     reporters: [
       {
         log: ({ type, args }) => {
-          const text = visible(args.map(String).join(" "));
+          const text = escapeControls(args.map(String).join(" "));
           const colour = Object.entries(COLOURS).find(([name]) => name === type)?.[1];
           const isPlain = !colours || colour === undefined;
           environment.err(
-            `${isPlain ? text : text.replace(HEAD, (head) => paint(colour, head))}\n`,
+            `${isPlain ? text : text.replace(PREFIX, (head) => paint(colour, head))}\n`,
           );
         },
       },
@@ -41,7 +44,7 @@ export async function say(
 }
 
 /** `Error:`, `warning:`, or the first line. */
-const HEAD = /^(?:\w+:|.*)/;
+const PREFIX = /^(?:\w+:|.*)/;
 
 export type Colour = "red" | "yellow" | "green" | "cyan";
 
@@ -49,7 +52,7 @@ export function paint(colour: Colour, text: string): string {
   return styleText(colour, text, { validateStream: false });
 }
 
-/** `NO_COLOR` wins over `FORCE_COLOR`, that over what is at the other end. */
+/** `NO_COLOR` overrides `FORCE_COLOR`, which overrides terminal detection. */
 export function hasColour(variables: CliEnvironment["variables"], isTerminal: boolean): boolean {
   if (variables["NO_COLOR"]) return false;
   const forced = variables["FORCE_COLOR"];

@@ -1,7 +1,7 @@
 /**
- * Tables and times as the original prints them: fixed widths, left-justified, trailing padding printed.
+ * Formats tables and times as upstream does: fixed widths, left-aligned, with trailing padding.
  *
- * Widths count characters, as Go's printf does.
+ * Widths count code points, like Go's printf.
  */
 
 import { encodeJson } from "#lib/formats/json.ts";
@@ -9,27 +9,30 @@ import type { Dbrp } from "#model/dbrp.ts";
 import { formatDbrp } from "#model/dbrp.ts";
 import { type JsonRecord, records, text } from "../api-client/api.ts";
 import type { CommandContext } from "../command.ts";
-import { visible, visibleCell } from "./escape-controls.ts";
+import { escapeCell, escapeControls } from "./escape-controls.ts";
 import { type Colour, hasColour, paint } from "./messages.ts";
 
-/** Prints what a command has found: the lines of its table, or the API's JSON. */
+/** Prints a command's result, as table lines or as JSON. */
 export function report(
   { environment, output, dryRun }: CommandContext,
   json: JsonRecord,
   lines: readonly string[],
-  /** Lines that stand out where there are colours, by their index. */
-  marks: ReadonlyMap<number, Colour> = new Map(),
+  /** Colours of highlighted lines, by index. */
+  highlights: ReadonlyMap<number, Colour> = new Map(),
 ): void {
-  // There is no answer to show.
+  // A dry run has no real response to print.
   if (dryRun !== undefined && dryRun.steps.length > 0) return;
   if (output === "json") {
     environment.out(jsonText(json));
     return;
   }
-  const colours = marks.size > 0 && hasColour(environment.variables, environment.outIsTerminal);
+  const colours =
+    highlights.size > 0 && hasColour(environment.variables, environment.outIsTerminal);
   const shown = lines.map((line, i) => {
-    const colour = colours ? marks.get(i) : undefined;
-    return colour === undefined ? `${visible(line)}\n` : `${paint(colour, visible(line))}\n`;
+    const colour = colours ? highlights.get(i) : undefined;
+    return colour === undefined
+      ? `${escapeControls(line)}\n`
+      : `${paint(colour, escapeControls(line))}\n`;
   });
   environment.out(shown.join(""));
 }
@@ -42,19 +45,19 @@ const JSON_INDENT = 2;
 
 /** Pads on the right up to `width`; longer text stays whole. */
 export function left(cell: unknown, width: number): string {
-  const shown = visibleCell(String(cell));
+  const shown = escapeCell(String(cell));
   return shown + " ".repeat(Math.max(0, width - [...shown].length));
 }
 
 /** Pads on the left. */
 export function right(cell: unknown, width: number): string {
-  const shown = visibleCell(String(cell));
+  const shown = escapeCell(String(cell));
   return " ".repeat(Math.max(0, width - [...shown].length)) + shown;
 }
 
-/** One more than the longest of the texts and `least`. */
-export function columnWidth(cells: readonly string[], least: number): number {
-  return cells.reduce((width, cell) => Math.max(width, [...visibleCell(cell)].length), least) + 1;
+/** The longest cell or `minWidth`, plus one for the gap. */
+export function columnWidth(cells: readonly string[], minWidth: number): number {
+  return cells.reduce((width, cell) => Math.max(width, [...escapeCell(cell)].length), minWidth) + 1;
 }
 
 export function formatDbrps(row: JsonRecord): string {
@@ -75,7 +78,9 @@ export function formatMembers(task: JsonRecord): string {
 
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
-/** RFC 822 in the zone that the server wrote: `22 Nov 26 06:27 UTC`. Text that is no time stays. */
+/**
+ * RFC 822 in the server's time zone: `22 Nov 26 06:27 UTC`. An invalid time is returned unchanged.
+ */
 export function formatServerTime(time: string): string {
   const match = /^\d\d(\d\d)-(\d\d)-(\d\d)T(\d\d:\d\d):\d\d(?:\.\d+)?(Z|[+-]\d\d:\d\d)$/.exec(time);
   if (match === null) return time;
@@ -84,7 +89,7 @@ export function formatServerTime(time: string): string {
   return `${day} ${MONTHS[Number(month) - 1]} ${year} ${clock} ${shownZone}`;
 }
 
-/** The same in a given zone (IANA name), or in the machine's; `exact` with seconds and milliseconds. */
+/** RFC 822 in the given IANA time zone or the system's. `exact` adds seconds and milliseconds. */
 export function formatLocalTime(time: string, timeZone: string | undefined, exact = false): string {
   const ms = Date.parse(time);
   if (Number.isNaN(ms)) return time;

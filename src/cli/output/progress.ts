@@ -1,26 +1,20 @@
-/**
- * Shows the progress of long work on one line of standard error, which is written anew each time. Without a terminal, nothing is
- * shown.
- *
- * Commands that wait use it: a download shows bytes, a recording or replay the part that is done. The line is removed at the end,
- * so that the screen keeps what a file would have.
- */
+/** A progress line on standard error, shown only on a terminal and erased at the end. */
 
 import type { CliEnvironment } from "../environment.ts";
 import { formatSize } from "./size.ts";
 
-/** Milliseconds between two writes of the line; what comes sooner is left out. */
+/** The minimum interval between redraws. */
 const REDRAW_MS = 100;
 
-/** Milliseconds before the first write: short work shows nothing. */
-const SILENT_MS = 300;
+/** Operations that finish within this time show no progress. */
+const INITIAL_DELAY_MS = 300;
 
 const CLEAR_LINE = "\r\x1b[K";
 
 type Screen = Pick<CliEnvironment, "err" | "errIsTerminal">;
 
 export interface ProgressOptions {
-  /** Milliseconds of a clock that never goes back; the process's when not given. */
+  /** A monotonic clock in milliseconds. The default is `performance.now`. */
   readonly now?: () => number;
 }
 
@@ -35,22 +29,22 @@ export class Progress {
     this.#environment = environment;
     this.#label = label;
     this.#now = options.now ?? (() => performance.now());
-    this.#drawNext = this.#now() + SILENT_MS;
+    this.#drawNext = this.#now() + INITIAL_DELAY_MS;
   }
 
   /** `total` in bytes, or `undefined` when it is not known. */
-  bytes(done: number, total: number | undefined): void {
+  showBytes(done: number, total: number | undefined): void {
     const of = total === undefined || total <= 0 ? "" : ` of ${formatSize(total)}`;
-    const part = of === "" ? "" : ` (${percent(done / (total ?? 1))})`;
-    this.#show(() => `${formatSize(done)}${of}${part}`);
+    const showFraction = of === "" ? "" : ` (${percent(done / (total ?? 1))})`;
+    this.#show(() => `${formatSize(done)}${of}${showFraction}`);
   }
 
-  /** The part that is done, 0 to 1, as the API gives it for recordings and replays. */
-  part(done: number): void {
+  /** `done` is between 0 and 1. */
+  showFraction(done: number): void {
     this.#show(() => percent(done));
   }
 
-  /** Takes the line away. */
+  /** Erases the line. */
   close(): void {
     if (this.#isDrawn) this.#environment.err(CLEAR_LINE);
     this.#isDrawn = false;

@@ -1,31 +1,30 @@
 /**
- * A script that the server refuses, shown with the line at fault and what may help.
+ * Adds the offending line and a hint to a script error from the server.
  *
- * The API answers with one line of text. The script is at hand here, so it is evaluated once more: the fault
- * whose text the server has answered knows its place and a hint. When none has that text (the server is of
- * another version, or knows more), the words `line L char C` in it are the place; without them the text
- * stands alone.
+ * The API returns only a message, so the script is evaluated again locally to find the diagnostic
+ * with that message. If there is none, for example because the server has another version, the
+ * position is taken from `line L char C` in the message.
  */
 
-import { ApiFailure } from "../api-client/api.ts";
+import { ApiError } from "../api-client/api.ts";
 import { DetailedError } from "../command.ts";
 
-export interface ScriptAtHand {
+export interface LocalScript {
   readonly text: string;
   readonly template: boolean;
   /** Values of vars in the API's JSON. */
   readonly vars?: unknown;
 }
 
-/** Runs a request that sends a script; a refusal of it becomes a `DetailedError` where a place is known. */
+/** Runs a request that sends a script. An error with a known position becomes a `DetailedError`. */
 export async function withScriptExcerpt<T>(
-  script: ScriptAtHand | undefined,
+  script: LocalScript | undefined,
   request: () => Promise<T>,
 ): Promise<T> {
   try {
     return await request();
   } catch (error) {
-    if (script === undefined || !(error instanceof ApiFailure)) throw error;
+    if (script === undefined || !(error instanceof ApiError)) throw error;
     const { excerptOf } = await import("../scripts/script-excerpt.ts");
     const excerpt = await excerptOf(script, error.message);
     if (excerpt === "") throw error;

@@ -1,16 +1,19 @@
-/** A table of commands that are ours: columns as wide as their longest cell, the last one open. */
+/**
+ * Tables for commands that are not in upstream. Columns fit their longest cell, and the last column
+ * is not padded.
+ */
 
 import { columnWidth, left } from "./output.ts";
 
-/** Heads and rows as lines. Every row has as many cells as there are heads. */
+/** Every row must have as many cells as there are headers. */
 export function tableLines(
-  heads: readonly string[],
+  headers: readonly string[],
   rows: readonly (readonly string[])[],
 ): readonly string[] {
-  const all = [heads, ...rows];
-  const widths = heads.map((_, column) => {
+  const all = [headers, ...rows];
+  const widths = headers.map((_, column) => {
     const cells = all.map((row) => row[column] ?? "");
-    return column === heads.length - 1 ? 0 : columnWidth(cells, 0);
+    return column === headers.length - 1 ? 0 : columnWidth(cells, 0);
   });
   return all.map((row) => row.map((cell, column) => left(cell, widths[column] ?? 0)).join(""));
 }

@@ -1,55 +1,56 @@
 /**
- * Controls how soon the runtime compiles to machine code.
+ * Controls the JIT threshold.
  *
- * The binary starts with a policy that hardly compiles anything (`JIT_POLICY` in scripts/build.ts), because what a
- * start runs once is not worth it: that was a third of a start's processor time. The same holds for joining a cluster,
- * and for a daemon that does nothing but see to its peers: compiling was a fifth of what that costs. A program that begins
- * with its work calls `compileAsUsual`; a daemon's work is what its tasks are given, or whatever keeps it busy.
+ * The executable starts with the JIT almost off (`JIT_POLICY` in scripts/build.ts), because
+ * compiling code that runs once took a third of the startup CPU time, and a fifth of an idle
+ * member's. CLI commands call `enableDefaultJit` immediately. The daemon switches once its tasks
+ * receive data or it is otherwise busy.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 
 /** The factor by which compiling is delayed until the daemon has work. */
 const IDLE_POLICY = 10;
-/** So much work is enough, in writes of 4 KiB; … */
+/** The work after which the default JIT is enabled. One unit is a write of 4 KiB. */
 const WORK_UNITS = 100;
-/** … starting a task is worth this many of them. */
+/** The work units that starting a task counts for. */
 const TASK_UNITS = 5;
 const UNIT_BYTES = 4096;
-/** The interval over which the processor time of a daemon is measured, ms … */
-const LOOK_MS = 5_000;
-/** … and the processor time in it that makes the daemon busy, ms: joining thirty members takes 200. */
+/** The interval over which CPU time is sampled. */
+const SAMPLE_MS = 5_000;
+/** The CPU time per sample that counts as busy. Joining thirty members takes 200 ms. */
 const BUSY_MS = 300;
 
-/** From now on code is compiled as soon as usual. */
-export function compileAsUsual(): void {
+export function enableDefaultJit(): void {
   Bun.unsafe.setJITPolicy(1);
 }
 
-/** A daemon compiles reluctantly until it has work, then as usual for good. */
-export class CompilePolicy {
-  /** Units of work until it is as usual; 0 = it is. */
-  #left = WORK_UNITS;
+/**
+ * Keeps the JIT threshold high until the daemon has work, then restores the default permanently.
+ */
+export class JitPolicy {
+  /** The work units left until the default JIT is enabled. */
+  #remaining = WORK_UNITS;
   #cancel: Cancel = () => {};
 
-  /** A task is about to be started. */
+  /** Called before a task starts. */
   readonly taskStarting = (): void => {
-    if (this.#left > 0) this.#work(TASK_UNITS);
+    if (this.#remaining > 0) this.#addWork(TASK_UNITS);
   };
 
-  /** Tasks were given data, bytes of line protocol. */
+  /** Called with the size of each line protocol write that tasks receive. */
   readonly written = (bytes: number): void => {
-    if (this.#left > 0) this.#work(1 + bytes / UNIT_BYTES);
+    if (this.#remaining > 0) this.#addWork(1 + bytes / UNIT_BYTES);
   };
 
-  /** The start is over: from now on being busy for a few seconds counts as work. */
+  /** Call after startup. From then on, high CPU usage also counts as work. */
   watch(clock: Clock): void {
-    if (this.#left === 0) return;
+    if (this.#remaining === 0) return;
     Bun.unsafe.setJITPolicy(IDLE_POLICY);
-    let last = processorMs();
-    this.#cancel = every(clock, LOOK_MS, () => {
-      const now = processorMs();
-      if (now - last >= BUSY_MS) this.#work(WORK_UNITS);
+    let last = cpuMs();
+    this.#cancel = every(clock, SAMPLE_MS, () => {
+      const now = cpuMs();
+      if (now - last >= BUSY_MS) this.#addWork(WORK_UNITS);
       last = now;
     });
   }
@@ -58,16 +59,16 @@ export class CompilePolicy {
     this.#cancel();
   }
 
-  #work(units: number): void {
-    this.#left = Math.max(0, this.#left - units);
-    if (this.#left > 0) return;
+  #addWork(units: number): void {
+    this.#remaining = Math.max(0, this.#remaining - units);
+    if (this.#remaining > 0) return;
     this.#cancel();
-    compileAsUsual();
+    enableDefaultJit();
   }
 }
 
-/** Of all threads since the process began. */
-function processorMs(): number {
+/** The CPU time of all threads since the process started. */
+function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }

@@ -1,24 +1,25 @@
 /**
- * The signals of this process, with a HUP taken from the first moment on.
+ * Process signals, with SIGHUP captured from the very start.
  *
- * The system would end a process that does not listen for one. A HUP that comes during the start asks for a reload after it;
- * TERM and INT end a start at once, which loses nothing: nobody has been answered yet.
+ * An unhandled SIGHUP would kill the process, so one that arrives during startup causes a reload
+ * afterwards. SIGTERM and SIGINT can safely abort startup, because no request has been accepted
+ * yet.
  */
 
 import type { SignalName, SignalSource } from "#daemon/process/signals.ts";
 
 export class ProcessSignals implements SignalSource {
-  #isHeld = false;
+  #hasPendingHup = false;
 
   constructor() {
     process.on("SIGHUP", () => {
-      this.#isHeld = true;
+      this.#hasPendingHup = true;
     });
   }
 
   on(name: SignalName, listener: () => void): void {
     process.on(name, listener);
-    if (name === "SIGHUP" && this.#isHeld) listener();
+    if (name === "SIGHUP" && this.#hasPendingHup) listener();
   }
 
   off(name: SignalName, listener: () => void): void {

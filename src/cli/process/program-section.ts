@@ -1,4 +1,4 @@
-/** Finds a named part of an ELF file: programs on Linux are such files. */
+/** Finds a named section in an ELF file. */
 
 import { closeSync, openSync, readSync } from "node:fs";
 
@@ -10,11 +10,11 @@ export interface Section {
 const MAGIC = 0x7f454c46;
 const BITS_64 = 2;
 const LITTLE_ENDIAN = 1;
-/** Lengths of the file's header and of the least entry in its table of sections. */
+/** The sizes of the ELF64 header and of one section header. */
 const HEADER = 64;
 const ENTRY = 64;
 
-/** `undefined` where the file has no such part, or is of another kind. */
+/** Returns `undefined` if there is no such section, or the file is not little-endian ELF64. */
 export function sectionOf(path: string, name: string): Section | undefined {
   const file = openSync(path, "r");
   const read = (offset: number, size: number): Buffer => {

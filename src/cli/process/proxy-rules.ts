@@ -7,7 +7,7 @@ import { BlockList, isIP } from "node:net";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The proxy's URL for a request's URL; `undefined` = none. */
+/** Returns the proxy URL for a request, or `undefined` for a direct connection. */
 export type ProxyChoice = (url: URL) => string | undefined;
 
 /** `undefined` when the environment names no proxy. */
@@ -30,7 +30,7 @@ export function proxiesOf(environment: Environment): ProxyChoice | undefined {
   };
 }
 
-/** A host alone means HTTP. */
+/** The scheme defaults to HTTP. */
 function proxyUrl(text: string): string | undefined {
   if (text === "") return undefined;
   return /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : `http://${text}`;
@@ -65,7 +65,7 @@ function exceptionOf(entry: string): Exception {
     const only = inNetwork(name, isIP(name) === 4 ? 32 : 128);
     return (host, found) => isPort(found) && only(host, found);
   }
-  // "a.b" is the domain and what is below it, ".a.b" and "*.a.b" only what is below.
+  // "a.b" matches the domain and its subdomains. ".a.b" and "*.a.b" match only subdomains.
   const below = name.replace(/^\*?\./, "");
   const withItself = below === name;
   return (host, found) =>

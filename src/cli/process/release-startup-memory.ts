@@ -1,10 +1,9 @@
 /**
- * Gives back the pages of the program's own file that only its start needed.
+ * Reduces resident memory by dropping the executable's pages that only startup needed.
  *
- * A start touches 32 of the runtime's 80 MB, and reads 9 MB of our own code. Half of that never runs again, but stays in the
- * resident size by which operators judge a daemon, until memory is short. Those pages are clean and still in the file cache:
- * what is needed after all is mapped again at its next use, without reading. Nothing but resident memory changes, so
- * wherever this does not work (other systems, other C libraries) it is left out.
+ * Startup touches 32 MB of the runtime and 9 MB of our code, and half of that never runs again. The
+ * pages are clean and stay in the page cache, so they are mapped back cheaply on demand. This is
+ * only an optimization, and is skipped on systems without glibc.
  */
 
 import { closeSync, openSync, readFileSync, readlinkSync, readSync } from "node:fs";
@@ -13,51 +12,57 @@ import type { Log } from "#lib/log.ts";
 import { type Section, sectionOf } from "./program-section.ts";
 
 /**
- * The times after the start at which pages are given back, ms. At the second one, members have met, and the runtime has collected
- * the start's garbage.
+ * When to release pages after startup. By the second time, the member has joined its cluster and
+ * the startup garbage has been collected.
  */
-export const RETURNS_MS = [1_000, 10_000] as const;
+export const RELEASE_DELAYS_MS = [1_000, 10_000] as const;
 
 /** `MADV_DONTNEED` of `<sys/mman.h>` on Linux. */
 const DONT_NEED = 4;
 
-/** The part of the program's file in which the runtime keeps our code. It is mapped writable, but nothing writes there. */
+/** The ELF section that holds our code. It is mapped writable, but never written. */
 const OWN_CODE = ".bun";
-/** Bits of a page in `/proc/self/pagemap`: it is in memory or swapped out, and it is the file's and not a changed copy. */
+/** Page flags in `/proc/self/pagemap`: present, swapped, and file-backed (not a private copy). */
 const PRESENT = 1n << 63n;
 const SWAPPED = 1n << 62n;
-const OF_FILE = 1n << 61n;
+const FILE_BACKED = 1n << 61n;
 const PAGE_ENTRY = 8;
 
-/** Addresses from the first up to the second. */
+/** A half-open address range. */
 export type Range = readonly [from: bigint, to: bigint];
 
 interface Mapping {
   readonly range: Range;
-  readonly rights: string;
+  readonly permissions: string;
   readonly offset: bigint;
 }
 
-/** Finds the parts of a file in the memory of a process. */
+/** Parses the mappings of a file from `/proc/self/maps`. */
 function mappingsOf(maps: string, file: string): readonly Mapping[] {
   const hex = (digits = "0"): bigint => BigInt(`0x${digits}`);
   return maps.split("\n").flatMap((line) => {
     const match = /^([0-9a-f]+)-([0-9a-f]+) (\S+) ([0-9a-f]+) \S+ \S+ +(.*)$/.exec(line);
     if (match === null || match[5] !== file) return [];
-    const [, from, to, rights = "", offset] = match;
-    return [{ range: [hex(from), hex(to)], rights, offset: hex(offset) }];
+    const [, from, to, permissions = "", offset] = match;
+    return [{ range: [hex(from), hex(to)], permissions: permissions, offset: hex(offset) }];
   });
 }
 
-/** The parts of a file that a process cannot have written to: its code, and the constants at its beginning. */
+/**
+ * The mappings that cannot have been modified: the code, and the read-only data at the start of the
+ * file.
+ */
 export function unwritableParts(maps: string, file: string): readonly Range[] {
-  // Further constants may be such as the loader has adapted.
+  // Other read-only mappings may have been relocated by the loader.
   return mappingsOf(maps, file)
-    .filter(({ rights, offset }) => rights === "r-xp" || (rights === "r--p" && offset === 0n))
+    .filter(
+      ({ permissions, offset }) =>
+        permissions === "r-xp" || (permissions === "r--p" && offset === 0n),
+    )
     .map(({ range }) => range);
 }
 
-/** The whole pages of a section, where one mapping has all of it. */
+/** The whole pages within a section, if a single mapping contains it. */
 export function pagesOfSection(
   maps: string,
   file: string,
@@ -68,7 +73,7 @@ export function pagesOfSection(
   for (const { range, offset: first } of mappingsOf(maps, file)) {
     const [from, to] = range;
     if (start < first || end > first + to - from) continue;
-    const at = (place: bigint): bigint => from + place - first;
+    const at = (offsetInFile: bigint): bigint => from + offsetInFile - first;
     const pages: Range = [((at(start) + page - 1n) / page) * page, (at(end) / page) * page];
     return pages[0] < pages[1] ? pages : undefined;
   }
@@ -80,20 +85,20 @@ function isUnchanged([from, to]: Range, pageSize: number): boolean {
   const entries = Buffer.alloc((Number(to - from) / pageSize) * PAGE_ENTRY);
   const pages = openSync("/proc/self/pagemap", "r");
   try {
-    const place = (Number(from) / pageSize) * PAGE_ENTRY;
-    if (readSync(pages, entries, 0, entries.length, place) !== entries.length) return false;
+    const offsetInFile = (Number(from) / pageSize) * PAGE_ENTRY;
+    if (readSync(pages, entries, 0, entries.length, offsetInFile) !== entries.length) return false;
   } finally {
     closeSync(pages);
   }
   for (let at = 0; at < entries.length; at += PAGE_ENTRY) {
     const entry = entries.readBigUInt64LE(at);
-    if ((entry & (PRESENT | SWAPPED)) !== 0n && (entry & OF_FILE) === 0n) return false;
+    if ((entry & (PRESENT | SWAPPED)) !== 0n && (entry & FILE_BACKED) === 0n) return false;
   }
   return true;
 }
 
 /** Never throws. */
-export async function returnStartPages(log: Log): Promise<void> {
+export async function releaseStartupMemory(log: Log): Promise<void> {
   if (process.platform !== "linux") return;
   try {
     const { dlopen, FFIType } = await import("bun:ffi");
@@ -107,7 +112,7 @@ export async function returnStartPages(log: Log): Promise<void> {
     const own = section && pagesOfSection(maps, file, section, pageSize);
     const parts = [...unwritableParts(maps, file)];
     if (own !== undefined && isUnchanged(own, pageSize)) parts.unshift(own);
-    // Code that runs after this maps pages again.
+    // Code that runs afterwards faults its pages back in.
     for (const [from, to] of parts) symbols.madvise(from, to - from, DONT_NEED);
     close();
   } catch (error) {

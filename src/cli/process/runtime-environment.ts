@@ -1,9 +1,9 @@
 /**
- * Environment variables for the runtime of a daemon, which reads them only while it starts.
+ * Environment variables that tune the runtime, which reads them only at startup.
  *
- * The program contains them, so that every release sets those that fit its runtime: a runtime does not start with a `BUN_JSC_`
- * name that it does not know. A daemon that runs as a service starts again with them, in the same process, before anything else
- * is loaded. This takes some 15 ms, which a start by hand is spared.
+ * They are built in, because the runtime refuses to start with a `BUN_JSC_` variable that it does
+ * not know. A daemon running as a service re-executes itself with them. That takes about 15 ms, so
+ * interactive starts skip it.
  */
 
 import { programFile } from "./program-file.ts";
@@ -11,19 +11,22 @@ import { programFile } from "./program-file.ts";
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Name lookups and opened files share one pool, which has a thread for each core by default. A lookup can take half a minute, so
- * two names that do not resolve would hold up every other receiver. A thread exists only once it is needed.
+ * DNS lookups and file I/O share one thread pool, by default with one thread per core. A lookup can
+ * block for 30 seconds, so two unresolvable names would delay all other receivers. Threads are
+ * created on demand.
  */
 const POOL_THREADS = "1024";
 
 /**
- * By default the allocator looks for unused pages in each block of memory ten times a second, and the next request faults them in
- * again: a tenth of what an alert costs, for 1–3 MB. This is off here. Its thread would still wake up as often, an eighth of what
- * a member costs at rest, so its interval is ten seconds. Blocks that are free as a whole would go back to the system at once,
- * and come again with the next points. Here they go after ten seconds, which saves a seventh in a storm and a tenth of reading
- * points. The last stage of compiling is worth its price only for code that runs all the time: begun five times later than usual,
- * it saves a twentieth of what an alert costs at some alerts a second and a sixth in a storm; a load of points gets there
- * nevertheless.
+ * Measured effects:
+ * - `PURGE_HOLES`: purging unused pages ten times a second costs a tenth of an alert's CPU time in
+ *   page faults, and saves only 1–3 MB.
+ * - `PURGE_HOLES_MIN_INTERVAL`: the purge thread's wake-ups are an eighth of an idle member's CPU
+ *   time.
+ * - `PURGE_DELAY`: keeping free blocks for ten seconds saves a seventh in an alert storm, and a
+ *   tenth when ingesting points.
+ * - The top JIT tier starts five times later, which saves a twentieth at a few alerts per second
+ *   and a sixth in a storm. Sustained ingestion still reaches that tier.
  */
 export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
   MIMALLOC_PURGE_DELAY: "10000",
@@ -33,33 +36,39 @@ export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
   UV_THREADPOOL_SIZE: POOL_THREADS,
 };
 
-/** systemd gives it to every service, those of users included. */
+/** systemd sets this for every service, including user services. */
 const SERVICE_VARIABLE = "INVOCATION_ID";
 /** The process ID of the service manager; in a container without one, that of the daemon itself. */
 const INIT = 1;
 
-/** Do these words of `kapacitord` run the daemon? */
+/** True if these `kapacitord` arguments start the daemon. */
 export function runsDaemon([first = "run"]: readonly string[]): boolean {
   return first === "run" || first.startsWith("-");
 }
 
-/** Call it before anything else. Returns when the runtime has these settings, or cannot get them. */
-export async function beginAsDaemon(): Promise<void> {
-  const environment = isService(process) ? missedEnvironment(process.env) : undefined;
+/**
+ * Call this first. It may re-execute the process, and returns only once the settings are applied or
+ * cannot be.
+ */
+export async function prepareDaemonRuntime(): Promise<void> {
+  const environment = isService(process) ? environmentToRestartWith(process.env) : undefined;
   const program = programFile();
   if (environment !== undefined && program !== undefined) {
     try {
       process.execve?.(program, [process.argv0, ...process.argv.slice(2)], environment);
     } catch {
-      // An upgrade may have put another file in its place this moment: it goes on as it is.
+      // An upgrade may have just replaced the executable. Continue without the settings.
     }
   }
-  if (process.env["UV_THREADPOOL_SIZE"] === undefined) await widenPool();
-  forget(process.env);
+  if (process.env["UV_THREADPOOL_SIZE"] === undefined) await enlargeThreadPool();
+  removeRuntimeVariables(process.env);
 }
 
-/** The runtime asks the C library for the size when it first needs a thread; `process.env` does not reach that far. */
-async function widenPool(): Promise<void> {
+/**
+ * The runtime reads the pool size with `getenv` on first use, and `process.env` does not update the
+ * C environment.
+ */
+async function enlargeThreadPool(): Promise<void> {
   if (process.platform !== "linux") return;
   try {
     const { dlopen, FFIType } = await import("bun:ffi");
@@ -69,7 +78,7 @@ async function widenPool(): Promise<void> {
     symbols.setenv(Buffer.from("UV_THREADPOOL_SIZE\0"), Buffer.from(`${POOL_THREADS}\0`), 1);
     close();
   } catch {
-    // Another C library: the pool keeps its size, and a slow lookup can delay receivers with other names.
+    // Not glibc. The pool keeps its default size, so a slow DNS lookup can delay other receivers.
   }
 }
 
@@ -85,14 +94,19 @@ export function isService({
   return env[SERVICE_VARIABLE] !== undefined || pid === INIT || ppid === INIT;
 }
 
-/** The environment that a daemon should have had; undefined when it has that. Variables that an operator has set stay. */
-export function missedEnvironment(given: Environment): Environment | undefined {
+/**
+ * Returns `undefined` if all variables are already set. Values set by the operator take precedence.
+ */
+export function environmentToRestartWith(given: Environment): Environment | undefined {
   const isComplete = Object.keys(RUNTIME_ENVIRONMENT).every((name) => given[name] !== undefined);
   return isComplete ? undefined : { ...RUNTIME_ENVIRONMENT, ...given };
 }
 
-/** Programs of users may have another runtime, which refuses what it does not know. */
-export function forget(environment: Record<string, string | undefined>): void {
+/**
+ * Child processes may use another version of the runtime, which rejects variables that it does not
+ * know.
+ */
+export function removeRuntimeVariables(environment: Record<string, string | undefined>): void {
   for (const [name, value] of Object.entries(RUNTIME_ENVIRONMENT)) {
     if (environment[name] === value) delete environment[name];
   }

@@ -9,7 +9,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Environment } from "./runtime-environment.ts";
 
-/** Of `<sys/socket.h>` on Linux. */
+/** From `<sys/socket.h>` on Linux. */
 const AF_UNIX = 1;
 const SOCK_DGRAM_CLOEXEC = 0o2000002;
 const MSG_DONTWAIT_NOSIGNAL = 0x4040;
@@ -17,41 +17,41 @@ const MSG_DONTWAIT_NOSIGNAL = 0x4040;
 const PATH_BYTES_MAX = 108;
 
 export interface ServiceManager {
-  /** The start is over. From now on the service manager gets regular signs of life, if it wants them. */
+  /** Reports that startup is complete, and starts the watchdog pings if they are enabled. */
   ready(clock: Clock): void;
   stopping(): void;
 }
 
-const NOBODY: ServiceManager = { ready: () => {}, stopping: () => {} };
+const NO_SERVICE_MANAGER: ServiceManager = { ready: () => {}, stopping: () => {} };
 
 /** Never rejects; does nothing where no service manager listens. */
 export async function serviceManager(environment: Environment, log: Log): Promise<ServiceManager> {
   const path = environment["NOTIFY_SOCKET"];
-  if (!path) return NOBODY;
+  if (!path) return NO_SERVICE_MANAGER;
   try {
     const send = await sender(path);
-    let stopPulse: Cancel = () => {};
+    let stopWatchdog: Cancel = () => {};
     return {
       ready(clock) {
         send("READY=1");
-        const pulse = pulseMs(environment);
-        if (pulse !== undefined) stopPulse = every(clock, pulse, () => send("WATCHDOG=1"));
+        const interval = watchdogIntervalMs(environment);
+        if (interval !== undefined) stopWatchdog = every(clock, interval, () => send("WATCHDOG=1"));
       },
       stopping() {
         send("STOPPING=1");
-        stopPulse();
+        stopWatchdog();
       },
     };
   } catch (error) {
     log.warn("the service manager does not learn that the daemon is ready", {
       err: errorMessage(error),
     });
-    return NOBODY;
+    return NO_SERVICE_MANAGER;
   }
 }
 
-/** Three times in the time after which it takes the daemon for hung; undefined when it does not look. */
-export function pulseMs(environment: Environment): number | undefined {
+/** A third of the watchdog timeout. `undefined` if the watchdog is disabled. */
+export function watchdogIntervalMs(environment: Environment): number | undefined {
   const micros = Number(environment["WATCHDOG_USEC"]);
   const pid = environment["WATCHDOG_PID"];
   if (!(micros > 0) || (pid !== undefined && pid !== String(process.pid))) return undefined;
@@ -81,7 +81,10 @@ async function sender(path: string): Promise<(text: string) => void> {
   };
 }
 
-/** `struct sockaddr_un`; `@` begins a name that is no file. Throws for a name that does not fit. */
+/**
+ * Builds a `struct sockaddr_un`. A leading `@` means an abstract socket. Throws if the name is too
+ * long.
+ */
 function socketAddress(path: string): Buffer {
   const name = Buffer.from(path.replace(/^@/, "\0"));
   const end = path.startsWith("@") ? 0 : 1;

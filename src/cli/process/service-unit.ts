@@ -1,20 +1,23 @@
-/** The systemd unit of the daemon: how it is meant to be run. */
+/** Generates the daemon's systemd unit. */
 
-/** Variables with which the compiled program would be something else; see `bun --help`. */
+/** These variables would change what the executable does; see `bun --help`. */
 const NEVER_SET = ["BUN_BE_BUN", "BUN_OPTIONS"] as const;
 
-/** A member that leaves hands over for up to 10 s, then closes. */
+/** A leaving member spends up to 10 s on its handoff before it shuts down. */
 const STOP_SECONDS = 30;
 
-/** A daemon whose event loop stood still for so long is started anew; a full collection of its memory takes seconds. */
+/**
+ * systemd restarts the daemon if its event loop stalls this long. A full garbage collection can
+ * take seconds.
+ */
 const WATCHDOG_SECONDS = 60;
 
-/** A store of many tasks and a slow disk. */
+/** Allows for many tasks on a slow disk. */
 const START_SECONDS = 300;
 
 /**
- * Restrictions that do not disturb the daemon. Handlers run programs and write files where the administrator says, so only the
- * directories of the system's own programs are read-only. The runtime compiles code, so memory must stay executable.
+ * Handlers run programs and write files wherever they are configured to, so only the system
+ * directories are read-only. The JIT needs executable memory.
  */
 const HARDENING = `NoNewPrivileges=yes
 ProtectSystem=yes
@@ -33,17 +36,17 @@ RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
 SystemCallArchitectures=native`;
 
 export interface ServiceUnit {
-  /** The program; absolute. */
+  /** The absolute path of the executable. */
   readonly program: string;
   readonly config: string;
   /** The user who runs the daemon and owns its data. */
   readonly user: string;
-  /** A template, whose units have the number of a member in their names. */
+  /** Generates `kapacitor@.service`, whose instance name is the member's number. */
   readonly isTemplate?: boolean;
 }
 
 export function printServiceUnit({ program, config, user, isTemplate }: ServiceUnit): string {
-  // Variables in the file of a single member replace those in the file of all members, because it is read last.
+  // The instance's environment file is read last, so it overrides the shared one.
   const [title, flag, environment] = isTemplate
     ? [", member %i of this host", " -instance %i", "\nEnvironmentFile=-/etc/default/kapacitor-%i"]
     : ["", "", ""];
@@ -56,8 +59,8 @@ After=network-online.target
 Type=notify
 WatchdogSec=${WATCHDOG_SECONDS}
 TimeoutStartSec=${START_SECONDS}
-User=${literal(user)}
-ExecStart=${word(program)} kapacitord -config ${word(config)}${flag} $KAPACITOR_OPTS
+User=${escapeSpecifiers(user)}
+ExecStart=${quoteArg(program)} kapacitord -config ${quoteArg(config)}${flag} $KAPACITOR_OPTS
 EnvironmentFile=-/etc/default/kapacitor${environment}
 ExecReload=/bin/sh -c 'kill -HUP $$MAINPID'
 UnsetEnvironment=${NEVER_SET.join(" ")}
@@ -71,14 +74,14 @@ WantedBy=multi-user.target
 `;
 }
 
-/** A word of a command line, as systemd reads it. */
-function word(text: string): string {
-  const plain = literal(text).replaceAll("$", "$$$$");
+/** Quotes one argument of `ExecStart`. */
+function quoteArg(text: string): string {
+  const plain = escapeSpecifiers(text).replaceAll("$", "$$$$");
   if (!/[\s"'\\;]/.test(plain)) return plain;
   return `"${plain.replaceAll("\\", "\\\\").replaceAll('"', '\\"')}"`;
 }
 
 /** `%` begins a specifier anywhere in a unit. */
-function literal(text: string): string {
+function escapeSpecifiers(text: string): string {
   return text.replaceAll("%", "%%");
 }

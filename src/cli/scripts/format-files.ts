@@ -1,13 +1,18 @@
-/** Script files in the standard layout: printed, listed or rewritten. */
+/** Formats script files, and prints, lists or rewrites them. */
 
 import { TickError } from "#tick/diagnostic.ts";
 import { formatScript } from "#tick/syntax/format.ts";
 import type { JsonRecord } from "../api-client/api.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { type CommandContext, FaultsFound, UsageError } from "../command.ts";
+import { type CommandContext, ProblemsFound, UsageError } from "../command.ts";
 import { jsonText } from "../output/output.ts";
 import { errorLine } from "../output/output-form.ts";
-import { faultLine, faultText, type ScriptFault, scriptFault } from "./script-faults.ts";
+import {
+  type FileDiagnostic,
+  fileDiagnostic,
+  formatDiagnostic,
+  formatDiagnosticLine,
+} from "./script-faults.ts";
 import { type ScriptFile, STDIN, scriptFiles } from "./script-files.ts";
 
 export async function formatFiles(flags: Flags, context: CommandContext): Promise<void> {
@@ -17,13 +22,15 @@ export async function formatFiles(flags: Flags, context: CommandContext): Promis
     throw new UsageError("cannot use -w with standard input");
   }
   const done: JsonRecord[] = [];
-  let hasFaults = false;
+  let hasErrors = false;
   for await (const file of scriptFiles(paths, environment)) {
     const formatted = formatOne(file);
     if (formatted.kind === "fault") {
-      hasFaults = true;
+      hasErrors = true;
       const { fault } = formatted;
-      environment.err(output === "json" ? errorLine(faultLine(fault)) : faultText(fault));
+      environment.err(
+        output === "json" ? errorLine(formatDiagnosticLine(fault)) : formatDiagnostic(fault),
+      );
       continue;
     }
     const { text, changed } = formatted;
@@ -33,7 +40,7 @@ export async function formatFiles(flags: Flags, context: CommandContext): Promis
     if (output === "table") environment.out(printed(file.name, formatted, flags));
   }
   if (output === "json") environment.out(jsonText({ files: done }));
-  if (hasFaults) throw new FaultsFound();
+  if (hasErrors) throw new ProblemsFound();
 }
 
 const isPrinted = (flags: Flags): boolean => !flags.isSet("w") && !flags.isSet("l");
@@ -49,7 +56,7 @@ interface Formatted {
   readonly changed: boolean;
 }
 
-function formatOne(file: ScriptFile): Formatted | { kind: "fault"; fault: ScriptFault } {
+function formatOne(file: ScriptFile): Formatted | { kind: "fault"; fault: FileDiagnostic } {
   if (file.kind === "unreadable") {
     return { kind: "fault", fault: { file: file.name, message: file.error } };
   }
@@ -58,6 +65,6 @@ function formatOne(file: ScriptFile): Formatted | { kind: "fault"; fault: Script
     return { kind: "formatted", text, changed: text !== file.text };
   } catch (error) {
     if (!(error instanceof TickError)) throw error;
-    return { kind: "fault", fault: scriptFault(file.name, error) };
+    return { kind: "fault", fault: fileDiagnostic(file.name, error) };
   }
 }

@@ -1,27 +1,29 @@
-/** Finds the fault in a script that the server has refused. */
+/** Locates the error in a script that the server rejected. */
 
 import { TickError } from "#tick/diagnostic.ts";
 import type { TickValue } from "#tick/environment.ts";
 import { NO_TASK_TYPE, validateScript } from "#tick/evaluate.ts";
 import { VarError, varsFromJson } from "#tick/vars.ts";
-import type { ScriptAtHand } from "../output/script-error.ts";
+import type { LocalScript } from "../output/script-error.ts";
 
-/** The API's words before a script's fault. */
-const REFUSED = "invalid TICKscript: ";
+/** Upstream's prefix for script errors, which is part of the API. */
+const ERROR_PREFIX = "invalid TICKscript: ";
 
-/** The line at fault, with what may help; empty when it is not known. */
-export async function excerptOf(script: ScriptAtHand, answer: string): Promise<string> {
-  if (!answer.startsWith(REFUSED) && answer !== NO_TASK_TYPE) return "";
-  const message = answer.startsWith(REFUSED) ? answer.slice(REFUSED.length) : answer;
+/** The offending line with a caret and a hint. Empty if the position is unknown. */
+export async function excerptOf(script: LocalScript, serverError: string): Promise<string> {
+  if (!serverError.startsWith(ERROR_PREFIX) && serverError !== NO_TASK_TYPE) return "";
+  const message = serverError.startsWith(ERROR_PREFIX)
+    ? serverError.slice(ERROR_PREFIX.length)
+    : serverError;
   const { offlineEnvironment } = await import("#daemon/offline/offline.ts");
   const vars = readableVars(script.vars);
   const { text, template } = script;
-  const faults = validateScript(text, { environment: offlineEnvironment(), template, vars });
-  const known = faults.find((fault) => fault.message === message);
+  const diagnostics = validateScript(text, { environment: offlineEnvironment(), template, vars });
+  const known = diagnostics.find((fault) => fault.message === message);
   return (known ?? positioned(text, message))?.caretBlock() ?? "";
 }
 
-/** Vars that are none are the server's to complain about. */
+/** Invalid vars are ignored here, because the server reports them. */
 function readableVars(json: unknown): Record<string, TickValue> {
   try {
     return varsFromJson(json);

@@ -1,9 +1,9 @@
-/** The scripts that `fmt` and `vet` are asked to read. */
+/** Reads the script files for `fmt` and `vet`. */
 
 import { UsageError } from "../command.ts";
 import { type CliEnvironment, FileError } from "../environment.ts";
 
-/** The word for standard input, and what it is called in messages. */
+/** The argument that selects standard input. */
 export const STDIN = "-";
 const STDIN_NAME = "<stdin>";
 
@@ -11,7 +11,7 @@ export type ScriptFile =
   | { readonly kind: "script"; readonly name: string; readonly text: string }
   | { readonly kind: "unreadable"; readonly name: string; readonly error: string };
 
-/** Files one after the other, those that cannot be read in between. Throws `UsageError` for none. */
+/** Yields each file, or its read error. Throws `UsageError` if `paths` is empty. */
 export async function* scriptFiles(
   paths: readonly string[],
   environment: CliEnvironment,

@@ -1,4 +1,4 @@
-/** All faults of script files, as the server would find them. */
+/** Checks script files for the errors that the server would report. */
 
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
@@ -8,11 +8,16 @@ import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { lintScript } from "#tick/lint/errors.ts";
 import { scriptWarnings } from "#tick/lint/warnings.ts";
 import type { Flags } from "../arguments/flags.ts";
-import { type CommandContext, FaultsFound, UsageError } from "../command.ts";
+import { type CommandContext, ProblemsFound, UsageError } from "../command.ts";
 import { manualCommandFor } from "../manual.ts";
-import { say } from "../output/messages.ts";
+import { printMessage } from "../output/messages.ts";
 import { report } from "../output/output.ts";
-import { faultJson, faultText, type ScriptFault, scriptFault } from "./script-faults.ts";
+import {
+  diagnosticJson,
+  type FileDiagnostic,
+  fileDiagnostic,
+  formatDiagnostic,
+} from "./script-faults.ts";
 import { type ScriptFile, scriptFiles } from "./script-files.ts";
 
 export async function vetFiles(flags: Flags, context: CommandContext): Promise<void> {
@@ -22,22 +27,22 @@ export async function vetFiles(flags: Flags, context: CommandContext): Promise<v
   const known = flags.isSet("ask") ? udfsOf(await context.api.get("/udfs")) : [];
   const { offlineEnvironment } = await import("#daemon/offline/offline.ts");
   const language = offlineEnvironment(named, known);
-  const faults: ScriptFault[] = [];
-  const doubts: string[] = [];
+  const faults: FileDiagnostic[] = [];
+  const warnings: string[] = [];
   for await (const file of scriptFiles(paths, environment)) {
     const found = vetOne(file, language);
     faults.push(...found);
-    if (found.length === 0 && file.kind === "script") doubts.push(...doubtsIn(file, language));
+    if (found.length === 0 && file.kind === "script") warnings.push(...warningsIn(file, language));
   }
   const lines = await Promise.all(faults.map(lineOf));
-  report(context, { faults: faults.map(faultJson) }, lines);
-  // They may be meant, so they are no faults.
+  report(context, { faults: faults.map(diagnosticJson) }, lines);
+  // Warnings may be intentional, so they do not affect the exit code.
   if (context.output === "table")
-    for (const doubt of doubts) await say(environment, "warn", `warning: ${doubt}`);
-  if (faults.length > 0) throw new FaultsFound();
+    for (const warning of warnings) await printMessage(environment, "warn", `warning: ${warning}`);
+  if (faults.length > 0) throw new ProblemsFound();
 }
 
-function doubtsIn(
+function warningsIn(
   { name, text }: Extract<ScriptFile, { readonly kind: "script" }>,
   environment: TickEnvironment,
 ): readonly string[] {
@@ -54,8 +59,8 @@ function namedUdf(text: string): NamedUdf {
 const isProvided = (word: string): word is NamedUdf["provides"] =>
   ["stream", "batch", "same"].includes(word);
 
-function udfsOf(answer: unknown): readonly KnownUdf[] {
-  const read = Value.Parse(Udfs, answer);
+function udfsOf(response: unknown): readonly KnownUdf[] {
+  const read = Value.Parse(Udfs, response);
   return read.udfs.map((udf) => ({ ...udf, options: new Map(Object.entries(udf.options)) }));
 }
 
@@ -74,18 +79,18 @@ const Udfs = Type.Object({
   ),
 });
 
-/** With the page of the manual that explains it. */
-async function lineOf(fault: ScriptFault): Promise<string> {
-  const text = faultText(fault).slice(0, -1);
+/** Formats a diagnostic, with a pointer to the relevant help topic. */
+async function lineOf(fault: FileDiagnostic): Promise<string> {
+  const text = formatDiagnostic(fault).slice(0, -1);
   const command = await manualCommandFor(fault.message);
   return command === undefined ? text : `${text}\n  manual: ${command}`;
 }
 
-function vetOne(file: ScriptFile, environment: TickEnvironment): readonly ScriptFault[] {
+function vetOne(file: ScriptFile, environment: TickEnvironment): readonly FileDiagnostic[] {
   if (file.kind === "unreadable") return [{ file: file.name, message: file.error }];
   const template = hasOpenVars(file.text);
   const options = { environment, template };
   const faults = validateScript(file.text, options);
   const all = faults.length > 0 ? faults : lintScript(file.text, options);
-  return all.map((fault) => scriptFault(file.name, fault));
+  return all.map((fault) => fileDiagnostic(file.name, fault));
 }

@@ -1,9 +1,9 @@
 /**
- * `/ack/<token>`: the answer page of an alert, for whoever has the address that stood in a notification. Nobody signs in.
+ * `/ack/<token>`: the acknowledgement page, linked from notifications. The token replaces a login.
  *
- * Mail scanners and previews of chats fetch addresses, so only a POST changes something. An answer shows no other alerts than
- * those for which its token was made. `/ack/<token>/key` takes the keys of calls, and `/ack/calendar/<token>.ics` is the calendar
- * of a rota.
+ * Only POST changes anything, because mail scanners and chat previews fetch links. A token gives
+ * access only to its own alerts. `/ack/<token>/key` receives key presses from voice calls, and
+ * `/ack/calendar/<token>.ics` serves a rota's calendar.
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
@@ -12,15 +12,15 @@ import { notFound } from "../errors.ts";
 import { ACK_FORM_BYTES_MAX, ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
 import type { HttpServices } from "../services.ts";
-import { pageOf } from "./ack-page.ts";
-import { situationOf, type Visitor } from "./ack-view.ts";
-import { type Changed, change } from "./changes.ts";
-import { changeGroup, groupOf } from "./group.ts";
-import { groupPageOf } from "./group-page.ts";
+import { renderAckPage } from "./ack-page.ts";
+import { loadAckView, type Visitor } from "./ack-view.ts";
+import { type ActionResult, applyAction } from "./changes.ts";
+import { applyGroupAction, loadGroupAlerts } from "./group.ts";
+import { renderGroupPage } from "./group-page.ts";
 import { SCRIPT, STYLE } from "./html.ts";
-import { answerCalendar } from "./ical-route.ts";
-import { WrongTokens } from "./token-rate-limit.ts";
-import { answerCall } from "./voice-route.ts";
+import { calendarResponse } from "./ical-route.ts";
+import { InvalidTokenLimiter } from "./token-rate-limit.ts";
+import { handleVoiceKey } from "./voice-route.ts";
 
 const hashOf = (text: string): string =>
   `'sha256-${new Bun.CryptoHasher("sha256").update(text).digest("base64")}'`;
@@ -36,16 +36,16 @@ const HEADERS = {
   "X-Robots-Tag": "noindex, nofollow",
 } as const;
 
-/** Answers one request below `/ack/`; `source`: the address that it came from. */
-export type AckAnswerer = (request: Request, path: string, source: string) => Promise<Response>;
+/** Handles a request under `/ack/`. `source` is the client's IP address. */
+export type AckRouteHandler = (request: Request, path: string, source: string) => Promise<Response>;
 
-export function ackAnswerer(services: HttpServices): AckAnswerer {
-  const wrong = new WrongTokens(services.clock);
+export function createAckHandler(services: HttpServices): AckRouteHandler {
+  const invalidTokens = new InvalidTokenLimiter(services.clock);
   return async (request, path, source) => {
     const { method } = request;
     if (method !== "GET" && method !== "HEAD" && method !== "POST") throw notFound();
     if (path.startsWith(CALENDAR_PATH) && method !== "POST") {
-      const calendar = answerCalendar(method, path, services);
+      const calendar = calendarResponse(method, path, services);
       if (calendar !== undefined) return calendar;
     }
     const isKey = method === "POST" && path.endsWith(KEY_PATH);
@@ -53,10 +53,11 @@ export function ackAnswerer(services: HttpServices): AckAnswerer {
     const claim = services.ackLinks.open(token);
     if (claim !== undefined && !isRevoked(claim, services)) {
       return isKey
-        ? answerCall(request, { token, claim }, services)
-        : answerClaim(request, claim, services);
+        ? handleVoiceKey(request, { token, claim }, services)
+        : respondToClaim(request, claim, services);
     }
-    if (wrong.take(source)) return page(request, 404, pageOf({ kind: "nothing" }, undefined));
+    if (invalidTokens.tryAcquire(source))
+      return page(request, 404, renderAckPage({ kind: "nothing" }, undefined));
     return page(
       request,
       429,
@@ -70,7 +71,7 @@ function isRevoked({ person }: AckClaim, { oncall }: HttpServices): boolean {
   return person !== undefined && !oncall.people().some(({ id }) => id === person);
 }
 
-async function answerClaim(
+async function respondToClaim(
   request: Request,
   claim: AckClaim,
   services: HttpServices,
@@ -78,38 +79,38 @@ async function answerClaim(
   const form = request.method === "POST" ? await readForm(request) : undefined;
   const visitor = visitorOf(request, form, services);
   if (claim.tags !== undefined) {
-    let alerts = await groupOf(claim, visitor, services);
-    let changed: Changed | undefined;
+    let alerts = await loadGroupAlerts(claim, visitor, services);
+    let changed: ActionResult | undefined;
     if (form !== undefined) {
-      changed = await changeGroup(claim, form.get("do") ?? "", alerts, visitor, services);
-      alerts = await groupOf(claim, visitor, services);
+      changed = await applyGroupAction(claim, form.get("do") ?? "", alerts, visitor, services);
+      alerts = await loadGroupAlerts(claim, visitor, services);
     }
-    const beside = { claim, browser: visitor.browser, hasPages: services.pages !== undefined };
-    const html = groupPageOf(alerts, { ...beside, ...(changed && { changed }) }, services);
-    const answer = page(request, 200, html);
-    remember(answer.headers, visitor);
-    return answer;
+    const context = { claim, browser: visitor.browser, hasWebUi: services.pages !== undefined };
+    const html = renderGroupPage(alerts, { ...context, ...(changed && { changed }) }, services);
+    const response = page(request, 200, html);
+    setVisitorCookies(response.headers, visitor);
+    return response;
   }
-  let situation = await situationOf(claim, visitor, services);
-  let changed: Changed | undefined;
-  if (form !== undefined && situation.kind === "open") {
+  let view = await loadAckView(claim, visitor, services);
+  let changed: ActionResult | undefined;
+  if (form !== undefined && view.kind === "open") {
     const handler = form.get("hand") ?? "";
     const action = handler === "" ? (form.get("do") ?? "") : "hand";
     const pressed = { action, seen: form.get("seen") ?? "", handler };
-    changed = await change(claim, pressed, situation, visitor, services);
-    situation = await situationOf(claim, visitor, services);
+    changed = await applyAction(claim, pressed, view, visitor, services);
+    view = await loadAckView(claim, visitor, services);
   }
-  const status = situation.kind === "nothing" ? 404 : 200;
-  const beside = {
+  const status = view.kind === "nothing" ? 404 : 200;
+  const context = {
     claim,
     now: services.clock.now(),
-    hasPages: services.pages !== undefined,
+    hasWebUi: services.pages !== undefined,
     browser: visitor.browser,
     ...(changed === undefined ? {} : { changed }),
   };
-  const answer = page(request, status, pageOf(situation, beside));
-  remember(answer.headers, visitor);
-  return answer;
+  const response = page(request, status, renderAckPage(view, context));
+  setVisitorCookies(response.headers, visitor);
+  return response;
 }
 
 function page({ method }: Request, status: number, html: string): Response {
@@ -124,7 +125,7 @@ async function readForm(request: Request): Promise<URLSearchParams> {
 const BROWSER = "kapacitor-browser";
 const NAME = "kapacitor-name";
 
-/** Browsers without cookies say it in the form. */
+/** Without cookies, the browser ID comes from a hidden form field. */
 function visitorOf(
   { headers }: Request,
   form: URLSearchParams | undefined,
@@ -143,9 +144,10 @@ function visitorOf(
 
 const YEAR_S = 365 * 24 * 60 * 60;
 
-/** For pages of this kind alone: a cookie without a path goes to where it came from. */
-function remember(headers: Headers, { browser, name }: Visitor): void {
-  const how = `Max-Age=${YEAR_S}; HttpOnly; SameSite=Lax`;
-  headers.append("Set-Cookie", `${BROWSER}=${browser}; ${how}`);
-  if (name !== "") headers.append("Set-Cookie", `${NAME}=${encodeURIComponent(name)}; ${how}`);
+/** The cookies have no Path attribute, which scopes them to `/ack/`, even behind a proxy. */
+function setVisitorCookies(headers: Headers, { browser, name }: Visitor): void {
+  const attributes = `Max-Age=${YEAR_S}; HttpOnly; SameSite=Lax`;
+  headers.append("Set-Cookie", `${BROWSER}=${browser}; ${attributes}`);
+  if (name !== "")
+    headers.append("Set-Cookie", `${NAME}=${encodeURIComponent(name)}; ${attributes}`);
 }

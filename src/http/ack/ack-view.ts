@@ -1,4 +1,4 @@
-/** The state of an alert for the person who opens the address in one of its notifications. */
+/** Loads the state of an alert for its acknowledgement page. */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, isOfIncident } from "#alert/acks/acknowledgement.ts";
@@ -10,64 +10,66 @@ import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { coverageOf, type Silence, silenceStatus } from "#alert/silences/silence.ts";
 import type { PlannedStep } from "#delivery/escalation/escalator.ts";
 import type { Time } from "#lib/time.ts";
-import { ACK_OVER_MS, ACK_SILENCE_MS } from "../limits.ts";
+import { ACK_RESOLVED_MS, ACK_SILENCE_MS } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
 
-/** The person who opens the answer page. */
+/** The person who opens the acknowledgement page. */
 export interface Visitor {
-  /** Distinguishes one browser from another. */
+  /** A random ID that identifies the browser. */
   readonly browser: string;
-  /** As typed once; may be empty. */
+  /** The name that the visitor entered. May be empty. */
   readonly name: string;
 }
 
-export type Situation =
-  /** It is unknown, or was over more than a day ago. */
+export type AckView =
+  /** The alert is unknown, or was resolved more than a day ago. */
   | { readonly kind: "nothing" }
-  /** The same alert has come again since; `over`: when the one of the address ended, where that is known. */
+  /**
+   * The link is for an earlier incident of this alert. `over` is when that was resolved, if known.
+   */
   | { readonly kind: "earlier"; readonly over: Time | undefined; readonly isOpen: boolean }
   | { readonly kind: "over"; readonly state: EventState; readonly since: Time; readonly over: Time }
-  | OpenAlert;
+  | FiringAlertView;
 
-export interface OpenAlert {
+export interface FiringAlertView {
   readonly kind: "open";
   readonly state: EventState;
   readonly since: Time;
-  /** Since when it has its level. */
+  /** When the alert reached its current level. */
   readonly levelSince: Time;
   readonly ack: Acknowledgement | undefined;
-  /** Is it the visitor who has the alert? */
+  /** The visitor is the assignee. */
   readonly isYours: boolean;
-  /** The acknowledgement that ended because the alert got worse. */
+  /** The acknowledgement that was cleared because the level rose. */
   readonly worse: Acknowledgement | undefined;
   readonly notified: readonly HandlerEnd[];
-  /** The handlers that notify next. When somebody has the alert: those that would, and now do not. */
+  /** The next escalation steps. For an acknowledged alert, the steps that were stopped. */
   readonly next: readonly PlannedStep[];
-  readonly silence: SilenceHere;
+  readonly silence: SilenceOptions;
 }
 
-export interface SilenceHere {
-  /** The end of silences that cover the alert; absent: none does. */
+export interface SilenceOptions {
+  /** When the active silences that match the alert end, if there are any. */
   readonly until?: Time;
-  /** One that was made here, and can be undone here. */
+  /** An active silence that was created on this page, and can be undone here. */
   readonly own?: Silence;
-  /** Until when one can be made here; absent: that time has passed. */
+  /** The end time of a silence created now. Absent if the page cannot create one. */
   readonly possible?: Time;
 }
 
-export async function situationOf(
+export async function loadAckView(
   claim: AckClaim,
   visitor: Visitor,
   services: HttpServices,
-): Promise<Situation> {
+): Promise<AckView> {
   const { topic, id, time } = claim;
   const { clock, topicReads } = services;
   const state = await topicReads.event(topic, id);
   if (state === undefined) return { kind: "nothing" };
   const since = state.incident?.since ?? state.time;
-  const isRecent = (over: Time): boolean => clock.now().ms - over.ms < ACK_OVER_MS;
+  const isRecent = (over: Time): boolean => clock.now().ms - over.ms < ACK_RESOLVED_MS;
   if (!hadBegun(state, time)) {
-    const over = await endOf(claim, since, services);
+    const over = await findResolvedTime(claim, since, services);
     if (!isRecent(over ?? since)) return { kind: "nothing" };
     return { kind: "earlier", over, isOpen: state.level !== OK };
   }
@@ -75,43 +77,47 @@ export async function situationOf(
     const over = state.incident?.over ?? state.time;
     return isRecent(over) ? { kind: "over", state, since, over } : { kind: "nothing" };
   }
-  return openAlert(claim, { state, since }, visitor, services);
+  return loadFiringAlert(claim, { state, since }, visitor, services);
 }
 
-async function openAlert(
+async function loadFiringAlert(
   claim: AckClaim,
-  { state, since }: Pick<OpenAlert, "state" | "since">,
+  { state, since }: Pick<FiringAlertView, "state" | "since">,
   visitor: Visitor,
   services: HttpServices,
-): Promise<OpenAlert> {
+): Promise<FiringAlertView> {
   const { acks, delivery, topicReads } = services;
   const { topic, id } = claim;
-  const story = (await topicReads.stories(topic, id))?.get(id) ?? delivery.story(topic, id);
+  const timeline = (await topicReads.stories(topic, id))?.get(id) ?? delivery.story(topic, id);
   const ack = acks.of(claim, state);
   const last = acks.last(claim);
   const hasEnded = last?.ended === "worse" && isOfIncident(last, state);
-  const change = story?.changes.at(-1);
+  const change = timeline?.changes.at(-1);
   return {
     kind: "open",
     state,
     since,
     ack,
     levelSince: change?.level === state.level ? change.time : since,
-    isYours: ack !== undefined && isOf(ack, claim, visitor),
+    isYours: ack !== undefined && isAssignee(ack, claim, visitor),
     worse: ack === undefined && hasEnded ? last : undefined,
-    notified: (story?.handlers ?? []).filter(({ handler }) => handler !== ""),
-    next: (ack === undefined ? story?.next : story?.spared) ?? [],
+    notified: (timeline?.handlers ?? []).filter(({ handler }) => handler !== ""),
+    next: (ack === undefined ? timeline?.next : timeline?.spared) ?? [],
     silence: silenceOf(claim, { state, since }, services),
   };
 }
 
-/** Is the visitor who has the alert? */
-export function isOf(ack: Acknowledgement, { person }: AckClaim, { browser }: Visitor): boolean {
+/** True if the visitor made this acknowledgement. */
+export function isAssignee(
+  ack: Acknowledgement,
+  { person }: AckClaim,
+  { browser }: Visitor,
+): boolean {
   return person === undefined ? ack.browser === browser : ack.isVerified && ack.who === person;
 }
 
-/** The end of the earlier incident, from the history; a later one began at `before`. */
-async function endOf(
+/** Looks up when the link's incident was resolved. The next incident began at `before`. */
+async function findResolvedTime(
   { topic, id, time }: AckClaim,
   before: Time,
   { history }: HttpServices,
@@ -134,14 +140,17 @@ async function endOf(
 
 const CHANGES_READ_MAX = 200;
 
-/** Marks silences that were made here. */
-export const MADE_HERE = "from the address in a notification";
+/**
+ * Identifies silences created on this page. It is stored and shared between members, so it must not
+ * change.
+ */
+export const ACK_PAGE_SILENCE_COMMENT = "from the address in a notification";
 
 function silenceOf(
   { topic, id }: AckClaim,
-  { state, since }: Pick<OpenAlert, "state" | "since">,
+  { state, since }: Pick<FiringAlertView, "state" | "since">,
   { clock, silences }: HttpServices,
-): SilenceHere {
+): SilenceOptions {
   const now = clock.now();
   const subject = { topic, id, level: state.level, tags: state.tags ?? {} };
   const covering = silences
@@ -149,9 +158,9 @@ function silenceOf(
     .filter((one) => one.ends.ms > since.ms && coverageOf(one)(subject));
   const active = covering.filter((one) => silenceStatus(one, now) === "active");
   const [until] = active.map(({ ends }) => ends).sort((a, b) => b.ms - a.ms);
-  const made = covering.filter(({ comment }) => comment === MADE_HERE);
+  const made = covering.filter(({ comment }) => comment === ACK_PAGE_SILENCE_COMMENT);
   const limit = Math.min(now.ms + ACK_SILENCE_MS, ...made.map(({ plannedEnds }) => plannedEnds.ms));
-  const own = active.find(({ comment }) => comment === MADE_HERE);
+  const own = active.find(({ comment }) => comment === ACK_PAGE_SILENCE_COMMENT);
   return {
     ...(until === undefined ? {} : { until }),
     ...(own === undefined ? {} : { own }),

@@ -1,58 +1,60 @@
 /**
- * The actions of the buttons on an answer page. Taking and handing over an alert change nothing if somebody else has changed its
- * acknowledgement since the page was shown: the new page shows that change.
+ * The actions behind the buttons of the acknowledgement page.
+ *
+ * Acknowledge and reassign use optimistic concurrency: if someone else changed the acknowledgement
+ * after the page was rendered, they do nothing and the new page shows that change.
  */
 
 import type { AckDraft, AckEdit } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { HttpServices } from "../services.ts";
-import { MADE_HERE, type OpenAlert, type Visitor } from "./ack-view.ts";
+import { ACK_PAGE_SILENCE_COMMENT, type FiringAlertView, type Visitor } from "./ack-view.ts";
 
-/** A button with what its page knew. */
-export interface Pressed {
+/** A pressed button, with the state that its page showed. */
+export interface ButtonPress {
   readonly action: string;
-  /** The acknowledgement that the page showed, as `seenText` writes it; empty: none. */
+  /** The version of the acknowledgement that the page showed; see `seenText`. */
   readonly seen: string;
   readonly handler: string;
 }
 
-export interface Changed {
-  /** The reason why the change failed; empty when it succeeded, or when nothing was to be changed. */
+export interface ActionResult {
+  /** The error message. Empty on success, or if there was nothing to change. */
   readonly problem: string;
-  /** Some members that may notify have not received the change. */
+  /** Some owners of the topic have not received the change. */
   readonly isPartial: boolean;
 }
 
-const DONE: Changed = { problem: "", isPartial: false };
+const DONE: ActionResult = { problem: "", isPartial: false };
 
-/** The text by which the page names the acknowledgement that it shows. */
-export function seenText({ ack }: Pick<OpenAlert, "ack">): string {
+/** A version string for the current acknowledgement. Empty if there is none. */
+export function seenText({ ack }: Pick<FiringAlertView, "ack">): string {
   return ack === undefined ? "" : String(Math.round(ack.at.ms));
 }
 
-export function change(
+export function applyAction(
   claim: AckClaim,
-  { action, seen, handler }: Pressed,
-  alert: OpenAlert,
+  { action, seen, handler }: ButtonPress,
+  alert: FiringAlertView,
   visitor: Visitor,
   services: HttpServices,
-): Promise<Changed> | Changed {
+): Promise<ActionResult> | ActionResult {
   const { acks } = services;
   const draft = draftOf(claim, alert, visitor);
   const isCurrent = seen === seenText(alert);
   switch (action) {
     case "take":
-      // A second tap, or a repeated request whose answer was lost.
+      // A double tap, or a retry after a lost response.
       if (alert.isYours && alert.ack?.asked === undefined) return DONE;
-      return isCurrent || alert.isYours ? edited(acks.take(claim, draft)) : DONE;
+      return isCurrent || alert.isYours ? toResult(acks.take(claim, draft)) : DONE;
     case "name":
-      return alert.isYours ? edited(acks.take(claim, draft)) : DONE;
+      return alert.isYours ? toResult(acks.take(claim, draft)) : DONE;
     case "give back":
-      return alert.isYours ? edited(acks.giveBack(claim)) : DONE;
+      return alert.isYours ? toResult(acks.giveBack(claim)) : DONE;
     case "hand": {
       const isNext = alert.next.some((step) => step.handler === handler);
       if (!isNext || !(isCurrent || alert.isYours)) return DONE;
-      return edited(acks.hand(claim, handler, draft));
+      return toResult(acks.hand(claim, handler, draft));
     }
     case "silence":
       return silence(claim, alert, draft.who, services);
@@ -63,16 +65,16 @@ export function change(
   }
 }
 
-/** A visitor who has typed no name can take the alert, too: a name can follow later. */
+/** A visitor can acknowledge anonymously and add a name afterwards. */
 export function draftOf(
   { handler, person }: AckClaim,
-  { ack }: Pick<OpenAlert, "ack">,
+  { ack }: Pick<FiringAlertView, "ack">,
   visitor: Visitor,
 ): AckDraft {
   const { browser, name } = visitor;
   const isKnown = person !== undefined;
   return {
-    who: person ?? (name === "" ? NOBODY_KNOWN : name),
+    who: person ?? (name === "" ? ANONYMOUS_USER : name),
     isVerified: isKnown,
     via: handler,
     comment: ack?.browser === browser ? ack.comment : "",
@@ -80,10 +82,10 @@ export function draftOf(
   };
 }
 
-/** The holder of an alert who has not said a name. */
-export const NOBODY_KNOWN = "somebody";
+/** The assignee's name until the visitor enters one. It is stored, so it must not change. */
+export const ANONYMOUS_USER = "somebody";
 
-async function edited(editing: Promise<AckEdit>): Promise<Changed> {
+async function toResult(editing: Promise<AckEdit>): Promise<ActionResult> {
   const edit = await editing;
   if (edit.kind === "done") return { ...DONE, isPartial: edit.unreached.length > 0 };
   return { ...DONE, problem: edit.reason === "not open" ? "" : edit.error };
@@ -91,10 +93,10 @@ async function edited(editing: Promise<AckEdit>): Promise<Changed> {
 
 async function silence(
   { topic, id }: AckClaim,
-  { silence: { possible } }: OpenAlert,
+  { silence: { possible } }: FiringAlertView,
   author: string,
   { clock, silences }: HttpServices,
-): Promise<Changed> {
+): Promise<ActionResult> {
   if (possible === undefined) return DONE;
   const is = { isRegex: false, isEqual: true };
   const edit = await silences.create({
@@ -107,12 +109,15 @@ async function silence(
     startsNow: true,
     endsByClock: true,
     author,
-    comment: MADE_HERE,
+    comment: ACK_PAGE_SILENCE_COMMENT,
   });
   return edit.kind === "done" ? DONE : { ...DONE, problem: edit.error };
 }
 
-async function undo({ silence: { own } }: OpenAlert, { silences }: HttpServices): Promise<Changed> {
+async function undo(
+  { silence: { own } }: FiringAlertView,
+  { silences }: HttpServices,
+): Promise<ActionResult> {
   if (own !== undefined) await silences.expire(own.id);
   return DONE;
 }

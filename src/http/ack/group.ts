@@ -1,4 +1,4 @@
-/** The alerts of a message about several, for the person who opens the address in it. */
+/** Loads and acknowledges the alerts of a grouped notification. */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
@@ -6,50 +6,50 @@ import type { EventState } from "#alert/event.ts";
 import { hadBegun } from "#alert/incident.ts";
 import { INFO } from "#alert/level.ts";
 import type { HttpServices } from "../services.ts";
-import { isOf, type Visitor } from "./ack-view.ts";
-import { type Changed, draftOf } from "./changes.ts";
+import { isAssignee, type Visitor } from "./ack-view.ts";
+import { type ActionResult, draftOf } from "./changes.ts";
 
 export interface GroupAlert {
   readonly state: EventState;
   readonly ack: Acknowledgement | undefined;
-  /** Is it the visitor who has the alert? */
+  /** The visitor is the assignee. */
   readonly isYours: boolean;
 }
 
-/** The open alerts for which the handler has sent a notification, the worst first. */
-export async function groupOf(
+/** The group's firing alerts that the handler has sent, most severe first. */
+export async function loadGroupAlerts(
   claim: AckClaim,
   visitor: Visitor,
   { acks, delivery, topicReads }: HttpServices,
 ): Promise<readonly GroupAlert[]> {
   const { topic, tags: shared = {}, time, handler } = claim;
   const states = (await topicReads.events(topic, INFO)) ?? [];
-  const stories = await topicReads.stories(topic);
-  const wasTold = (id: string): boolean => {
-    const { handlers = [] } = stories?.get(id) ?? delivery.story(topic, id) ?? {};
+  const timelines = await topicReads.stories(topic);
+  const wasSent = (id: string): boolean => {
+    const { handlers = [] } = timelines?.get(id) ?? delivery.story(topic, id) ?? {};
     return handlers.some((end) => end.handler === handler && end.outcome === "told");
   };
   return states
     .filter((state) => {
       const { tags = {} } = state;
       const isOfGroup = Object.entries(shared).every(([tag, value]) => (tags[tag] ?? "") === value);
-      return isOfGroup && hadBegun(state, time) && wasTold(state.id);
+      return isOfGroup && hadBegun(state, time) && wasSent(state.id);
     })
     .map((state) => {
       const ack = acks.of({ topic, id: state.id }, state);
-      return { state, ack, isYours: ack !== undefined && isOf(ack, claim, visitor) };
+      return { state, ack, isYours: ack !== undefined && isAssignee(ack, claim, visitor) };
     })
     .sort((a, b) => b.state.level - a.state.level);
 }
 
-/** Takes what nobody has, or gives back what the visitor has. */
-export async function changeGroup(
+/** Acknowledges all unacknowledged alerts, or unacknowledges the visitor's own. */
+export async function applyGroupAction(
   claim: AckClaim,
   action: string,
   alerts: readonly GroupAlert[],
   visitor: Visitor,
   { acks }: HttpServices,
-): Promise<Changed> {
+): Promise<ActionResult> {
   const changed = { problem: "", isPartial: false };
   for (const alert of alerts) {
     const name = { topic: claim.topic, id: alert.state.id };

@@ -1,4 +1,4 @@
-/** The common parts of answer pages: the frame, and the pieces that they are made of. */
+/** HTML building blocks for the acknowledgement pages. */
 
 import { withAckAddress } from "#alert/acks/ack-url.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
@@ -9,14 +9,14 @@ import { answerPage } from "../../ui/ack/answer-page.ts";
 import base from "../../ui/base.css" with { type: "text" };
 import parts from "../../ui/parts.css" with { type: "text" };
 import theme from "../../ui/theme.css" with { type: "text" };
-import { NOBODY_KNOWN } from "./changes.ts";
+import { ANONYMOUS_USER } from "./changes.ts";
 
 export const STYLE = [theme, base, parts, ack].join("\n");
 export const SCRIPT = `(${answerPage.toString()})()`;
 
 export const text = (given: string): string => Bun.escapeHTML(given);
 
-export function framed(title: string, main: string): string {
+export function htmlDocument(title: string, main: string): string {
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1, viewport-fit=cover">
@@ -27,22 +27,22 @@ export function framed(title: string, main: string): string {
 }
 
 export const nameOf = ({ who, isVerified }: Acknowledgement): string => {
-  if (who === NOBODY_KNOWN) return "Somebody";
+  if (who === ANONYMOUS_USER) return "Somebody";
   return isVerified ? text(who) : `${text(who)} <small>(not verified)</small>`;
 };
 
-export const button = (action: string, label: string, look = "act large"): string =>
-  `<button class="${look}" name="do" value="${action}"><span>${label}</span></button>`;
+export const button = (action: string, label: string, classes = "act large"): string =>
+  `<button class="${classes}" name="do" value="${action}"><span>${label}</span></button>`;
 
-export const reply = (said: string, look = "reply alone"): string =>
-  `<section class="${look}" tabindex="-1" data-answer>${said}</section>`;
+export const reply = (html: string, classes = "reply alone"): string =>
+  `<section class="${classes}" tabindex="-1" data-answer>${html}</section>`;
 
-export const footer = (said: string): string => `<footer>${said}</footer>`;
+export const footer = (html: string): string => `<footer>${html}</footer>`;
 
-export const fact = (sign: SignName, said: string, more: string): string =>
-  `<div class="taken" tabindex="-1" data-answer><p class="big">${signOf(sign)}<span>${said}</span></p><p>${more}</p></div>`;
+export const statusBlock = (sign: SignName, html: string, more: string): string =>
+  `<div class="taken" tabindex="-1" data-answer><p class="big">${signOf(sign)}<span>${html}</span></p><p>${more}</p></div>`;
 
-export const mark = (level: string): string =>
+export const levelIcon = (level: string): string =>
   `<span class="mark ${level}" aria-hidden="true"></span>`;
 
 export const SIGNS = {
@@ -57,21 +57,24 @@ export type SignName = keyof typeof SIGNS;
 export const signOf = (name: SignName): string =>
   `<svg class="sign ${name}" viewBox="0 0 12 12" aria-hidden="true"><path d="${SIGNS[name]}"/></svg>`;
 
-/** The script makes it the reader's time; `word` goes before a time of day, or with a day before it. */
+/**
+ * A `<time>` element that the page's script converts to local time. `word` is the preposition to
+ * put before it.
+ */
 export function at(time: Time, word = ""): string {
   const utc = formatTime(Math.round(time.ms), 0);
   const lead = word === "" ? "" : `at `;
   return `<time datetime="${utc}" data-word="${word}">${lead}${utc.slice(11, 16)} UTC</time>`;
 }
 
-export function lengthText(ms: number): string {
+export function formatDuration(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / MINUTE_MS));
   if (minutes < 120) return `${minutes} min`;
   const hours = Math.round(minutes / 60);
   return hours < 48 ? `${hours} h` : `${Math.round(hours / 24)} days`;
 }
 
-/** Stored texts name the alert's own page where a notification has an address of this one. */
+/** Removes the acknowledgement URL from a message, and collapses white space. */
 export function plain(message: string): string {
   return withAckAddress(message, " ").replace(/\s+/g, " ").trim();
 }

@@ -1,4 +1,4 @@
-/** `/ack/calendar/<token>.ics`: a rota as a calendar, for programs that subscribe to it. */
+/** `/ack/calendar/<token>.ics`: a rota as an iCalendar feed. */
 
 import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
 import { calendarText } from "#oncall/ical/calendar-text.ts";
@@ -12,8 +12,8 @@ const HEADERS = {
   "X-Robots-Tag": "noindex, nofollow",
 } as const;
 
-/** `undefined`: the address opens nothing. */
-export function answerCalendar(
+/** Returns `undefined` for an invalid token. */
+export function calendarResponse(
   method: string,
   path: string,
   { clock, oncall }: HttpServices,

@@ -1,8 +1,10 @@
 /**
- * `/ack/<token>/key`: Twilio says which key somebody pressed who was called for an alert. Any key takes it.
+ * `/ack/<token>/key`: Twilio's callback for a key press during a voice call. Any key acknowledges
+ * the alert.
  *
- * The token proves that a member made the call, and for which alert; the signature, that Twilio asks. The acknowledgement remembers
- * the calls that took the alert, so a request that comes again changes nothing, also when others have had the alert since.
+ * The token identifies the alert, and the signature proves that the request is from Twilio. The
+ * acknowledgement records the call, so a replayed request has no effect, even if the assignee has
+ * changed since.
  */
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";
@@ -14,12 +16,12 @@ import { ACK_PATH, KEY_PATH } from "#lib/http/ack-path.ts";
 import { CALL_FORM_BYTES_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
 import type { HttpServices } from "../services.ts";
-import { situationOf } from "./ack-view.ts";
-import { groupOf } from "./group.ts";
+import { loadAckView } from "./ack-view.ts";
+import { loadGroupAlerts } from "./group.ts";
 
 const HEADERS = { "Content-Type": "text/xml; charset=utf-8", "Cache-Control": "no-store" } as const;
 
-export async function answerCall(
+export async function handleVoiceKey(
   request: Request,
   { token, claim }: { readonly token: string; readonly claim: AckClaim },
   services: HttpServices,
@@ -40,47 +42,51 @@ export async function answerCall(
     });
     return new Response("The signature does not fit.\n", { status: 403 });
   }
-  const said = await press(claim, form, services);
-  return new Response(sayOnce(said), { headers: HEADERS });
+  const speech = await acknowledgeByKey(claim, form, services);
+  return new Response(sayOnce(speech), { headers: HEADERS });
 }
 
-/** Takes the alert if a key was pressed. Returns the text that the called person hears. */
-async function press(
+/** Acknowledges the alert if a key was pressed. Returns the text to speak. */
+async function acknowledgeByKey(
   claim: AckClaim,
   form: URLSearchParams,
   services: HttpServices,
 ): Promise<string> {
   const call = callId(form.get("CallSid") ?? "");
-  if (claim.tags !== undefined) return pressForAll(claim, { call, form }, services);
-  const situation = await situationOf(claim, { browser: call, name: "" }, services);
-  if (situation.kind === "over") return "This alert is over. Nothing is left to do.";
-  if (situation.kind !== "open") return "This call is of an earlier alert. Nothing was taken.";
-  const { ack, isYours } = situation;
-  if (ack !== undefined) return isYours ? YOURS : `${nameOf(ack)} has this alert already.`;
+  if (claim.tags !== undefined) return acknowledgeGroupByKey(claim, { call, form }, services);
+  const view = await loadAckView(claim, { browser: call, name: "" }, services);
+  if (view.kind === "over") return "This alert is over. Nothing is left to do.";
+  if (view.kind !== "open") return "This call is of an earlier alert. Nothing was taken.";
+  const { ack, isYours } = view;
+  if (ack !== undefined) return isYours ? ACKNOWLEDGED : `${nameOf(ack)} has this alert already.`;
   if (services.acks.last(claim)?.calls?.includes(call) === true)
     return "This call has taken the alert before.";
   if ((form.get("Digits") ?? "") === "") return "No key was pressed.";
   const edit = await services.acks.take(claim, draftOf(claim, call));
-  return edit.kind === "done" ? YOURS : NOT_TAKEN;
+  return edit.kind === "done" ? ACKNOWLEDGED : ACK_FAILED;
 }
 
-/** For a call about several alerts: a key takes those that nobody has. */
-async function pressForAll(
+/** For a grouped call, a key press acknowledges all unacknowledged alerts. */
+async function acknowledgeGroupByKey(
   claim: AckClaim,
   { call, form }: { readonly call: string; readonly form: URLSearchParams },
   services: HttpServices,
 ): Promise<string> {
   const { acks } = services;
-  const alerts = await groupOf(claim, { browser: call, name: "" }, services);
+  const alerts = await loadGroupAlerts(claim, { browser: call, name: "" }, services);
   if (alerts.length === 0) return "These alerts are over. Nothing is left to do.";
-  const free = alerts
+  const unacknowledged = alerts
     .filter(({ ack }) => ack === undefined)
     .map(({ state }) => ({ topic: claim.topic, id: state.id }))
     .filter((name) => acks.last(name)?.calls?.includes(call) !== true);
-  if (free.length === 0) return "Somebody has these alerts already.";
+  if (unacknowledged.length === 0) return "Somebody has these alerts already.";
   if ((form.get("Digits") ?? "") === "") return "No key was pressed.";
-  const edits = await Promise.all(free.map((name) => acks.take(name, draftOf(claim, call))));
-  return edits.every(({ kind }) => kind === "done") ? "You have these alerts. Goodbye." : NOT_TAKEN;
+  const edits = await Promise.all(
+    unacknowledged.map((name) => acks.take(name, draftOf(claim, call))),
+  );
+  return edits.every(({ kind }) => kind === "done")
+    ? "You have these alerts. Goodbye."
+    : ACK_FAILED;
 }
 
 function draftOf({ handler, person }: AckClaim, call: string): AckDraft {
@@ -94,13 +100,13 @@ function draftOf({ handler, person }: AckClaim, call: string): AckDraft {
   };
 }
 
-const NOT_TAKEN = "Not all was taken. Answer in the web pages.";
+const ACK_FAILED = "Not all was taken. Answer in the web pages.";
 
-const YOURS = "You have this alert. Goodbye.";
+const ACKNOWLEDGED = "You have this alert. Goodbye.";
 
 const nameOf = ({ who }: Acknowledgement): string => who.slice(0, 60);
 
-/** Stands where browsers have their mark, which is shorter. */
+/** Used in place of a browser ID. It is longer, so the two cannot collide. */
 function callId(sid: string): string {
   return `call ${new Bun.CryptoHasher("sha256").update(sid).digest("hex").slice(0, 16)}`;
 }

@@ -1,8 +1,8 @@
-/** Memory under the names that readers of Go's statistics look for, as far as this runtime knows them. */
+/** Memory statistics under the names of Go's `memstats`, for tools written for upstream. */
 
 import type { ProcessMemory } from "../services.ts";
 
-/** In the order of Go's `memstats`, bytes; what this runtime does not know is zero. */
+/** In Go's field order. Values that this runtime does not provide are zero. */
 export function goMemory({ rss, heapTotal, heapUsed }: ProcessMemory) {
   return {
     Alloc: heapUsed,

@@ -1,8 +1,8 @@
 /**
- * Counts requests, and refused ones by reason. The statistic `http` shows the counters, so that no refusal stays unseen.
+ * Counts HTTP requests and rejections for the `http` statistic.
  *
- * Each set of services has its own counters, so two servers in one process count separately. Only the memory of unfinished
- * bodies, which they share, is counted for both.
+ * Counters are per server. Only the memory for partly received bodies is shared by all servers in
+ * the process.
  */
 
 import { SENDERS_NAMED_MAX } from "../limits.ts";
@@ -15,16 +15,16 @@ class HttpCounters {
   denied = 0;
   /** 413, 414 and 431. */
   tooLarge = 0;
-  /** 503: too much is waiting, or too many are at work. */
+  /** 503. */
   overloaded = 0;
   /** Other 5xx. */
   failed = 0;
-  /** Lines of writes that were no UTF-8 and were read as Windows-1252. */
+  /** Written lines that were not UTF-8 and were decoded as Windows-1252. */
   recoded = 0;
-  /** The senders of such lines that were named in the log. */
+  /** Clients that have already been logged for sending such lines. */
   readonly #recodedFrom = new Set<string>();
 
-  /** Counts such lines; true when the sender is to be named, which it is once. */
+  /** Returns true the first time for each client, so that the caller logs a warning once. */
   countRecoded(lines: number, sender: string): boolean {
     this.recoded += lines;
     const isNew = !this.#recodedFrom.has(sender) && this.#recodedFrom.size < SENDERS_NAMED_MAX;
@@ -55,7 +55,7 @@ export function httpCounters(services: object): HttpCounters {
 
 export function httpStatistic(services: object): Statistic {
   const { requests, denied, tooLarge, overloaded, failed, recoded } = httpCounters(services);
-  const { givenUp, bytes } = unfinishedBodies;
+  const { evicted: givenUp, bytes } = unfinishedBodies;
   return {
     name: "http",
     tags: {},
@@ -65,7 +65,7 @@ export function httpStatistic(services: object): Statistic {
       requests_too_large: tooLarge,
       requests_overloaded: overloaded,
       requests_failed: failed,
-      // A new sender's word, not an everyday figure: it is there when it says something.
+      // Omitted when zero, because it is rarely relevant.
       ...(recoded > 0 ? { lines_recoded: recoded } : {}),
       bodies_given_up: givenUp,
       bodies_unfinished_bytes: bytes,

@@ -1,17 +1,17 @@
 /**
- * The metrics of `/metrics`, with names and units as Prometheus expects them, and the counters of `debug/vars` from which they
- * are made.
+ * Defines the metrics of `/metrics` in terms of the counters of `/debug/vars`, with Prometheus
+ * names and units.
  *
- * The list has what people watch or need to find a cause; `debug/vars` has the rest.
+ * Only metrics that are useful for monitoring and diagnosis are included.
  */
 
 export interface MetricFamily {
-  /** Without `_total`, which counters end in. */
+  /** Without the `_total` suffix of counters. */
   readonly name: string;
   readonly type: "counter" | "gauge";
   readonly help: string;
   readonly statistic: string;
-  /** Label → tag of the statistic. Samples whose labels are equal are one, with their sum. */
+  /** Maps each label to a tag of the statistic. Samples with equal labels are summed. */
   readonly labels?: Readonly<Record<string, string>>;
   /** The counter, or several that differ in a label: `{ level: { crit: "crits_triggered" } }`. */
   readonly value: string | Readonly<Record<string, Readonly<Record<string, string>>>>;

@@ -1,13 +1,13 @@
-/** Statistics in the text forms of Prometheus and OpenMetrics. */
+/** Renders statistics in the Prometheus and OpenMetrics text formats. */
 
 import type { Pace } from "#lib/yield.ts";
 import { LongText } from "../middleware/long-list.ts";
 import type { Statistic } from "../services.ts";
 import type { MetricFamily } from "./metric-families.ts";
 
-export type MetricsForm = "prometheus" | "openmetrics";
+export type MetricsFormat = "prometheus" | "openmetrics";
 
-/** A family with its samples by labels, `{task="a"}` or nothing. */
+/** `samples` is keyed by the rendered labels, such as `{task="a"}`. */
 export interface Metric extends Pick<MetricFamily, "name" | "type" | "help"> {
   readonly samples: ReadonlyMap<string, number>;
 }
@@ -56,7 +56,7 @@ function countersOf(
   );
 }
 
-/** `{a="b"}`, or nothing without labels. */
+/** Renders `{a="b"}`, or an empty string if there are no labels. */
 export function labelText(labels: Labels): string {
   const texts = labels.map(([name, value]) => `${name}="${escaped(value)}"`);
   return texts.length === 0 ? "" : `{${texts.join(",")}}`;
@@ -66,10 +66,10 @@ function escaped(value: string): string {
   return value.replaceAll("\\", "\\\\").replaceAll("\n", "\\n").replaceAll('"', '\\"');
 }
 
-/** The two forms differ in what a counter is called, and in the end. */
+/** The two formats differ only in the family name of counters and the `# EOF` line. */
 export async function metricsText(
   metrics: readonly Metric[],
-  form: MetricsForm,
+  form: MetricsFormat,
   pace: Pace,
 ): Promise<LongText> {
   const text = new LongText();

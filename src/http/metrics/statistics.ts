@@ -1,8 +1,6 @@
 /**
- * The counters of everything this daemon does, as `debug/vars` shows them and as they go into the stream.
- *
- * One list for both, so that what a task sees and what people see never differ. Collected anew each time:
- * nothing is kept.
+ * Collects the daemon's statistics. `/debug/vars` and the internal stats stream both use this, so
+ * they always agree.
  */
 
 import { OK } from "#alert/level.ts";
@@ -14,7 +12,10 @@ import { httpStatistic } from "./http-counters.ts";
 /** The services that provide the counters. */
 export type StatisticSources = Pick<HttpServices, "engine" | "tasks" | "topics" | "statistics">;
 
-/** Without the tags that name this member. Those of other names than are wanted may be missing: tasks may be many. */
+/**
+ * The result lacks the member's identity tags. Statistics that `isWanted` rejects may be skipped,
+ * which saves time with many tasks.
+ */
 export function statisticsOf(
   services: StatisticSources,
   isWanted: (name: string) => boolean,
@@ -22,7 +23,9 @@ export function statisticsOf(
   return [...(isWanted("nodes") ? allNodes(services) : []), ...otherStatistics(services, isWanted)];
 }
 
-/** The same for who asks: a hundred thousand tasks have half a million nodes, and others have their turn in between. */
+/**
+ * Like `statisticsOf`, but yields to the event loop, because 100,000 tasks can have 500,000 nodes.
+ */
 export async function gatherStatistics(
   services: StatisticSources,
   pace: Pace,

@@ -1,10 +1,12 @@
 /**
- * Checks the credentials and the permissions of a request.
+ * Authenticates and authorizes requests.
  *
- * With users, every request needs credentials. While there is no administrator, one request from this machine needs none:
- * creating a user, so that enabling authentication locks nobody out. Without users ([auth] is not enabled) a name proves nothing.
- * It may write points, so agents that send a name continue to work. All other requests must come from this machine, and are
- * refused when a shared secret or the token of a subscription exists, because clients can use these instead.
+ * With a user store, every request needs credentials. The exception is creating a user from this
+ * host while there is no administrator, so that enabling authentication locks nobody out.
+ *
+ * Without a user store (`[auth]` is disabled), a username cannot be verified. It may write points,
+ * so that agents keep working. Other requests must come from this host, and are rejected if a
+ * shared secret or subscription token exists, because clients can use those instead.
  */
 
 import { readBearer } from "#auth/bearer.ts";
@@ -23,25 +25,27 @@ import { pageUser } from "./page-session.ts";
 import { requestPath } from "./request-path.ts";
 
 /** The origin of a request, and its purpose. */
-export interface Asker {
+export interface Requester {
   readonly address: string;
-  /** From this machine, and not passed on by a proxy. */
+  /** The request comes directly from this host, not through a proxy. */
   isLocal(): boolean;
   readonly isWrite: boolean;
 }
 
-/** Throws 401 with the exact text when there are no credentials or bad ones; 503 when too many are checked. */
+/**
+ * Throws 401 for missing or invalid credentials, and 503 if too many password checks are queued.
+ */
 export async function authenticate(
   request: Request,
   offered: Offered,
-  asker: Asker,
+  requester: Requester,
   services: HttpServices,
 ): Promise<Principal> {
-  if (isFirstUser(request, asker, services)) return administrator("-");
-  // Any page may write points, so a write proves nothing about the page.
-  const atPage =
-    offered.authorization === null && !asker.isWrite ? pageUser(request, services) : undefined;
-  if (atPage !== undefined) return atPage;
+  if (isFirstUser(request, requester, services)) return administrator("-");
+  // Writes are exempt from CSRF checks, so they must not be authorized by the session cookie.
+  const sessionUser =
+    offered.authorization === null && !requester.isWrite ? pageUser(request, services) : undefined;
+  if (sessionUser !== undefined) return sessionUser;
   const credentials = readCredentials(offered);
   switch (credentials.kind) {
     case "none":
@@ -49,22 +53,22 @@ export async function authenticate(
     case "bearer":
       return bearer(credentials.token, services);
     case "subscription":
-      return subscriber(credentials.token, asker, services);
+      return subscriber(credentials.token, requester, services);
     case "password":
-      return login(credentials, asker, services);
+      return login(credentials, requester, services);
   }
 }
 
 /**
- * Clients of InfluxDB 2 send `Token user:password` where they talk to a server with users; the header as Basic.
- * Other headers are given back as they are.
+ * Converts `Token user:password`, which InfluxDB 2 clients send, to Basic authentication. Other
+ * headers are returned unchanged.
  */
 export function basicOfToken(authorization: string | null): string | null {
   const token = /^Token ([^ ]*:[^ ]*)$/.exec(authorization ?? "")?.[1];
   return token === undefined ? authorization : `Basic ${Buffer.from(token).toString("base64")}`;
 }
 
-/** Throws 403 when the user may not do this. `path` is below the API root. */
+/** Throws 403 if the user lacks the permission. `path` is relative to the API root. */
 export function authorize(user: Principal, method: string, path: string, query: string): void {
   const privilege = privilegeOf(method);
   if (privilege === undefined) return;
@@ -100,13 +104,13 @@ export function authorizeWrite(user: Principal, database: string): void {
   throw unauthorized(`${name} user is not authorized to write to database ${db}`);
 }
 
-/** `resources/users.ts` logs who was made. */
-function isFirstUser(request: Request, asker: Asker, { users }: HttpServices): boolean {
+/** True for the request that creates the first administrator. `resources/users.ts` logs it. */
+function isFirstUser(request: Request, requester: Requester, { users }: HttpServices): boolean {
   const { method, url } = request;
   if (users === undefined || method !== "POST") return false;
   const isUsers = /^\/kapacitor\/v1(preview)?\/users$/.test(requestPath(url).path);
   if (!isUsers || users.hasAdmin()) return false;
-  if (!asker.isLocal())
+  if (!requester.isLocal())
     throw unauthorized(
       "there is no administrator yet; the first is made on the daemon's machine: kapacitor user add NAME -admin",
     );
@@ -123,40 +127,40 @@ async function bearer(token: string, services: HttpServices): Promise<Principal>
   return user;
 }
 
-function subscriber(token: string, asker: Asker, services: HttpServices): Principal {
+function subscriber(token: string, requester: Requester, services: HttpServices): Principal {
   const permission = services.subscriptions.permissionOf(token);
   if (permission !== undefined)
     return { name: SUBSCRIBER, isAdmin: false, permissions: [permission] };
-  if (services.users === undefined) return unproven(SUBSCRIBER, asker, services);
+  if (services.users === undefined) return unverifiedUser(SUBSCRIBER, requester, services);
   throw unauthorized("invalid subscription token");
 }
 
-/** Throws 401 for a wrong name or password, 503 when too many are checked. */
+/** Throws 401 for a wrong name or password, and 503 if too many password checks are queued. */
 export async function login(
   { name, password }: { readonly name: string; readonly password: string },
-  asker: Asker,
+  requester: Requester,
   services: HttpServices,
 ): Promise<Principal> {
   if (name === "") throw unauthorized("username required");
-  if (services.users === undefined) return unproven(name, asker, services);
-  const user = await verified(name, password, asker.address, services.users);
+  if (services.users === undefined) return unverifiedUser(name, requester, services);
+  const user = await verifyPassword(name, password, requester.address, services.users);
   if (user === undefined) throw unauthorized("authorization failed");
   return user;
 }
 
-/** Somebody whose word is all there is. */
-function unproven(name: string, asker: Asker, services: HttpServices): Principal {
-  if (asker.isWrite) return { name, isAdmin: false, permissions: ["write_points"] };
+/** Handles a username that cannot be verified because there is no user store. */
+function unverifiedUser(name: string, requester: Requester, services: HttpServices): Principal {
+  if (requester.isWrite) return { name, isAdmin: false, permissions: ["write_points"] };
   const { settings, subscriptions } = services;
   if (settings.sharedSecret !== "" || subscriptions.hasTokens())
     throw unauthorized("authorization failed");
-  if (asker.isLocal()) return administrator(name);
+  if (requester.isLocal()) return administrator(name);
   throw unauthorized(
     "there are no users, so only the daemon's machine is answered: set [auth] enabled = true and add users",
   );
 }
 
-async function verified(
+async function verifyPassword(
   name: string,
   password: string,
   address: string,

@@ -1,70 +1,70 @@
 /**
- * Limits the memory for unfinished request bodies of all clients together.
+ * Limits the total memory of partly received request bodies.
  *
- * A body counts with the bytes that have arrived, not with the length that it announces, so a client that sends nothing occupies
- * nothing. When the sum exceeds the limit, the body that has waited longest for its next part is given up: clients that have
- * stopped sending make room for those that continue. No timer is needed.
+ * Only bytes that have arrived count, so a client that sends nothing uses nothing. Over the limit,
+ * the body that has been idle longest is evicted. Stalled clients thus make room for active ones,
+ * without a timer.
  */
 
 /** One body that is being received. */
 export interface ReceivedBody {
-  /** Counts a part that arrived; false when this body was given up, then or before. */
-  take(bytes: number): boolean;
-  /** The body is complete or abandoned: its bytes count no longer. */
+  /** Accounts for a received chunk. Returns false if this body has been evicted. */
+  add(bytes: number): boolean;
+  /** Releases the body's bytes once it is complete or abandoned. */
   close(): void;
 }
 
-interface Held {
+interface Entry {
   bytes: number;
-  readonly giveUp: () => void;
+  readonly abort: () => void;
 }
 
 export class BodyBudget {
   readonly #bytesMax: number;
-  /** In the order of their last parts, longest ago first. */
-  readonly #held = new Set<Held>();
+  /** Ordered by last activity, oldest first. */
+  readonly #entries = new Set<Entry>();
   #bytes = 0;
-  /** Bodies given up since start. */
-  givenUp = 0;
+  /** The number of bodies evicted so far. */
+  evicted = 0;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
-  /** Bytes of unfinished bodies held now. */
+  /** The total size of the partly received bodies. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** `giveUp` is called at most once, when this body has to make room. */
-  open(giveUp: () => void): ReceivedBody {
-    const held: Held = { bytes: 0, giveUp };
-    this.#held.add(held);
+  /** `abort` is called at most once, if the body is evicted. */
+  open(abort: () => void): ReceivedBody {
+    const entry: Entry = { bytes: 0, abort };
+    this.#entries.add(entry);
     return {
-      take: (bytes) => {
-        if (!this.#held.delete(held)) return false;
-        this.#held.add(held);
-        held.bytes += bytes;
+      add: (bytes) => {
+        if (!this.#entries.delete(entry)) return false;
+        this.#entries.add(entry);
+        entry.bytes += bytes;
         this.#bytes += bytes;
-        while (this.#bytes > this.#bytesMax) this.#giveUpStalest();
-        return this.#held.has(held);
+        while (this.#bytes > this.#bytesMax) this.#evictStalest();
+        return this.#entries.has(entry);
       },
-      close: () => this.#drop(held),
+      close: () => this.#drop(entry),
     };
   }
 
-  #giveUpStalest(): void {
-    for (const stalest of this.#held) {
-      // A body of which nothing has arrived would free no memory.
+  #evictStalest(): void {
+    for (const stalest of this.#entries) {
+      // Evicting an empty body would free no memory.
       if (stalest.bytes === 0) continue;
       this.#drop(stalest);
-      this.givenUp++;
-      stalest.giveUp();
+      this.evicted++;
+      stalest.abort();
       return;
     }
   }
 
-  #drop(held: Held): void {
-    if (this.#held.delete(held)) this.#bytes -= held.bytes;
+  #drop(entry: Entry): void {
+    if (this.#entries.delete(entry)) this.#bytes -= entry.bytes;
   }
 }

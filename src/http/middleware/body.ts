@@ -1,8 +1,8 @@
 /**
- * Request bodies: read with a bound, unpacked with a bound, decoded without regard to the content type.
+ * Reads, decompresses and parses request bodies within size limits, ignoring the content type.
  *
- * JSON is read like a stream: the first value counts and whatever follows it is ignored, because clients
- * of the original may send a line feed or a second value.
+ * As with Go's JSON decoder, only the first JSON value counts, because upstream's clients may send
+ * trailing data.
  */
 
 import type { TSchema } from "@sinclair/typebox";
@@ -20,12 +20,12 @@ import {
 } from "../limits.ts";
 import { BodyBudget } from "./body-budget.ts";
 
-/** Of all servers in this process: they share its memory. */
+/** Shared by all servers in this process. */
 export const unfinishedBodies = new BodyBudget(BODIES_BYTES_MAX);
 
 /**
- * The whole body. Throws 413 beyond `bytesMax`, also for a body that does not say how long it is, and 503 when it is
- * given up because too much of unfinished bodies is held.
+ * Reads the whole body. Throws 413 if it exceeds `bytesMax`, and 503 if it is evicted from the
+ * budget.
  */
 export function readBody(
   request: Request,
@@ -38,7 +38,7 @@ export function readBody(
   return isSmall ? readWhole(request, bytesMax) : readLarge(request, size, bytesMax, budget);
 }
 
-/** `size` is the announced one, infinite where none was. */
+/** `size` is the Content-Length, or infinity if there is none. */
 async function readLarge(
   request: Request,
   size: number,
@@ -46,22 +46,22 @@ async function readLarge(
   budget: BodyBudget,
 ): Promise<Uint8Array> {
   if (size !== Number.POSITIVE_INFINITY && size > bytesMax) throw bodyTooLarge(bytesMax);
-  const hasRoom = size <= WHOLE_BODY_BYTES_MAX && announced + size <= WHOLE_BODIES_BYTES_MAX;
+  const hasRoom = size <= WHOLE_BODY_BYTES_MAX && reservedBytes + size <= WHOLE_BODIES_BYTES_MAX;
   if (!hasRoom) {
-    // Looked at only here: a body that was asked for as a stream is never again received at once.
+    // Access `body` only here: doing so switches the request to the slower streaming mode.
     const { body } = request;
-    return body === null ? readWhole(request, bytesMax) : readParts(body, bytesMax, budget);
+    return body === null ? readWhole(request, bytesMax) : readChunks(body, bytesMax, budget);
   }
-  announced += size;
+  reservedBytes += size;
   try {
     return await readWhole(request, bytesMax);
   } finally {
-    announced -= size;
+    reservedBytes -= size;
   }
 }
 
-/** Bytes announced by larger bodies that are being received at once. */
-let announced = 0;
+/** The total Content-Length of the larger bodies that are being read in one call. */
+let reservedBytes = 0;
 
 async function readWhole(request: Request, bytesMax: number): Promise<Uint8Array> {
   let buffer: ArrayBuffer;
@@ -74,38 +74,38 @@ async function readWhole(request: Request, bytesMax: number): Promise<Uint8Array
   return new Uint8Array(buffer);
 }
 
-/** Smaller bodies are no weight, and giving one back costs a twentieth of its write. */
+/** Releasing a smaller body is not worth it: that costs a twentieth of the write. */
 const RELEASED_BYTES_MIN = 4_096;
 
 /**
- * Gives a body's memory back at once; nobody may look at the bytes again. The collector does not feel their weight: at
- * 300 MB/s a gigabyte of dead bodies could wait for it.
+ * Frees a body's memory immediately, so the bytes must not be used afterwards. The garbage
+ * collector does not account for these buffers, and at 300 MB/s it can let a gigabyte pile up.
  */
 export function releaseBody({ buffer, byteLength }: Uint8Array): void {
   if (byteLength < RELEASED_BYTES_MIN) return;
-  // A part of a larger buffer may not be the only one.
+  // A view into a larger buffer may share it with other data.
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0);
 }
 
-async function readParts(
+async function readChunks(
   body: ReadableStream<Uint8Array>,
   bytesMax: number,
   budget: BodyBudget,
 ): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   let total = 0;
-  let givenUp = false;
+  let isEvicted = false;
   const reader = body.getReader();
   const cancel = (): void => void reader.cancel().catch(() => {});
-  const held = budget.open(() => {
-    givenUp = true;
+  const reservation = budget.open(() => {
+    isEvicted = true;
     cancel();
   });
   try {
     for (;;) {
-      const part = await nextPart(reader);
-      if (part === undefined && !givenUp) return Buffer.concat(parts, total);
-      if (part === undefined || !held.take(part.length)) throw bodyGivenUp();
+      const part = await nextChunk(reader);
+      if (part === undefined && !isEvicted) return Buffer.concat(parts, total);
+      if (part === undefined || !reservation.add(part.length)) throw bodyEvicted();
       total += part.length;
       if (total > bytesMax) throw bodyTooLarge(bytesMax);
       parts.push(part);
@@ -114,12 +114,12 @@ async function readParts(
     cancel();
     throw error;
   } finally {
-    held.close();
+    reservation.close();
   }
 }
 
-/** Undefined at the end of the body, or when it was given up. */
-async function nextPart(
+/** Returns `undefined` at the end of the body, or after eviction. */
+async function nextChunk(
   reader: ReadableStreamDefaultReader<Uint8Array>,
 ): Promise<Uint8Array | undefined> {
   try {
@@ -129,7 +129,7 @@ async function nextPart(
   }
 }
 
-function bodyGivenUp(): ApiError {
+function bodyEvicted(): ApiError {
   return new ApiError(
     503,
     "too much of unfinished request bodies is held, and this one waited longest for its next part",
@@ -140,19 +140,19 @@ function bodyTooLarge(bytesMax: number): ApiError {
   return tooLarge(`request body is too large, at most ${bytesMax} bytes are accepted`);
 }
 
-/** Larger packed bodies are unpacked beside the event loop: up to a thousand times as much comes of them. */
-const UNPACKED_AT_ONCE_MAX = 16 * 1024;
+/** Larger bodies are decompressed off the event loop, because they can expand a thousandfold. */
+const SYNC_GUNZIP_BYTES_MAX = 16 * 1024;
 
-/** Unpacks gzip. Throws, or rejects with, 400 `gzip: …` for bad data and 413 when it unpacks to more than `bytesMax`. */
-export function unpack(bytes: Uint8Array, bytesMax: number): Uint8Array | Promise<Uint8Array> {
+/** Throws or rejects with 400 for invalid data, and with 413 if the result exceeds `bytesMax`. */
+export function gunzipBody(bytes: Uint8Array, bytesMax: number): Uint8Array | Promise<Uint8Array> {
   if (bytes.length === 0) throw badRequest("EOF");
   if (bytes[0] !== 0x1f || bytes[1] !== 0x8b || bytes[2] !== 8) {
     throw badRequest("gzip: invalid header");
   }
-  // A start is spared what the runtime loads for it.
+  // Loaded lazily to keep startup fast.
   const { gunzip, gunzipSync } = process.getBuiltinModule("node:zlib");
   const options = { maxOutputLength: bytesMax };
-  if (bytes.length > UNPACKED_AT_ONCE_MAX) {
+  if (bytes.length > SYNC_GUNZIP_BYTES_MAX) {
     return new Promise((resolve, reject) => {
       gunzip(bytes, options, (error, unpacked) =>
         error ? reject(gzipError(error, bytesMax)) : resolve(unpacked),
@@ -176,10 +176,13 @@ function gzipError(error: unknown, bytesMax: number): ApiError {
 
 export type FirstJson =
   | { readonly ok: true; readonly value: unknown }
-  /** `EOF` for an empty body, `unexpected EOF` for a cut one, else what is wrong. */
+  /** `EOF` for an empty body, `unexpected EOF` for a truncated one, or the parse error. */
   | { readonly ok: false; readonly error: string };
 
-/** Reads the body's first JSON value, with the names of `schema` as it spells them. Throws 413 as `readBody`. */
+/**
+ * Reads the body's first JSON value, matching property names to `schema` case-insensitively. Throws
+ * like `readBody`.
+ */
 export async function readJson(request: Request, schema?: TSchema): Promise<FirstJson> {
   const bytes = await readBody(request, JSON_BODY_BYTES_MAX);
   const first = firstJson(bodyText(bytes));
@@ -196,7 +199,7 @@ function bodyText(bytes: Uint8Array): string {
   }
 }
 
-/** The first JSON value of a request's body; throws the answer that clients know when there is none. */
+/** Like `readJson`, but throws upstream's 400 error for invalid JSON. */
 export async function jsonOf(request: Request): Promise<unknown> {
   const body = await readJson(request);
   if (!body.ok) throw badRequest(`invalid JSON: ${body.error}`);
@@ -241,7 +244,7 @@ function spanTo(from: number, to: number): { from: number; to: number } | string
   return to < 0 ? "unexpected EOF" : { from, to };
 }
 
-/** The index behind the closing quote of the string that opens at `from`, or −1. */
+/** The index after the closing quote of the string that starts at `from`, or −1. */
 function stringEnd(text: string, from: number): number {
   for (let i = from + 1; i < text.length; i++) {
     if (text[i] === "\\") i++;

@@ -1,23 +1,24 @@
 /**
- * Keeps web pages of others away from the API.
+ * CSRF protection and CORS.
  *
- * A page that an operator has open can send requests to any address that the browser reaches, with the operator's rights.
- * Browsers send some requests (plain text, forms) without asking the server first: these are refused when they come from a
- * foreign page. Before all others they ask, and the server says no. Answers can be read by pages of this server and of `[http]
- * allowed-origins`. Programs send no `Origin`, or pass on a browser's with a JSON body, which no page can send unasked.
+ * Browsers send simple requests (plain text, forms) across origins without a preflight, so these
+ * are rejected if they come from another origin. So are preflights. Only this server's own origin
+ * and `[http] allowed-origins` may read responses. Non-browser clients are unaffected: they send no
+ * `Origin`, or forward one with a JSON body, which a browser cannot send without a preflight.
  */
 
 import type { Log } from "#lib/log.ts";
 import { ApiError } from "../errors.ts";
 import { FOREIGN_ORIGINS_LOGGED_MAX } from "../limits.ts";
 
-/** In `allowed-origins`: all pages. */
+/** The wildcard in `allowed-origins`. */
 const ANY_ORIGIN = "*";
 
-/** Bodies that a page may send without being allowed to. */
-const UNASKED = /^\s*(text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)\b/i;
+/** Content types that browsers send without a preflight. */
+const SIMPLE_CONTENT_TYPE =
+  /^\s*(text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)\b/i;
 
-export class ForeignPages {
+export class CsrfGuard {
   readonly #allowed: ReadonlySet<string>;
   readonly #log: Log;
   readonly #logged = new Set<string>();
@@ -27,29 +28,35 @@ export class ForeignPages {
     this.#log = log;
   }
 
-  /** Do the settings let this page use the API? Its origin is null where the browser does not name it. */
+  /**
+   * True if `allowed-origins` permits the origin. `null` means that the request has no Origin
+   * header.
+   */
   isAllowed(origin: string | null): boolean {
     return this.#allowed.has(ANY_ORIGIN) || (origin !== null && this.#allowed.has(origin));
   }
 
-  /** Throws 403 for what a foreign page must not do. Writes of points are open to all pages, as they always were. */
+  /**
+   * Throws 403 for a forbidden cross-origin request. Writing points is allowed from any origin, for
+   * compatibility.
+   */
   check(request: Request, isWrite: boolean): void {
     const origin = this.#foreignOrigin(request);
     if (origin === undefined) return;
     const { method, headers } = request;
-    const asks = method === "OPTIONS" && headers.has("access-control-request-method");
-    const isUnasked = method === "POST" && !isWrite && isSimple(headers.get("content-type"));
-    if (!asks && !isUnasked) return;
-    const advice = "add it to [http] allowed-origins if it is yours";
+    const isPreflight = method === "OPTIONS" && headers.has("access-control-request-method");
+    const isSimplePost = method === "POST" && !isWrite && isSimple(headers.get("content-type"));
+    if (!isPreflight && !isSimplePost) return;
+    const hint = "add it to [http] allowed-origins if it is yours";
     if (!this.#logged.has(origin) && this.#logged.size < FOREIGN_ORIGINS_LOGGED_MAX) {
       this.#logged.add(origin);
-      this.#log.warn(`a request of another site's web page was refused: ${advice}`, { origin });
+      this.#log.warn(`a request of another site's web page was refused: ${hint}`, { origin });
     }
-    throw new ApiError(403, `requests of web pages of ${origin} are refused: ${advice}`);
+    throw new ApiError(403, `requests of web pages of ${origin} are refused: ${hint}`);
   }
 
-  /** Lets the page read the answer, unless it is a foreign one. */
-  allowReading(request: Request, { headers }: Response): void {
+  /** Adds the CORS headers if the request's origin is allowed. */
+  addCorsHeaders(request: Request, { headers }: Response): void {
     const origin = request.headers.get("origin");
     if (origin === null || this.#foreignOrigin(request) !== undefined) return;
     headers.set("Access-Control-Allow-Origin", origin);
@@ -61,23 +68,23 @@ export class ForeignPages {
     );
   }
 
-  /** The page that a browser sent the request for, when it is neither of this server nor allowed. */
+  /** The request's origin, if it is neither this server nor in `allowed-origins`. */
   #foreignOrigin({ headers, url }: Request): string | undefined {
     const origin = headers.get("origin");
     if (this.isAllowed(origin)) return undefined;
-    // Browsers leave the origin out of some requests, but say this.
+    // Browsers omit Origin from some requests, but still send Sec-Fetch-Site.
     if (origin === null)
       return headers.get("sec-fetch-site") === "cross-site" ? "another site" : undefined;
-    return isOwn(origin, url) ? undefined : origin;
+    return isSameHost(origin, url) ? undefined : origin;
   }
 }
 
 function isSimple(type: string | null): boolean {
-  return type === null || type.trim() === "" || UNASKED.test(type);
+  return type === null || type.trim() === "" || SIMPLE_CONTENT_TYPE.test(type);
 }
 
-/** Behind a proxy that ends TLS the scheme differs, so hosts are compared. */
-function isOwn(origin: string, url: string): boolean {
+/** Ignores the scheme, which differs behind a proxy that terminates TLS. */
+function isSameHost(origin: string, url: string): boolean {
   const own = hostOf(url);
   return own !== undefined && own === hostOf(origin);
 }

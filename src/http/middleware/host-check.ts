@@ -12,25 +12,25 @@ import type { Log } from "#lib/log.ts";
 import { ApiError } from "../errors.ts";
 import { FOREIGN_ORIGINS_LOGGED_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
-import type { ForeignPages } from "./csrf.ts";
+import type { CsrfGuard } from "./csrf.ts";
 import { hasForwardingHeader } from "./local-request.ts";
 
-/** In `allowed-hosts`: all. */
+/** The wildcard in `allowed-hosts`. */
 const ANY_HOST = "*";
 
-type Known = Pick<HttpServices, "identity" | "settings" | "users">;
+type HostCheckDeps = Pick<HttpServices, "identity" | "settings" | "users">;
 
-export class OwnHosts {
-  readonly #services: Known;
-  /** Named by the configuration. */
+export class HostCheck {
+  readonly #services: HostCheckDeps;
+  /** The hosts from `allowed-hosts` and `public-url`. */
   readonly #known: ReadonlySet<string>;
-  readonly #pages: ForeignPages;
+  readonly #csrf: CsrfGuard;
   readonly #log: Log;
   readonly #logged = new Set<string>();
 
-  constructor(services: Known, pages: ForeignPages, log: Log) {
+  constructor(services: HostCheckDeps, csrf: CsrfGuard, log: Log) {
     this.#services = services;
-    this.#pages = pages;
+    this.#csrf = csrf;
     this.#log = log;
     const { allowedHosts, publicUrl } = services.settings;
     const reached = hostOf(publicUrl);
@@ -40,25 +40,28 @@ export class OwnHosts {
     ]);
   }
 
-  /** Throws 403 for a page of a name that is not this server's, and names the line that lets it in. */
+  /**
+   * Throws 403 for a browser request to an unknown host. The message shows the setting that would
+   * allow it.
+   */
   check(request: Request): void {
-    if (!isOfBrowser(request) || isProxiedForOtherSite(request) || this.#knowsUsers()) return;
-    if (this.#pages.isAllowed(request.headers.get("origin"))) return;
+    if (!isFromBrowser(request) || isProxiedForOtherSite(request) || this.#requiresLogin()) return;
+    if (this.#csrf.isAllowed(request.headers.get("origin"))) return;
     const host = hostOf(request.url);
     if (host === undefined || this.#isOwn(host)) return;
     const { allowedHosts } = this.#services.settings;
-    // The page can read this, and need not learn the other names.
+    // An attacker's page can read this message, so it does not list the configured hosts.
     const line = `allowed-hosts = [${allowedHosts.length > 0 ? "..., " : ""}${JSON.stringify(host)}]`;
-    const advice = `if it is a name of this server, write into [http]: ${line}`;
+    const hint = `if it is a name of this server, write into [http]: ${line}`;
     if (!this.#logged.has(host) && this.#logged.size < FOREIGN_ORIGINS_LOGGED_MAX) {
       this.#logged.add(host);
-      this.#log.warn(`a browser's request for an unknown host was refused: ${advice}`, { host });
+      this.#log.warn(`a browser's request for an unknown host was refused: ${hint}`, { host });
     }
-    throw new ApiError(403, `browsers' requests for the host ${host} are refused: ${advice}`);
+    throw new ApiError(403, `browsers' requests for the host ${host} are refused: ${hint}`);
   }
 
-  /** A page that comes under another name has none of their passwords, and not the cookie of who is signed in. */
-  #knowsUsers(): boolean {
+  /** With authentication, a rebinding page has neither passwords nor the session cookie. */
+  #requiresLogin(): boolean {
     const { settings, users } = this.#services;
     return settings.authEnabled && users?.hasAdmin() === true;
   }
@@ -70,7 +73,7 @@ export class OwnHosts {
   }
 }
 
-function isOfBrowser({ headers }: Request): boolean {
+function isFromBrowser({ headers }: Request): boolean {
   if (headers.has("origin") || headers.has("referer")) return true;
   // Not `Sec-Fetch-Mode`, which the fetch function of Node.js sends too.
   if (headers.has("sec-fetch-site")) return true;
@@ -96,7 +99,9 @@ function isProxiedForOtherSite({ headers, url }: Request): boolean {
   return page.port !== "" && target.port !== "" && page.port !== target.port;
 }
 
-/** In small letters, without port, and without the dot that ends a whole name; IPv6 in brackets. */
+/**
+ * The host name in lower case, without port or trailing dot. IPv6 addresses keep their brackets.
+ */
 function hostOf(url: string): string | undefined {
   return URL.parse(url)?.hostname.replace(/\.$/, "");
 }

@@ -1,9 +1,8 @@
 /**
- * JSON Patch: add, remove, replace, move, copy and test on a JSON document.
+ * JSON Patch (RFC 6902) with JSON Pointer (RFC 6901).
  *
- * Pure: the given document is not touched. `__proto__` and its kin are ordinary member names here, because
- * members are only read when they are the object's own and written by definition, not assignment.
- * Source: RFC 6902, RFC 6901.
+ * The input document is not modified. Prototype pollution is impossible, because only own
+ * properties are read, and properties are written with `defineProperty`.
  */
 
 import { isRecord } from "#lib/is-record.ts";
@@ -11,9 +10,9 @@ import { PATCH_OPERATIONS_MAX } from "../limits.ts";
 
 export type Patched =
   | { readonly kind: "done"; readonly document: unknown }
-  /** Not a patch at all. */
+  /** The patch itself is invalid. */
   | { readonly kind: "malformed"; readonly error: string }
-  /** A patch that does not fit this document. */
+  /** The patch cannot be applied to this document. */
   | { readonly kind: "failed"; readonly error: string };
 
 interface Operation {
@@ -67,12 +66,12 @@ function apply(document: unknown, operation: Operation): unknown {
   const at = pointer(path);
   switch (op) {
     case "add":
-      return add(document, at, structuredClone(needed(value, op, path)));
+      return add(document, at, structuredClone(requireValue(value, op, path)));
     case "replace":
       read(document, at, path);
       return at.length === 0
         ? structuredClone(value)
-        : add(drop(document, at, path), at, structuredClone(needed(value, op, path)));
+        : add(drop(document, at, path), at, structuredClone(requireValue(value, op, path)));
     case "remove":
       return drop(document, at, path);
     case "test":
@@ -103,7 +102,7 @@ function source(operation: Operation): readonly string[] {
   return pointer(operation.from);
 }
 
-function needed(value: unknown, op: string, path: string): unknown {
+function requireValue(value: unknown, op: string, path: string): unknown {
   if (value === undefined) throw new PatchError(`${op} ${path} needs a value`);
   return value;
 }
@@ -120,20 +119,20 @@ function pointer(path: string): readonly string[] {
 function read(document: unknown, at: readonly string[], path: string): unknown {
   let value = document;
   for (const part of at) {
-    const inner = member(value, part);
+    const inner = child(value, part);
     if (inner === undefined) throw new PatchError(`missing value at ${path}`);
     value = inner;
   }
   return value;
 }
 
-function member(value: unknown, part: string): unknown {
+function child(value: unknown, part: string): unknown {
   if (Array.isArray(value)) return /^(0|[1-9]\d*)$/.test(part) ? value[Number(part)] : undefined;
   if (typeof value !== "object" || value === null) return undefined;
   return Object.getOwnPropertyDescriptor(value, part)?.value;
 }
 
-/** Changes in place the container of the last part and returns the document. */
+/** Modifies the parent container in place, and returns the document. */
 function add(document: unknown, at: readonly string[], value: unknown): unknown {
   const last = at.at(-1);
   if (last === undefined) return value;
@@ -145,8 +144,8 @@ function add(document: unknown, at: readonly string[], value: unknown): unknown 
     }
     container.splice(index, 0, value);
   } else if (typeof container === "object" && container !== null) {
-    const everyday = { value, writable: true, enumerable: true, configurable: true };
-    Object.defineProperty(container, last, everyday);
+    const descriptor = { value, writable: true, enumerable: true, configurable: true };
+    Object.defineProperty(container, last, descriptor);
   } else {
     throw new PatchError(`missing container of /${at.join("/")}`);
   }

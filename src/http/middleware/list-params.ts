@@ -1,7 +1,7 @@
 /**
- * The query parameters that all lists share: pattern, fields, offset, limit.
+ * The query parameters that all lists share: pattern, fields, offset and limit.
  *
- * Refusals have the texts of Go's number parser, which clients show to people.
+ * Error messages match those of Go's number parser, as in upstream.
  */
 
 import type { Page } from "#tasks/task-store.ts";
@@ -42,21 +42,23 @@ function integer(query: URLSearchParams, name: string, fallback: number): number
   );
 }
 
-/** One of a list of words, or the default when empty. Throws 400 `invalid NAME parameter "x"`. */
+/**
+ * Reads an enumerated parameter, whose default is the first choice. Throws 400 for any other value.
+ */
 export function choice<T extends string>(
   query: URLSearchParams,
   name: string,
-  words: readonly [T, ...T[]],
+  choices: readonly [T, ...T[]],
 ): T {
   const text = query.get(name) ?? "";
-  const found = text === "" ? words[0] : words.find((word) => word === text);
+  const found = text === "" ? choices[0] : choices.find((word) => word === text);
   if (found === undefined) throw badRequest(`invalid ${name} parameter "${text}"`);
   return found;
 }
 
 /**
- * List items: each row's wanted fields, keys in ascending order. `always` are given in any case; a field
- * whose value is `undefined` is left out. Throws 400 for an unknown field, but only when there is a row.
+ * Projects each row onto the requested fields plus `always`, with sorted keys. Throws 400 for an
+ * unknown field, but only if there is a row.
  */
 export function listItems<T>(
   rows: readonly T[],
@@ -64,7 +66,7 @@ export function listItems<T>(
   spec: {
     readonly fields: Readonly<Record<string, (row: T) => unknown>>;
     readonly always: readonly string[];
-    /** Given only when asked for. */
+    /** Included only if `fields` names them. */
     readonly onRequest?: readonly string[];
   },
 ): Record<string, unknown>[] {

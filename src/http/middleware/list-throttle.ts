@@ -1,43 +1,44 @@
 /**
- * Once the lists of a turn of the event loop have taken some time, further ones begin one in each turn: those that are asked for
- * at the same moment would hold up everybody else together, and not each for itself.
+ * Keeps concurrent list requests from blocking the event loop together. Once they have used up a
+ * time slice, the remaining ones start one per iteration.
  *
- * Other requests never wait, because the runtime closes connections whose clients have ended their side and wait.
+ * Other requests are never delayed, because the runtime closes half-closed connections that are
+ * kept waiting.
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { TURN_OF_REQUESTS_MS } from "../limits.ts";
+import { LIST_TIME_SLICE_MS } from "../limits.ts";
 
-export class SingleFile {
+export class ListThrottle {
   readonly #clock: Clock;
   readonly #waiting: (() => void)[] = [];
-  /** The time at which the first request of this turn began, ms; `undefined` before that. */
-  #begunAt: number | undefined;
+  /** When the first list request of this event loop iteration started. */
+  #sliceStartMs: number | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Resolves when it is the caller's turn; `undefined`: it is. */
-  turn(): Promise<void> | undefined {
-    if (this.#begunAt === undefined) this.#take();
-    else if (this.#waiting.length > 0 || this.#isLong(this.#begunAt)) {
+  /** Returns a promise if the caller must wait, and `undefined` if it can start now. */
+  acquire(): Promise<void> | undefined {
+    if (this.#sliceStartMs === undefined) this.#startSlice();
+    else if (this.#waiting.length > 0 || this.#isSliceUsedUp(this.#sliceStartMs)) {
       return new Promise((begin) => this.#waiting.push(begin));
     }
     return undefined;
   }
 
-  #isLong(begunAt: number): boolean {
-    return this.#clock.monoMs() - begunAt >= TURN_OF_REQUESTS_MS;
+  #isSliceUsedUp(startMs: number): boolean {
+    return this.#clock.monoMs() - startMs >= LIST_TIME_SLICE_MS;
   }
 
-  #take(): void {
-    this.#begunAt = this.#clock.monoMs();
+  #startSlice(): void {
+    this.#sliceStartMs = this.#clock.monoMs();
     setImmediate(() => {
-      this.#begunAt = undefined;
+      this.#sliceStartMs = undefined;
       const next = this.#waiting.shift();
       if (next === undefined) return;
-      this.#take();
+      this.#startSlice();
       next();
     });
   }

@@ -1,31 +1,31 @@
 /**
- * Sends lists that may have a hundred thousand rows. The rows are made one by one, and other requests have their turn in between.
+ * Serializes very long lists row by row, yielding to the event loop in between.
  *
- * A short list is sent as a whole, byte for byte as by `answerJson`. A longer one is sent while it is made, and unpacked, so that
- * it is never in memory as a whole.
+ * A short list is sent in one piece, exactly as `jsonResponse` would send it. A long list is
+ * streamed uncompressed, so that it is never fully in memory.
  */
 
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { Pace } from "#lib/yield.ts";
 import { WHOLE_LIST_LENGTH_MAX } from "../limits.ts";
-import { answerText, UNPACKED } from "../response.ts";
+import { NO_COMPRESSION, textResponse } from "../response.ts";
 
 export interface LongList<Row> {
   readonly name: string;
   readonly slices: Iterable<readonly Row[]>;
-  /** Makes the JSON value that the answer has for a row. */
+  /** Converts a row to its JSON value. */
   readonly item: (row: Row) => unknown;
-  /** Members before the list … */
+  /** Properties to write before the list. */
   readonly before?: Readonly<Record<string, unknown>>;
-  /** … and behind it. */
+  /** Properties to write after the list. */
   readonly more?: Readonly<Record<string, unknown>>;
   readonly clock: Clock;
 }
 
-/** Rejects with what the first rows throw; later ones break the answer off. */
-export async function answerList<Row>(list: LongList<Row>): Promise<Response> {
-  const parts = partsOf(list);
+/** Rejects if one of the first rows throws. A later error aborts the response. */
+export async function listResponse<Row>(list: LongList<Row>): Promise<Response> {
+  const parts = chunksOf(list);
   let text = "";
   while (text.length <= WHOLE_LIST_LENGTH_MAX) {
     const part = await parts.next();
@@ -49,10 +49,13 @@ export async function answerList<Row>(list: LongList<Row>): Promise<Response> {
       await parts.return(undefined);
     },
   });
-  return new Response(body, { headers: { [UNPACKED]: "1" } });
+  return new Response(body, { headers: { [NO_COMPRESSION]: "1" } });
 }
 
-/** A text that is put together and may be long: it is encoded bit by bit, and not packed then. */
+/**
+ * Builds a potentially large text response. It is encoded incrementally, and not compressed if it
+ * is large.
+ */
 export class LongText {
   readonly #encoder = new TextEncoder();
   readonly #parts: Uint8Array<ArrayBuffer>[] = [];
@@ -65,26 +68,26 @@ export class LongText {
     this.#last = "";
   }
 
-  answer(headers: Readonly<Record<string, string>> = {}): Response {
+  toResponse(headers: Readonly<Record<string, string>> = {}): Response {
     if (this.#parts.length === 0) return new Response(this.#last, { headers });
     const whole = Buffer.concat([...this.#parts, this.#encoder.encode(this.#last)]);
-    return answerText(whole, { headers: { ...headers, [UNPACKED]: "1" } });
+    return textResponse(whole, { headers: { ...headers, [NO_COMPRESSION]: "1" } });
   }
 }
 
-const STEP = "    ";
+const INDENT = "    ";
 
-async function* partsOf<Row>(list: LongList<Row>) {
+async function* chunksOf<Row>(list: LongList<Row>) {
   const { name, slices, item, before = {}, more = {}, clock } = list;
   const pace = new Pace(clock);
-  const first = Object.entries(before).map((member) => `\n${STEP}${memberText(member)},`);
-  yield `{${first.join("")}\n${STEP}${encodeJson(name)}: [`;
+  const first = Object.entries(before).map((property) => `\n${INDENT}${propertyText(property)},`);
+  yield `{${first.join("")}\n${INDENT}${encodeJson(name)}: [`;
   let isEmpty = true;
   for (const rows of slices) {
     let text = "";
     for (const row of rows) {
-      const told = encodeJson(item(row), STEP.length).replaceAll("\n", `\n${STEP}${STEP}`);
-      text += `${isEmpty ? "" : ","}\n${STEP}${STEP}${told}`;
+      const json = encodeJson(item(row), INDENT.length).replaceAll("\n", `\n${INDENT}${INDENT}`);
+      text += `${isEmpty ? "" : ","}\n${INDENT}${INDENT}${json}`;
       isEmpty = false;
       if (text.length > WHOLE_LIST_LENGTH_MAX) {
         yield text;
@@ -95,11 +98,11 @@ async function* partsOf<Row>(list: LongList<Row>) {
     yield text;
     await pace.yieldIfDue();
   }
-  yield isEmpty ? "]" : `\n${STEP}]`;
-  for (const member of Object.entries(more)) yield `,\n${STEP}${memberText(member)}`;
+  yield isEmpty ? "]" : `\n${INDENT}]`;
+  for (const property of Object.entries(more)) yield `,\n${INDENT}${propertyText(property)}`;
   yield "\n}";
 }
 
-function memberText([key, value]: readonly [string, unknown]): string {
-  return `${encodeJson(key)}: ${encodeJson(value, STEP.length).replaceAll("\n", `\n${STEP}`)}`;
+function propertyText([key, value]: readonly [string, unknown]): string {
+  return `${encodeJson(key)}: ${encodeJson(value, INDENT.length).replaceAll("\n", `\n${INDENT}`)}`;
 }

@@ -1,4 +1,4 @@
-/** Open alerts as requests name them: by IDs, or by patterns. */
+/** Resolves the IDs and patterns in a request to firing alerts. */
 
 import type { AlertName } from "#alert/acks/ack-service.ts";
 import { INFO } from "#alert/level.ts";
@@ -7,21 +7,22 @@ import { badRequest, unknown } from "../errors.ts";
 import { ACKS_AT_ONCE_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
 
-interface Wanted {
+interface AlertSelector {
   readonly topic: string;
   readonly event: string;
 }
 
-/** Open alerts by their names, or by patterns; an alert that is called like a pattern goes first. */
-export async function namedBy(
-  wanted: readonly Wanted[],
+/** An ID that looks like a pattern is taken literally if an alert has exactly that ID. */
+export async function findFiringAlerts(
+  selectors: readonly AlertSelector[],
   { topicReads, topics }: HttpServices,
 ): Promise<readonly AlertName[]> {
   const reads = topicReads ?? topics;
   const found = new Map<string, AlertName>();
-  for (const { topic, event } of wanted) {
-    const isOne = !/[*?[{]/.test(topic + event) || (await reads.event(topic, event)) !== undefined;
-    const ids = isOne ? [{ topic, id: event }] : await matching(topic, event);
+  for (const { topic, event } of selectors) {
+    const isLiteral =
+      !/[*?[{]/.test(topic + event) || (await reads.event(topic, event)) !== undefined;
+    const ids = isLiteral ? [{ topic, id: event }] : await matching(topic, event);
     if (ids.length === 0) {
       const what = `event ${JSON.stringify(event)} in topic ${JSON.stringify(topic)}`;
       throw unknown(`${what}: there is no such open alert`);
@@ -35,14 +36,14 @@ export async function namedBy(
 
   async function matching(topic: string, event: string): Promise<readonly AlertName[]> {
     try {
-      const isNamed = compileGlob(event);
+      const matchesEvent = compileGlob(event);
       const known = await reads.list(topic, INFO);
       const all = await Promise.all(
         known.map(async ({ id }) =>
           ((await reads.events(id, INFO)) ?? []).map((state) => ({ topic: id, id: state.id })),
         ),
       );
-      return all.flat().filter(({ id }) => isNamed(id));
+      return all.flat().filter(({ id }) => matchesEvent(id));
     } catch {
       throw badRequest(`invalid pattern: ${JSON.stringify(topic)} or ${JSON.stringify(event)}`);
     }

@@ -1,17 +1,17 @@
 /**
- * The cookie of a signed-in web page. Scripts cannot read it, and browsers send it only with requests of the same site.
+ * The session cookie of the web UI. It is HttpOnly and SameSite=Strict.
  *
- * It counts only beside a header of our pages. A page of another origin, even of another port of this host, may not send that
- * header without asking first, and is refused; so no foreign page acts with the rights of a signed-in user.
+ * As CSRF protection, the cookie counts only together with a custom header. Another origin, even
+ * another port on this host, cannot send that header without a preflight, which is rejected.
  */
 
 import type { Principal } from "#auth/permissions.ts";
 import type { HttpServices } from "../services.ts";
 
-/** Sent by the pages with each request (`src/ui/api/api.ts`). */
+/** The web UI sends this with every request (`src/ui/api/api.ts`). */
 const PAGE_HEADER = "X-Kapacitor-Page";
 
-/** Browsers send a cookie to all ports of a host, so each daemon has its own name for it. */
+/** Cookies are shared across the ports of a host, so each daemon uses its own name. */
 function cookieName({ identity }: HttpServices): string {
   return `kapacitor-${identity.serverId.slice(0, 8)}`;
 }
@@ -23,13 +23,15 @@ export function pageToken({ headers }: Request, services: HttpServices): string 
   return pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1);
 }
 
-/** The user who is signed in at the page that sends the request; undefined when nobody is. */
+/** The signed-in user of a web UI request, if any. */
 export function pageUser(request: Request, services: HttpServices): Principal | undefined {
   const token = pageToken(request, services);
   return token === undefined ? undefined : services.users?.sessionUser(token);
 }
 
-/** A header `Set-Cookie`; an empty token takes the cookie away. Without a path, it is sent to this API only. */
+/**
+ * The `Set-Cookie` value. An empty token deletes the cookie. Omitting Path scopes it to the API.
+ */
 export function sessionCookie(request: Request, token: string, services: HttpServices): string {
   const isSecure =
     request.url.startsWith("https:") || request.headers.get("x-forwarded-proto") === "https";

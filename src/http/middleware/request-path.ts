@@ -1,8 +1,8 @@
 /**
- * The path of a request as it was sent, and its clean form.
+ * Extracts and cleans request paths.
  *
- * Taken from the text of the URL, because parsing it would already repair what the API redirects:
- * doubled slashes and dot segments.
+ * This works on the URL string, because `URL` would normalize the double slashes and dot segments
+ * that the API must redirect.
  */
 
 import { API_ROOT, PREVIEW_ROOT } from "../response.ts";
@@ -14,7 +14,7 @@ export interface RequestPath {
   readonly query: string;
 }
 
-/** The URL begins with the path when the request names no host, as HTTP/1.0 checks of load balancers. */
+/** The URL is only a path if the request has no Host header, as in HTTP/1.0 health checks. */
 export function requestPath(url: string): RequestPath {
   const start = url.startsWith("/") ? 0 : url.indexOf("/", url.indexOf("://") + 3);
   if (start < 0) return { path: "/", query: "" };
@@ -25,12 +25,12 @@ export function requestPath(url: string): RequestPath {
   return { path: url.slice(start, mark), query: url.slice(mark + 1, end) };
 }
 
-/** The path as sent, with the preview prefix replaced by the stable one: what an answer calls itself. */
+/** The path for self links: as sent, with the preview prefix replaced by the stable one. */
 export function stableUri({ path }: RequestPath): string {
   return path.startsWith(PREVIEW_ROOT) ? API_ROOT + path.slice(PREVIEW_ROOT.length) : path;
 }
 
-/** The same with the query, as lists of topics and handlers call themselves; without the password that old clients put there. */
+/** Like `stableUri`, but with the query, minus the `u` and `p` credentials. */
 export function stableUriWithQuery(url: string): string {
   const target = requestPath(url);
   const query = target.query.replace(/(^|&)[up]=[^&]*/g, "").replace(/^&/, "");
@@ -60,7 +60,7 @@ export function isDecodable(path: string): boolean {
   }
 }
 
-/** The parts that a route's final `*` stands for, each percent-decoded; none for other routes. */
+/** The decoded segments that match a route's trailing `*`. Empty for other routes. */
 export function restParts(pattern: string, path: string): readonly string[] {
   if (!pattern.endsWith("*")) return [];
   const start = pattern.split("/").length - 1;

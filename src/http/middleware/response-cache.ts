@@ -1,79 +1,80 @@
 /**
- * Shares one answer among all clients that send the same request, so a hundred open pages cost little more than one.
+ * A short-lived response cache, so that a hundred open browser tabs cost little more than one.
  *
- * A client that sends `Cache-Control: max-age=1` accepts an answer that another client got within the last second. Answers to
- * such requests have an `ETag`. A client that sends this tag back gets status 304, without a body, when nothing has changed. All
- * other clients get a new answer, byte for byte as without this class.
+ * Clients opt in with `Cache-Control: max-age=1`. Those responses have an `ETag`, and a matching
+ * `If-None-Match` gets 304. Other clients bypass the cache.
  */
 
 import { seesKeys } from "#auth/permissions.ts";
 import type { Clock } from "#lib/clock.ts";
-import { SHARED_ANSWERS_MAX, SHARED_MS } from "../limits.ts";
-import { answerText, UNPACKED } from "../response.ts";
-import type { Call } from "../route.ts";
+import { RESPONSE_CACHE_ENTRIES_MAX, RESPONSE_CACHE_MS } from "../limits.ts";
+import { NO_COMPRESSION, textResponse } from "../response.ts";
+import type { RouteRequest } from "../route.ts";
 
 /** For the routes' documentation. */
-export const NOT_CHANGED = {
+export const NOT_MODIFIED = {
   304: "nothing has changed since the answer whose ETag was sent as If-None-Match",
 } as const;
 
-interface Answer {
+interface CachedResponse {
   readonly text: string;
   readonly etag: string;
-  /** Made when the first client wants it. */
-  packed?: Uint8Array<ArrayBuffer>;
+  /** Compressed on first use. */
+  gzipped?: Uint8Array<ArrayBuffer>;
 }
 
-export class SharedAnswers {
+export class ResponseCache {
   readonly #clock: Clock;
-  /** By request; each answer stays as long as other clients may get it. */
-  readonly #recent = new Map<string, Promise<Answer>>();
+  /** Keyed by URL and by whether secrets are redacted. */
+  readonly #entries = new Map<string, Promise<CachedResponse>>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** `make` gives the whole answer, status 200. */
-  async answer(call: Call, make: () => Response | Promise<Response>): Promise<Response> {
+  /** `make` must return a complete response with status 200. */
+  async respond(call: RouteRequest, make: () => Response | Promise<Response>): Promise<Response> {
     const { headers } = call.request;
     if (!headers.has("cache-control") && !headers.has("if-none-match")) return make();
-    const answer = await (this.#known(call) ?? this.#make(call, make));
-    if (headers.get("if-none-match") === answer.etag) {
-      return new Response(null, { status: 304, headers: { ETag: answer.etag } });
+    const response = await (this.#lookup(call) ?? this.#store(call, make));
+    if (headers.get("if-none-match") === response.etag) {
+      return new Response(null, { status: 304, headers: { ETag: response.etag } });
     }
     if (headers.get("accept-encoding")?.includes("gzip") !== true) {
-      return answerText(answer.text, { headers: { ETag: answer.etag } });
+      return textResponse(response.text, { headers: { ETag: response.etag } });
     }
-    answer.packed ??= Bun.gzipSync(answer.text, { level: 1 });
-    const packed = { ETag: answer.etag, "Content-Encoding": "gzip", [UNPACKED]: "1" };
-    return answerText(answer.packed, { headers: packed });
+    response.gzipped ??= Bun.gzipSync(response.text, { level: 1 });
+    const gzipped = { ETag: response.etag, "Content-Encoding": "gzip", [NO_COMPRESSION]: "1" };
+    return textResponse(response.gzipped, { headers: gzipped });
   }
 
-  #known(call: Call): Promise<Answer> | undefined {
+  #lookup(call: RouteRequest): Promise<CachedResponse> | undefined {
     const age = /\bmax-age=(\d+)/.exec(call.request.headers.get("cache-control") ?? "");
-    return Number(age?.[1] ?? 0) * 1000 >= SHARED_MS ? this.#recent.get(keyOf(call)) : undefined;
+    return Number(age?.[1] ?? 0) * 1000 >= RESPONSE_CACHE_MS
+      ? this.#entries.get(keyOf(call))
+      : undefined;
   }
 
-  #make(call: Call, make: () => Response | Promise<Response>): Promise<Answer> {
-    const answer = read(make);
+  #store(call: RouteRequest, make: () => Response | Promise<Response>): Promise<CachedResponse> {
+    const response = read(make);
     const key = keyOf(call);
-    // A password in the address is not kept longer than its request.
-    if (call.query.has("p") || this.#recent.size >= SHARED_ANSWERS_MAX) return answer;
-    const forget = (): void => {
-      if (this.#recent.get(key) === answer) this.#recent.delete(key);
+    // Never cache a URL that contains a password.
+    if (call.query.has("p") || this.#entries.size >= RESPONSE_CACHE_ENTRIES_MAX) return response;
+    const evict = (): void => {
+      if (this.#entries.get(key) === response) this.#entries.delete(key);
     };
-    this.#recent.set(key, answer);
-    this.#clock.after(SHARED_MS, forget);
-    answer.catch(forget);
-    return answer;
+    this.#entries.set(key, response);
+    this.#clock.after(RESPONSE_CACHE_MS, evict);
+    response.catch(evict);
+    return response;
   }
 }
 
-async function read(make: () => Response | Promise<Response>): Promise<Answer> {
+async function read(make: () => Response | Promise<Response>): Promise<CachedResponse> {
   const text = await (await make()).text();
   return { text, etag: `W/"${Bun.hash(text).toString(36)}"` };
 }
 
-function keyOf({ uri, query, user }: Call): string {
+function keyOf({ uri, query, user }: RouteRequest): string {
   return `${seesKeys(user) ? "" : "without keys "}${uri}?${query}`;
 }

@@ -1,69 +1,72 @@
 /**
- * Long answers go out in pieces, as their readers take them.
+ * Streams large responses at the pace of their clients, with bounded memory.
  *
- * The runtime keeps a copy of what a client has not read, for each client. Here equal answers are held once, and all that
- * wait together are bounded: beyond, readers that have stopped make room, and if there are none the answer is refused. So
- * clients that ask and do not read cost a bounded amount of memory.
+ * The runtime would buffer a copy of the unread data for each client. Here identical bodies are
+ * stored once. Over the limit, stalled clients are disconnected, and if there are none, the request
+ * is rejected.
  */
 
 import { promisify } from "node:util";
 import type { Clock } from "#lib/clock.ts";
 import { overloaded } from "../errors.ts";
-import { ANSWER_PIECE_BYTES, READER_STALLED_MS, WAITING_ANSWERS_BYTES_MAX } from "../limits.ts";
+import {
+  READER_STALLED_MS,
+  RESPONSE_CHUNK_BYTES,
+  STREAMED_RESPONSES_BYTES_MAX,
+} from "../limits.ts";
 
-/** The module is loaded with the first long answer, and not at the start. */
-const packer = () => promisify(process.getBuiltinModule("node:zlib").gzip);
+/** Loads zlib lazily to keep startup fast. */
+const loadGzip = () => promisify(process.getBuiltinModule("node:zlib").gzip);
 
 interface Reader {
-  /** The time at which the reader last asked for a piece, ms. */
-  tookMs: number;
-  /** Breaks the answer off. */
-  readonly cut: () => void;
+  /** When the client last requested a chunk. */
+  lastReadMs: number;
+  readonly abort: () => void;
 }
 
-interface Held {
+interface SharedBody {
   readonly key: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly readers: Set<Reader>;
 }
 
-export class WaitingAnswers {
+export class ResponseStreamer {
   readonly #clock: Clock;
   readonly #bytesMax: number;
-  readonly #held = new Map<string, Held>();
+  readonly #bodies = new Map<string, SharedBody>();
   #bytes = 0;
 
-  constructor(clock: Clock, bytesMax = WAITING_ANSWERS_BYTES_MAX) {
+  constructor(clock: Clock, bytesMax = STREAMED_RESPONSES_BYTES_MAX) {
     this.#clock = clock;
     this.#bytesMax = bytesMax;
   }
 
-  /** Bytes that wait for readers. */
+  /** The total size of the buffered bodies. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** The body as a stream. Throws `ApiError` when too much waits. */
+  /** Returns the body as a stream. Throws `ApiError` if the memory limit is reached. */
   send(body: Uint8Array<ArrayBuffer>): ReadableStream<Uint8Array> {
-    const held = this.#hold(body);
+    const shared = this.#share(body);
     let at = 0;
     let reader: Reader | undefined;
     const leave = (): void => {
-      if (reader !== undefined) this.#leave(held, reader);
+      if (reader !== undefined) this.#removeReader(shared, reader);
     };
     return new ReadableStream<Uint8Array>(
       {
         start: (controller) => {
-          const cut = (): void => controller.error(new Error("the client does not read"));
-          reader = { tookMs: this.#clock.monoMs(), cut };
-          held.readers.add(reader);
+          const abort = (): void => controller.error(new Error("the client does not read"));
+          reader = { lastReadMs: this.#clock.monoMs(), abort };
+          shared.readers.add(reader);
         },
         pull: (controller) => {
-          if (reader !== undefined) reader.tookMs = this.#clock.monoMs();
-          const piece = held.bytes.subarray(at, at + ANSWER_PIECE_BYTES);
-          at += piece.length;
-          controller.enqueue(piece);
-          if (at < held.bytes.length) return;
+          if (reader !== undefined) reader.lastReadMs = this.#clock.monoMs();
+          const chunk = shared.bytes.subarray(at, at + RESPONSE_CHUNK_BYTES);
+          at += chunk.length;
+          controller.enqueue(chunk);
+          if (at < shared.bytes.length) return;
           leave();
           controller.close();
         },
@@ -73,51 +76,51 @@ export class WaitingAnswers {
     );
   }
 
-  #hold(bytes: Uint8Array<ArrayBuffer>): Held {
+  #share(bytes: Uint8Array<ArrayBuffer>): SharedBody {
     const key = `${bytes.length} ${Bun.hash(bytes)}`;
-    const known = this.#held.get(key);
+    const known = this.#bodies.get(key);
     if (known !== undefined) return known;
-    // One alone may be of any size: it is there already.
-    if (this.#isTooMuch(bytes.length)) this.#cutStalled();
-    if (this.#isTooMuch(bytes.length)) {
+    // A single body may exceed the limit, because it is already in memory.
+    if (this.#exceedsLimit(bytes.length)) this.#abortStalled();
+    if (this.#exceedsLimit(bytes.length)) {
       const many = `${this.#bytesMax} bytes of answers`;
       throw overloaded(`more than ${many} wait for clients that read slowly, try again`);
     }
-    const held = { key, bytes, readers: new Set<Reader>() };
-    this.#held.set(key, held);
+    const shared = { key, bytes, readers: new Set<Reader>() };
+    this.#bodies.set(key, shared);
     this.#bytes += bytes.length;
-    return held;
+    return shared;
   }
 
-  #isTooMuch(more: number): boolean {
+  #exceedsLimit(more: number): boolean {
     return this.#bytes > 0 && this.#bytes + more > this.#bytesMax;
   }
 
-  #cutStalled(): void {
+  #abortStalled(): void {
     const since = this.#clock.monoMs() - READER_STALLED_MS;
-    for (const held of this.#held.values()) {
-      for (const reader of held.readers) {
-        if (reader.tookMs > since) continue;
-        reader.cut();
-        this.#leave(held, reader);
+    for (const shared of this.#bodies.values()) {
+      for (const reader of shared.readers) {
+        if (reader.lastReadMs > since) continue;
+        reader.abort();
+        this.#removeReader(shared, reader);
       }
     }
   }
 
-  #leave(held: Held, reader: Reader): void {
-    if (!held.readers.delete(reader) || held.readers.size > 0) return;
-    this.#held.delete(held.key);
-    this.#bytes -= held.bytes.length;
+  #removeReader(shared: SharedBody, reader: Reader): void {
+    if (!shared.readers.delete(reader) || shared.readers.size > 0) return;
+    this.#bodies.delete(shared.key);
+    this.#bytes -= shared.bytes.length;
   }
 }
 
 const encoder = new TextEncoder();
 
-/** Makes the bytes that are sent. Packing runs in another thread, so it does not block the event loop. */
+/** Encodes the body. Compression runs on another thread. */
 export async function wireBytes(
   body: string | Uint8Array<ArrayBuffer>,
-  isPacked: boolean,
+  isCompressed: boolean,
 ): Promise<Uint8Array<ArrayBuffer>> {
   const bytes = typeof body === "string" ? encoder.encode(body) : body;
-  return isPacked ? new Uint8Array(await packer()(bytes, { level: 1 })) : bytes;
+  return isCompressed ? new Uint8Array(await loadGzip()(bytes, { level: 1 })) : bytes;
 }

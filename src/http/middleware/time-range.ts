@@ -1,4 +1,4 @@
-/** The query parameters `since` and `until` of whatever has a time: RFC 3339, or how long ago. */
+/** The `since` and `until` query parameters: an RFC 3339 time, or a duration before now. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { parseTime, type Time } from "#lib/time.ts";
@@ -16,16 +16,16 @@ export interface TimeRange {
   readonly untilMs: number;
 }
 
-/** Throws 400 for what is neither a time nor a duration. */
+/** Throws 400 for a value that is neither a time nor a duration. */
 export function readTimeRange(query: URLSearchParams, now: Time): TimeRange {
   return {
-    sinceMs: momentIn(query, "since", now) ?? Number.NEGATIVE_INFINITY,
-    untilMs: momentIn(query, "until", now) ?? Number.POSITIVE_INFINITY,
+    sinceMs: timeParam(query, "since", now) ?? Number.NEGATIVE_INFINITY,
+    untilMs: timeParam(query, "until", now) ?? Number.POSITIVE_INFINITY,
   };
 }
 
-/** ms since 1970; `undefined`: it is not given. */
-export function momentIn(query: URLSearchParams, name: string, now: Time): number | undefined {
+/** Returns ms since 1970, or `undefined` if the parameter is missing. */
+export function timeParam(query: URLSearchParams, name: string, now: Time): number | undefined {
   const text = query.get(name) ?? "";
   if (text === "") return undefined;
   const time = parseTime(text);

@@ -1,4 +1,7 @@
-/** The common part of all routes that receive points: limits for bodies and concurrent writes, permissions, and error answers. */
+/**
+ * The logic that all write routes share: size and concurrency limits, permissions and error
+ * responses.
+ */
 
 import type { RefusedPoints, SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
@@ -7,7 +10,7 @@ import { pointText } from "#model/point-text.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { ApiError, overloaded } from "../errors.ts";
 import {
-  TOLD_ERRORS_MAX,
+  REPORTED_ERRORS_MAX,
   TRACED_BYTES_MAX,
   TRACED_POINTS_MAX,
   WRITE_BODY_BYTES_MAX,
@@ -15,33 +18,39 @@ import {
 } from "../limits.ts";
 import { httpCounters } from "../metrics/http-counters.ts";
 import { WRITTEN } from "../response.ts";
-import type { Call } from "../route.ts";
+import type { RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { authorizeWrite } from "./authenticate.ts";
-import { readBody, releaseBody, unpack } from "./body.ts";
+import { gunzipBody, readBody, releaseBody } from "./body.ts";
 
-/** Finds the database and policy of a body, and the unit of its times; throws `ApiError` when the request does not name them. */
-export type Aim = (
-  call: Call,
+/**
+ * Determines the database, retention policy and precision. Throws `ApiError` if the request lacks
+ * them.
+ */
+export type WriteTarget = (
+  call: RouteRequest,
   services: HttpServices,
   body: Uint8Array,
 ) => Pick<WriteChunk, "db" | "rp" | "precision">;
 
-export interface WriteForm {
-  readonly aim: Aim;
-  /** Makes line protocol or points of what was sent; throws `ApiError`. Default: it is line protocol, perhaps packed. */
-  readonly read?: (call: Call, sent: Uint8Array) => Written | Promise<Written>;
-  /** Failures as the senders of this way know them. */
-  readonly told: (error: ApiError) => ApiError;
+export interface WriteProtocol {
+  readonly target: WriteTarget;
+  /**
+   * Decodes the body, and throws `ApiError` if it is invalid. The default reads line protocol,
+   * optionally gzipped.
+   */
+  readonly read?: (call: RouteRequest, sent: Uint8Array) => Written | Promise<Written>;
+  /** Converts an error to the format that this protocol's clients expect. */
+  readonly formatError: (error: ApiError) => ApiError;
 }
 
-/** Line protocol, or points that are none. */
+/** Decoded points, or line protocol. */
 export type Written = Pick<SentChunk, "mark" | "open" | "size"> | Uint8Array;
 
-/** Writes at work per set of services, so that two servers in one process do not share a bound. */
+/** Counted per server, so that two servers in one process do not share the limit. */
 const inFlight = new WeakMap<HttpServices, { count: number }>();
 
-/** Makes the answer to a failed write, and logs errors that are no deliberate refusal. */
+/** Converts a write error to an `ApiError`, and logs it if it is unexpected. */
 function writeFailure(error: unknown, services: HttpServices): ApiError {
   if (error instanceof ApiError) return error;
   services.log.error("write failed", { service: "http", err: error });
@@ -49,22 +58,22 @@ function writeFailure(error: unknown, services: HttpServices): ApiError {
 }
 
 /**
- * Writes a request's body. A body that is on its way takes no place: senders that stall must not keep others out. Throws
- * `ApiError`.
+ * Handles a write request. It counts towards the concurrency limit only once its body has arrived,
+ * so that stalled clients cannot block others. Throws `ApiError`.
  */
-export async function takeWrite(
-  call: Call,
+export async function handleWrite(
+  call: RouteRequest,
   services: HttpServices,
-  { aim, read = readLines, told }: WriteForm,
+  { target: aim, read = readLines, formatError: told }: WriteProtocol,
 ): Promise<Response> {
-  // One function for all: each that waits within another is felt by bodies of one line.
-  const atWork = writesAtWork(services);
+  // Deliberately one function: each nested async call measurably slows one-line writes.
+  const active = activeWrites(services);
   let sent: Uint8Array | undefined;
   try {
-    checkPlace(atWork);
+    checkCapacity(active);
     const arrived = await readBody(call.request, WRITE_BODY_BYTES_MAX);
-    checkPlace(atWork);
-    atWork.count++;
+    checkCapacity(active);
+    active.count++;
     sent = arrived;
     const made = read(call, sent);
     const written = made instanceof Promise ? await made : made;
@@ -84,28 +93,31 @@ export async function takeWrite(
           ? await doubled.write(routeOf(call.query), chunk, (one) => engine.write(one))
           : await engine.write(chunk);
     if (body !== sent) releaseBody(body);
-    if (outcome.kind !== "written") throw refusalOf(outcome);
-    if (outcome.recoded !== undefined) tellRecoded(outcome.recoded, call, services);
-    if (outcome.refused !== undefined) throw partRefused(outcome.refused);
+    if (outcome.kind !== "written") throw rejectionOf(outcome);
+    if (outcome.recoded !== undefined) warnRecoded(outcome.recoded, call, services);
+    if (outcome.refused !== undefined) throw partialWriteError(outcome.refused);
     return WRITTEN;
   } catch (error) {
     throw told(writeFailure(error, services));
   } finally {
     if (sent !== undefined) {
       releaseBody(sent);
-      atWork.count--;
+      active.count--;
     }
   }
 }
 
-function refusalOf(outcome: Exclude<WriteOutcome, { readonly kind: "written" }>): ApiError {
+function rejectionOf(outcome: Exclude<WriteOutcome, { readonly kind: "written" }>): ApiError {
   return outcome.kind === "malformed"
-    ? new ApiError(400, withAdvice(outcome.errors), "text")
+    ? new ApiError(400, withHint(outcome.errors), "text")
     : overloaded("the backlog of unprocessed points is full, try again later");
 }
 
-/** Common mistakes in lines that people write by hand, each with a hint. The hint follows the error text, which clients know. */
-const ADVICE: readonly (readonly [mistake: RegExp, advice: string])[] = [
+/**
+ * Hints for common errors in hand-written line protocol. The patterns match InfluxDB's error texts,
+ * which are part of the API.
+ */
+const HINTS: readonly (readonly [mistake: RegExp, advice: string])[] = [
   [/parse '[{[]/, "this is JSON; points are in line protocol: cpu,host=web1 usage=95.3"],
   [/: invalid boolean$/, 'a text stands in double quotes: state="up"'],
   [/: bad timestamp$/, "a time is a whole number of nanoseconds; with &precision=s of seconds"],
@@ -115,22 +127,24 @@ const ADVICE: readonly (readonly [mistake: RegExp, advice: string])[] = [
   ],
 ];
 
-function withAdvice(errors: readonly string[]): string {
-  const advice = ADVICE.find(([mistake]) => errors.some((error) => mistake.test(error)))?.[1];
-  return [...errors, ...(advice === undefined ? [] : [`hint: ${advice}`])].join("\n");
+function withHint(errors: readonly string[]): string {
+  const hint = HINTS.find(([pattern]) => errors.some((error) => pattern.test(error)))?.[1];
+  return [...errors, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n");
 }
 
-/** Senders do not repeat what was answered like this, and should not: the rest was taken. */
-function partRefused({ count, errors }: RefusedPoints): ApiError {
-  const told = errors.slice(0, TOLD_ERRORS_MAX).join("\n");
+/**
+ * Status 400 stops clients from retrying, which is right because the other points were accepted.
+ */
+function partialWriteError({ count, errors }: RefusedPoints): ApiError {
+  const formatError = errors.slice(0, REPORTED_ERRORS_MAX).join("\n");
   return new ApiError(
     400,
-    `${count} points were refused, the others were accepted:\n${told}`,
+    `${count} points were refused, the others were accepted:\n${formatError}`,
     "text",
   );
 }
 
-function writesAtWork(services: HttpServices): { count: number } {
+function activeWrites(services: HttpServices): { count: number } {
   const known = inFlight.get(services);
   if (known !== undefined) return known;
   const fresh = { count: 0 };
@@ -138,20 +152,20 @@ function writesAtWork(services: HttpServices): { count: number } {
   return fresh;
 }
 
-/** Throws 503 when there is no place for another one. */
-function checkPlace(atWork: { readonly count: number }): void {
-  if (atWork.count < WRITES_IN_FLIGHT_MAX) return;
+/** Throws 503 if the concurrency limit is reached. */
+function checkCapacity(active: { readonly count: number }): void {
+  if (active.count < WRITES_IN_FLIGHT_MAX) return;
   throw overloaded(`too many writes at once, at most ${WRITES_IN_FLIGHT_MAX} are taken`);
 }
 
-/** Line protocol, packed or not. */
-function readLines({ request }: Call, sent: Uint8Array): Uint8Array | Promise<Uint8Array> {
-  const isPacked = request.headers.get("content-encoding") === "gzip";
-  return isPacked ? unpack(sent, WRITE_BODY_BYTES_MAX) : sent;
+/** Reads line protocol, optionally gzipped. */
+function readLines({ request }: RouteRequest, sent: Uint8Array): Uint8Array | Promise<Uint8Array> {
+  const isCompressed = request.headers.get("content-encoding") === "gzip";
+  return isCompressed ? gunzipBody(sent, WRITE_BODY_BYTES_MAX) : sent;
 }
 
-/** Nobody sees from a 204 that the letters of a sender were guessed. */
-function tellRecoded(lines: number, call: Call, services: HttpServices): void {
+/** The 204 response cannot tell the client that its encoding was guessed, so log it. */
+function warnRecoded(lines: number, call: RouteRequest, services: HttpServices): void {
   const sender = call.sender();
   if (!httpCounters(services).countRecoded(lines, sender)) return;
   services.log.warn(
@@ -164,7 +178,7 @@ function tellRecoded(lines: number, call: Call, services: HttpServices): void {
   );
 }
 
-/** `write-tracing`: what is written is in the log, its beginning at least. */
+/** `write-tracing`: logs the beginning of the body. */
 function trace(chunk: SentChunk | WriteChunk, services: HttpServices): void {
   const { db, rp } = chunk;
   const [text, left] = "open" in chunk ? tracedPoints(chunk, services) : tracedLines(chunk);

@@ -1,6 +1,5 @@
 /**
- * A CPU profile as the runtime gives it (a tree of calls with the samples that hit each, the form in which
- * browsers' developer tools load it), and as samples with stacks.
+ * Converts the runtime's CPU profile, a call tree in the DevTools format, to samples with stacks.
  */
 
 import type { Frame, Profile, Sample } from "./pprof.ts";
@@ -10,13 +9,13 @@ export interface CallNode {
   readonly callFrame: {
     readonly functionName: string;
     readonly url: string;
-    /** From 0; −1 is unknown. */
+    /** Zero-based; −1 if unknown. */
     readonly lineNumber: number;
   };
-  /** Samples whose innermost call this is. */
+  /** The number of samples in which this call was on top of the stack. */
   readonly hitCount?: number | undefined;
   readonly children?: readonly number[] | undefined;
-  /** The lines, from 1, on which those samples were. */
+  /** Those samples by one-based line. */
   readonly positionTicks?: readonly { readonly line: number; readonly ticks: number }[] | undefined;
 }
 
@@ -65,7 +64,7 @@ function ticksOf({ hitCount = 0, positionTicks = [] }: CallNode) {
   return rest > 0 ? [...positionTicks, { line: 0, ticks: rest }] : positionTicks;
 }
 
-/** Every node that was hit with its stack, innermost first. The root stands for no call. */
+/** Yields each sampled node with its stack, innermost first. The root node is not a call. */
 function* stacks(nodes: readonly CallNode[]): Generator<readonly [readonly Frame[], CallNode]> {
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const callers = new Map<number, CallNode>();
@@ -75,7 +74,7 @@ function* stacks(nodes: readonly CallNode[]): Generator<readonly [readonly Frame
     if ((node.hitCount ?? 0) === 0) continue;
     const stack: Frame[] = [];
     let at: CallNode | undefined = node;
-    // No deeper than there are nodes, should the runtime ever give a ring.
+    // The depth limit guards against a cycle in the profile.
     while (at !== undefined && stack.length < nodes.length) {
       const caller = callers.get(at.id);
       const frame = frames.get(at.id);
@@ -98,7 +97,7 @@ function frameOf({ callFrame }: CallNode): Frame {
   };
 }
 
-/** Sources are named from the folder in which the binary was built, however that folder lay. */
+/** Makes a source path relative to the build directory. */
 function fileOf(url: string): string {
   return url.replace(/^file:\/\//, "").replace(/^(\.\.\/)+/, "");
 }

@@ -1,8 +1,8 @@
 /**
- * Profiles in the form that `go tool pprof` and everything built around it reads: a gzip-packed protocol buffer.
+ * Encodes profiles in the pprof format, a gzipped protocol buffer defined by profile.proto.
  *
- * Only what a profile of named functions needs is written: samples with their stacks, functions, lines, one
- * mapping that says names are there, so that no reader looks for symbols. Source: the public profile.proto.
+ * It writes only samples, functions, lines and one mapping, which marks the profile as already
+ * symbolized.
  */
 
 /** The meaning and the unit of a sample's value, such as `cpu` in `nanoseconds`. */
@@ -14,14 +14,14 @@ export interface SampleType {
 export interface Frame {
   readonly name: string;
   readonly file: string;
-  /** From 1; 0 is unknown. */
+  /** One-based; 0 if unknown. */
   readonly line: number;
 }
 
 export interface Sample {
   /** Innermost first. */
   readonly stack: readonly Frame[];
-  /** One whole number per sample type. */
+  /** One integer per sample type. */
   readonly values: readonly number[];
 }
 
@@ -30,14 +30,14 @@ export interface Profile {
   readonly samples: readonly Sample[];
   /** Wall time at which it began, milliseconds since 1970. */
   readonly startMs: number;
-  /** The duration of the profile, milliseconds; 0 for a profile of one moment. */
+  /** 0 for a snapshot. */
   readonly durationMs: number;
-  /** The interval between two samples; absent for a profile of one moment. */
+  /** The sampling interval. Absent for a snapshot. */
   readonly period?: SampleType & { readonly value: number };
   readonly comments: readonly string[];
 }
 
-/** The profile as bytes, packed. */
+/** Returns the gzipped profile. */
 export function encodePprof(profile: Profile): Uint8Array<ArrayBuffer> {
   const tables = new Tables();
   const out = new Message();
@@ -84,9 +84,9 @@ function mapping(tables: Tables): Message {
   return message;
 }
 
-/** Texts, functions and locations, each written once and named by its number. */
+/** Interns strings, functions and locations. */
 class Tables {
-  /** The first text is the empty one, whose number is 0. */
+  /** The format requires string 0 to be empty. */
   readonly texts: string[] = [""];
   readonly functions: Message[] = [];
   readonly locations: Message[] = [];
@@ -137,11 +137,11 @@ class Tables {
 const VARINT = 0;
 const LENGTH = 2;
 
-/** A protocol buffer message being written. Numbers are whole and not negative. */
+/** A protocol buffer writer for non-negative integers, strings and nested messages. */
 class Message {
   readonly #out: number[] = [];
 
-  /** Zero is what an absent field means. */
+  /** Zero is the default, so it is omitted. */
   number(field: number, value: number): void {
     if (value === 0) return;
     varint(this.#out, (field << 3) | VARINT);
@@ -169,7 +169,7 @@ class Message {
   #block(field: number, block: ArrayLike<number> & Iterable<number>): void {
     varint(this.#out, (field << 3) | LENGTH);
     varint(this.#out, block.length);
-    // One by one: a call with all of a large block as arguments would overflow the stack.
+    // Spreading a large block into `push` would overflow the stack.
     for (const byte of block) this.#out.push(byte);
   }
 }

@@ -1,4 +1,7 @@
-/** The rules that woke people most often, each with the one change that would have spared them most of it, or why there is none. */
+/**
+ * Finds the rules that woke people most often, and suggests for each the change that would have
+ * prevented most of those alerts.
+ */
 
 import { type Level, levelName } from "#alert/level.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
@@ -21,39 +24,39 @@ import { NOISY_RULES_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
 
 export interface RuleChange {
-  /** `for 5 min`, `only from 08:00 to 18:00`. */
+  /** A description, such as `for 5 min` or `only from 08:00 to 18:00`. */
   readonly words: string;
-  /** So many of the alerts would have woken somebody all the same … */
+  /** How many alerts would still have woken someone. */
   readonly leaves: number;
-  /** … of these. */
+  /** How many alerts were considered. */
   readonly of: number;
-  /** Of the task's script; absent where it has no place for it. */
+  /** The edit to the task's script. Absent if it cannot be applied automatically. */
   readonly edit?: ScriptEdit;
 }
 
-export interface Noisy {
+export interface NoisyRule {
   readonly task: string;
   readonly woke: number;
-  /** The latest time, ms. */
+  /** When the rule last woke someone. */
   readonly lastMs: number;
   readonly change?: RuleChange;
-  /** The reason why there is no change or no edit for it, or a note on the change; may be empty. */
+  /** Why there is no change or no edit, or a note on the change. May be empty. */
   readonly why: string;
 }
 
-interface Asked {
-  /** The engine may run scripts over past data, which takes seconds. */
-  readonly isTried: boolean;
-  /** The time zone of the people. */
+interface SuggestionOptions {
+  /** Allows backtests, which take seconds. */
+  readonly canBacktest: boolean;
+  /** The rota's time zone. */
   readonly zone: string;
 }
 
 export async function noisyRules(
   wakes: readonly Wake[],
-  asked: Asked,
+  asked: SuggestionOptions,
   services: HttpServices,
   signal: AbortSignal,
-): Promise<readonly Noisy[]> {
+): Promise<readonly NoisyRule[]> {
   const tasks = Map.groupBy(
     wakes.filter(({ taskName }) => taskName !== ""),
     ({ taskName }) => taskName,
@@ -62,7 +65,7 @@ export async function noisyRules(
     .filter(([, some]) => some.length > 1)
     .sort(([, a], [, b]) => b.length - a.length)
     .slice(0, NOISY_RULES_MAX);
-  const rules: Noisy[] = [];
+  const rules: NoisyRule[] = [];
   for (const [task, some] of noisiest) {
     const lastMs = Math.max(...some.map(firstOf));
     const found = await changeFor(task, some, asked, services, signal);
@@ -71,46 +74,46 @@ export async function noisyRules(
   return rules;
 }
 
-type Found = Pick<Noisy, "change" | "why">;
+type Suggestion = Pick<NoisyRule, "change" | "why">;
 
 async function changeFor(
   id: string,
   wakes: readonly Wake[],
-  { isTried, zone }: Asked,
+  { canBacktest: isTried, zone }: SuggestionOptions,
   services: HttpServices,
   signal: AbortSignal,
-): Promise<Found> {
+): Promise<Suggestion> {
   const task = services.tasks.get(id);
   if (task === undefined) return { why: "this member does not have the task" };
   const alert = alertOf(task, wakes, services);
   if (alert === undefined) return { why: "its script cannot be read" };
   const { before = 0, after = 0 } = readAlertOptions(alert).hold ?? {};
-  const patience = patienceFor(wakes, Number(BigInt(before) - BigInt(after)) / 1e6);
-  if (patience === undefined) {
+  const delay = patienceFor(wakes, Number(BigInt(before) - BigInt(after)) / 1e6);
+  if (delay === undefined) {
     if (!isTried) return { why: "its alerts last too long for waiting to help" };
     const threshold = await thresholdFor(task, wakes, services, signal);
     if (threshold.change !== undefined) return threshold;
     return hoursFor(task, alert, wakes, zone) ?? threshold;
   }
-  const { minutes, leaves } = patience;
+  const { minutes, leaves } = delay;
   const change = { words: `for ${minutes} min`, leaves, of: wakes.length };
   const edit = task.templateId === "" ? waitEdit(task.script, alert, minutes) : undefined;
   if (edit !== undefined) return { change: { ...change, edit }, why: "" };
   return {
     change,
-    why: task.templateId === "" ? IN_VAR : `change the template ${task.templateId}`,
+    why: task.templateId === "" ? DELAY_IS_A_VAR : `change the template ${task.templateId}`,
   };
 }
 
-const IN_VAR = "a var of its script says how long it waits";
+const DELAY_IS_A_VAR = "a var of its script says how long it waits";
 
-/** Alerts that need nobody at night may wait for the morning. */
+/** Suggests limiting the rule to office hours if its night alerts needed no action. */
 function hoursFor(
   { script, templateId }: StoredTask,
   alert: NonNullable<ReturnType<typeof alertOf>>,
   wakes: readonly Wake[],
   zone: string,
-): Found | undefined {
+): Suggestion | undefined {
   if (readAlertOptions(alert).startWhen !== undefined) return undefined;
   const found = officeHoursFor(wakes, zone);
   if (found === undefined) return undefined;
@@ -140,18 +143,18 @@ function alertOf(task: StoredTask, wakes: readonly Wake[], { language }: HttpSer
   }
 }
 
-/** The longest past that the editor offers to try a script on. */
-const TRIED_MS = 7 * DAY_MS;
+/** The longest range that the editor offers for a backtest. */
+const BACKTEST_RANGE_MS = 7 * DAY_MS;
 
-/** The engine judges the last days again, as in the editor; without that data nobody can count. */
+/** Backtests the last week to find a threshold that would have prevented most alerts. */
 async function thresholdFor(
   task: StoredTask,
   wakes: readonly Wake[],
   services: HttpServices,
   signal: AbortSignal,
-): Promise<Found> {
+): Promise<Suggestion> {
   const stopMs = services.clock.now().ms;
-  const startMs = stopMs - TRIED_MS;
+  const startMs = stopMs - BACKTEST_RANGE_MS;
   const recent = wakes.filter(({ beganMs }) => beganMs >= startMs);
   if (recent.length < 2) return { why: "the last 7 days have too few of its alerts to count with" };
   const { dbrps, id, script, vars } = task;

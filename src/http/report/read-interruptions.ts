@@ -1,4 +1,4 @@
-/** Reads out of the history of all members which alerts notified people on call. */
+/** Reads from the cluster's history which alerts notified people on call. */
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HistoryPlace } from "#alert/history/entry.ts";
@@ -6,22 +6,22 @@ import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import { type PersonOf, type Wake, WakeReader } from "#oncall/report/interruptions.ts";
 import type { HttpServices } from "../services.ts";
 
-export interface WakesRead {
-  /** Those whose first notification came in the time that was asked for, the latest first. */
+export interface Interruptions {
+  /** The alerts whose first notification is in the time range, newest first. */
   readonly wakes: readonly Wake[];
-  /** The times, ms, at which alerts of the same topics began that only other handlers notified of. */
+  /** The start times of alerts in the same topics that notified only other handlers. */
   readonly others: readonly number[];
 }
 
-/** An alert may have begun so long before somebody was notified. */
-const EARLIER_MS = 24 * 60 * 60 * 1000;
+/** How long before its first notification an alert may have started. */
+const LOOKBACK_MS = 24 * 60 * 60 * 1000;
 
-/** `rotas`: whose handlers count; an alert's end may be later than `untilMs`. */
-export async function readWakes(
+/** Considers only the handlers of `rotas`. Also reads past `untilMs`, to find recoveries. */
+export async function readInterruptions(
   services: HttpServices,
   { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
   rotas: ReadonlySet<string>,
-): Promise<WakesRead> {
+): Promise<Interruptions> {
   const { clock, handlers, history, oncall } = services;
   const specs = handlers
     .topics()
@@ -37,7 +37,7 @@ export async function readWakes(
       ids: [],
       levels: [],
       match: "",
-      sinceMs: fromMs - EARLIER_MS,
+      sinceMs: fromMs - LOOKBACK_MS,
       untilMs: clock.now().ms + 1,
       limit: HISTORY_READ_MAX,
       ...(after === undefined ? {} : { after }),
@@ -46,14 +46,17 @@ export async function readWakes(
     after = page.isWhole ? undefined : page.events.at(-1);
   } while (after !== undefined);
   const { wakes, others } = reader.read();
-  const isAsked = (ms = 0): boolean => ms >= fromMs && ms < untilMs;
+  const isInRange = (ms = 0): boolean => ms >= fromMs && ms < untilMs;
   return {
-    wakes: wakes.filter(({ notices }) => isAsked(notices[0]?.atMs)),
-    others: others.filter((ms) => isAsked(ms)),
+    wakes: wakes.filter(({ notices }) => isInRange(notices[0]?.atMs)),
+    others: others.filter((ms) => isInRange(ms)),
   };
 }
 
-/** People are notified by handlers that are called `night:anna`, `night:anna:2` for the second way. */
+/**
+ * Maps handler IDs to people: `night:anna` is Anna's first contact method, and `night:anna:2` her
+ * second.
+ */
 function personsOf(specs: readonly HandlerSpec[], people: ReadonlySet<string>): PersonOf {
   const known = new Set(specs.map(({ topic, id }) => JSON.stringify([topic, id])));
   return (topic, handler) => {

@@ -1,4 +1,4 @@
-/** `/alerts/acks`: who has which alert. Ours. */
+/** `/alerts/acks`: acknowledgements. An extension. */
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
@@ -10,9 +10,9 @@ import { schemaError } from "#lib/formats/schema-error.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
-import { namedBy } from "../middleware/named-alerts.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { findFiringAlerts } from "../middleware/named-alerts.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
@@ -50,8 +50,8 @@ export const acks = defineResource({
         topic: "With event: the last acknowledgement of this alert alone, also when it is over.",
         event: "Event ID.",
       },
-      answers: { 200: '{"acks": […]}' },
-      answer: listAcks,
+      responses: { 200: '{"acks": […]}' },
+      handler: listAcks,
     },
     {
       method: "POST",
@@ -59,7 +59,7 @@ export const acks = defineResource({
       summary:
         "Takes open alerts, gives them back, hands them over to a handler, or adds a note. While somebody has an alert, handlers with `after` or `repeat` do not notify. With a login, the user is that of the request.",
       body: AckBody,
-      answers: {
+      responses: {
         200:
           '{"acks": […], "unreached": […]}; unreached are addresses of owners of the topics that may not know it yet, and so ' +
           "may still notify",
@@ -67,28 +67,28 @@ export const acks = defineResource({
         404: "no such alert is open",
         503: "there are too many",
       },
-      answer: changeAcks,
+      handler: changeAcks,
     },
   ],
 });
 
-function listAcks({ query }: Call, services: HttpServices): Response {
+function listAcks({ query }: RouteRequest, services: HttpServices): Response {
   const [topic, id] = [query.get("topic"), query.get("event")];
   if (topic !== null && id !== null) {
     const last = services.acks.last({ topic, id });
-    return answerJson({ acks: last === undefined ? [] : [ackJson(last)] });
+    return jsonResponse({ acks: last === undefined ? [] : [ackJson(last)] });
   }
-  return answerJson({ acks: services.acks.list().map(ackJson) });
+  return jsonResponse({ acks: services.acks.list().map(ackJson) });
 }
 
-async function changeAcks(call: Call, services: HttpServices): Promise<Response> {
+async function changeAcks(call: RouteRequest, services: HttpServices): Promise<Response> {
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid acknowledgement json: ${body.error}`);
   if (!Value.Check(AckBody, body.value)) {
     throw badRequest(`invalid acknowledgement json: ${schemaError(AckBody, body.value)}`);
   }
   const draft = draftOf(body.value, call, services);
-  const named = await namedBy(body.value.alerts, services);
+  const named = await findFiringAlerts(body.value.alerts, services);
   const change = changeOf(body.value, services.acks, draft);
   const made: Acknowledgement[] = [];
   const unreached = new Set<string>();
@@ -97,7 +97,7 @@ async function changeAcks(call: Call, services: HttpServices): Promise<Response>
     made.push(done.ack);
     for (const address of done.unreached) unreached.add(address);
   }
-  return answerJson({ acks: made.map(ackJson), unreached: [...unreached] });
+  return jsonResponse({ acks: made.map(ackJson), unreached: [...unreached] });
 }
 
 function changeOf(
@@ -112,7 +112,11 @@ function changeOf(
   return (alert) => acks.hand(alert, handler, draft);
 }
 
-function draftOf(body: Static<typeof AckBody>, call: Call, services: HttpServices): AckDraft {
+function draftOf(
+  body: Static<typeof AckBody>,
+  call: RouteRequest,
+  services: HttpServices,
+): AckDraft {
   const { clock, settings } = services;
   const until = untilOf(body.duration ?? "", clock.now());
   return {
@@ -143,7 +147,7 @@ function edited(edit: AckEdit): AckEdit & { readonly kind: "done" } {
   }
 }
 
-/** `null` where there is none. */
+/** Missing values become `null`. */
 export function ackJson(ack: Acknowledgement): object {
   const { topic, id, who, isVerified, at, until, comment, level, asked, ended } = ack;
   const shown = (time: Time | undefined): string | null =>

@@ -1,4 +1,7 @@
-/** `/api/v2/alerts` as Alertmanager has it, so that Prometheus, vmalert, Loki and Grafana can send their alerts here. */
+/**
+ * Alertmanager's `/api/v2/alerts`, so that Prometheus, vmalert, Loki and Grafana can send their
+ * alerts here.
+ */
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
@@ -8,7 +11,7 @@ import { parseTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import { badRequest, overloaded } from "../errors.ts";
 import { authorizeWrite } from "../middleware/authenticate.ts";
 import { readJson } from "../middleware/body.ts";
-import { type Call, defineResource, V2_ALERTS } from "../route.ts";
+import { defineResource, type RouteRequest, V2_ALERTS } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
@@ -32,18 +35,21 @@ export const alertmanager = defineResource({
       path: V2_ALERTS,
       summary: "Takes alerts as Alertmanager does. They go to the topic `prometheus`.",
       body: AlertsBody,
-      answers: {
+      responses: {
         200: "nothing",
         400: "error: why some alerts cannot be taken; all others were",
         401: "error: the user may not write to the database `prometheus`",
         503: "text: too many alerts are waiting; nothing was taken",
       },
-      answer: takeAlerts,
+      handler: receiveAlerts,
     },
   ],
 });
 
-async function takeAlerts(call: Call, { receivedAlerts }: HttpServices): Promise<Response> {
+async function receiveAlerts(
+  call: RouteRequest,
+  { receivedAlerts }: HttpServices,
+): Promise<Response> {
   authorizeWrite(call.user, "prometheus");
   if (!receivedAlerts.hasCapacity()) throw overloaded("too many alerts are waiting");
   const body = await readJson(call.request);
@@ -53,16 +59,16 @@ async function takeAlerts(call: Call, { receivedAlerts }: HttpServices): Promise
   }
   const read = body.value.map(alertOf);
   await receivedAlerts.take(read.filter((alert) => typeof alert !== "string"));
-  const problems = read.flatMap((alert, i) =>
+  const errors = read.flatMap((alert, i) =>
     typeof alert === "string" ? [`alert ${i + 1}: ${alert}`] : [],
   );
-  if (problems.length > 0) throw badRequest(problems.join("; "));
+  if (errors.length > 0) throw badRequest(errors.join("; "));
   return new Response();
 }
 
-/** Or why it is none. */
+/** Returns the alert, or an error message. */
 function alertOf(given: Static<typeof AlertBody>): PostedAlert | string {
-  // A label without a text is the same as none.
+  // As in Prometheus, an empty label is the same as a missing one.
   const labels = Object.entries(given.labels).filter(([, text]) => text !== "");
   if (labels.length === 0) return "it has no labels";
   const starts = timeOf(given.startsAt);
@@ -81,7 +87,7 @@ function alertOf(given: Static<typeof AlertBody>): PostedAlert | string {
   };
 }
 
-/** Go's clients send the year 1 for no time. */
+/** Go clients send the year 1 for an unset time. */
 function timeOf(text: string | null | undefined): Time | undefined | "wrong" {
   if (text === undefined || text === null || text === "") return undefined;
   const time = parseTime(text);

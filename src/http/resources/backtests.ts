@@ -1,10 +1,10 @@
-/** `/backtests`: the alerts that a script would have raised over past data. Sends no notifications. Ours. */
+/** `/backtests`: the alerts that a script would have raised on past data. An extension. */
 
 import { BacktestBody, type Wanted } from "#tasks/backtest/backtest-service.ts";
 import { unknown } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
-import { answerJson, answerText, UNPACKED } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, NO_COMPRESSION, textResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const backtests = defineResource({
@@ -17,45 +17,49 @@ export const backtests = defineResource({
       summary:
         "Runs a script with a recording, or with the points in InfluxDB from `start` to `stop`, and shows each alert that it would have sent.",
       body: BacktestBody,
-      answers: {
+      responses: {
         200: "what each alert node would have said, with the values that it judged",
         400: "error",
         404: "error",
         500: "error",
       },
-      answer: (call, services) => run(call, services, "report"),
+      handler: (call, services) => run(call, services, "report"),
     },
     {
       method: "GET",
       path: "/backtests/:name",
       summary: "Shows the progress of a running backtest, from 0 to 1.",
-      answers: { 200: '{"read"}', 404: "error" },
-      answer: progressOf,
+      responses: { 200: '{"read"}', 404: "error" },
+      handler: progressOf,
     },
     {
       method: "POST",
       path: "/backtests/case",
       summary: "Makes a test case of the data around the first alert.",
       body: BacktestBody,
-      answers: { 200: '{"case"}: the text of a `.case` file', 400: "error" },
-      answer: (call, services) => run(call, services, "case"),
+      responses: { 200: '{"case"}: the text of a `.case` file', 400: "error" },
+      handler: (call, services) => run(call, services, "case"),
     },
   ],
 });
 
-function progressOf({ params }: Call, { backtests }: HttpServices): Response {
+function progressOf({ params }: RouteRequest, { backtests }: HttpServices): Response {
   const name = params["name"] ?? "";
   const read = backtests.progressOf(name);
   if (read === undefined) throw unknown(`no backtest ${JSON.stringify(name)} is running`);
-  return answerJson({ read });
+  return jsonResponse({ read });
 }
 
-async function run(call: Call, { backtests }: HttpServices, wants: Wanted): Promise<Response> {
+async function run(
+  call: RouteRequest,
+  { backtests }: HttpServices,
+  wants: Wanted,
+): Promise<Response> {
   const { request } = call;
   call.keepOpen();
-  const packed = await backtests.run(await jsonOf(request), wants, request.signal);
-  const takesPacked = request.headers.get("accept-encoding")?.includes("gzip") === true;
-  return answerText(takesPacked ? packed : Bun.gunzipSync(packed), {
-    headers: { [UNPACKED]: "1", ...(takesPacked ? { "Content-Encoding": "gzip" } : {}) },
+  const gzipped = await backtests.run(await jsonOf(request), wants, request.signal);
+  const acceptsGzip = request.headers.get("accept-encoding")?.includes("gzip") === true;
+  return textResponse(acceptsGzip ? gzipped : Bun.gunzipSync(gzipped), {
+    headers: { [NO_COMPRESSION]: "1", ...(acceptsGzip ? { "Content-Encoding": "gzip" } : {}) },
   });
 }

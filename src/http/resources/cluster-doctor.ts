@@ -1,11 +1,9 @@
-/**
- * `/cluster/doctor`: a check-up of the cluster by all its members at once. Used by `kapacitorctl doctor`. Ours.
- */
+/** `/cluster/doctor`: cluster diagnostics, used by `kapacitorctl doctor`. An extension. */
 
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { DoctorReport } from "#health/doctor/report.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const clusterDoctor = defineResource({
@@ -17,20 +15,20 @@ export const clusterDoctor = defineResource({
       path: "/cluster/doctor",
       summary:
         "Lets every member check every other one: names, gossip (UDP, TCP), RPC, API, clocks, versions, keys and cluster IDs. The answer comes within about six seconds, with all checks, and with problems and their remedies.",
-      answers: {
+      responses: {
         200:
           '{"id", "local-member-id", "ok", "members": [{"id", "api-address", "status", "answered", "version"}], ' +
           '"checks": [{"from", "to", "check", "address", "ok", "ms", "fault", "detail"}], ' +
           '"clocks": [{"from", "to", "offset-ms", "error-ms"}], ' +
           '"problems": [{"from", "to", "check", "problem", "advice"}]}; ok when there is no problem',
       },
-      answer: examine,
+      handler: examine,
     },
   ],
 });
 
-async function examine(_call: Call, services: HttpServices): Promise<Response> {
-  return answerJson(reportJson(await services.doctor.examine()));
+async function examine(_call: RouteRequest, services: HttpServices): Promise<Response> {
+  return jsonResponse(reportJson(await services.doctor.examine()));
 }
 
 function reportJson({ clusterId, localId, members, checks, clocks, problems }: DoctorReport) {

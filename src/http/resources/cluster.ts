@@ -1,7 +1,6 @@
 /**
- * `/cluster`: who belongs to the cluster, and taking members in and out. Used by kapacitorctl.
- *
- * The original's paths are not public; these are ours.
+ * `/cluster`: lists, adds and removes members, for kapacitorctl. An extension, because upstream's
+ * cluster API is not public.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -11,9 +10,9 @@ import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { badRequest, failure } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
-import { NOT_CHANGED } from "../middleware/response-cache.ts";
-import { answerJson, answerNothing } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { NOT_MODIFIED } from "../middleware/response-cache.ts";
+import { jsonResponse, noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const MemberBody = Type.Object({
@@ -34,48 +33,48 @@ export const cluster = defineResource({
       method: "GET",
       path: "/cluster",
       summary: "Shows the cluster as this member sees it; members in join order.",
-      answers: {
+      responses: {
         200: 'the cluster; `"sends-alerts": false` where this member was removed from one',
-        ...NOT_CHANGED,
+        ...NOT_MODIFIED,
       },
-      isShared: true,
-      answer: showCluster,
+      isCacheable: true,
+      handler: showCluster,
     },
     {
       method: "POST",
       path: "/cluster/members",
       summary: "Adds a member; answers when it is alive here.",
       body: MemberBody,
-      answers: { 204: "added, or already a member", 400: "error", 500: "error" },
-      answer: addMember,
+      responses: { 204: "added, or already a member", 400: "error", 500: "error" },
+      handler: addMember,
     },
     {
       method: "POST",
       path: "/cluster/tokens",
       summary: "Makes a token with which another member can add this one, once.",
-      answers: { 200: '{"token", "valid"}' },
-      answer: issueToken,
+      responses: { 200: '{"token", "valid"}' },
+      handler: issueToken,
     },
     {
       method: "POST",
       path: "/cluster/resume",
       summary: "Lets this member, which was removed from its cluster, send alerts again, alone.",
-      answers: { 204: "it sends alerts" },
-      answer: resume,
+      responses: { 204: "it sends alerts" },
+      handler: resume,
     },
     {
       method: "DELETE",
       path: "/cluster/members/*",
       summary: "Removes a member by its ID, dead or alive.",
-      answers: { 204: "removed", 400: "error", 500: "error" },
-      answer: removeMember,
+      responses: { 204: "removed", 400: "error", 500: "error" },
+      handler: removeMember,
     },
   ],
 });
 
-function showCluster(_call: Call, services: HttpServices): Response {
+function showCluster(_call: RouteRequest, services: HttpServices): Response {
   const view = services.membership.view();
-  return answerJson({
+  return jsonResponse({
     id: view.clusterId,
     state: view.initialized ? "initialized" : "uninitialized",
     "local-member-id": view.localId,
@@ -85,7 +84,10 @@ function showCluster(_call: Call, services: HttpServices): Response {
   });
 }
 
-/** Ours. Shows when a step of a key rotation is complete: every member sees no other key than the first. */
+/**
+ * Shows the progress of a key rotation. A step is complete when every member sees only the first
+ * key in use.
+ */
 function keysJson({ acceptPlain, keys, plainSeenLastMinute }: KeyReport): unknown {
   return {
     "accept-plain": acceptPlain,
@@ -98,7 +100,7 @@ function keysJson({ acceptPlain, keys, plainSeenLastMinute }: KeyReport): unknow
   };
 }
 
-async function addMember(call: Call, services: HttpServices): Promise<Response> {
+async function addMember(call: RouteRequest, services: HttpServices): Promise<Response> {
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid json: ${body.error}`);
   const { "rpc-address": address, token } = checkedBody(body.value);
@@ -107,17 +109,17 @@ async function addMember(call: Call, services: HttpServices): Promise<Response> 
   } catch (error) {
     throw failure(`failed to add member: ${errorMessage(error)}`);
   }
-  return answerNothing();
+  return noContent();
 }
 
-function issueToken({ user }: Call, { joinTokens }: HttpServices): Response {
+function issueToken({ user }: RouteRequest, { joinTokens }: HttpServices): Response {
   const { token, validMs } = joinTokens.issue(user.name);
-  return answerJson({ token, valid: `${validMs / 1000}s` });
+  return jsonResponse({ token, valid: `${validMs / 1000}s` });
 }
 
-async function resume(_call: Call, { aside }: HttpServices): Promise<Response> {
+async function resume(_call: RouteRequest, { aside }: HttpServices): Promise<Response> {
   await aside.resume();
-  return answerNothing();
+  return noContent();
 }
 
 function checkedBody(value: unknown): Static<typeof MemberBody> {
@@ -125,7 +127,7 @@ function checkedBody(value: unknown): Static<typeof MemberBody> {
   return value;
 }
 
-async function removeMember(call: Call, services: HttpServices): Promise<Response> {
+async function removeMember(call: RouteRequest, services: HttpServices): Promise<Response> {
   const id = call.params["*"] ?? "";
   if (id === "") throw badRequest("must specify member id on path");
   try {
@@ -133,7 +135,7 @@ async function removeMember(call: Call, services: HttpServices): Promise<Respons
   } catch (error) {
     throw failure(`failed to remove member: ${errorMessage(error)}`);
   }
-  return answerNothing();
+  return noContent();
 }
 
 function memberJson(member: MemberView): unknown {
@@ -144,12 +146,12 @@ function memberJson(member: MemberView): unknown {
     "api-address": member.apiAddress,
     roles: member.roles,
     ...(member.zone ? { zone: member.zone } : {}),
-    status: SHOWN[member.status],
+    status: API_STATUS[member.status],
   };
 }
 
-/** Status words of the API; `removed` members are never shown. */
-const SHOWN: Readonly<Record<MemberStatus, ShownStatus>> = {
+/** Maps internal statuses to those of the API. `removed` members are never listed. */
+const API_STATUS: Readonly<Record<MemberStatus, ShownStatus>> = {
   alive: "alive",
   leaving: "leaving",
   suspect: "suspect",

@@ -1,8 +1,8 @@
 /**
- * `/config`: sections that can be changed while the daemon runs.
+ * `/config`: configuration overrides.
  *
- * A path names a section, and behind a slash one of its elements; sections that are one table have the element "".
- * Bodies are one line of JSON with a line feed, unlike those of other resources.
+ * A path is `section` or `section/element`. A section that is a single table has the element "". As
+ * in upstream, responses are one line of JSON with a trailing line feed.
  */
 
 import { Type } from "@sinclair/typebox";
@@ -12,8 +12,8 @@ import type { ElementChange, ElementView } from "#config/overrides/redact.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
-import { answerNothing, link, pathPart } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { link, noContent, pathPart } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const ActionBody = Type.Object({
@@ -35,15 +35,15 @@ export const config = defineResource({
         overrides:
           "true: elements that the API has changed have `file`, the changed options as the file has them. Elements that the API has added have `added`.",
       },
-      answers: { 200: '{"link", "sections": {…}}', 403: "error" },
-      answer: showAll,
+      responses: { 200: '{"link", "sections": {…}}', 403: "error" },
+      handler: showAll,
     },
     {
       method: "GET",
       path: "/config/*",
       summary: "Shows a section, or with /NAME one of its elements; secrets as true or false.",
-      answers: { 200: "the section or element", 400: "error", 403: "error", 404: "error" },
-      answer: showOne,
+      responses: { 200: "the section or element", 400: "error", 403: "error", 404: "error" },
+      handler: showOne,
     },
     {
       method: "POST",
@@ -51,14 +51,14 @@ export const config = defineResource({
       summary: "Sets and deletes options of an element, or adds and removes elements of a section.",
       body: ActionBody,
       query: { everywhere: "true: passes the change on to the other members." },
-      answers: {
+      responses: {
         204: "changed",
         200: 'with everywhere: {"failed": [{"member", "error"}]}: members that did not take it',
         400: "error",
         403: "error",
         500: "a service refused",
       },
-      answer: change,
+      handler: change,
     },
   ],
 });
@@ -68,28 +68,28 @@ function configOf(services: HttpServices): ConfigService {
   return services.config;
 }
 
-function showAll({ query }: Call, services: HttpServices): Response {
+function showAll({ query }: RouteRequest, services: HttpServices): Response {
   const service = configOf(services);
   const withChanges = query.get("overrides") === "true";
   const sections = [...service.views()].map(([name, elements]) => {
     const changes = withChanges ? service.changed(name) : undefined;
     return [name, sectionJson(name, elements, changes)] as const;
   });
-  return answerLine({ link: link("/config"), sections: Object.fromEntries(sections) });
+  return jsonLineResponse({ link: link("/config"), sections: Object.fromEntries(sections) });
 }
 
-function showOne(call: Call, services: HttpServices): Response {
+function showOne(call: RouteRequest, services: HttpServices): Response {
   const service = configOf(services);
   const { section, element } = targetOf(call);
   const elements = service.view(section);
   if (elements === undefined) throw unknown(`unknown section: ${section}`);
-  if (element === undefined) return answerLine(sectionJson(section, elements));
+  if (element === undefined) return jsonLineResponse(sectionJson(section, elements));
   const found = elements.find((each) => each.element === element);
   if (found === undefined) throw unknown(`unknown section/element: ${section}/${element}`);
-  return answerLine(elementJson(section, found));
+  return jsonLineResponse(elementJson(section, found));
 }
 
-async function change(call: Call, services: HttpServices): Promise<Response> {
+async function change(call: RouteRequest, services: HttpServices): Promise<Response> {
   const service = configOf(services);
   const target = targetOf(call);
   const body = await readJson(call.request, ActionBody);
@@ -99,13 +99,13 @@ async function change(call: Call, services: HttpServices): Promise<Response> {
   switch (outcome.kind) {
     case "done":
       return call.query.get("everywhere") === "true"
-        ? answerLine({
+        ? jsonLineResponse({
             failed: await services.settingsChanges.forwardToOthers({
               ...target,
               action: { ...action },
             }),
           })
-        : answerNothing();
+        : noContent();
     case "refused":
       throw badRequest(outcome.error);
     case "failed":
@@ -114,7 +114,7 @@ async function change(call: Call, services: HttpServices): Promise<Response> {
 }
 
 /** `smtp` → the section; `smtp/` → its element ""; `influxdb/x` → the element x. */
-function targetOf(call: Call): Target {
+function targetOf(call: RouteRequest): Target {
   const [section = "", ...element] = call.rest;
   if (section === "") throw badRequest("section not specified, do you have an extra trailing '/'?");
   return { section, element: element.length === 0 ? undefined : element.join("/") };
@@ -146,6 +146,6 @@ function elementJson(
   };
 }
 
-function answerLine(value: unknown): Response {
+function jsonLineResponse(value: unknown): Response {
   return new Response(`${encodeJson(value)}\n`);
 }

@@ -1,8 +1,8 @@
 /**
- * `/debug/vars`: counters of everything, in the shape that Telegraf and `kapacitor stats` read.
+ * `/debug/vars`: all counters, in the format that Telegraf and `kapacitor stats` read.
  *
- * The layout is its own: one top-level key per line, keys in ascending order, values compact. Each
- * statistic has a fresh random key, as in the original.
+ * As in upstream, there is one sorted top-level key per line, and each statistic has a new random
+ * key.
  */
 
 import { formatGoDuration } from "#lib/duration.ts";
@@ -12,7 +12,7 @@ import { Pace } from "#lib/yield.ts";
 import { goMemory } from "../metrics/go-memory.ts";
 import { gatherStatistics } from "../metrics/statistics.ts";
 import { LongText } from "../middleware/long-list.ts";
-import { type Call, defineResource } from "../route.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const debug = defineResource({
@@ -23,13 +23,13 @@ export const debug = defineResource({
       method: "GET",
       path: "/debug/vars",
       summary: "Shows identity, memory and the counters of tasks, nodes, topics and ingress.",
-      answers: { 200: "counters" },
-      answer: showVars,
+      responses: { 200: "counters" },
+      handler: showVars,
     },
   ],
 });
 
-async function showVars(_call: Call, services: HttpServices): Promise<Response> {
+async function showVars(_call: RouteRequest, services: HttpServices): Promise<Response> {
   const { identity, version } = services;
   const counts = services.tasks.counts();
   const vars = sorted<unknown>({
@@ -37,7 +37,8 @@ async function showVars(_call: Call, services: HttpServices): Promise<Response> 
     cluster_id: identity.clusterId(),
     cmdline: services.process.commandLine,
     host: identity.hostname,
-    // The statistics: only their place among the keys. There may be very many, so they are added in parts.
+    // A placeholder for the key order. The statistics can be numerous, so they are written
+    // incrementally below.
     kapacitor: null,
     memstats: goMemory(services.process.memory()),
     num_enabled_tasks: counts.enabled,
@@ -57,10 +58,10 @@ async function showVars(_call: Call, services: HttpServices): Promise<Response> 
     else text.add(encodeJson(value));
   }
   text.add("\n}\n");
-  return text.answer();
+  return text.toResponse();
 }
 
-/** Execution time is a duration text here, though a number in a task's own stats. */
+/** Execution time is a duration string here, although it is a number in a task's own stats. */
 function shownValues(values: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const time = values["avg_exec_time_ns"];
   if (typeof time !== "number") return sorted(values);

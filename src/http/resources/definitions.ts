@@ -1,4 +1,4 @@
-/** `/definitions/check`: would these templates, tasks, handlers, silences, plans, people and rotas be taken? Nothing is stored. Ours. */
+/** `/definitions/check`: validates a set of definitions without storing them. An extension. */
 
 import { type Static, Type } from "@sinclair/typebox";
 import { checkSilence } from "#alert/silences/silence.ts";
@@ -11,8 +11,8 @@ import {
 import { checked } from "#tasks/request-body.ts";
 import { badRequest } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { checkedSpec, HandlerBody } from "./handlers.ts";
 import { draftOf, SilenceBody } from "./silences.ts";
@@ -37,16 +37,16 @@ export const definitions = defineResource({
         "Checks definitions that belong together, and lists those that would be refused. Nothing is stored.",
       body: DefinitionSet,
       query: { force: "true: the configuration may still lack what handlers name." },
-      answers: {
+      responses: {
         200: '{"problems": [{"kind", "id", "error"}]}; the ID of a handler is TOPIC/ID, of a silence its number',
         400: "error",
       },
-      answer: check,
+      handler: check,
     },
   ],
 });
 
-async function check(call: Call, services: HttpServices): Promise<Response> {
+async function check(call: RouteRequest, services: HttpServices): Promise<Response> {
   const set = checked(DefinitionSet, await jsonOf(call.request));
   const isForced = call.query.get("force") === "true";
   const { handlers = [], silences = [], plans = [], people = [], rotas = [] } = set;
@@ -60,19 +60,19 @@ async function check(call: Call, services: HttpServices): Promise<Response> {
     ...silences.flatMap((silence, number) =>
       problemOf("silence", String(number), () => {
         const now = services.clock.now();
-        refuse(checkSilence(draftOf(silence, now), now));
+        throwIfError(checkSilence(draftOf(silence, now), now));
       }),
     ),
     ...plans.flatMap((plan) => {
       const id = String(Reflect.get(Object(plan), "id") ?? "");
-      return problemOf("plan", id, () => refuse(services.plans.check(plan)));
+      return problemOf("plan", id, () => throwIfError(services.plans.check(plan)));
     }),
     ...services.oncall.check({ people, rotas }),
   ];
-  return answerJson({ problems });
+  return jsonResponse({ problems });
 }
 
-/** One that is there under its name stays there, whatever letters that has. */
+/** An existing handler keeps its ID, even if a new handler could not use those characters. */
 function checkHandler(
   body: Static<typeof HandlerBody>,
   isForced: boolean,
@@ -80,9 +80,9 @@ function checkHandler(
 ): void {
   const [topic, id] = [body.topic ?? "", body.id ?? ""];
   const spec = checkedSpec(body, topic, handlers.get(topic, id));
-  refuse(handlers.check(spec, isForced));
+  throwIfError(handlers.check(spec, isForced));
 }
 
-function refuse(problem: string | undefined): void {
+function throwIfError(problem: string | undefined): void {
   if (problem !== undefined) throw badRequest(problem);
 }

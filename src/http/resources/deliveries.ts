@@ -1,6 +1,8 @@
 /**
- * Routes that show why somebody was not notified: the trace of an event, and the queue of a handler. The original has no such
- * routes. The trace joins the history of all members with the memory of this one; the queue is that of this member.
+ * Routes for diagnosing missing notifications: an event's trace and a handler's queue. Extensions.
+ *
+ * The trace merges the cluster's history with this member's in-memory trace. The queue is local to
+ * this member.
  */
 
 import { Type } from "@sinclair/typebox";
@@ -17,12 +19,12 @@ import { formatTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
-import { NOT_CHANGED } from "../middleware/response-cache.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { NOT_MODIFIED } from "../middleware/response-cache.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-/** Evaluations taken from the history; it has pages for who wants more. */
+/** Older evaluations are available from `/alerts/history`. */
 const STORED_EVALUATIONS_MAX = 100;
 
 const TestBody = Type.Object({ topic: Type.String(), handler: Type.String() });
@@ -36,15 +38,15 @@ export const deliveries = defineResource({
       path: "/alerts/topics/:topic/events/:event/trace",
       summary:
         "Shows the last evaluations of an event, newest first: the stage that stopped or sent it.",
-      answers: { 200: '{"link", "topic", "id", "evaluations": […]}', 404: "error" },
-      answer: showTrace,
+      responses: { 200: '{"link", "topic", "id", "evaluations": […]}', 404: "error" },
+      handler: showTrace,
     },
     {
       method: "GET",
       path: "/alerts/topics/:topic/handlers/:handler/queue",
       summary: "Shows the counters and the queue of a handler of a topic or a script.",
-      answers: { 200: "the queue", 404: "error" },
-      answer: showQueue,
+      responses: { 200: "the queue", 404: "error" },
+      handler: showQueue,
     },
     {
       method: "POST",
@@ -52,42 +54,43 @@ export const deliveries = defineResource({
       summary:
         "Sends a test through a handler of a topic or a script: a critical alert, and its end.",
       body: TestBody,
-      answers: {
+      responses: {
         200: '{"topic", "handler", "success", "message"}; message is why the receiver did not take it',
         400: "error",
         404: "error",
       },
-      answer: sendTest,
+      handler: sendTest,
     },
     {
       method: "GET",
       path: "/alerts/health",
       summary:
         "Lists all handlers, and whether their receivers accept notifications, as the member with the most trouble sees it.",
-      answers: {
+      responses: {
         200:
           '{"handlers": [{"topic", "handler", "health", "waiting", "reason", "shownIn"}]}; shownIn: the topic that the script of the handler names; health is unused, ok, slow (the ' +
           "receiver takes less than there is), broken (cannot run) or failing; own-receivers: how many receivers the handlers of " +
           `the topic ${TROUBLE_TOPIC} lead to`,
-        ...NOT_CHANGED,
+        ...NOT_MODIFIED,
       },
-      isShared: true,
-      answer: showHealth,
+      isCacheable: true,
+      handler: showHealth,
     },
   ],
 });
 
-async function showTrace(call: Call, services: HttpServices): Promise<Response> {
+async function showTrace(call: RouteRequest, services: HttpServices): Promise<Response> {
   const topic = call.params["topic"] ?? "";
   const id = call.params["event"] ?? "";
-  const remembered = services.delivery.trace(topic, id);
+  const inMemory = services.delivery.trace(topic, id);
   const stored = await storedOf({ topic, id }, services);
-  const evaluations = joinEvaluations(stored, remembered, services.identity.serverId);
-  // A state may have been taken over from another member, and older than the history.
+  const evaluations = joinEvaluations(stored, inMemory, services.identity.serverId);
+  // The event may have no evaluations if its state came from another member and predates the
+  // history.
   if (evaluations.length === 0 && (await services.topicReads.event(topic, id)) === undefined) {
     throw unknown(`unknown event "${id}" in topic "${topic}"`);
   }
-  return answerJson({
+  return jsonResponse({
     link: { rel: "self", href: call.uri },
     topic,
     id,
@@ -95,7 +98,7 @@ async function showTrace(call: Call, services: HttpServices): Promise<Response> 
   });
 }
 
-/** The oldest first. */
+/** Returns the events oldest first. */
 async function storedOf(
   { topic, id }: { readonly topic: string; readonly id: string },
   { history }: HttpServices,
@@ -126,13 +129,13 @@ function stepJson({ stage, handler, verdict, reason, at, by }: TraceStep): unkno
   return by === undefined ? step : { ...step, member: by };
 }
 
-function showQueue(call: Call, services: HttpServices): Response {
+function showQueue(call: RouteRequest, services: HttpServices): Response {
   const topic = call.params["topic"] ?? "";
   const id = call.params["handler"] ?? "";
   const report = services.delivery.handlerReports(topic).find((one) => one.id === id);
   if (report === undefined) throw unknown(`unknown handler: "${id}"`);
   const { groups } = report;
-  return answerJson({
+  return jsonResponse({
     link: { rel: "self", href: call.uri },
     ...queueJson(report),
     waits: services.delivery.waits(topic, id).map(({ reason, events, nextMs }) => ({
@@ -144,23 +147,24 @@ function showQueue(call: Call, services: HttpServices): Response {
   });
 }
 
-async function sendTest({ request }: Call, services: HttpServices): Promise<Response> {
+async function sendTest({ request }: RouteRequest, services: HttpServices): Promise<Response> {
   const body = await readJson(request);
   if (!body.ok) throw badRequest(`invalid json: ${body.error}`);
   if (!Value.Check(TestBody, body.value)) throw badRequest("must specify topic and handler");
   const { topic, handler } = body.value;
   const problem = await services.delivery.test(topic, handler);
   if (problem === undefined) throw unknown(`unknown handler: "${handler}"`);
-  return answerJson({ topic, handler, success: problem === "", message: problem });
+  return jsonResponse({ topic, handler, success: problem === "", message: problem });
 }
 
-async function showHealth(_call: Call, services: HttpServices): Promise<Response> {
+async function showHealth(_call: RouteRequest, services: HttpServices): Promise<Response> {
   const all = await services.topicReads.health();
-  // Notices of turns are no alerts, and somebody with people alone has no handler yet.
+  // Hide the internal handlers for shift reminders, so that a server with only people defined shows
+  // no handlers.
   const ofAlerts = all.filter(({ topic }) => topic !== PEOPLE_TOPIC);
   const handlers = ofAlerts.map(({ id, ...one }) => ({ ...one, handler: id }));
-  const watching = services.delivery.receivers(TROUBLE_TOPIC);
-  return answerJson({ handlers, "own-receivers": watching });
+  const healthReceivers = services.delivery.receivers(TROUBLE_TOPIC);
+  return jsonResponse({ handlers, "own-receivers": healthReceivers });
 }
 
 function groupJson({ name, count, dueMs }: OpenGroup, services: HttpServices): unknown {
@@ -180,7 +184,7 @@ function queueJson(report: HandlerReport): object {
     topic,
     handler: id,
     kind,
-    // Nothing ends superseded or expired: programs ask for that.
+    // `superseded` and `expired` are always 0, and remain for compatibility.
     sent,
     failed,
     retried,

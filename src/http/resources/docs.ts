@@ -1,15 +1,13 @@
 /**
- * `/docs`: the API's description for people, as one page without scripts or outside requests.
- *
- * Made from the same routes that answer, so it cannot be out of date.
+ * `/docs`: the API reference as a self-contained HTML page, generated from the route definitions.
  */
 
 import { API_ROOT } from "../response.ts";
 import { defineResource, type Resource, type Route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { guardsWith } from "../static/policy.ts";
+import { securityHeadersWithStyle } from "../static/policy.ts";
 
-/** Built over the other resources, which it describes; called once by the registry. */
+/** Takes the other resources as a parameter, because it describes them. */
 export function docsOf(others: readonly Resource[]): Resource {
   return defineResource({
     name: "docs",
@@ -19,8 +17,8 @@ export function docsOf(others: readonly Resource[]): Resource {
         method: "GET",
         path: "/docs",
         summary: "Describes every route as a page.",
-        answers: { 200: "HTML" },
-        answer: (_call, services) => page(others, services),
+        responses: { 200: "HTML" },
+        handler: (_call, services) => page(others, services),
       },
     ],
   });
@@ -36,7 +34,7 @@ ${others.map(section).join("\n")}
 </body></html>
 `;
   return new Response(text, {
-    headers: { "Content-Type": "text/html; charset=utf-8", ...guardsWith(STYLE) },
+    headers: { "Content-Type": "text/html; charset=utf-8", ...securityHeadersWithStyle(STYLE) },
   });
 }
 
@@ -50,7 +48,7 @@ function entry(route: Route): string {
   const body =
     route.body === undefined ? "" : `<pre>${html(JSON.stringify(route.body, undefined, 2))}</pre>`;
   return `<details><summary><b>${route.method}</b> <code>${html(path)}</code> ${html(route.summary)}</summary>
-${rows("Query", route.query ?? {})}${body}${rows("Answers", route.answers)}</details>`;
+${rows("Query", route.query ?? {})}${body}${rows("Answers", route.responses)}</details>`;
 }
 
 function rows(title: string, entries: Readonly<Record<string, string>>): string {

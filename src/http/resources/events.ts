@@ -1,8 +1,8 @@
 /**
- * `/alerts/events`: open alerts of all topics in one answer, with the outcome at each handler. Ours.
+ * `/alerts/events`: the alerts of all topics, with the outcome at each handler. An extension.
  *
- * Topics remember states; the handlers that have sent an alert and its earlier levels are known to members that have seen the
- * event, and are null or empty where none of them answers. Texts of details stay out: they are shown with their event.
+ * Outcomes and earlier levels come from the members that saw the event, and are null or empty if
+ * none of them responds. Details are omitted; the route for a single event has them.
  */
 
 import { type EventState, toldTimeOf } from "#alert/event.ts";
@@ -15,9 +15,9 @@ import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import { badRequest } from "../errors.ts";
 import { EVENTS_LISTED_MAX } from "../limits.ts";
-import { NOT_CHANGED } from "../middleware/response-cache.ts";
-import { answerCompact } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { NOT_MODIFIED } from "../middleware/response-cache.ts";
+import { compactJsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { ackJson } from "./acks.ts";
 
@@ -35,31 +35,34 @@ export const events = defineResource({
         pattern: "Glob over topic IDs; empty takes all.",
         recovered: "A duration: also those that recovered within it, whatever min-level is.",
       },
-      answers: {
+      responses: {
         200:
           '{"total", "levels": {level: count}, "events": [{"topic", "id", "level", "message", "time", "duration", "tags", "task", "stuck", ' +
           '"silence", "changes": [{"time", "level"}], "handlers": [{"handler", "outcome", "reason", "at"}], ' +
           '"acknowledged", "next": [{"handler", "at"}]}]}; stuck says why no task ends the alert, and is empty when one may; acknowledged says who has the alert, next who will be notified unless somebody takes it; outcome is ' +
           "told, waiting, failing (will be tried again), failed, overtaken (it was told of a newer one), silenced, unwanted (its match is false, or it is the end of what was never told), elsewhere " +
           `(another member notifies) or inhibited; tags and handlers are null where this member does not know them; at most ${EVENTS_LISTED_MAX} events are listed, total and levels count all`,
-        ...NOT_CHANGED,
+        ...NOT_MODIFIED,
         400: "error",
       },
-      isShared: true,
-      answer: listEvents,
+      isCacheable: true,
+      handler: listEvents,
     },
   ],
 });
 
-interface Found {
+interface ListedAlert {
   readonly topic: string;
-  /** Topics of nodes that have the same event: their handlers may notify on members that do not own this topic. */
+  /**
+   * The inline topics that have the same event. Their handlers may run on members that do not own
+   * this topic.
+   */
   readonly nodes: readonly string[];
   readonly state: EventState;
   readonly beganMs: number;
 }
 
-async function listEvents(call: Call, services: HttpServices): Promise<Response> {
+async function listEvents(call: RouteRequest, services: HttpServices): Promise<Response> {
   const minLevel = levelOf(call.query.get("min-level") ?? "");
   const sinceMs = services.clock.now().ms - recoveredMs(call.query.get("recovered") ?? "");
   const isWanted = (state: EventState): boolean =>
@@ -74,25 +77,25 @@ async function listEvents(call: Call, services: HttpServices): Promise<Response>
     levels[name] = (levels[name] ?? 0) + 1;
   }
   const topics = new Set(found.flatMap(({ topic, nodes }) => [topic, ...nodes]));
-  const stories = await storiesOf(topics, services);
-  const show = presenter(services, stories);
+  const timelines = await timelinesOf(topics, services);
+  const show = presenter(services, timelines);
   const shown = found.slice(0, EVENTS_LISTED_MAX);
   await services.stuck.learn(shown.filter(({ state }) => state.level !== OK));
   const listed = shown.map(show);
-  return answerCompact({ total: found.length, levels, events: listed });
+  return compactJsonResponse({ total: found.length, levels, events: listed });
 }
 
 async function find(
   pattern: string,
   isWanted: (state: EventState) => boolean,
   { openAlerts, topicReads: reads }: HttpServices,
-): Promise<Found[]> {
+): Promise<ListedAlert[]> {
   try {
     const known = await reads.list(pattern, OK);
     const all = await Promise.all(
       known.map(async ({ id }) => ({ id, states: (await reads.events(id, OK)) ?? [] })),
     );
-    const found = new Map<string, Found & { readonly nodes: string[] }>();
+    const found = new Map<string, ListedAlert & { readonly nodes: string[] }>();
     for (const { id: topic, states } of all) {
       for (const state of states) {
         if (!isWanted(state)) continue;
@@ -101,7 +104,8 @@ async function find(
         found.set(nameOf(topic, state), { ...whole, nodes: [], beganMs });
       }
     }
-    // An event in a node's own topic is listed once: in the topic that the script names.
+    // An event in both an inline topic and the script's named topic is listed only under the named
+    // one.
     for (const [name, { topic, state }] of found) {
       const twin =
         state.shownIn === undefined ? undefined : found.get(nameOf(state.shownIn, state));
@@ -117,8 +121,8 @@ async function find(
 
 const nameOf = (topic: string, { id }: EventState): string => `${topic.length} ${topic}${id}`;
 
-/** Of topics that this member does not own, their owners know more. */
-async function storiesOf(
+/** Fetches timelines from the owners, for topics that this member does not own. */
+async function timelinesOf(
   topics: ReadonlySet<string>,
   { topicReads }: HttpServices,
 ): Promise<ReadonlyMap<string, ReadonlyMap<string, AlertStory>>> {
@@ -142,13 +146,15 @@ function recoveredMs(text: string): number {
   return Number(length) / 1e6;
 }
 
-/** Makes the function that shows an event. Data that all events of an answer share is collected once. */
+/**
+ * Returns a function that converts an event to JSON. Data shared by all events is collected once.
+ */
 function presenter(
   { acks, delivery, silences, stuck, clock }: HttpServices,
-  stories: ReadonlyMap<string, ReadonlyMap<string, AlertStory>>,
-): (found: Found) => unknown {
+  timelines: ReadonlyMap<string, ReadonlyMap<string, AlertStory>>,
+): (found: ListedAlert) => unknown {
   const now = clock.now();
-  const inForce = silences
+  const activeSilences = silences
     .list()
     .filter((silence) => silenceStatus(silence, now) === "active")
     .map((silence: Silence) => ({ id: silence.id, covers: coverageOf(silence) }));
@@ -158,16 +164,16 @@ function presenter(
   return ({ topic, nodes, state }) => {
     const { id, level, message, duration, tags } = state;
     const time = toldTimeOf(state);
-    const story = stories.get(topic)?.get(id) ?? delivery.story(topic, id);
+    const timeline = timelines.get(topic)?.get(id) ?? delivery.story(topic, id);
     const ack = acks.of({ topic, id }, state);
     const own = state.shownIn === undefined ? {} : { shownIn: state.shownIn };
     const matched = { topic, id, level, tags: tags ?? {}, ...own };
     const healthIn = (of: string) => (handler: string) => health.get(JSON.stringify([of, handler]));
-    const ends = story?.handlers.map((end) => handlerEnd(end, healthIn(topic)));
-    const known = new Set(story?.handlers.map(({ handler }) => handler));
+    const outcomes = timeline?.handlers.map((end) => handlerEnd(end, healthIn(topic)));
+    const known = new Set(timeline?.handlers.map(({ handler }) => handler));
     const others = nodes.flatMap(
       (node) =>
-        (stories.get(node)?.get(id) ?? delivery.story(node, id))?.handlers
+        (timelines.get(node)?.get(id) ?? delivery.story(node, id))?.handlers
           .filter(({ handler }) => !known.has(handler))
           .map((end) => handlerEnd(end, healthIn(node))) ?? [],
     );
@@ -181,14 +187,14 @@ function presenter(
       tags: tags ?? null,
       task: state.task ?? "",
       stuck: level === OK ? "" : stuck.why({ topic, state }),
-      silence: inForce.find(({ covers }) => covers(matched))?.id ?? "",
-      changes: (story?.changes ?? []).map((change) => ({
+      silence: activeSilences.find(({ covers }) => covers(matched))?.id ?? "",
+      changes: (timeline?.changes ?? []).map((change) => ({
         time: formatTime(change.time.ms, change.time.ns),
         level: levelName(change.level),
       })),
-      handlers: others.length === 0 ? (ends ?? null) : [...(ends ?? []), ...others],
+      handlers: others.length === 0 ? (outcomes ?? null) : [...(outcomes ?? []), ...others],
       acknowledged: ack === undefined ? null : ackJson(ack),
-      next: (story?.next ?? []).map(({ handler, at }) => ({
+      next: (timeline?.next ?? []).map(({ handler, at }) => ({
         handler,
         at: formatTime(at.ms, at.ns),
       })),
@@ -196,7 +202,7 @@ function presenter(
   };
 }
 
-/** The outcome at a handler: `failing`, with the reason, when the notification waits because its receiver fails. */
+/** Reports a queued notification as `failing`, with the error, if its receiver is failing. */
 function handlerEnd(
   { handler, outcome, reason, at }: HandlerEnd,
   healthOf: (handler: string) => HandlerHealth | undefined,

@@ -1,8 +1,8 @@
-/** `/alerts/kinds`: the kinds of receivers that handlers can notify, for forms that make handlers. */
+/** `/alerts/kinds`: the handler kinds and their options, for the web UI's forms. */
 
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { optionWords } from "#handlers/options/option-words.ts";
-import { answerJson } from "../response.ts";
+import { jsonResponse } from "../response.ts";
 import { defineResource } from "../route.ts";
 
 export const handlerKinds = defineResource({
@@ -13,8 +13,8 @@ export const handlerKinds = defineResource({
       method: "GET",
       path: "/alerts/kinds",
       summary: "Lists the kinds of alert handlers with their options.",
-      answers: { 200: '{"kinds": [{"name", "doc", "options": [{"name", "takes", "doc"}]}]}' },
-      answer: list,
+      responses: { 200: '{"kinds": [{"name", "doc", "options": [{"name", "takes", "doc"}]}]}' },
+      handler: list,
     },
   ],
 });
@@ -25,5 +25,5 @@ function list(): Response {
     doc: kind.doc,
     options: optionWords(kind),
   }));
-  return answerJson({ kinds });
+  return jsonResponse({ kinds });
 }

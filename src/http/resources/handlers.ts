@@ -1,8 +1,8 @@
 /**
- * `/alerts/topics/T/handlers`: the handlers that send notifications for a topic's events.
+ * `/alerts/topics/T/handlers`: topic handlers.
  *
- * Edits are replicated to all members and refused while an owner of the topic cannot be reached, unless
- * `force=true`. Any POST below a topic creates a handler, as clients of the original may rely on.
+ * Changes are replicated to all members, and are rejected while an owner of the topic is
+ * unreachable, unless `force=true`. As in upstream, any POST under a topic creates a handler.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -20,10 +20,10 @@ import { readJson } from "../middleware/body.ts";
 import { applyPatch } from "../middleware/json-patch.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { stableUriWithQuery } from "../middleware/request-path.ts";
-import { answerJson, answerNothing, link, pathPart, sortedDeep } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, link, noContent, pathPart, sortedDeep } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { warned } from "../warnings.ts";
+import { withWarnings } from "../warnings.ts";
 
 const text = Type.Optional(Type.Union([Type.String(), Type.Null()]));
 
@@ -54,23 +54,23 @@ export const handlers = defineResource({
       method: "GET",
       path: "/alerts/handlers",
       summary: "Lists the handlers of all topics, by topic and ID.",
-      answers: { 200: '{"handlers": […]}, each with its topic' },
-      answer: listAllHandlers,
+      responses: { 200: '{"handlers": […]}, each with its topic' },
+      handler: listAllHandlers,
     },
     {
       method: "GET",
       path: "/alerts/topics/:topic/handlers",
       summary: "Lists a topic's handlers by ID.",
       query: { pattern: "Glob over IDs; empty takes all." },
-      answers: { 200: '{"link", "topic", "handlers": […]}', 400: "error" },
-      answer: listHandlers,
+      responses: { 200: '{"link", "topic", "handlers": […]}', 400: "error" },
+      handler: listHandlers,
     },
     {
       method: "GET",
       path: "/alerts/topics/:topic/handlers/*",
       summary: "Shows a handler.",
-      answers: { 200: "the handler", 404: "error" },
-      answer: getHandler,
+      responses: { 200: "the handler", 404: "error" },
+      handler: getHandler,
     },
     {
       method: "POST",
@@ -78,8 +78,8 @@ export const handlers = defineResource({
       summary: "Creates a handler of the topic, whatever follows the topic's ID.",
       query: FORCE,
       body: HandlerBody,
-      answers: { 200: "the handler", ...edits },
-      answer: createHandler,
+      responses: { 200: "the handler", ...edits },
+      handler: createHandler,
     },
     {
       method: "PUT",
@@ -87,42 +87,42 @@ export const handlers = defineResource({
       summary: "Replaces a handler; its ID may change.",
       query: FORCE,
       body: HandlerBody,
-      answers: { 200: "the handler", 404: "error", ...edits },
-      answer: replaceHandler,
+      responses: { 200: "the handler", 404: "error", ...edits },
+      handler: replaceHandler,
     },
     {
       method: "PATCH",
       path: "/alerts/topics/:topic/handlers/*",
       summary: "Changes a handler by a JSON Patch (RFC 6902).",
       query: FORCE,
-      answers: { 200: "the handler", 404: "error", ...edits },
-      answer: patchHandler,
+      responses: { 200: "the handler", 404: "error", ...edits },
+      handler: patchHandler,
     },
     {
       method: "DELETE",
       path: "/alerts/topics/:topic/handlers/*",
       summary: "Deletes a handler.",
       query: FORCE,
-      answers: { 204: "gone, or was never there", 500: "error" },
-      answer: deleteHandler,
+      responses: { 204: "gone, or was never there", 500: "error" },
+      handler: deleteHandler,
     },
   ],
 });
 
-function listHandlers(call: Call, services: HttpServices): Response {
+function listHandlers(call: RouteRequest, services: HttpServices): Response {
   const topic = topicOf(call);
   const glob = readGlob(call.query.get("pattern") ?? "");
   const found = services.handlers.list(topic).filter((spec) => glob(spec.id));
-  return answerJson({
+  return jsonResponse({
     link: { rel: "self", href: stableUriWithQuery(call.request.url) },
     topic,
     handlers: found.map((spec) => handlerJson(call.user, spec)),
   });
 }
 
-function listAllHandlers({ user }: Call, { handlers }: HttpServices): Response {
+function listAllHandlers({ user }: RouteRequest, { handlers }: HttpServices): Response {
   const all = handlers.topics().flatMap((topic) => handlers.list(topic));
-  return answerJson({
+  return jsonResponse({
     handlers: all.map((spec) => ({ ...handlerJson(user, spec), topic: spec.topic })),
   });
 }
@@ -135,27 +135,27 @@ function readGlob(pattern: string) {
   }
 }
 
-function getHandler(call: Call, services: HttpServices): Response {
-  return answerJson(handlerJson(call.user, known(call, services)));
+function getHandler(call: RouteRequest, services: HttpServices): Response {
+  return jsonResponse(handlerJson(call.user, existingHandler(call, services)));
 }
 
-async function createHandler(call: Call, services: HttpServices): Promise<Response> {
+async function createHandler(call: RouteRequest, services: HttpServices): Promise<Response> {
   const [topic = ""] = call.rest;
   if (topic === "") throw badRequest("must specify topic id on path");
   const spec = await readSpec(call, topic);
   check("create", await services.handlers.create(spec, isForced(call)));
-  return answerDefined(call, spec, services);
+  return savedResponse(call, spec, services);
 }
 
-async function replaceHandler(call: Call, services: HttpServices): Promise<Response> {
-  const old = known(call, services);
+async function replaceHandler(call: RouteRequest, services: HttpServices): Promise<Response> {
+  const old = existingHandler(call, services);
   const spec = await readSpec(call, old.topic, old);
   check("update", await services.handlers.replace(old.topic, old.id, spec, isForced(call)));
-  return answerDefined(call, spec, services);
+  return savedResponse(call, spec, services);
 }
 
-async function patchHandler(call: Call, services: HttpServices): Promise<Response> {
-  const old = known(call, services);
+async function patchHandler(call: RouteRequest, services: HttpServices): Promise<Response> {
+  const old = existingHandler(call, services);
   const patch = await readJson(call.request);
   if (!patch.ok) throw badRequest(`invalid patch json: ${patch.error}`);
   const patched = applyPatch(documentOf(old), patch.value);
@@ -163,35 +163,39 @@ async function patchHandler(call: Call, services: HttpServices): Promise<Respons
   if (patched.kind === "failed") throw badRequest(`failed to apply patch: ${patched.error}`);
   const spec = checkedSpec(patched.document, old.topic, old);
   check("update", await services.handlers.replace(old.topic, old.id, spec, isForced(call)));
-  return answerDefined(call, spec, services);
+  return savedResponse(call, spec, services);
 }
 
-async function deleteHandler(call: Call, services: HttpServices): Promise<Response> {
+async function deleteHandler(call: RouteRequest, services: HttpServices): Promise<Response> {
   const id = call.params["*"] ?? "";
   const topic = topicOf(call);
-  if (services.handlers.get(topic, id) === undefined) return answerNothing();
+  if (services.handlers.get(topic, id) === undefined) return noContent();
   check("delete", await services.handlers.delete(topic, id, isForced(call)));
-  return answerNothing();
+  return noContent();
 }
 
-function answerDefined({ user }: Call, spec: HandlerSpec, services: HttpServices): Response {
-  const advice = matchAdvice(spec.match, services.clock);
+function savedResponse(
+  { user }: RouteRequest,
+  spec: HandlerSpec,
+  services: HttpServices,
+): Response {
+  const hint = matchAdvice(spec.match, services.clock);
   const more = [
-    ...(advice === undefined ? [] : [advice]),
+    ...(hint === undefined ? [] : [hint]),
     ...services.delivery.flaws(spec).map((flaw) => `handler ${spec.id}: ${flaw}`),
   ];
-  return warned(answerJson(handlerJson(user, spec)), services, { spec }, more);
+  return withWarnings(jsonResponse(handlerJson(user, spec)), services, { spec }, more);
 }
 
-function topicOf(call: Call): string {
+function topicOf(call: RouteRequest): string {
   return call.params["topic"] ?? "";
 }
 
-function isForced(call: Call): boolean {
+function isForced(call: RouteRequest): boolean {
   return call.query.get("force") === "true";
 }
 
-function known(call: Call, services: HttpServices): HandlerSpec {
+function existingHandler(call: RouteRequest, services: HttpServices): HandlerSpec {
   const id = call.params["*"] ?? "";
   const spec = services.handlers.get(topicOf(call), id);
   if (spec === undefined) throw unknown(`unknown handler: "${id}"`);
@@ -202,27 +206,34 @@ function check(verb: "create" | "update" | "delete", edit: HandlerEdit): void {
   if (edit.kind === "refused") throw failure(`failed to ${verb} handler: ${edit.error}`);
 }
 
-async function readSpec(call: Call, topic: string, old?: HandlerSpec): Promise<HandlerSpec> {
+async function readSpec(
+  call: RouteRequest,
+  topic: string,
+  old?: HandlerSpec,
+): Promise<HandlerSpec> {
   const body = await readJson(call.request, HandlerBody);
   if (!body.ok) throw badRequest(`invalid handler json: ${body.error}`);
   return checkedSpec(body.value, topic, old);
 }
 
-/** Names that are there already stay: those of files and of another Kapacitor's database may have other letters. */
+/**
+ * Existing IDs are not revalidated, because those from files or an imported database may contain
+ * other characters.
+ */
 export function checkedSpec(value: unknown, topic: string, old?: HandlerSpec): HandlerSpec {
   if (!Value.Check(HandlerBody, value)) {
     throw badRequest(`invalid handler json: ${schemaError(HandlerBody, value)}`);
   }
   const spec = specOf(value, topic);
-  const wrong =
-    (spec.topic === old?.topic ? undefined : wrongId("topic", spec.topic)) ??
-    (spec.id === old?.id ? undefined : wrongId("handler", spec.id));
-  if (wrong !== undefined) throw badRequest(`invalid handler spec: ${wrong}`);
+  const error =
+    (spec.topic === old?.topic ? undefined : idError("topic", spec.topic)) ??
+    (spec.id === old?.id ? undefined : idError("handler", spec.id));
+  if (error !== undefined) throw badRequest(`invalid handler spec: ${error}`);
   if (spec.kind === "") throw badRequest("invalid handler spec: handler Kind must not be empty");
   return spec;
 }
 
-function wrongId(noun: "topic" | "handler", id: string): string | undefined {
+function idError(noun: "topic" | "handler", id: string): string | undefined {
   if (isAllowedId(id)) return undefined;
   return `${noun} ID must contain only letters, numbers, '-', '.' and '_'. "${id}"`;
 }

@@ -1,4 +1,7 @@
-/** `/alerts/history`: changes of level on all members and across restarts, with the outcome at each handler. Ours. */
+/**
+ * `/alerts/history`: level changes across all members and restarts, with the outcome at each
+ * handler. An extension.
+ */
 
 import { type HistoryEvent, type HistoryPlace, outcomeOf } from "#alert/history/entry.ts";
 import type { HistoryPage, HistoryQuery } from "#alert/history/ports.ts";
@@ -19,8 +22,8 @@ import { badRequest } from "../errors.ts";
 import { SUMMARY_NOISE_MAX, SUMMARY_STEPS_MAX } from "../limits.ts";
 import { readListParams } from "../middleware/list-params.ts";
 import { RANGE_QUERY, readTimeRange } from "../middleware/time-range.ts";
-import { answerCompact } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { compactJsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const HISTORY_QUERY = {
@@ -61,14 +64,14 @@ export const history = defineResource({
         limit: `How many to give, default 100, at most ${HISTORY_PAGE_MAX}.`,
         after: "The next of the answer before, for what comes after it.",
       },
-      answers: {
+      responses: {
         200:
           '{"events": [{"topic", "id", "time", "at", "level", "previousLevel", "message", "tags", "task", "fields", "handlers": ' +
           '[{"handler", "outcome", "reason", "at", "member"}]}], "next"}; time is that of the data, at that of the wall; outcome is told, ' +
           "failed, overtaken (told of a newer one), silenced, unwanted or inhibited, member who told or failed; next is empty after the last",
         400: "error",
       },
-      answer: listHistory,
+      handler: listHistory,
     },
     {
       method: "GET",
@@ -79,19 +82,19 @@ export const history = defineResource({
         since: "From here: RFC 3339, or a duration before now. Default 7d.",
         step: `Alerts are counted in steps of this length, default 1h; at most ${SUMMARY_STEPS_MAX} steps.`,
       },
-      answers: {
+      responses: {
         200:
           '{"since", "until", "step", "alerts", "recoveries", "meanTimeToRecovery", "counts": [{"time", "INFO", "WARNING", ' +
           '"CRITICAL"}], "events": [{"topic", "id", "task", "alerts", "trouble", "level", "message"}], "tasks": [{"task", "alerts", ' +
           `"trouble", "level"}]}; an alert lasts from OK to OK and counts with its worst level when it began; steps without any are left out; trouble is how long it was not OK; at most ${SUMMARY_NOISE_MAX} events and tasks`,
         400: "error",
       },
-      answer: showSummary,
+      handler: showSummary,
     },
   ],
 });
 
-async function listHistory(call: Call, services: HttpServices): Promise<Response> {
+async function listHistory(call: RouteRequest, services: HttpServices): Promise<Response> {
   const { fields, limit } = readListParams(call.query);
   if (limit < 1 || limit > HISTORY_PAGE_MAX) {
     throw badRequest(`invalid limit parameter "${limit}": 1 to ${HISTORY_PAGE_MAX} are given`);
@@ -99,26 +102,26 @@ async function listHistory(call: Call, services: HttpServices): Promise<Response
   const unknown = fields.find((field) => !Object.hasOwn(FIELDS, field));
   if (unknown !== undefined) throw badRequest(`unsupported field "${unknown}"`);
   const after = call.query.get("after") ?? "";
-  const page = await readFound(services, readTexts(call), {
+  const page = await readFilteredPage(services, readTextFilter(call), {
     ...readHistoryQuery(call, services),
-    ...(after === "" ? {} : { after: decodePlace(after) }),
+    ...(after === "" ? {} : { after: decodeCursor(after) }),
     limit,
   });
   const shown = Object.entries(FIELDS).filter(
     ([name]) => fields.length === 0 || fields.includes(name),
   );
   const last = page.isWhole ? undefined : page.events.at(-1);
-  return answerCompact({
+  return compactJsonResponse({
     events: page.events.map((event) =>
       Object.fromEntries(shown.map(([name, read]) => [name, read(event)])),
     ),
-    next: last === undefined ? "" : encodePlace(last),
+    next: last === undefined ? "" : encodeCursor(last),
   });
 }
 
-/** The filters of the request, without the place and the size of the page. */
+/** The request's filters, without pagination. */
 function readHistoryQuery(
-  { query }: Call,
+  { query }: RouteRequest,
   { clock }: HttpServices,
 ): Omit<HistoryQuery, "limit" | "after"> {
   return {
@@ -130,31 +133,31 @@ function readHistoryQuery(
   };
 }
 
-type Worded = Pick<HistoryEvent, "id" | "message">;
+type Searchable = Pick<HistoryEvent, "id" | "message">;
 
-/** Says of an event whether it has the texts that are asked for; `undefined`: there are none. */
-function readTexts({ query }: Call): ((event: Worded) => boolean) | undefined {
+/** A predicate for the `text` parameters, or `undefined` if there are none. */
+function readTextFilter({ query }: RouteRequest): ((event: Searchable) => boolean) | undefined {
   const texts = query.getAll("text").map((text) => text.toLowerCase());
   if (texts.length === 0) return undefined;
   return ({ id, message }) => {
-    const words = `${message}\n${id}`.toLowerCase();
-    return texts.every((text) => words.includes(text));
+    const haystack = `${message}\n${id}`.toLowerCase();
+    return texts.every((text) => haystack.includes(text));
   };
 }
 
-/** A page of those that have the texts: as much is read as that takes. */
-async function readFound(
+/** Reads as many history pages as it takes to fill one page of matches. */
+async function readFilteredPage(
   services: HttpServices,
-  hasTexts: ((event: Worded) => boolean) | undefined,
+  matchesText: ((event: Searchable) => boolean) | undefined,
   query: HistoryQuery,
 ): Promise<HistoryPage> {
-  if (hasTexts === undefined) return readPage(services, query);
+  if (matchesText === undefined) return readPage(services, query);
   const events: HistoryEvent[] = [];
   let { after } = query;
   for (;;) {
-    const place = after === undefined ? {} : { after };
-    const page = await readPage(services, { ...query, ...place, limit: HISTORY_READ_MAX });
-    const found = page.events.filter(hasTexts);
+    const cursor = after === undefined ? {} : { after };
+    const page = await readPage(services, { ...query, ...cursor, limit: HISTORY_READ_MAX });
+    const found = page.events.filter(matchesText);
     const room = query.limit - events.length;
     events.push(...found.slice(0, room));
     if (found.length > room || page.isWhole) return { events, isWhole: found.length <= room };
@@ -185,25 +188,25 @@ function endJson(end: HistoryEvent["ends"][number]): unknown {
   return { handler, outcome: outcomeOf(end) ?? "", reason, at: formatTime(atMs, 0), member: by };
 }
 
-async function showSummary(call: Call, services: HttpServices): Promise<Response> {
+async function showSummary(call: RouteRequest, services: HttpServices): Promise<Response> {
   const query = readHistoryQuery(call, services);
   const toMs = Math.min(query.untilMs, services.clock.now().ms);
   const wanted = Number.isFinite(query.sinceMs) ? query.sinceMs : toMs - WEEK_MS;
   const stepMs = stepOf(call.query.get("step") ?? "");
-  // Steps begin at full hours, and not at the minute in which somebody asks.
+  // Align buckets to the step, so that they do not depend on the time of the request.
   const fromMs = Math.floor(wanted / stepMs) * stepMs;
   if ((toMs - fromMs) / stepMs > SUMMARY_STEPS_MAX) {
     throw badRequest(`invalid step parameter: these are more than ${SUMMARY_STEPS_MAX} steps`);
   }
   const { levels } = query;
-  const hasTexts = readTexts(call);
-  const isCounted = (alert: Worded & Pick<Noise, "worst">): boolean =>
-    (levels.length === 0 || levels.includes(alert.worst)) && (hasTexts?.(alert) ?? true);
+  const matchesText = readTextFilter(call);
+  const isCounted = (alert: Searchable & Pick<Noise, "worst">): boolean =>
+    (levels.length === 0 || levels.includes(alert.worst)) && (matchesText?.(alert) ?? true);
   const summer = new HistorySummer({ fromMs, toMs, stepMs, isCounted });
   let after: HistoryPlace | undefined;
   do {
     const page = await readPage(services, {
-      // Without its recovery an alert would seem to go on.
+      // Read all levels: without its recovery, an alert would appear to keep firing.
       ...query,
       levels: [],
       sinceMs: fromMs,
@@ -214,7 +217,9 @@ async function showSummary(call: Call, services: HttpServices): Promise<Response
     for (const event of page.events) summer.add(event);
     after = page.isWhole ? undefined : page.events.at(-1);
   } while (after !== undefined);
-  return answerCompact(summaryJson(summer.summary(SUMMARY_NOISE_MAX), { fromMs, toMs, stepMs }));
+  return compactJsonResponse(
+    summaryJson(summer.summary(SUMMARY_NOISE_MAX), { fromMs, toMs, stepMs }),
+  );
 }
 
 function stepOf(text: string): number {
@@ -265,27 +270,27 @@ function summaryJson(
   };
 }
 
-/** To the second. */
+/** Rounded to seconds. */
 function duration(ms: number): string {
   return formatGoDuration(Math.round(ms / 1000) * 1e9);
 }
 
-/** A place means the same on every member. */
-function encodePlace({ time, topic, id, level }: HistoryPlace): string {
-  const place = JSON.stringify([nanosText(time.ms, time.ns), topic, id, level]);
-  return Buffer.from(place).toString("base64url");
+/** The cursor is valid on every member. */
+function encodeCursor({ time, topic, id, level }: HistoryPlace): string {
+  const cursor = JSON.stringify([nanosText(time.ms, time.ns), topic, id, level]);
+  return Buffer.from(cursor).toString("base64url");
 }
 
-function decodePlace(text: string): HistoryPlace {
+function decodeCursor(text: string): HistoryPlace {
   try {
-    const place: unknown = JSON.parse(Buffer.from(text, "base64url").toString());
-    const [nanos, topic, id, number] = Array.isArray(place) ? place : [];
+    const cursor: unknown = JSON.parse(Buffer.from(text, "base64url").toString());
+    const [nanos, topic, id, number] = Array.isArray(cursor) ? cursor : [];
     const level = ([0, 1, 2, 3] as const).find((one) => one === number);
     if (typeof topic === "string" && typeof id === "string" && level !== undefined) {
       return { time: timeFromNanos(BigInt(nanos)), topic, id, level };
     }
   } catch {
-    // It is said below.
+    // Falls through to the error below.
   }
   throw badRequest(`invalid after parameter ${JSON.stringify(text)}: give the next of an answer`);
 }

@@ -1,12 +1,12 @@
-/** `/loglevel`: changes how much the daemon logs, until it restarts. */
+/** `/loglevel`: sets the log level until the next restart. */
 
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { LogLevel } from "#lib/log.ts";
 import { badRequest } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
-import { answerNothing } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const LevelBody = Type.Object({
@@ -24,15 +24,15 @@ export const loglevel = defineResource({
       path: "/loglevel",
       summary: "Sets the log level until the next start.",
       body: LevelBody,
-      answers: { 204: "set", 400: "error" },
-      answer: setLevel,
+      responses: { 204: "set", 400: "error" },
+      handler: setLevel,
     },
   ],
 });
 
 const INVALID = "invalid log level";
 
-async function setLevel(call: Call, services: HttpServices): Promise<Response> {
+async function setLevel(call: RouteRequest, services: HttpServices): Promise<Response> {
   const body = await readJson(call.request, LevelBody);
   if (!body.ok) throw badRequest(`invalid json: ${body.error}`);
   if (!Value.Check(LevelBody, body.value)) throw badRequest(INVALID);
@@ -40,5 +40,5 @@ async function setLevel(call: Call, services: HttpServices): Promise<Response> {
   const level = LEVELS.find((known) => known === wanted);
   if (level === undefined) throw badRequest(INVALID);
   services.logs.setLevel(level);
-  return answerNothing();
+  return noContent();
 }

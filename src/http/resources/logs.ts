@@ -1,9 +1,9 @@
 /**
- * `/logs` (preview root only): a live stream of log entries that match the query. `/logs/live` gives the same below the stable
- * root, the only one that the cookie of the web pages is sent to.
+ * `/logs` (preview root only): streams the log entries that match the query. `/logs/live` is the
+ * same under the stable root, to which the web UI's cookie is scoped.
  *
- * One session per request. Entries wait in a bounded list for a slow reader; beyond it they are left out, and the reader gets
- * their number as soon as it reads again. Filters look at the message, the level and every field.
+ * Entries are buffered for a slow reader up to a limit. After that they are dropped, and the reader
+ * is told how many it missed.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -11,8 +11,8 @@ import { uuid4 } from "#lib/uuid.ts";
 import { ApiError } from "../errors.ts";
 import { LOG_SESSION_ENTRIES_MAX, LOG_SESSIONS_MAX } from "../limits.ts";
 import { type LogFilter, readLogFilter } from "../middleware/log-filter.ts";
-import { UNPACKED } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { NO_COMPRESSION } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices, TimedEntry } from "../services.ts";
 
 const session = {
@@ -23,8 +23,8 @@ const session = {
     last: "Begins with so many of the last lines.",
     "<key>": "Field value.",
   },
-  answers: { 200: "one entry per line: logfmt, or JSON when Accept asks", 400: "error" },
-  answer: openSession,
+  responses: { 200: "one entry per line: logfmt, or JSON when Accept asks", 400: "error" },
+  handler: openSession,
 } as const;
 
 export const logs = defineResource({
@@ -39,8 +39,8 @@ export const logs = defineResource({
 /** Open sessions per daemon. */
 const open = new WeakMap<HttpServices, number>();
 
-function openSession(call: Call, services: HttpServices): Response {
-  const [last, wanted] = takeLast(call.query);
+function openSession(call: RouteRequest, services: HttpServices): Response {
+  const [last, wanted] = extractLast(call.query);
   const filter = readLogFilter(wanted);
   if ((open.get(services) ?? 0) >= LOG_SESSIONS_MAX) {
     throw new ApiError(503, `too many log sessions, at most ${LOG_SESSIONS_MAX} may be open`);
@@ -49,12 +49,12 @@ function openSession(call: Call, services: HttpServices): Response {
   const type = asJson ? "application/json" : "application/logfmt";
   call.keepOpen();
   return new Response(sessionStream(call, services, { filter, last, asJson }), {
-    headers: { "Content-Type": type, [UNPACKED]: "yes" },
+    headers: { "Content-Type": type, [NO_COMPRESSION]: "yes" },
   });
 }
 
-/** `last` is no field. */
-function takeLast(query: URLSearchParams): readonly [last: number, others: URLSearchParams] {
+/** Separates `last` from the field filters. */
+function extractLast(query: URLSearchParams): readonly [last: number, others: URLSearchParams] {
   const [given = "0", more] = query.getAll("last");
   const others = new URLSearchParams(query);
   others.delete("last");
@@ -71,7 +71,7 @@ interface Session {
 }
 
 function sessionStream(
-  call: Call,
+  call: RouteRequest,
   services: HttpServices,
   { filter, last, asJson }: Session,
 ): ReadableStream {
@@ -85,7 +85,7 @@ function sessionStream(
   const print = (entry: TimedEntry) =>
     encoder.encode(`${services.logs.print(entry, asJson ? "json" : "logfmt")}\n`);
   let cancel: Cancel = () => {};
-  let left = 0;
+  let dropped = 0;
   const end = (): void => {
     cancel();
     cancel = () => {};
@@ -101,11 +101,11 @@ function sessionStream(
         cancel = services.logs.subscribe((entry) => {
           if (!filter(entry)) return;
           if ((controller.desiredSize ?? 0) <= 0) {
-            left++;
+            dropped++;
             return;
           }
-          const gap = left;
-          left = 0;
+          const gap = dropped;
+          dropped = 0;
           if (gap > 0) controller.enqueue(print(gapEntry(entry, gap)));
           controller.enqueue(print(entry));
         });
@@ -117,7 +117,7 @@ function sessionStream(
   );
 }
 
-/** Stands for entries that a slow reader has missed. */
+/** A placeholder for the entries that a slow reader missed. */
 function gapEntry(entry: TimedEntry, missed: number): TimedEntry {
   const context = { service: "sessions" };
   return { ...entry, level: "warn", message: "reader too slow", context, fields: { missed } };

@@ -1,4 +1,4 @@
-/** `/alerts/marks`: moments that people name in the history of alerts, as "outage". Ours. */
+/** `/alerts/marks`: annotations in the alert history. An extension. */
 
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
@@ -9,8 +9,8 @@ import { formatTime, parseTime, type Time } from "#lib/time.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
 import { RANGE_QUERY, readTimeRange } from "../middleware/time-range.ts";
-import { answerJson, answerNothing } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
@@ -30,34 +30,34 @@ export const marks = defineResource({
       path: "/alerts/marks",
       summary: "Lists marks, the latest first.",
       query: RANGE_QUERY,
-      answers: { 200: '{"marks": [{"id", "time", "text", "user"}]}', 400: "error" },
-      answer: listMarks,
+      responses: { 200: '{"marks": [{"id", "time", "text", "user"}]}', 400: "error" },
+      handler: listMarks,
     },
     {
       method: "POST",
       path: "/alerts/marks",
       summary: "Marks a moment; default: now. With a login, the user is that of the request.",
       body: MarkBody,
-      answers: { 200: "the mark", 400: "error" },
-      answer: createMark,
+      responses: { 200: "the mark", 400: "error" },
+      handler: createMark,
     },
     {
       method: "DELETE",
       path: "/alerts/marks/:id",
       summary: "Removes a mark.",
-      answers: { 204: "removed", 404: "error" },
-      answer: removeMark,
+      responses: { 204: "removed", 404: "error" },
+      handler: removeMark,
     },
   ],
 });
 
-function listMarks({ query }: Call, services: HttpServices): Response {
+function listMarks({ query }: RouteRequest, services: HttpServices): Response {
   const { sinceMs, untilMs } = readTimeRange(query, services.clock.now());
   const found = services.marks.list().filter(({ time }) => time.ms >= sinceMs && time.ms < untilMs);
-  return answerJson({ marks: found.map(markJson) });
+  return jsonResponse({ marks: found.map(markJson) });
 }
 
-async function createMark(call: Call, services: HttpServices): Promise<Response> {
+async function createMark(call: RouteRequest, services: HttpServices): Promise<Response> {
   const definitions = services.marks;
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid mark json: ${body.error}`);
@@ -71,12 +71,12 @@ async function createMark(call: Call, services: HttpServices): Promise<Response>
     ...(given === undefined ? { time: services.clock.now(), isNow: true } : { time: given }),
     user: services.settings.authEnabled ? call.user.name : (user ?? ""),
   });
-  return answerJson(markJson(edited(edit)));
+  return jsonResponse(markJson(edited(edit)));
 }
 
-async function removeMark(call: Call, services: HttpServices): Promise<Response> {
+async function removeMark(call: RouteRequest, services: HttpServices): Promise<Response> {
   edited(await services.marks.remove(call.params["id"] ?? ""));
-  return answerNothing();
+  return noContent();
 }
 
 function edited(edit: MarkEdit): Mark {

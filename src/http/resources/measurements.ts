@@ -1,8 +1,11 @@
-/** `/measurements`: what comes in at this member, so that scripts can be written for it. Ours. */
+/**
+ * `/measurements`: the measurements that this member has received, to help with writing scripts. An
+ * extension.
+ */
 
 import { compareBytes } from "#lib/formats/json.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const measurements = defineResource({
@@ -13,15 +16,15 @@ export const measurements = defineResource({
       method: "GET",
       path: "/measurements",
       summary: "Lists the measurements that this member has received, with their fields and tags.",
-      answers: {
+      responses: {
         200: '{"measurements": [{"db", "rp", "measurement", "points", "fields": {"<name>": "<type>"}, "tags", "tag-values": {"<tag>": <count>}}]}',
       },
-      answer: list,
+      handler: list,
     },
   ],
 });
 
-function list(_call: Call, { engine }: HttpServices): Response {
+function list(_call: RouteRequest, { engine }: HttpServices): Response {
   const rows = engine
     .measurements()
     .map(({ db, rp, measurement, points, fields, tags, ...more }) => ({
@@ -39,5 +42,5 @@ function list(_call: Call, { engine }: HttpServices): Response {
       compareBytes(a.rp, b.rp) ||
       compareBytes(a.measurement, b.measurement),
   );
-  return answerJson({ measurements: ordered });
+  return jsonResponse({ measurements: ordered });
 }

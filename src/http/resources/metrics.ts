@@ -1,10 +1,10 @@
-/** `/metrics`: what to watch this daemon by, for Prometheus and what reads its form. */
+/** `/metrics`: the daemon's own metrics in the Prometheus format. */
 
 import { Pace } from "#lib/yield.ts";
 import { METRIC_FAMILIES } from "../metrics/metric-families.ts";
 import { labelText, type Metric, metricsOf, metricsText } from "../metrics/metrics-text.ts";
 import { gatherStatistics } from "../metrics/statistics.ts";
-import { type Call, defineResource } from "../route.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const TYPES = {
@@ -20,19 +20,19 @@ export const metrics = defineResource({
       method: "GET",
       path: "/metrics",
       summary: "Gives the counters of this daemon in the text form of Prometheus or OpenMetrics.",
-      answers: { 200: "text: one line per sample" },
-      answer: showMetrics,
+      responses: { 200: "text: one line per sample" },
+      handler: showMetrics,
     },
   ],
 });
 
-async function showMetrics({ request }: Call, services: HttpServices): Promise<Response> {
+async function showMetrics({ request }: RouteRequest, services: HttpServices): Promise<Response> {
   const accepted = request.headers.get("accept") ?? "";
   const form = accepted.includes("application/openmetrics-text") ? "openmetrics" : "prometheus";
   const pace = new Pace(services.clock);
   const families = await metricsOf(METRIC_FAMILIES, await gatherStatistics(services, pace), pace);
   const text = await metricsText([...own(services), ...families], form, pace);
-  return text.answer({ "Content-Type": TYPES[form] });
+  return text.toResponse({ "Content-Type": TYPES[form] });
 }
 
 /** Metrics that no statistic contains. */

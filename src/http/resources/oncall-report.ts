@@ -1,4 +1,7 @@
-/** `/oncall/report`: the morning after: what woke whom, and which change would have prevented it. Ours. */
+/**
+ * `/oncall/report`: which alerts woke whom, and which rule changes would have prevented that. An
+ * extension.
+ */
 
 import { levelName } from "#alert/level.ts";
 import { formatTime } from "#lib/time.ts";
@@ -9,11 +12,11 @@ import { firstOf, type Notice, type Wake } from "#oncall/report/interruptions.ts
 import { type People, wokenBy } from "#oncall/report/night-hours.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { REPORT_ALERTS_MAX } from "../limits.ts";
-import { momentIn } from "../middleware/time-range.ts";
-import { type Noisy, noisyRules } from "../report/noisy-rules.ts";
-import { readWakes } from "../report/read-interruptions.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { timeParam } from "../middleware/time-range.ts";
+import { type NoisyRule, noisyRules } from "../report/noisy-rules.ts";
+import { readInterruptions } from "../report/read-interruptions.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const oncallReport = defineResource({
@@ -33,7 +36,7 @@ export const oncallReport = defineResource({
           "true: where waiting would not help, the engine tries other thresholds on the last 7 days, which takes some seconds. Where none helps, " +
           "hours are proposed to rules whose alerts needed nobody at night.",
       },
-      answers: {
+      responses: {
         200:
           '{"from", "until", "zone", "title", "lead", "text", "alerts": [{"topic", "id", "task", "level", "message", "time", "woke", ' +
           '"notified": [{"who", "name", "kind", "time"}], "holder", "ended", "had", "over", "comment"}], "rules": [{"task", "woke", "last", ' +
@@ -42,18 +45,18 @@ export const oncallReport = defineResource({
         400: "error",
         404: "there is no such rota",
       },
-      answer: showReport,
+      handler: showReport,
     },
   ],
 });
 
 const MONTH_MS = 30 * DAY_MS;
 
-async function showReport(call: Call, services: HttpServices): Promise<Response> {
+async function showReport(call: RouteRequest, services: HttpServices): Promise<Response> {
   const { query, request } = call;
   const now = services.clock.now();
-  const untilMs = Math.min(momentIn(query, "until", now) ?? now.ms, now.ms);
-  const fromMs = momentIn(query, "from", now) ?? untilMs - DAY_MS;
+  const untilMs = Math.min(timeParam(query, "until", now) ?? now.ms, now.ms);
+  const fromMs = timeParam(query, "from", now) ?? untilMs - DAY_MS;
   if (fromMs >= untilMs) throw badRequest("from must be earlier than until, and than now");
   const wanted = query.get("rota");
   const rotas = services.oncall.rotas().filter(({ id }) => wanted === null || id === wanted);
@@ -61,10 +64,10 @@ async function showReport(call: Call, services: HttpServices): Promise<Response>
   const people: People = new Map(services.oncall.people().map((one) => [one.id, one]));
   const zone = rotas[0]?.zone ?? "UTC";
 
-  // Rules are judged by a month at least, also when the report covers less.
+  // Rules are evaluated over at least a month, even if the report covers less.
   const sinceMs = Math.min(fromMs, untilMs - MONTH_MS);
   const ids = new Set(rotas.map(({ id }) => id));
-  const { wakes, others } = await readWakes(services, { fromMs: sinceMs, untilMs }, ids);
+  const { wakes, others } = await readInterruptions(services, { fromMs: sinceMs, untilMs }, ids);
   const atNight = wakes.filter((wake) => wokenBy(wake, people, zone).length > 0);
   const [last] = atNight;
   const report: Report = {
@@ -77,16 +80,16 @@ async function showReport(call: Call, services: HttpServices): Promise<Response>
     others: others.filter((ms) => ms >= fromMs).length,
     ...(last === undefined ? {} : { lastMs: firstOf(last) }),
   };
-  const isTried = query.get("tried") === "true";
+  const canBacktest = query.get("tried") === "true";
   const month = atNight.filter((wake) => firstOf(wake) >= untilMs - MONTH_MS);
-  const rules = await noisyRules(month, { isTried, zone }, services, request.signal);
-  const said = rules.map((rule) => ({ ...rule, says: saysOf(rule) }));
-  return answerJson({
+  const rules = await noisyRules(month, { canBacktest, zone }, services, request.signal);
+  const described = rules.map((rule) => ({ ...rule, says: formatSuggestion(rule) }));
+  return jsonResponse({
     from: timeText(fromMs),
     until: timeText(untilMs),
     zone,
     ...wordsOf(report),
-    text: reportText(report, said),
+    text: reportText(report, described),
     alerts: report.wakes
       .slice(0, REPORT_ALERTS_MAX)
       .map((wake) => alertJson(wake, report, services.oncall.people())),
@@ -125,12 +128,12 @@ function alertJson(
   };
 }
 
-function ruleJson({ task, woke, lastMs, change, why }: Noisy): object {
+function ruleJson({ task, woke, lastMs, change, why }: NoisyRule): object {
   const shown = change === undefined ? null : { ...change, edit: change.edit ?? null };
   return { task, woke, last: timeText(lastMs), change: shown, why };
 }
 
-function saysOf({ change, why }: Noisy): string {
+function formatSuggestion({ change, why }: NoisyRule): string {
   if (change === undefined) return `no change is proposed: ${why}`;
   const { leaves, of, words } = change;
   return `${words} leaves ${leaves === 0 ? "none" : leaves} of ${of}${why === "" ? "" : ` (${why})`}`;

@@ -1,4 +1,4 @@
-/** `/oncall`: who is on call now, who is next, and what people take over from each other. Ours. */
+/** `/oncall`: who is on call, and shift swaps. An extension. */
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
@@ -15,11 +15,11 @@ import { nowAndNext, type Turn, turnsBetween, unhurried } from "#oncall/shifts.t
 import { badRequest, unknown } from "../errors.ts";
 import { ONCALL_DAYS_MAX } from "../limits.ts";
 import { readJson } from "../middleware/body.ts";
-import { NOT_CHANGED } from "../middleware/response-cache.ts";
-import { answerJson, answerNothing } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { NOT_MODIFIED } from "../middleware/response-cache.ts";
+import { jsonResponse, noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { done } from "./people.ts";
+import { unwrapEdit } from "./people.ts";
 
 const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
 
@@ -46,18 +46,18 @@ export const oncall = defineResource({
         from: "RFC 3339; from now on when not named.",
         until: "RFC 3339; four weeks later when not named.",
       },
-      answers: {
+      responses: {
         200:
           '{"from", "until", "rotas": […]}; of a turn who is null where nobody is on call, and gap says why; instead: whose turn it ' +
           "is by the order; missing: who should have it, and is not there. And problems: " +
           '[{"rota", "kind", "from", "until", "who", "says"}], of kind gap (nobody is on call), absence (who is away during the own ' +
           "turn, and nobody has taken over) or no-way (who cannot be notified)",
-        ...NOT_CHANGED,
+        ...NOT_MODIFIED,
         400: "error",
         404: "there is no such rota",
       },
-      isShared: true,
-      answer: showOncall,
+      isCacheable: true,
+      handler: showOncall,
     },
     {
       method: "POST",
@@ -65,46 +65,46 @@ export const oncall = defineResource({
       summary:
         "Gives a turn, or a part of it, to a person; default: from now to the end of the turn. A current turn changes when that person accepts it. With a login, the user is that of the request.",
       body: SwapBody,
-      answers: { 200: "the swap", 400: "error", 404: "error", 503: "there are too many" },
-      answer: makeSwap,
+      responses: { 200: "the swap", 400: "error", 404: "error", 503: "there are too many" },
+      handler: createSwap,
     },
     {
       method: "POST",
       path: "/oncall/swaps/:id/accept",
       summary: "Accepts a turn that a colleague gives away.",
-      answers: { 200: "the swap", 404: "there is none, or it is over" },
-      answer: async ({ params }, services) =>
-        answerJson(swapJson(done(await services.oncall.swaps.accept(params["id"] ?? "")))),
+      responses: { 200: "the swap", 404: "there is none, or it is over" },
+      handler: async ({ params }, services) =>
+        jsonResponse(swapJson(unwrapEdit(await services.oncall.swaps.accept(params["id"] ?? "")))),
     },
     {
       method: "DELETE",
       path: "/oncall/swaps/:id",
       summary: "Ends a swap.",
-      answers: { 204: "ended", 404: "there is none, or it is over" },
-      answer: async ({ params, user }, services) => {
+      responses: { 204: "ended", 404: "there is none, or it is over" },
+      handler: async ({ params, user }, services) => {
         const by = services.settings.authEnabled ? user.name : "";
-        done(await services.oncall.swaps.end(params["id"] ?? "", by));
-        return answerNothing();
+        unwrapEdit(await services.oncall.swaps.end(params["id"] ?? "", by));
+        return noContent();
       },
     },
   ],
 });
 
-async function showOncall({ query }: Call, services: HttpServices): Promise<Response> {
+async function showOncall({ query }: RouteRequest, services: HttpServices): Promise<Response> {
   const { clock, oncall: service } = services;
   const nowMs = service.roster.now(clock.now().ms);
   const span = spanOf(query, nowMs);
   const wanted = query.get("rota");
-  const named = service.rotas().filter(({ id }) => wanted === null || id === wanted);
-  if (wanted !== null && named.length === 0) throw unknown(`there is no rota ${wanted}`);
+  const selected = service.rotas().filter(({ id }) => wanted === null || id === wanted);
+  if (wanted !== null && selected.length === 0) throw unknown(`there is no rota ${wanted}`);
   const finder = service.problemFinder(await services.topicReads.health());
   const [shown, problems]: [object[], DutyProblem[]] = [[], []];
-  for await (const rota of unhurried(withOthers(service, named), clock)) {
+  for await (const rota of unhurried(withOffHoursRotas(service, selected), clock)) {
     const turns = turnsBetween(service.roster, rota.id, span);
     problems.push(...finder.find(rota, turns, nowMs));
-    if (named.includes(rota)) shown.push(rotaJson(service, rota, turns, nowMs));
+    if (selected.includes(rota)) shown.push(rotaJson(service, rota, turns, nowMs));
   }
-  return answerJson({
+  return jsonResponse({
     from: timeText(span.from),
     until: timeText(span.until),
     rotas: shown,
@@ -112,8 +112,8 @@ async function showOncall({ query }: Call, services: HttpServices): Promise<Resp
   });
 }
 
-/** Beside some rotas those that have their other hours. */
-function withOthers(service: OncallService, rotas: readonly Rota[]): readonly Rota[] {
+/** Adds the off-hours rotas that these rotas refer to, recursively. */
+function withOffHoursRotas(service: OncallService, rotas: readonly Rota[]): readonly Rota[] {
   const all = new Map(service.rotas().map((rota) => [rota.id, rota]));
   const wanted = new Set(rotas);
   for (const { rest = "" } of wanted) {
@@ -132,14 +132,14 @@ function rotaJson(
   const { now, next } = nowAndNext(roster, rota.id, nowMs);
   return {
     ...rota,
-    now: turnJson(now),
-    next: next === undefined ? null : turnJson(next),
-    turns: turns.map(turnJson),
+    now: shiftJson(now),
+    next: next === undefined ? null : shiftJson(next),
+    turns: turns.map(shiftJson),
     swaps: swaps.of(rota.id).map(swapJson),
   };
 }
 
-async function makeSwap(call: Call, services: HttpServices): Promise<Response> {
+async function createSwap(call: RouteRequest, services: HttpServices): Promise<Response> {
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid swap json: ${body.error}`);
   if (!Value.Check(SwapBody, body.value)) {
@@ -148,14 +148,16 @@ async function makeSwap(call: Call, services: HttpServices): Promise<Response> {
   const { rota, who, user } = body.value;
   const by = services.settings.authEnabled ? call.user.name : (user ?? "");
   const times = timesOf(body.value, services.clock.now().ms);
-  return answerJson(swapJson(done(await services.oncall.swaps.make({ rota, who, by, ...times }))));
+  return jsonResponse(
+    swapJson(unwrapEdit(await services.oncall.swaps.make({ rota, who, by, ...times }))),
+  );
 }
 
 function timesOf(body: Static<typeof SwapBody>, nowMs: number): Partial<Span> {
-  const from = body.from ? momentOf("from", body.from) : undefined;
+  const from = body.from ? parseTimeValue("from", body.from) : undefined;
   const begun = from === undefined ? {} : { from };
   if (body.until && body.duration) throw badRequest("invalid swap: give either until or duration");
-  if (body.until) return { ...begun, until: momentOf("until", body.until) };
+  if (body.until) return { ...begun, until: parseTimeValue("until", body.until) };
   if (!body.duration) return begun;
   const length = parseInfluxDuration(body.duration);
   if (length === undefined || Number(length) <= 0) {
@@ -164,24 +166,24 @@ function timesOf(body: Static<typeof SwapBody>, nowMs: number): Partial<Span> {
   return { ...begun, until: Math.max(from ?? nowMs, nowMs) + Math.ceil(Number(length) / 1e6) };
 }
 
-/** The time that a request asks for. */
+/** The time range of a request. */
 export function spanOf(query: URLSearchParams, nowMs: number): Span {
   const [first, last] = [query.get("from"), query.get("until")];
-  const from = first === null ? nowMs : momentOf("from", first);
-  const until = last === null ? from + FOUR_WEEKS_MS : momentOf("until", last);
+  const from = first === null ? nowMs : parseTimeValue("from", first);
+  const until = last === null ? from + FOUR_WEEKS_MS : parseTimeValue("until", last);
   if (until > from && until - from <= ONCALL_DAYS_MAX * DAY_MS) return { from, until };
   throw badRequest(`until must be later than from, by at most ${ONCALL_DAYS_MAX} days`);
 }
 
 const FOUR_WEEKS_MS = 28 * DAY_MS;
 
-function momentOf(key: string, given: string): number {
+function parseTimeValue(key: string, given: string): number {
   const time = parseTime(given);
   if (time !== undefined) return time.ms;
   throw badRequest(`${key}: ${JSON.stringify(given)} is no time; write it as RFC 3339`);
 }
 
-export function turnJson({ from, until, who, rota, turnOf, swap, missing, gap }: Turn): object {
+export function shiftJson({ from, until, who, rota, turnOf, swap, missing, gap }: Turn): object {
   return {
     from: timeText(from),
     until: until === Number.POSITIVE_INFINITY ? null : timeText(until),

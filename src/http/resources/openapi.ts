@@ -1,15 +1,11 @@
-/**
- * `/openapi.json`: the API described for machines, made from the same routes that answer.
- *
- * Source: the public OpenAPI 3.0.3 specification; bodies are the routes' own schemas.
- */
+/** `/openapi.json`: an OpenAPI 3.0.3 document generated from the route definitions. */
 
-import { ANSWERS, errorAnswer } from "../answer-schemas.ts";
-import { API_ROOT, answerJson } from "../response.ts";
+import { errorSchema, RESPONSE_SCHEMAS } from "../answer-schemas.ts";
+import { API_ROOT, jsonResponse } from "../response.ts";
 import { defineResource, type Resource, type Route } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-/** Built over the other resources, which it describes; called once by the registry. */
+/** Takes the other resources as a parameter, because it describes them. */
 export function openapiOf(others: readonly Resource[]): Resource {
   return defineResource({
     name: "openapi",
@@ -19,8 +15,8 @@ export function openapiOf(others: readonly Resource[]): Resource {
         method: "GET",
         path: "/openapi.json",
         summary: "Describes every route in OpenAPI form.",
-        answers: { 200: "OpenAPI 3.0 document" },
-        answer: (_call, services) => answerJson(describe(others, services)),
+        responses: { 200: "OpenAPI 3.0 document" },
+        handler: (_call, services) => jsonResponse(describe(others, services)),
       },
     ],
   });
@@ -62,9 +58,9 @@ function operation(route: Route, resource: Resource): unknown {
     description,
     schema: { type: "string" },
   }));
-  const responses = Object.entries(route.answers).map(([status, description]) => {
+  const responses = Object.entries(route.responses).map(([status, description]) => {
     const name = `${route.method} ${route.path} ${status}`;
-    const schema = Number(status) >= 400 ? errorAnswer(route.path) : ANSWERS[name];
+    const schema = Number(status) >= 400 ? errorSchema(route.path) : RESPONSE_SCHEMAS[name];
     const content = schema === undefined ? {} : { content: { "application/json": { schema } } };
     return [status, { description, ...content }];
   });

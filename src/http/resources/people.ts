@@ -1,4 +1,4 @@
-/** `/people`: who can be on call, and how these people are reached. Ours. */
+/** `/people`: the people who can be on call, and their contact methods. An extension. */
 
 import type { Principal } from "#auth/permissions.ts";
 import type { EditResult } from "#lib/edits.ts";
@@ -8,8 +8,8 @@ import type { PersonDefinition } from "#oncall/person.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
 import { optionsFor } from "../middleware/redact.ts";
-import { answerJson, answerNothing, sortedDeep } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, noContent, sortedDeep } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const people = defineResource({
@@ -20,16 +20,16 @@ export const people = defineResource({
       method: "GET",
       path: "/people",
       summary: "Lists people by ID.",
-      answers: { 200: '{"people": […]}' },
-      answer: ({ user }, { oncall }) =>
-        answerJson({ people: oncall.people().map((person) => personJson(user, person)) }),
+      responses: { 200: '{"people": […]}' },
+      handler: ({ user }, { oncall }) =>
+        jsonResponse({ people: oncall.people().map((person) => personJson(user, person)) }),
     },
     {
       method: "GET",
       path: "/people/:id",
       summary: "Shows a person.",
-      answers: { 200: "the person", 404: "error" },
-      answer: getPerson,
+      responses: { 200: "the person", 404: "error" },
+      handler: getPerson,
     },
     {
       method: "PUT",
@@ -37,35 +37,38 @@ export const people = defineResource({
       summary:
         "Creates or replaces a person: name, zone, ways (kinds of handlers with their options, in the order in which they are " +
         "tried, each after a while), and away (days as 2027-04-02/2027-04-09).",
-      answers: { 200: "the person", 400: "error", 503: "there are too many" },
-      answer: putPerson,
+      responses: { 200: "the person", 400: "error", 503: "there are too many" },
+      handler: putPerson,
     },
     {
       method: "DELETE",
       path: "/people/:id",
       summary: "Deletes a person who takes turns in no rota.",
-      answers: { 204: "gone", 404: "error", 409: "a rota has that person" },
-      answer: async ({ params }, { oncall }) => {
-        done(await oncall.deletePerson(params["id"] ?? ""));
-        return answerNothing();
+      responses: { 204: "gone", 404: "error", 409: "a rota has that person" },
+      handler: async ({ params }, { oncall }) => {
+        unwrapEdit(await oncall.deletePerson(params["id"] ?? ""));
+        return noContent();
       },
     },
   ],
 });
 
-function getPerson({ user, params }: Call, { oncall }: HttpServices): Response {
+function getPerson({ user, params }: RouteRequest, { oncall }: HttpServices): Response {
   const person = oncall.people().find(({ id }) => id === params["id"]);
   if (person === undefined) throw unknown(`there is no person ${params["id"]}`);
-  return answerJson(personJson(user, person));
+  return jsonResponse(personJson(user, person));
 }
 
-async function putPerson(call: Call, { oncall }: HttpServices): Promise<Response> {
-  const person = done(await oncall.savePerson(await definitionOf(call, "person")));
-  return answerJson(personJson(call.user, person));
+async function putPerson(call: RouteRequest, { oncall }: HttpServices): Promise<Response> {
+  const person = unwrapEdit(await oncall.savePerson(await definitionOf(call, "person")));
+  return jsonResponse(personJson(call.user, person));
 }
 
-/** The body, with the ID that the path says. */
-export async function definitionOf({ request, params }: Call, noun: string): Promise<unknown> {
+/** Reads the body and adds the ID from the path. */
+export async function definitionOf(
+  { request, params }: RouteRequest,
+  noun: string,
+): Promise<unknown> {
   const body = await readJson(request);
   if (!body.ok) throw badRequest(`invalid ${noun} json: ${body.error}`);
   const { value } = body;
@@ -76,7 +79,7 @@ export async function definitionOf({ request, params }: Call, noun: string): Pro
   throw badRequest(`id: ${encodeJson(id)} is not the one of the path, ${params["id"]}`);
 }
 
-export function done<T>(edit: EditResult<T>): T {
+export function unwrapEdit<T>(edit: EditResult<T>): T {
   if (edit.kind === "done") return edit.value;
   switch (edit.reason) {
     case "invalid":

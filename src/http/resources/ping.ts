@@ -1,6 +1,6 @@
-/** `/ping`: is the server there, and which version is it? The version is in the common headers. */
+/** `/ping`: the liveness check. The version is in the common response headers. */
 
-import { answerNothing } from "../response.ts";
+import { noContent } from "../response.ts";
 import { defineResource } from "../route.ts";
 
 export const ping = defineResource({
@@ -11,15 +11,15 @@ export const ping = defineResource({
       method: "GET",
       path: "/ping",
       summary: "Answers when the server is up.",
-      answers: { 204: "up" },
-      answer: () => answerNothing(),
+      responses: { 204: "up" },
+      handler: () => noContent(),
     },
     {
       method: "HEAD",
       path: "/ping",
       summary: "The same without a body.",
-      answers: { 204: "up" },
-      answer: () => answerNothing(),
+      responses: { 204: "up" },
+      handler: () => noContent(),
     },
   ],
 });

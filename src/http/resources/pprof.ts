@@ -1,9 +1,9 @@
 /**
- * `/debug/pprof`: profiles of the running process, for `go tool pprof` and browsers' developer tools.
+ * `/debug/pprof`: profiles for `go tool pprof` and browser DevTools.
  *
- * CPU profiles come from the runtime's sampler, the heap as objects by type. Profiles that only Go programs have (goroutines,
- * contention, a scheduler's trace) are refused with a text that names a replacement. When `pprof-enabled` is set, all but heap
- * snapshots are reachable without credentials.
+ * Profiles that exist only in Go are rejected with a pointer to an alternative. With
+ * `pprof-enabled`, everything except heap snapshots and the command line is served without
+ * credentials.
  */
 
 import { ApiError, badRequest, unknown } from "../errors.ts";
@@ -11,11 +11,11 @@ import { HEAP_SNAPSHOT_BYTES_MAX, PROFILE_SECONDS_MAX } from "../limits.ts";
 import { choice } from "../middleware/list-params.ts";
 import { profileOf } from "../profile/cpu-profile.ts";
 import { encodePprof } from "../profile/pprof.ts";
-import { answerText, UNPACKED } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { NO_COMPRESSION, textResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import { CPU_INTERVAL_US, type HttpServices } from "../services.ts";
 
-const HELD: Readonly<Record<string, string>> = {
+const AVAILABLE: Readonly<Record<string, string>> = {
   profile: "CPU: where time goes. Parameters seconds (default 30), format.",
   heap: "Memory: objects on the heap by type. Parameters gc, debug, format.",
   cmdline: "The command line of this process.",
@@ -46,8 +46,8 @@ export const pprof = defineResource({
         seconds: `How long, 1 to ${PROFILE_SECONDS_MAX}; default ${SECONDS_DEFAULT}.`,
         format: "pprof (default), or cpuprofile: JSON for browsers' developer tools.",
       },
-      answers: { 200: "the profile", 400: "error", 503: "another profile is being taken" },
-      answer: cpu,
+      responses: { 200: "the profile", 400: "error", 503: "another profile is being taken" },
+      handler: cpu,
     },
     {
       method: "GET",
@@ -59,34 +59,34 @@ export const pprof = defineResource({
         format:
           "pprof (default), or heapsnapshot: everything, for browsers' developer tools; stops the process while it is made.",
       },
-      answers: { 200: "the profile", 400: "error", 503: "the heap is too large for a snapshot" },
-      answer: heap,
+      responses: { 200: "the profile", 400: "error", 503: "the heap is too large for a snapshot" },
+      handler: heap,
     },
     {
       method: "GET",
       path: "/debug/pprof/cmdline",
       summary: "Shows the command line, its words separated by zero bytes.",
-      answers: { 200: "text" },
-      answer: (_call, services) => text(services.process.commandLine.join("\u0000")),
+      responses: { 200: "text" },
+      handler: (_call, services) => text(services.process.commandLine.join("\u0000")),
     },
     {
       method: "GET",
       path: "/debug/pprof/symbol",
       summary: "Says that there are no addresses to look up.",
-      answers: { 200: "text" },
-      answer: () => text("num_symbols: 0\n"),
+      responses: { 200: "text" },
+      handler: () => text("num_symbols: 0\n"),
     },
     {
       method: "GET",
       path: "/debug/pprof/*",
       summary: "Lists the profiles; says of those that only Go programs have what to use instead.",
-      answers: { 200: "HTML", 404: "error", 501: "a profile that this process cannot have" },
-      answer: index,
+      responses: { 200: "HTML", 404: "error", 501: "a profile that this process cannot have" },
+      handler: index,
     },
   ],
 });
 
-async function cpu(call: Call, services: HttpServices): Promise<Response> {
+async function cpu(call: RouteRequest, services: HttpServices): Promise<Response> {
   const seconds = secondsOf(call.query);
   const format = choice(call.query, "format", ["pprof", "cpuprofile"]);
   const profiler = services.process.profiler;
@@ -100,7 +100,7 @@ async function cpu(call: Call, services: HttpServices): Promise<Response> {
   return file("profile", encodePprof(profileOf(profile, { intervalUs: CPU_INTERVAL_US, startMs })));
 }
 
-function heap(call: Call, services: HttpServices): Response {
+function heap(call: RouteRequest, services: HttpServices): Response {
   const format = choice(call.query, "format", ["pprof", "heapsnapshot"]);
   const profiler = services.process.profiler;
   const { bytes, objects } = profiler.heap(call.query.get("gc") === "1");
@@ -131,7 +131,7 @@ function heap(call: Call, services: HttpServices): Response {
   );
 }
 
-function index(call: Call): Response {
+function index(call: RouteRequest): Response {
   const name = call.params["*"] ?? "";
   if (name === "") return page();
   const why = Object.hasOwn(MISSING, name) ? MISSING[name] : undefined;
@@ -140,14 +140,14 @@ function index(call: Call): Response {
 }
 
 function page(): Response {
-  const held = Object.entries(HELD).map(
+  const available = Object.entries(AVAILABLE).map(
     ([name, doc]) => `<li><a href="${name}">${name}</a> ${doc}</li>`,
   );
   const missing = Object.entries(MISSING).map(([name, why]) => `<li>${name}: ${why}</li>`);
   const html = `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>Profiles</title></head>
 <body><h1>Profiles of this process</h1>
-<ul>${held.join("\n")}</ul>
+<ul>${available.join("\n")}</ul>
 <p>Not available here:</p>
 <ul>${missing.join("\n")}</ul>
 </body></html>
@@ -166,17 +166,17 @@ function secondsOf(query: URLSearchParams): number {
 }
 
 function text(body: string): Response {
-  return answerText(body, { headers: { "Content-Type": "text/plain; charset=utf-8" } });
+  return textResponse(body, { headers: { "Content-Type": "text/plain; charset=utf-8" } });
 }
 
-/** Packed already or large: never packed again. */
+/** A download. It is never gzipped, because it is already compressed or too large. */
 function file(
   name: string,
   body: string | Uint8Array<ArrayBuffer>,
   type = "application/octet-stream",
 ): Response {
   const disposition = `attachment; filename="${name}"`;
-  return answerText(body, {
-    headers: { "Content-Type": type, "Content-Disposition": disposition, [UNPACKED]: "yes" },
+  return textResponse(body, {
+    headers: { "Content-Type": type, "Content-Disposition": disposition, [NO_COMPRESSION]: "yes" },
   });
 }

@@ -1,9 +1,12 @@
-/** `/prometheus`: what the databases hold that are asked in PromQL, so that scripts can be written for it. Ours. */
+/**
+ * `/prometheus`: the metric and label names in each `[[prometheus]]` server, to help with writing
+ * scripts. An extension.
+ */
 
 import { errorMessage } from "#lib/errors.ts";
 import { badRequest } from "../errors.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const prometheusNames = defineResource({
@@ -14,10 +17,10 @@ export const prometheusNames = defineResource({
       method: "GET",
       path: "/prometheus/metrics",
       summary: "Lists the metrics of the last hour of each [[prometheus]].",
-      answers: {
+      responses: {
         200: '{"databases": [{"name", "metrics", "error"}]}, the default one first',
       },
-      answer: showMetrics,
+      handler: showMetrics,
     },
     {
       method: "GET",
@@ -27,13 +30,16 @@ export const prometheusNames = defineResource({
         metric: "Its name.",
         database: "Name of the [[prometheus]]; the default one if empty.",
       },
-      answers: { 200: '{"labels"}', 400: "error" },
-      answer: showLabels,
+      responses: { 200: '{"labels"}', 400: "error" },
+      handler: showLabels,
     },
   ],
 });
 
-async function showMetrics({ request }: Call, { metrics }: HttpServices): Promise<Response> {
+async function showMetrics(
+  { request }: RouteRequest,
+  { metrics }: HttpServices,
+): Promise<Response> {
   const databases = metrics.databases.map(async (name) => {
     try {
       const found = await metrics.names(name, undefined, request.signal);
@@ -42,15 +48,18 @@ async function showMetrics({ request }: Call, { metrics }: HttpServices): Promis
       return { name, metrics: [], error: errorMessage(error) };
     }
   });
-  return answerJson({ databases: await Promise.all(databases) });
+  return jsonResponse({ databases: await Promise.all(databases) });
 }
 
-async function showLabels({ request, query }: Call, { metrics }: HttpServices): Promise<Response> {
+async function showLabels(
+  { request, query }: RouteRequest,
+  { metrics }: HttpServices,
+): Promise<Response> {
   const metric = query.get("metric") ?? "";
   if (metric === "") throw badRequest("must provide metric");
   try {
     const names = await metrics.names(query.get("database") ?? "", metric, request.signal);
-    return answerJson({ labels: names.filter((name) => name !== "__name__") });
+    return jsonResponse({ labels: names.filter((name) => name !== "__name__") });
   } catch (error) {
     throw badRequest(errorMessage(error));
   }

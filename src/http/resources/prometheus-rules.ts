@@ -1,7 +1,9 @@
 /**
- * `/api/v1/rules` and `/api/v1/alerts` as Prometheus answers them, so that Grafana and others show what alerts here.
+ * Prometheus' `/api/v1/rules` and `/api/v1/alerts`, so that Grafana and other tools can show these
+ * rules.
  *
- * Rules are all alerts behind a queryProm, whoever wrote the task. Where another member runs it, that one is asked.
+ * Every alert node downstream of a `queryProm` counts as a rule. The state of a task that runs on
+ * another member is fetched from there.
  */
 
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
@@ -12,11 +14,11 @@ import { formatTime, ZERO_TIME } from "#lib/time.ts";
 import { Pace } from "#lib/yield.ts";
 import { asksPrometheus, ruleReportOf } from "#tasks/orphans/rule-reports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
-import { answerCompact, answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { compactJsonResponse, jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-const ANSWERS = {
+const RESPONSES = {
   200: '{"status": "success", "data"}',
   400: '{"status": "error", "errorType", "error"}',
 };
@@ -36,28 +38,28 @@ export const prometheusRules = defineResource({
         "file[]": "Groups of these files alone.",
         exclude_alerts: "`true` leaves out the alerts.",
       },
-      answers: ANSWERS,
-      answer: showRules,
+      responses: RESPONSES,
+      handler: showRules,
     },
     {
       method: "GET",
       path: "/api/v1/alerts",
       summary: "Shows the open and the pending alerts of these rules.",
-      answers: { 200: ANSWERS[200] },
-      answer: showAlerts,
+      responses: { 200: RESPONSES[200] },
+      handler: showAlerts,
     },
     {
       method: "GET",
       path: "/api/v1/status/buildinfo",
       summary: "Gives the version as Prometheus does. Grafana asks for it.",
-      answers: { 200: ANSWERS[200] },
-      answer: (_, { version }) => success({ version: version.api, revision: version.build }),
+      responses: { 200: RESPONSES[200] },
+      handler: (_, { version }) => success({ version: version.api, revision: version.build }),
     },
   ],
 });
 
-/** Members are asked for so many tasks at one time. */
-const ASKED_AT_ONCE = 16;
+/** How many tasks' states are fetched concurrently. */
+const TASK_CONCURRENCY = 16;
 
 interface Rule extends ScriptRule {
   readonly evaluation: Evaluation | undefined;
@@ -72,16 +74,16 @@ interface Alert {
   readonly value: string;
 }
 
-async function showAlerts(_call: Call, services: HttpServices): Promise<Response> {
+async function showAlerts(_call: RouteRequest, services: HttpServices): Promise<Response> {
   const rules = await rulesOf(services);
   return success({ alerts: rules.flatMap(({ alerts }) => alerts) });
 }
 
-async function showRules({ query }: Call, services: HttpServices): Promise<Response> {
+async function showRules({ query }: RouteRequest, services: HttpServices): Promise<Response> {
   const type = query.get("type") ?? "";
   if (type !== "" && type !== "alert" && type !== "record") {
     const error = `type must be alert or record, not ${JSON.stringify(type)}`;
-    return answerJson({ status: "error", errorType: "bad_data", error }, 400);
+    return jsonResponse({ status: "error", errorType: "bad_data", error }, 400);
   }
   const isWanted = (key: string, value: string): boolean => {
     const wanted = query.getAll(`${key}[]`);
@@ -100,10 +102,10 @@ async function showRules({ query }: Call, services: HttpServices): Promise<Respo
     if (known === undefined) groups.set(key, [rule]);
     else known.push(rule);
   }
-  return success({ groups: [...groups.values()].map((some) => groupOf(some, hasAlerts)) });
+  return success({ groups: [...groups.values()].map((batch) => groupOf(batch, hasAlerts)) });
 }
 
-const success = (data: unknown): Response => answerCompact({ status: "success", data });
+const success = (data: unknown): Response => compactJsonResponse({ status: "success", data });
 
 function groupOf(rules: readonly Rule[], hasAlerts: boolean) {
   const [first] = rules;
@@ -146,38 +148,40 @@ function timeOf(evaluation: Evaluation | undefined): string {
   return formatTime(ms, ns);
 }
 
-/** Some at a time, since there may be thousands: others have their turns between them. */
+/** Works in batches and yields in between, because there may be thousands of rules. */
 async function rulesOf(services: HttpServices): Promise<readonly Rule[]> {
   const { tasks, clock } = services;
   const pace = new Pace(clock);
-  const known = new Map<string, Defined>();
+  const known = new Map<string, ParsedRules>();
   const rules: Rule[] = [];
   for (const all of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
-    const asking = all.filter((task) => task.status === "enabled" && asksPrometheus(task));
-    for (let i = 0; i < asking.length; i += ASKED_AT_ONCE) {
-      const some: Promise<readonly Rule[]>[] = [];
-      for (const task of asking.slice(i, i + ASKED_AT_ONCE)) {
-        const defined = definedIn(task, services);
-        known.set(task.id, defined);
-        some.push(rulesIn(task, defined.rules, services));
+    const prometheusTasks = all.filter((task) => task.status === "enabled" && asksPrometheus(task));
+    for (let i = 0; i < prometheusTasks.length; i += TASK_CONCURRENCY) {
+      const batch: Promise<readonly Rule[]>[] = [];
+      for (const task of prometheusTasks.slice(i, i + TASK_CONCURRENCY)) {
+        const parsed = parseRules(task, services);
+        known.set(task.id, parsed);
+        batch.push(rulesIn(task, parsed.rules, services));
         await pace.yieldIfDue();
       }
-      rules.push(...(await Promise.all(some)).flat());
+      rules.push(...(await Promise.all(batch)).flat());
     }
     await pace.yieldIfDue();
   }
-  lastDefined.set(tasks, known);
+  parsedRulesCache.set(tasks, known);
   return rules;
 }
 
-interface Defined {
+interface ParsedRules {
   readonly modified: string;
   readonly script: string;
   readonly rules: readonly ScriptRule[];
 }
 
-/** Of the last answer, by task: reading scripts is most of the work, and who shows rules asks again and again. */
-const lastDefined = new WeakMap<HttpServices["tasks"], ReadonlyMap<string, Defined>>();
+/**
+ * The parsed rules of the previous request, by task. Parsing is most of the work, and clients poll.
+ */
+const parsedRulesCache = new WeakMap<HttpServices["tasks"], ReadonlyMap<string, ParsedRules>>();
 
 async function rulesIn(
   task: StoredTask,
@@ -195,12 +199,12 @@ async function rulesIn(
   }));
 }
 
-/** A script that does not run any more has none. */
-function definedIn(
+/** A script that no longer evaluates has no rules. */
+function parseRules(
   { id, script, vars, modified }: StoredTask,
   { language, tasks }: HttpServices,
-): Defined {
-  const known = lastDefined.get(tasks)?.get(id);
+): ParsedRules {
+  const known = parsedRulesCache.get(tasks)?.get(id);
   if (known?.modified === modified && known.script === script) return known;
   try {
     const { nodes } = language.evaluate(script, language.parseVars(vars));

@@ -1,8 +1,8 @@
 /**
- * Prometheus' remote write: `/api/v1/write`, and `/api/v1/prom/write` as InfluxDB 1.x calls it.
+ * Prometheus remote write: `/api/v1/write`, and InfluxDB 1.x's alias `/api/v1/prom/write`.
  *
- * When a part of a message cannot be stored, the rest is stored nevertheless. The answer is 400, after which senders do not
- * repeat the message; they do so after 5xx and 429.
+ * If part of a message is invalid, the rest is still accepted. The status is then 400, because
+ * clients retry only after 5xx and 429.
  */
 
 import { WriteRequestCursor } from "#ingest/prometheus/write-request.ts";
@@ -11,14 +11,14 @@ import { unpackedSize, unpackSteps } from "#lib/formats/snappy.ts";
 import { Pace } from "#lib/yield.ts";
 import { ApiError, asText, badRequest, errorResponse, tooLarge } from "../errors.ts";
 import { WRITE_BODY_BYTES_MAX } from "../limits.ts";
-import { takeWrite } from "../middleware/write-handler.ts";
-import { answerNothing } from "../response.ts";
-import { type Answerer, defineResource, type Route } from "../route.ts";
+import { handleWrite } from "../middleware/write-handler.ts";
+import { noContent } from "../response.ts";
+import { defineResource, type Route, type RouteHandler } from "../route.ts";
 
 const V1_MESSAGE = "prometheus.WriteRequest";
 const V2_MESSAGE = "io.prometheus.write.v2.Request";
 
-const answer: Answerer = async (call, services) => {
+const response: RouteHandler = async (call, services) => {
   const { query } = call;
   const { headers } = call.request;
   const version = versionOf(headers.get("content-type"));
@@ -26,15 +26,15 @@ const answer: Answerer = async (call, services) => {
     throw new ApiError(415, "Content-Encoding must be snappy", "text");
   }
   let cursor: WriteRequestCursor | undefined;
-  const take = async (): Promise<Response> => {
-    await takeWrite(call, services, {
-      aim: () => ({
+  const write = async (): Promise<Response> => {
+    await handleWrite(call, services, {
+      target: () => ({
         db: query.get("db") || "prometheus",
         rp: query.get("rp") || services.settings.defaultRetentionPolicy,
         precision: "ns",
       }),
       async read(_call, sent) {
-        const message = await unpacked(sent, new Pace(services.clock));
+        const message = await decompress(sent, new Pace(services.clock));
         return {
           size: message.length,
           mark: () => `${message.length} ${Bun.hash.xxHash64(message)}`,
@@ -44,21 +44,21 @@ const answer: Answerer = async (call, services) => {
           },
         };
       },
-      told: asText,
+      formatError: asText,
     });
     if (version === 2 && cursor !== undefined) checkStored(cursor);
-    return answerNothing();
+    return noContent();
   };
-  const answered = await take().catch((error: unknown) => {
+  const response = await write().catch((error: unknown) => {
     if (error instanceof ApiError) return errorResponse(error);
     throw error;
   });
-  // Senders of 2.0 take an answer without them for one of a receiver that understood nothing.
+  // Without these headers, a 2.0 client assumes that nothing was written.
   const written = { Samples: cursor?.lines ?? 0, Histograms: 0, Exemplars: 0 };
   for (const [what, count] of Object.entries(written)) {
-    answered.headers.set(`X-Prometheus-Remote-Write-${what}-Written`, String(count));
+    response.headers.set(`X-Prometheus-Remote-Write-${what}-Written`, String(count));
   }
-  return answered;
+  return response;
 };
 
 /** Throws 415 for an unknown message type, as remote write 2.0 requires. */
@@ -70,18 +70,25 @@ function versionOf(type: string | null): 1 | 2 {
   throw new ApiError(415, error, "text");
 }
 
-/** Throws 400 for histograms and exemplars, which nothing here stores: senders of 2.0 must not take them for written. */
+/**
+ * Throws 400 for histograms and exemplars, so that a 2.0 client does not assume that they were
+ * written.
+ */
 function checkStored({ histograms, exemplars }: WriteRequestCursor): void {
-  const left = [
+  const unsupported = [
     ...(histograms > 0 ? [`${histograms} native histograms`] : []),
     ...(exemplars > 0 ? [`${exemplars} exemplars`] : []),
   ];
-  if (left.length === 0) return;
-  throw new ApiError(400, `${left.join(" and ")} are not taken here; all samples were`, "text");
+  if (unsupported.length === 0) return;
+  throw new ApiError(
+    400,
+    `${unsupported.join(" and ")} are not taken here; all samples were`,
+    "text",
+  );
 }
 
-/** Others have their turn meanwhile: a message may unpack to a hundred megabytes. */
-async function unpacked(sent: Uint8Array, pace: Pace): Promise<Uint8Array> {
+/** Yields to the event loop, because a message can expand to a hundred megabytes. */
+async function decompress(sent: Uint8Array, pace: Pace): Promise<Uint8Array> {
   const size = unpackedSize(sent) ?? 0;
   if (size > WRITE_BODY_BYTES_MAX) {
     throw tooLarge(`the message is larger than ${WRITE_BODY_BYTES_MAX} bytes`);
@@ -107,7 +114,7 @@ const route = (path: string): Route => ({
     db: "Database; default `prometheus`.",
     rp: "Retention policy; the configured default when absent.",
   },
-  answers: {
+  responses: {
     204: "written",
     400: "text: why the message, or a part of it, cannot be taken; all other samples were written",
     401: "text: the user may not write to this database",
@@ -115,7 +122,7 @@ const route = (path: string): Route => ({
     415: "text: the message is not compressed with Snappy, or its type is unknown",
     503: "text: too much is waiting; nothing was written",
   },
-  answer,
+  handler: response,
 });
 
 export const prometheusWrite = defineResource({

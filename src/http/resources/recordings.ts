@@ -12,8 +12,8 @@ import type { StoredRecording } from "#tasks/recordings/recording-store.ts";
 import { badRequest, failure } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
 import { LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
-import { answerJson, answerNothing, link, pathPart } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, link, noContent, pathPart } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const created = { 201: "the recording, running", 400: "error", 500: "error" } as const;
@@ -28,60 +28,60 @@ export const recordings = defineResource({
       summary:
         "Lists recordings, the newest first. `started` and `task` are given when `fields` names them, empty where unknown.",
       query: LIST_QUERY,
-      answers: { 200: '{"recordings": […]}', 400: "error" },
-      answer: listRecordings,
+      responses: { 200: '{"recordings": […]}', 400: "error" },
+      handler: listRecordings,
     },
     {
       method: "POST",
       path: "/recordings/stream",
       summary: "Records the points of a stream task until a point after `stop` arrives.",
       body: StreamBody,
-      answers: { ...created, 404: "error" },
-      answer: recordStream,
+      responses: { ...created, 404: "error" },
+      handler: recordStream,
     },
     {
       method: "POST",
       path: "/recordings/batch",
       summary: "Records the answers to the queries of a batch task, for a time in the past.",
       body: BatchBody,
-      answers: { ...created, 404: "error" },
-      answer: recordBatch,
+      responses: { ...created, 404: "error" },
+      handler: recordBatch,
     },
     {
       method: "POST",
       path: "/recordings/query",
       summary: "Records the answer to a query.",
       body: QueryBody,
-      answers: { ...created },
-      answer: recordQuery,
+      responses: { ...created },
+      handler: recordQuery,
     },
     {
       method: "GET",
       path: "/recordings/*",
       summary: "Shows a recording.",
-      answers: {
+      responses: {
         200: "the recording",
         202: "the recording, running",
         400: "error",
         500: "there is no such recording",
       },
-      answer: getRecording,
+      handler: getRecording,
     },
     {
       method: "DELETE",
       path: "/recordings/*",
       summary: "Deletes a recording with its file.",
-      answers: {
+      responses: {
         204: "gone, or was never there",
         400: "error",
         500: "gone, but its file was missing",
       },
-      answer: deleteRecording,
+      handler: deleteRecording,
     },
   ],
 });
 
-function listRecordings(call: Call, services: HttpServices): Response {
+function listRecordings(call: RouteRequest, services: HttpServices): Response {
   const params = readListParams(call.query);
   const rows = services.recordings.list(params);
   const items = listItems(rows, params, {
@@ -89,54 +89,54 @@ function listRecordings(call: Call, services: HttpServices): Response {
     always: ["id", "link"],
     onRequest: ["started", "task"],
   });
-  return answerJson({ recordings: items });
+  return jsonResponse({ recordings: items });
 }
 
-async function recordStream(call: Call, services: HttpServices): Promise<Response> {
+async function recordStream(call: RouteRequest, services: HttpServices): Promise<Response> {
   const request = parseStreamRequest(await jsonOf(call.request));
-  return answerRecording(await services.recordings.recordStream(request), 201);
+  return recordingResponse(await services.recordings.recordStream(request), 201);
 }
 
-async function recordBatch(call: Call, services: HttpServices): Promise<Response> {
+async function recordBatch(call: RouteRequest, services: HttpServices): Promise<Response> {
   const recordings = services.recordings;
   const request = parseBatchRequest(await jsonOf(call.request), services.clock.now());
-  return answerRecording(await recordings.recordBatch(request), 201);
+  return recordingResponse(await recordings.recordBatch(request), 201);
 }
 
-async function recordQuery(call: Call, services: HttpServices): Promise<Response> {
+async function recordQuery(call: RouteRequest, services: HttpServices): Promise<Response> {
   const recordings = services.recordings;
   const request = parseQueryRequest(await jsonOf(call.request));
-  return answerRecording(await recordings.recordQuery(request), 201);
+  return recordingResponse(await recordings.recordQuery(request), 201);
 }
 
-function getRecording(call: Call, services: HttpServices): Response {
+function getRecording(call: RouteRequest, services: HttpServices): Response {
   const recording = services.recordings.get(recordingId(call));
   if (recording === undefined) throw failure("error finding recording: no recording exists");
-  return answerRecording(recording, recording.status === "running" ? 202 : 200);
+  return recordingResponse(recording, recording.status === "running" ? 202 : 200);
 }
 
-async function deleteRecording(call: Call, services: HttpServices): Promise<Response> {
+async function deleteRecording(call: RouteRequest, services: HttpServices): Promise<Response> {
   await services.recordings.delete(recordingId(call));
-  return answerNothing();
+  return noContent();
 }
 
-function recordingId(call: Call): string {
+function recordingId(call: RouteRequest): string {
   const id = call.params["*"] ?? "";
   if (id === "") throw badRequest("must specify recording id on path");
   return id;
 }
 
-function answerRecording(recording: StoredRecording, status: number): Response {
+function recordingResponse(recording: StoredRecording, status: number): Response {
   const body: Record<string, unknown> = {};
   for (const field of OBJECT_ORDER) body[field] = FIELDS[field](recording);
-  return answerJson(body, status);
+  return jsonResponse(body, status);
 }
 
 const FIELDS = {
   link: (row: StoredRecording) => link(`/recordings/${pathPart(row.id)}`),
   id: (row: StoredRecording) => row.id,
   type: (row: StoredRecording) => row.type,
-  // Release 0ee3ea4 stored −1 for one without a file.
+  // Release 0ee3ea4 stored −1 for a recording without a file.
   size: (row: StoredRecording) => Math.max(0, row.size),
   date: (row: StoredRecording) => row.date,
   error: (row: StoredRecording) => row.error,
@@ -146,5 +146,5 @@ const FIELDS = {
   task: (row: StoredRecording) => row.task ?? "",
 } as const;
 
-/** Key order of a single recording; that of a list is alphabetical. */
+/** The key order for a single recording. Lists sort their keys. */
 const OBJECT_ORDER = ["link", "id", "type", "size", "date", "error", "status", "progress"] as const;

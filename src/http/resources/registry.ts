@@ -31,7 +31,7 @@ import { prometheusRules } from "./prometheus-rules.ts";
 import { prometheusWrite } from "./prometheus-write.ts";
 import { recordings } from "./recordings.ts";
 import { replays } from "./replays.ts";
-import { ends } from "./resolutions.ts";
+import { resolutions } from "./resolutions.ts";
 import { rotas } from "./rotas.ts";
 import { routesOf } from "./routes.ts";
 import { scripts } from "./scripts.ts";
@@ -62,7 +62,7 @@ const listed: readonly Resource[] = [
   debug,
   definitions,
   deliveries,
-  ends,
+  resolutions,
   events,
   handlerKinds,
   handlers,

@@ -1,4 +1,4 @@
-/** `/replays`: feed recordings, or live answers to queries, to tasks. */
+/** `/replays`: feeds recordings or live query results to tasks. */
 
 import {
   LiveBatchBody,
@@ -12,8 +12,8 @@ import type { StoredReplay } from "#tasks/recordings/recording-store.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
 import { LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
-import { answerJson, answerNothing, link, pathPart, statsJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, link, noContent, pathPart, statsJson } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const created = {
@@ -33,51 +33,51 @@ export const replays = defineResource({
       summary:
         "Lists replays, the newest first. `started` is given when `fields` names it, empty where unknown.",
       query: LIST_QUERY,
-      answers: { 200: '{"replays": […]}', 400: "error" },
-      answer: listReplays,
+      responses: { 200: '{"replays": […]}', 400: "error" },
+      handler: listReplays,
     },
     {
       method: "POST",
       path: "/replays",
       summary: "Sends a recording to a task.",
       body: ReplayBody,
-      answers: created,
-      answer: replay,
+      responses: created,
+      handler: replay,
     },
     {
       method: "POST",
       path: "/replays/batch",
       summary: "Sends the answers to its queries to a batch task.",
       body: LiveBatchBody,
-      answers: { ...created },
-      answer: replayBatch,
+      responses: { ...created },
+      handler: replayBatch,
     },
     {
       method: "POST",
       path: "/replays/query",
       summary: "Sends the answer to a query to a task.",
       body: LiveQueryBody,
-      answers: { ...created },
-      answer: replayQuery,
+      responses: { ...created },
+      handler: replayQuery,
     },
     {
       method: "GET",
       path: "/replays/*",
       summary: "Shows a replay.",
-      answers: { 200: "the replay", 202: "the replay, running", 400: "error", 404: "error" },
-      answer: getReplay,
+      responses: { 200: "the replay", 202: "the replay, running", 400: "error", 404: "error" },
+      handler: getReplay,
     },
     {
       method: "DELETE",
       path: "/replays/*",
       summary: "Forgets a replay; one that runs goes on.",
-      answers: { 204: "gone, or was never there", 400: "error" },
-      answer: deleteReplay,
+      responses: { 204: "gone, or was never there", 400: "error" },
+      handler: deleteReplay,
     },
   ],
 });
 
-function listReplays(call: Call, services: HttpServices): Response {
+function listReplays(call: RouteRequest, services: HttpServices): Response {
   const params = readListParams(call.query);
   const rows = services.replays.list(params);
   const items = listItems(rows, params, {
@@ -85,48 +85,48 @@ function listReplays(call: Call, services: HttpServices): Response {
     always: ["id", "link"],
     onRequest: ["started"],
   });
-  return answerJson({ replays: items });
+  return jsonResponse({ replays: items });
 }
 
-async function replay(call: Call, services: HttpServices): Promise<Response> {
+async function replay(call: RouteRequest, services: HttpServices): Promise<Response> {
   const request = parseReplayRequest(await jsonOf(call.request));
-  return answerReplay(await services.replays.replay(request), 201);
+  return replayResponse(await services.replays.replay(request), 201);
 }
 
-async function replayBatch(call: Call, services: HttpServices): Promise<Response> {
+async function replayBatch(call: RouteRequest, services: HttpServices): Promise<Response> {
   const replays = services.replays;
   const request = parseLiveBatchRequest(await jsonOf(call.request), services.clock.now());
-  return answerReplay(await replays.replayBatch(request), 201);
+  return replayResponse(await replays.replayBatch(request), 201);
 }
 
-async function replayQuery(call: Call, services: HttpServices): Promise<Response> {
+async function replayQuery(call: RouteRequest, services: HttpServices): Promise<Response> {
   const replays = services.replays;
   const request = parseLiveQueryRequest(await jsonOf(call.request));
-  return answerReplay(await replays.replayQuery(request), 201);
+  return replayResponse(await replays.replayQuery(request), 201);
 }
 
-function getReplay(call: Call, services: HttpServices): Response {
+function getReplay(call: RouteRequest, services: HttpServices): Response {
   const found = services.replays.get(replayId(call));
   if (found === undefined) throw unknown("could not find replay: no replay exists");
-  return answerReplay(found, found.status === "running" ? 202 : 200);
+  return replayResponse(found, found.status === "running" ? 202 : 200);
 }
 
-async function deleteReplay(call: Call, services: HttpServices): Promise<Response> {
+async function deleteReplay(call: RouteRequest, services: HttpServices): Promise<Response> {
   await services.replays.delete(replayId(call));
-  return answerNothing();
+  return noContent();
 }
 
-function replayId(call: Call): string {
+function replayId(call: RouteRequest): string {
   const id = call.params["*"] ?? "";
   if (id === "") throw badRequest("must specify replay id on path");
   return id;
 }
 
-function answerReplay(row: StoredReplay, status: number): Response {
+function replayResponse(row: StoredReplay, status: number): Response {
   const body: Record<string, unknown> = {};
   for (const field of OBJECT_ORDER) body[field] = FIELDS[field](row);
   body["stats"] = row.stats === undefined ? {} : statsJson(row.stats);
-  return answerJson(body, status);
+  return jsonResponse(body, status);
 }
 
 const FIELDS = {
@@ -143,7 +143,7 @@ const FIELDS = {
   started: (row: StoredReplay) => row.started ?? "",
 } as const;
 
-/** Key order of a single replay, which also has `stats` at its end; that of a list is alphabetical. */
+/** The key order for a single replay, which is followed by `stats`. Lists sort their keys. */
 const OBJECT_ORDER = [
   "link",
   "id",

@@ -1,4 +1,4 @@
-/** `/alerts/ends`: ends open alerts that no task ends. Ours. */
+/** `/alerts/ends`: manually resolves orphaned alerts. An extension. */
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
@@ -6,12 +6,12 @@ import { schemaError } from "#lib/formats/schema-error.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
-import { namedBy } from "../middleware/named-alerts.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { findFiringAlerts } from "../middleware/named-alerts.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-const EndBody = Type.Object({
+const ResolveBody = Type.Object({
   alerts: Type.Optional(
     Type.Array(
       Type.Object({
@@ -25,7 +25,7 @@ const EndBody = Type.Object({
   user: Type.Optional(Type.String()),
 });
 
-export const ends = defineResource({
+export const resolutions = defineResource({
   name: "ends",
   doc: "The end of alerts that no task ends.",
   routes: [
@@ -34,41 +34,41 @@ export const ends = defineResource({
       path: "/alerts/ends",
       summary:
         "Ends open alerts whose task is gone, disabled or changed. Handlers that notified of them notify of the recovery.",
-      body: EndBody,
-      answers: {
+      body: ResolveBody,
+      responses: {
         200: '{"ended": [{"topic", "event"}]}',
         400: "error",
         404: "no such alert is open",
         409: "a task may end one of them",
       },
-      answer: endAlerts,
+      handler: resolveAlerts,
     },
   ],
 });
 
-async function endAlerts(call: Call, services: HttpServices): Promise<Response> {
+async function resolveAlerts(call: RouteRequest, services: HttpServices): Promise<Response> {
   const { openAlerts, settings, stuck } = services;
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid end json: ${body.error}`);
-  if (!Value.Check(EndBody, body.value)) {
-    throw badRequest(`invalid end json: ${schemaError(EndBody, body.value)}`);
+  if (!Value.Check(ResolveBody, body.value)) {
+    throw badRequest(`invalid end json: ${schemaError(ResolveBody, body.value)}`);
   }
   const { force = false, user = "" } = body.value;
-  const wanted = await wantedBy(body.value, services);
+  const wanted = await selectAlerts(body.value, services);
   await stuck.learn(wanted);
-  const isFree = (alert: OpenAlert): boolean => force || stuck.why(alert) !== "";
-  // A task that was changed has newer alerts, which it ends.
-  const free = body.value.task === undefined ? [] : wanted.filter(isFree);
-  const alerts = free.length > 0 ? free : wanted;
-  for (const alert of alerts) refuseRunning(alert, force, services);
+  const canResolve = (alert: OpenAlert): boolean => force || stuck.why(alert) !== "";
+  // A changed task may also have newer alerts. Leave those for the task to resolve.
+  const resolvable = body.value.task === undefined ? [] : wanted.filter(canResolve);
+  const alerts = resolvable.length > 0 ? resolvable : wanted;
+  for (const alert of alerts) rejectIfTaskRuns(alert, force, services);
   const who = settings.authEnabled ? call.user.name : user;
   await openAlerts.end(alerts, `${who || "Somebody"} ended this alert.`);
   const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
-  return answerJson({ ended });
+  return jsonResponse({ ended });
 }
 
-async function wantedBy(
-  { alerts = [], task }: Static<typeof EndBody>,
+async function selectAlerts(
+  { alerts = [], task }: Static<typeof ResolveBody>,
   services: HttpServices,
 ): Promise<readonly OpenAlert[]> {
   const { openAlerts, topicReads } = services;
@@ -78,7 +78,7 @@ async function wantedBy(
     return found;
   }
   if (alerts.length === 0) throw badRequest("invalid end: name alerts or a task");
-  const named = await namedBy(alerts, services);
+  const named = await findFiringAlerts(alerts, services);
   return Promise.all(
     named.map(async ({ topic, id }) => {
       const state = await topicReads.event(topic, id);
@@ -89,7 +89,7 @@ async function wantedBy(
   );
 }
 
-function refuseRunning(alert: OpenAlert, force: boolean, { stuck }: HttpServices): void {
+function rejectIfTaskRuns(alert: OpenAlert, force: boolean, { stuck }: HttpServices): void {
   const { id, task = "" } = alert.state;
   if (force || task === "" || stuck.why(alert) !== "") return;
   const why = `task ${task} runs, and ends event ${JSON.stringify(id)} itself`;

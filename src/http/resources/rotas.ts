@@ -1,4 +1,4 @@
-/** `/rotas`: people who take turns. Ours. */
+/** `/rotas`: on-call schedules. An extension. */
 
 import { seesKeys } from "#auth/permissions.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
@@ -6,18 +6,18 @@ import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
-import { answerJson, answerNothing } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { spanOf, turnJson } from "./oncall.ts";
-import { definitionOf, done } from "./people.ts";
+import { shiftJson, spanOf } from "./oncall.ts";
+import { definitionOf, unwrapEdit } from "./people.ts";
 
 const WINDOW = {
   from: "RFC 3339; from now on when not named.",
   until: "RFC 3339; four weeks later when not named.",
 } as const;
 
-const CALENDAR_ANSWERS = {
+const CALENDAR_RESPONSES = {
   200: '{"path", "url"}; path is null where there is none; url: with [http] public-url',
   404: "error",
 } as const;
@@ -30,99 +30,100 @@ export const rotas = defineResource({
       method: "GET",
       path: "/rotas",
       summary: "Lists rotas by ID.",
-      answers: { 200: '{"rotas": […]}' },
-      answer: (_, { oncall }) => answerJson({ rotas: oncall.rotas() }),
+      responses: { 200: '{"rotas": […]}' },
+      handler: (_, { oncall }) => jsonResponse({ rotas: oncall.rotas() }),
     },
     {
       method: "GET",
       path: "/rotas/:id",
       summary: "Shows a rota.",
-      answers: { 200: "the rota", 404: "error" },
-      answer: (call, services) => answerJson(rotaOf(call, services)),
+      responses: { 200: "the rota", 404: "error" },
+      handler: (call, services) => jsonResponse(rotaOf(call, services)),
     },
     {
       method: "PUT",
       path: "/rotas/:id",
       summary:
         "Creates or replaces a rota: zone, people in their order, turn; optional hours, and rest, the rota for the other hours. The current person keeps the turn.",
-      answers: { 200: "the rota", 400: "error", 503: "there are too many" },
-      answer: async (call, { oncall }) =>
-        answerJson(done(await oncall.saveRota(await definitionOf(call, "rota")))),
+      responses: { 200: "the rota", 400: "error", 503: "there are too many" },
+      handler: async (call, { oncall }) =>
+        jsonResponse(unwrapEdit(await oncall.saveRota(await definitionOf(call, "rota")))),
     },
     {
       method: "POST",
       path: "/rotas/preview",
       summary: "Shows the turns that a rota would have. Nothing is stored.",
       query: WINDOW,
-      answers: { 200: '{"turns": […]}', 400: "error" },
-      answer: preview,
+      responses: { 200: '{"turns": […]}', 400: "error" },
+      handler: preview,
     },
     {
       method: "POST",
       path: "/rotas/:id/rehearse",
       summary:
         "Sends a test to all people of a rota in all their ways, and answers within some seconds, when the receivers have answered.",
-      answers: {
+      responses: {
         200:
           '{"sent": [{"who", "way", "kind", "error"}]}; way counts from 1, and is 0 for who has none; error: why the receiver did not ' +
           "accept it",
         404: "error",
       },
-      answer: rehearse,
+      handler: rehearse,
     },
     {
       method: "GET",
       path: "/rotas/:id/calendar",
       summary: "Gives the address of a rota's calendar.",
-      answers: { ...CALENDAR_ANSWERS, 403: "the user may only read" },
-      answer: showCalendar,
+      responses: { ...CALENDAR_RESPONSES, 403: "the user may only read" },
+      handler: showCalendar,
     },
     {
       method: "POST",
       path: "/rotas/:id/calendar",
       summary:
         "Makes the address of a rota's calendar, or replaces it. The calendar has names and times, and needs no login.",
-      answers: { ...CALENDAR_ANSWERS, 503: "there are too many" },
-      answer: async (call, services) => answerCalendar(services, await renewed(call, services)),
+      responses: { ...CALENDAR_RESPONSES, 503: "there are too many" },
+      handler: async (call, services) =>
+        calendarResponse(services, await renewCalendarToken(call, services)),
     },
     {
       method: "DELETE",
       path: "/rotas/:id/calendar",
       summary: "Ends the address of a rota's calendar.",
-      answers: { 204: "gone", 404: "error" },
-      async answer(call, services) {
+      responses: { 204: "gone", 404: "error" },
+      async handler(call, services) {
         await services.oncall.calendars.end(rotaOf(call, services).id);
-        return answerNothing();
+        return noContent();
       },
     },
     {
       method: "DELETE",
       path: "/rotas/:id",
       summary: "Deletes a rota.",
-      answers: { 204: "gone", 404: "error", 409: "another rota leaves its other hours to it" },
-      answer: async ({ params }, { oncall }) => {
-        done(await oncall.deleteRota(params["id"] ?? ""));
-        return answerNothing();
+      responses: { 204: "gone", 404: "error", 409: "another rota leaves its other hours to it" },
+      handler: async ({ params }, { oncall }) => {
+        unwrapEdit(await oncall.deleteRota(params["id"] ?? ""));
+        return noContent();
       },
     },
   ],
 });
 
-function rotaOf({ params }: Call, { oncall }: HttpServices): Rota {
+function rotaOf({ params }: RouteRequest, { oncall }: HttpServices): Rota {
   const rota = oncall.rotas().find(({ id }) => id === params["id"]);
   if (rota === undefined) throw unknown(`there is no rota ${params["id"]}`);
   return rota;
 }
 
-function showCalendar(call: Call, services: HttpServices): Response {
+function showCalendar(call: RouteRequest, services: HttpServices): Response {
   const { id } = rotaOf(call, services);
   if (!seesKeys(call.user)) {
     throw new ApiError(403, 'the calendar link is a secret: it needs the "api" permission');
   }
-  return answerCalendar(services, services.oncall.calendars.tokenOf(id));
+  return calendarResponse(services, services.oncall.calendars.tokenOf(id));
 }
 
-async function renewed(call: Call, services: HttpServices): Promise<string> {
+async function renewCalendarToken(call: RouteRequest, services: HttpServices): Promise<string> {
   const { id } = rotaOf(call, services);
   const user = services.settings.authEnabled ? call.user.name : undefined;
   try {
@@ -133,24 +134,24 @@ async function renewed(call: Call, services: HttpServices): Promise<string> {
   }
 }
 
-function answerCalendar({ settings }: HttpServices, token: string | undefined): Response {
-  if (token === undefined) return answerJson({ path: null });
+function calendarResponse({ settings }: HttpServices, token: string | undefined): Response {
+  if (token === undefined) return jsonResponse({ path: null });
   const path = `${CALENDAR_PATH}${token}${CALENDAR_END}`;
   const { publicUrl } = settings;
-  if (publicUrl === "") return answerJson({ path });
-  return answerJson({ path, url: `${publicUrl.replace(/\/+$/, "")}${path}` });
+  if (publicUrl === "") return jsonResponse({ path });
+  return jsonResponse({ path, url: `${publicUrl.replace(/\/+$/, "")}${path}` });
 }
 
-async function rehearse({ params }: Call, { oncall }: HttpServices): Promise<Response> {
+async function rehearse({ params }: RouteRequest, { oncall }: HttpServices): Promise<Response> {
   const sent = await oncall.rehearse(params["id"] ?? "");
   if (sent === undefined) throw unknown(`there is no rota ${params["id"]}`);
-  return answerJson({ sent });
+  return jsonResponse({ sent });
 }
 
-async function preview(call: Call, { oncall, clock }: HttpServices): Promise<Response> {
+async function preview(call: RouteRequest, { oncall, clock }: HttpServices): Promise<Response> {
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid rota json: ${body.error}`);
   const turns = oncall.preview(body.value, spanOf(call.query, clock.now().ms));
   if (!turns.ok) throw badRequest(turns.error);
-  return answerJson({ turns: turns.value.map(turnJson) });
+  return jsonResponse({ turns: turns.value.map(shiftJson) });
 }

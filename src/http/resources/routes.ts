@@ -1,15 +1,16 @@
 /**
- * `/:routes`: which paths answer to which methods, with the endpoints of running tasks.
+ * `/:routes`: lists all paths and their methods, including the endpoints of running tasks.
  *
- * The path is literally `:routes`; the router takes it for a parameter, so any other word is refused here.
+ * The path is literally `:routes`. The router treats it as a parameter, so the handler rejects
+ * other values.
  */
 
 import { notFound } from "../errors.ts";
-import { API_ROOT, answerJson } from "../response.ts";
-import { type Call, defineResource, type Resource } from "../route.ts";
+import { API_ROOT, jsonResponse } from "../response.ts";
+import { defineResource, type Resource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-/** Built over the other resources, which it lists; called once by the registry. */
+/** Takes the other resources as a parameter, because it lists them. */
 export function routesOf(others: readonly Resource[]): Resource {
   return defineResource({
     name: "routes",
@@ -19,14 +20,18 @@ export function routesOf(others: readonly Resource[]): Resource {
         method: "GET",
         path: "/:routes",
         summary: "Lists every route with its methods.",
-        answers: { 200: "route → methods" },
-        answer: (call, services) => listRoutes(call, services, others),
+        responses: { 200: "route → methods" },
+        handler: (call, services) => listRoutes(call, services, others),
       },
     ],
   });
 }
 
-function listRoutes(call: Call, services: HttpServices, others: readonly Resource[]): Response {
+function listRoutes(
+  call: RouteRequest,
+  services: HttpServices,
+  others: readonly Resource[],
+): Response {
   if (call.params["routes"] !== ":routes") throw notFound();
   const methods: Record<string, string[]> = {};
   const note = (path: string, method: string): void => {
@@ -38,10 +43,10 @@ function listRoutes(call: Call, services: HttpServices, others: readonly Resourc
     note(`${API_ROOT}${shown(route.path)}`, route.method);
   }
   for (const endpoint of services.engine.endpoints()) note(`${API_ROOT}/tasks/${endpoint}`, "GET");
-  return answerJson(methods);
+  return jsonResponse(methods);
 }
 
-/** A subtree is shown by its final slash. */
+/** As in upstream, a trailing slash denotes a subtree. */
 function shown(path: string): string {
   return path.endsWith("/*") ? path.slice(0, -1) : path;
 }

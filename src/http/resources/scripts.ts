@@ -1,12 +1,12 @@
-/** `/scripts`: what editors of TICKscript need: faults, layout, and the words of the language. Nothing is stored. Ours. */
+/** `/scripts`: diagnostics, formatting and completions for TICKscript editors. An extension. */
 
 import { Type } from "@sinclair/typebox";
 import { errorMessage } from "#lib/errors.ts";
 import { checked } from "#tasks/request-body.ts";
 import { badRequest } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
-import { answerCompact } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { compactJsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const ScriptBody = Type.Object({ script: Type.String() });
@@ -20,36 +20,37 @@ export const scripts = defineResource({
       path: "/scripts/vet",
       summary: "Finds the mistakes of a script, as `kapacitor vet` does.",
       body: ScriptBody,
-      answers: { 200: "faults with their places; without any also vars and nodes", 400: "error" },
-      answer: async (call, { language }) => answerCompact(language.vet(await scriptOf(call))),
+      responses: { 200: "faults with their places; without any also vars and nodes", 400: "error" },
+      handler: async (call, { language }) =>
+        compactJsonResponse(language.vet(await scriptOf(call))),
     },
     {
       method: "POST",
       path: "/scripts/format",
       summary: "Gives a script in the standard layout, as `kapacitor fmt` does.",
       body: ScriptBody,
-      answers: { 200: '{"script"}', 400: "error" },
-      answer: format,
+      responses: { 200: '{"script"}', 400: "error" },
+      handler: format,
     },
     {
       method: "GET",
       path: "/scripts/words",
       summary:
         "Lists the nodes, their properties and the functions that scripts may call, with their help.",
-      answers: { 200: '{"nodes", "udfs", "functions"}' },
-      answer: (_call, { language }) => answerCompact(language.words()),
+      responses: { 200: '{"nodes", "udfs", "functions"}' },
+      handler: (_call, { language }) => compactJsonResponse(language.words()),
     },
   ],
 });
 
-async function format(call: Call, { language }: HttpServices): Promise<Response> {
+async function format(call: RouteRequest, { language }: HttpServices): Promise<Response> {
   const script = await scriptOf(call);
   try {
-    return answerCompact({ script: language.format(script) });
+    return compactJsonResponse({ script: language.format(script) });
   } catch (error) {
     throw badRequest(errorMessage(error));
   }
 }
 
-const scriptOf = async ({ request }: Call): Promise<string> =>
+const scriptOf = async ({ request }: RouteRequest): Promise<string> =>
   checked(ScriptBody, await jsonOf(request)).script;

@@ -1,4 +1,4 @@
-/** `/service-tests`: tries the connection to another service. */
+/** `/service-tests`: tests the connection to another service. */
 
 import { withKnownNames } from "#lib/case-insensitive.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -8,7 +8,7 @@ import { isRecord } from "#lib/is-record.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
 import { link } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices, ServiceTest } from "../services.ts";
 
 export const serviceTests = defineResource({
@@ -20,28 +20,28 @@ export const serviceTests = defineResource({
       path: "/service-tests",
       summary: "Lists services with the options of their tests, by name.",
       query: { pattern: "Glob over names; empty takes all." },
-      answers: { 200: '{"link", "services": […]}', 400: "error" },
-      answer: listTests,
+      responses: { 200: '{"link", "services": […]}', 400: "error" },
+      handler: listTests,
     },
     {
       method: "GET",
       path: "/service-tests/*",
       summary: "Shows one service.",
-      answers: { 200: "the service", 400: "error", 404: "error" },
-      answer: getTest,
+      responses: { 200: "the service", 400: "error", 404: "error" },
+      handler: getTest,
     },
     {
       method: "POST",
       path: "/service-tests/*",
       summary: "Runs a test; options that are not given keep their defaults.",
-      answers: { 200: '{"success", "message"}', 400: "error", 404: "error" },
-      answer: runTest,
+      responses: { 200: '{"success", "message"}', 400: "error", 404: "error" },
+      handler: runTest,
     },
   ],
 });
 
 /** Compact with a final line feed, unlike other resources. */
-function answerLine(value: unknown): Response {
+function jsonLineResponse(value: unknown): Response {
   return new Response(`${encodeJson(value)}\n`);
 }
 
@@ -49,10 +49,10 @@ function testsOf(services: HttpServices): readonly ServiceTest[] {
   return services.serviceTests.toSorted((a, b) => compareBytes(a.name, b.name));
 }
 
-function listTests(call: Call, services: HttpServices): Response {
+function listTests(call: RouteRequest, services: HttpServices): Response {
   const tests = testsOf(services);
   const glob = readGlob(call.query.get("pattern") ?? "");
-  return answerLine({
+  return jsonLineResponse({
     link: { rel: "self", href: call.uri },
     services: tests.filter(({ name }) => glob(name)).map(testJson),
   });
@@ -66,20 +66,20 @@ function readGlob(pattern: string): Glob {
   }
 }
 
-function getTest(call: Call, services: HttpServices): Response {
-  return answerLine(testJson(testOf(call, services)));
+function getTest(call: RouteRequest, services: HttpServices): Response {
+  return jsonLineResponse(testJson(testOf(call, services)));
 }
 
-async function runTest(call: Call, services: HttpServices): Promise<Response> {
+async function runTest(call: RouteRequest, services: HttpServices): Promise<Response> {
   const test = testOf(call, services);
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`failed to decode JSON body:${body.error}`);
-  const error = await test.run(merged(test.options, body.value ?? {}));
-  return answerLine({ success: error === undefined, message: error ?? "" });
+  const error = await test.run(withDefaults(test.options, body.value ?? {}));
+  return jsonLineResponse({ success: error === undefined, message: error ?? "" });
 }
 
-/** Defaults with what was given over them; null gives nothing, unknown members are ignored. */
-function merged(options: ServiceTest["options"], given: unknown): ServiceTest["options"] {
+/** Merges the given options over the defaults. Null values and unknown properties are ignored. */
+function withDefaults(options: ServiceTest["options"], given: unknown): ServiceTest["options"] {
   if (!isRecord(given)) {
     throw badRequest(`failed to decode JSON body:json: cannot unmarshal ${kindOf(given)}`);
   }
@@ -102,7 +102,7 @@ function kindOf(value: unknown): string {
   return typeof value === "boolean" ? "bool" : typeof value;
 }
 
-function testOf(call: Call, services: HttpServices): ServiceTest {
+function testOf(call: RouteRequest, services: HttpServices): ServiceTest {
   const name = call.params["*"] ?? "";
   if (name === "") throw badRequest("must provide service name");
   const test = testsOf(services).find((known) => known.name === name);

@@ -1,9 +1,9 @@
-/** `/sideload/reload`: reads the files of all sideload nodes anew. */
+/** `/sideload/reload`: reloads the sources of all sideload nodes. */
 
 import { errorMessage } from "#lib/errors.ts";
 import { failure } from "../errors.ts";
-import { answerNothing } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const sideload = defineResource({
@@ -15,17 +15,17 @@ export const sideload = defineResource({
       path: "/sideload/reload",
       summary:
         "Reads all sideload sources again. A source that cannot be read keeps its old values.",
-      answers: { 204: "done", 500: "error" },
-      answer: reload,
+      responses: { 204: "done", 500: "error" },
+      handler: reload,
     },
   ],
 });
 
-async function reload(_call: Call, services: HttpServices): Promise<Response> {
+async function reload(_call: RouteRequest, services: HttpServices): Promise<Response> {
   try {
     await services.sideloads.reload();
   } catch (error) {
     throw failure(`failed to reload sideload sources: ${errorMessage(error)}`);
   }
-  return answerNothing();
+  return noContent();
 }

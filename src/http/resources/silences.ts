@@ -1,4 +1,4 @@
-/** `/alerts/silences`: for a time, handlers send no notifications for matching events. Ours. */
+/** `/alerts/silences`: mutes the notifications of matching alerts for a period. An extension. */
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
@@ -11,9 +11,9 @@ import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
 import { choice } from "../middleware/list-params.ts";
-import { NOT_CHANGED } from "../middleware/response-cache.ts";
-import { answerJson, answerNothing, link } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { NOT_MODIFIED } from "../middleware/response-cache.ts";
+import { jsonResponse, link, noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
@@ -44,48 +44,48 @@ export const silences = defineResource({
       path: "/alerts/silences",
       summary: "Lists silences in the order in which they were made.",
       query: { status: "all (default), active, pending or expired." },
-      answers: { 200: '{"link", "silences": […]}', ...NOT_CHANGED, 400: "error" },
-      isShared: true,
-      answer: listSilences,
+      responses: { 200: '{"link", "silences": […]}', ...NOT_MODIFIED, 400: "error" },
+      isCacheable: true,
+      handler: listSilences,
     },
     {
       method: "POST",
       path: "/alerts/silences",
       summary: "Makes a silence that ends at a time or after a duration. By default it starts now.",
       body: SilenceBody,
-      answers: { 200: "the silence", 400: "error", 503: "there are too many" },
-      answer: createSilence,
+      responses: { 200: "the silence", 400: "error", 503: "there are too many" },
+      handler: createSilence,
     },
     {
       method: "GET",
       path: "/alerts/silences/:id",
       summary: "Shows a silence.",
-      answers: { 200: "the silence", 404: "error" },
-      answer: getSilence,
+      responses: { 200: "the silence", 404: "error" },
+      handler: getSilence,
     },
     {
       method: "DELETE",
       path: "/alerts/silences/:id",
       summary: "Ends a silence now; it stays in the list as expired.",
-      answers: { 204: "expired", 404: "error" },
-      answer: expireSilence,
+      responses: { 204: "expired", 404: "error" },
+      handler: expireSilence,
     },
   ],
 });
 
-function listSilences(call: Call, services: HttpServices): Response {
+function listSilences(call: RouteRequest, services: HttpServices): Response {
   const wanted = choice(call.query, "status", ["all", "active", "pending", "expired"]);
   const now = services.clock.now();
   const found = services.silences
     .list()
     .filter((silence) => wanted === "all" || silenceStatus(silence, now) === wanted);
-  return answerJson({
+  return jsonResponse({
     link: { rel: "self", href: call.uri },
     silences: found.map((silence) => silenceJson(silence, now)),
   });
 }
 
-async function createSilence(call: Call, services: HttpServices): Promise<Response> {
+async function createSilence(call: RouteRequest, services: HttpServices): Promise<Response> {
   const definitions = services.silences;
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid silence json: ${body.error}`);
@@ -94,22 +94,22 @@ async function createSilence(call: Call, services: HttpServices): Promise<Respon
   }
   const now = services.clock.now();
   const { authEnabled } = services.settings;
-  // People who have signed in need not sign again.
+  // The author defaults to the authenticated user.
   const author = body.value.author || (authEnabled ? call.user.name : "");
   const silence = edited(await definitions.create(draftOf({ ...body.value, author }, now)));
-  return answerJson(silenceJson(silence, now));
+  return jsonResponse(silenceJson(silence, now));
 }
 
-function getSilence(call: Call, services: HttpServices): Response {
+function getSilence(call: RouteRequest, services: HttpServices): Response {
   const id = call.params["id"] ?? "";
   const silence = services.silences.get(id);
   if (silence === undefined) throw unknown(`unknown silence: "${id}"`);
-  return answerJson(silenceJson(silence, services.clock.now()));
+  return jsonResponse(silenceJson(silence, services.clock.now()));
 }
 
-async function expireSilence(call: Call, services: HttpServices): Promise<Response> {
+async function expireSilence(call: RouteRequest, services: HttpServices): Promise<Response> {
   edited(await services.silences.expire(call.params["id"] ?? ""));
-  return answerNothing();
+  return noContent();
 }
 
 function edited(edit: SilenceEdit): Silence {

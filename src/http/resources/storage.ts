@@ -1,14 +1,14 @@
-/** `/storage`: a copy of everything stored, and the list of stores. */
+/** `/storage`: backups, and upstream's list of stores. */
 
 import { Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import { badRequest, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
-import { answerJson, answerNothing, link } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, link, noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
-/** Names that clients know. All of them live in one file here. */
+/** Upstream's store names. Here they are all in one database file. */
 const STORES: readonly string[] = [
   "overrides",
   "load",
@@ -29,28 +29,28 @@ export const storage = defineResource({
       method: "GET",
       path: "/storage/backup",
       summary: "Gives a consistent copy of the whole store as one file.",
-      answers: { 200: "application/octet-stream" },
-      answer: backup,
+      responses: { 200: "application/octet-stream" },
+      handler: backup,
     },
     {
       method: "GET",
       path: "/storage/stores",
       summary: "Lists the stores.",
-      answers: { 200: '{"link", "storage": […]}' },
-      answer: listStores,
+      responses: { 200: '{"link", "storage": […]}' },
+      handler: listStores,
     },
     {
       method: "POST",
       path: "/storage/stores/*",
       summary: "Rebuilds a store's indexes. They cannot go stale here, so nothing is left to do.",
       body: ActionBody,
-      answers: { 204: "done", 400: "error", 404: "error" },
-      answer: rebuild,
+      responses: { 204: "done", 400: "error", 404: "error" },
+      handler: rebuild,
     },
   ],
 });
 
-async function backup(_call: Call, services: HttpServices): Promise<Response> {
+async function backup(_call: RouteRequest, services: HttpServices): Promise<Response> {
   const copy = await services.store.backup();
   return new Response(copy, {
     headers: {
@@ -62,13 +62,13 @@ async function backup(_call: Call, services: HttpServices): Promise<Response> {
 }
 
 function listStores(): Response {
-  return answerJson({
+  return jsonResponse({
     link: link("/storage/stores"),
     storage: STORES.map((name) => ({ link: link(`/storage/stores/${name}`), name })),
   });
 }
 
-async function rebuild(call: Call): Promise<Response> {
+async function rebuild(call: RouteRequest): Promise<Response> {
   const name = call.params["*"] ?? "";
   const body = await readJson(call.request, ActionBody);
   if (!STORES.includes(name)) throw unknown(`unknown storage "${name}"`);
@@ -77,5 +77,5 @@ async function rebuild(call: Call): Promise<Response> {
   if (action !== "rebuild") {
     throw badRequest(`failed to unmarshal storage action unknown StorageAction ${action}`);
   }
-  return answerNothing();
+  return noContent();
 }

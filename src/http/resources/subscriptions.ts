@@ -2,8 +2,8 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { failure } from "../errors.ts";
-import { answerNothing } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { noContent } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const subscriptions = defineResource({
@@ -14,17 +14,17 @@ export const subscriptions = defineResource({
       method: "POST",
       path: "/subscriptions",
       summary: "Creates missing subscriptions and drops old ones.",
-      answers: { 204: "done", 500: "error" },
-      answer: relink,
+      responses: { 204: "done", 500: "error" },
+      handler: relink,
     },
   ],
 });
 
-async function relink(_call: Call, services: HttpServices): Promise<Response> {
+async function relink(_call: RouteRequest, services: HttpServices): Promise<Response> {
   try {
     await services.subscriptions.relink();
   } catch (error) {
     throw failure(`failed to link subscriptions: ${errorMessage(error)}`);
   }
-  return answerNothing();
+  return noContent();
 }

@@ -1,9 +1,12 @@
-/** `/task-errors/*`: what the nodes of a task could not work on, on all members together, with the last reason of each. Ours. */
+/**
+ * `/task-errors/*`: the error count and last error of each node of a task, across all members. An
+ * extension.
+ */
 
 import type { NodeErrors } from "#engine/ports.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const taskErrors = defineResource({
@@ -14,17 +17,17 @@ export const taskErrors = defineResource({
       method: "GET",
       path: "/task-errors/*",
       summary: "Shows the nodes of a task that had errors, with the last reason of each.",
-      answers: {
+      responses: {
         200: '{"id", "nodes": [{"node", "errors", "message"}]}; none while the task runs nowhere. "empty" says why it has got no points on this member',
         400: "error",
         404: "error",
       },
-      answer: showErrors,
+      handler: showErrors,
     },
   ],
 });
 
-async function showErrors(call: Call, services: HttpServices): Promise<Response> {
+async function showErrors(call: RouteRequest, services: HttpServices): Promise<Response> {
   const { tasks, clusterTasks, engine } = services;
   const id = call.params["*"] ?? "";
   if (id === "") throw badRequest("must specify task id on path");
@@ -32,7 +35,7 @@ async function showErrors(call: Call, services: HttpServices): Promise<Response>
   const members = await clusterTasks.runsEverywhere([id]);
   const all = members.flatMap(({ runs = [] }) => runs.flatMap(({ nodes }) => nodes));
   const empty = engine.emptiness(id);
-  return answerJson({ id, nodes: joined(all), ...(empty === "" ? {} : { empty }) });
+  return jsonResponse({ id, nodes: joined(all), ...(empty === "" ? {} : { empty }) });
 }
 
 function joined(all: readonly NodeErrors[]): readonly NodeErrors[] {

@@ -1,12 +1,12 @@
-/** `/cluster/tasks`: where tasks run, and what they do there. Ours. */
+/** `/cluster/tasks`: the state of tasks on each member. An extension. */
 
 import type { MemberRuns, TaskRun } from "#tasks/cluster/task-runs.ts";
 import { badRequest } from "../errors.ts";
 import { TASK_RUNS_MAX } from "../limits.ts";
 import { scriptFor } from "../middleware/redact.ts";
-import { NOT_CHANGED } from "../middleware/response-cache.ts";
-import { answerCompact } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { NOT_MODIFIED } from "../middleware/response-cache.ts";
+import { compactJsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const taskRuns = defineResource({
@@ -20,28 +20,28 @@ export const taskRuns = defineResource({
       query: {
         task: `The ID of a task; up to ${TASK_RUNS_MAX}. Without any: those that belong to one member alone.`,
       },
-      answers: {
+      responses: {
         200:
           '{"members": [{"id", "api-address", "answered", "tasks": [{"id", "cluster", "status", "executing", "error", "points", ' +
           '"alerts", "errors"}]}]}, the asked member first; numbers count since the task was started there',
-        ...NOT_CHANGED,
+        ...NOT_MODIFIED,
         400: "error",
       },
-      isShared: true,
-      answer: showRuns,
+      isCacheable: true,
+      handler: showRuns,
     },
   ],
 });
 
-async function showRuns(call: Call, { clusterTasks }: HttpServices): Promise<Response> {
+async function showRuns(call: RouteRequest, { clusterTasks }: HttpServices): Promise<Response> {
   const ids = call.query.getAll("task");
   if (ids.length > TASK_RUNS_MAX)
     throw badRequest(`${ids.length} tasks are too many: ask for up to ${TASK_RUNS_MAX}`);
   const members = await clusterTasks.runsEverywhere(ids);
-  return answerCompact({ members: members.map((one) => memberJson(one, call)) });
+  return compactJsonResponse({ members: members.map((one) => memberJson(one, call)) });
 }
 
-function memberJson({ member, runs }: MemberRuns, call: Call): unknown {
+function memberJson({ member, runs }: MemberRuns, call: RouteRequest): unknown {
   return {
     id: member.id,
     "api-address": member.address,
@@ -50,7 +50,7 @@ function memberJson({ member, runs }: MemberRuns, call: Call): unknown {
   };
 }
 
-function runJson(run: TaskRun, { user }: Call): unknown {
+function runJson(run: TaskRun, { user }: RouteRequest): unknown {
   const { id, isShared, status, isExecuting, error, points, alerts, errors } = run;
   return {
     id,

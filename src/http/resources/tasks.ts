@@ -17,22 +17,22 @@ import type { StoredTask } from "#tasks/task-store.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
 import { choice, LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
-import { answerList } from "../middleware/long-list.ts";
+import { listResponse } from "../middleware/long-list.ts";
 import { scriptFor, varsFor } from "../middleware/redact.ts";
-import { NOT_CHANGED } from "../middleware/response-cache.ts";
+import { NOT_MODIFIED } from "../middleware/response-cache.ts";
 import {
-  answerCompact,
-  answerJson,
-  answerNothing,
-  answerPlain,
-  answerText,
+  compactJsonResponse,
+  jsonResponse,
   link,
+  noContent,
   pathPart,
+  plainJsonResponse,
   statsJson,
+  textResponse,
 } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
-import { warned } from "../warnings.ts";
+import { withWarnings } from "../warnings.ts";
 
 const VIEW_QUERY = {
   "dot-view": "attributes (default) or labels: how a running task's graph carries its numbers.",
@@ -59,13 +59,13 @@ export const tasks = defineResource({
         failed: "true: only those with an error.",
         counts: "true: also how many tasks there are, as `counts`, whatever the pattern.",
       },
-      answers: {
+      responses: {
         200: '{"tasks": […]}; stats are those of this member',
-        ...NOT_CHANGED,
+        ...NOT_MODIFIED,
         400: "error",
       },
-      isShared: true,
-      answer: listTasks,
+      isCacheable: true,
+      handler: listTasks,
     },
     {
       method: "POST",
@@ -73,19 +73,19 @@ export const tasks = defineResource({
       summary: "Defines a task.",
       query: FORCE_QUERY,
       body: TaskBody,
-      answers: { 200: "the task", 400: "error", 500: "stored, but it does not start" },
-      answer: createTask,
+      responses: { 200: "the task", 400: "error", 500: "stored, but it does not start" },
+      handler: createTask,
     },
     {
       method: "GET",
       path: "/tasks/*",
       summary: "Shows a task, or the data of one of its httpOut endpoints.",
       query: { ...VIEW_QUERY, "replay-id": "A running replay whose numbers to show." },
-      answers: {
+      responses: {
         200: "the task; one of the cluster also has `cluster` and the `members` that run it",
         ...errors,
       },
-      answer: getTask,
+      handler: getTask,
     },
     {
       method: "PATCH",
@@ -100,20 +100,20 @@ export const tasks = defineResource({
           "The `modified` of the task as you know it: when somebody has changed it since, nothing happens.",
       },
       body: TaskBody,
-      answers: {
+      responses: {
         200: "the task",
         ...errors,
         409: "somebody has changed it",
         500: "stored, but it does not start",
       },
-      answer: updateTask,
+      handler: updateTask,
     },
     {
       method: "DELETE",
       path: "/tasks/*",
       summary: "Stops and deletes a task.",
-      answers: { 204: "gone, or was never there", 400: "error" },
-      answer: deleteTask,
+      responses: { 204: "gone, or was never there", 400: "error" },
+      handler: deleteTask,
     },
   ],
 });
@@ -124,11 +124,11 @@ interface View {
   readonly format: "formatted" | "raw";
   /** The replay whose statistics are shown instead of those of the task. */
   readonly replay?: RunningReplay | undefined;
-  /** The task as a member shows it that runs it, where this one does not. */
+  /** The task's state from the member that runs it, if this member does not. */
   readonly shown?: ShownTask | undefined;
 }
 
-function readView({ query, user }: Pick<Call, "query" | "user">): View {
+function readView({ query, user }: Pick<RouteRequest, "query" | "user">): View {
   return {
     user,
     dotView: choice(query, "dot-view", ["attributes", "labels"]),
@@ -136,13 +136,13 @@ function readView({ query, user }: Pick<Call, "query" | "user">): View {
   };
 }
 
-function listTasks({ query, user }: Call, services: HttpServices): Promise<Response> {
+function listTasks({ query, user }: RouteRequest, services: HttpServices): Promise<Response> {
   const { tasks, clock } = services;
   const params = readListParams(query);
   const view = readView({ query, user });
   const isFailed = choice(query, "failed", ["false", "true"]) === "true";
   const hasCounts = choice(query, "counts", ["false", "true"]) === "true";
-  return answerList({
+  return listResponse({
     name: "tasks",
     slices: isFailed ? tasks.failed(params) : tasks.slices(params),
     item: (task) => {
@@ -154,12 +154,12 @@ function listTasks({ query, user }: Call, services: HttpServices): Promise<Respo
   });
 }
 
-async function createTask(call: Call, services: HttpServices): Promise<Response> {
+async function createTask(call: RouteRequest, services: HttpServices): Promise<Response> {
   const change = await readChange(call, services);
-  return answerChanged(call, await services.tasks.create(change, checkOf(call)), services);
+  return savedResponse(call, await services.tasks.create(change, checkOf(call)), services);
 }
 
-async function updateTask(call: Call, services: HttpServices): Promise<Response> {
+async function updateTask(call: RouteRequest, services: HttpServices): Promise<Response> {
   const id = taskId(call);
   const ifModified = call.query.get("if-modified");
   const change = {
@@ -167,44 +167,44 @@ async function updateTask(call: Call, services: HttpServices): Promise<Response>
     ...(ifModified === null ? {} : { ifModified }),
   };
   if (choice(call.query, "restart", ["false", "true"]) === "false")
-    return answerChanged(call, await services.tasks.update(id, change, checkOf(call)), services);
+    return savedResponse(call, await services.tasks.update(id, change, checkOf(call)), services);
   const task = await services.tasks.updateAndRestart(id, change, checkOf(call));
-  const answer = await answerChanged(call, task, services);
-  // Clients of servers that do not know `restart` have to do it themselves.
-  answer.headers.set("X-Kapacitor-Restarted", "true");
-  return answer;
+  const response = await savedResponse(call, task, services);
+  // Without this header, clients assume an older server and restart the task themselves.
+  response.headers.set("X-Kapacitor-Restarted", "true");
+  return response;
 }
 
-async function answerChanged(
-  { user }: Call,
+async function savedResponse(
+  { user }: RouteRequest,
   task: StoredTask,
   services: HttpServices,
 ): Promise<Response> {
   const view: View = { user, dotView: "attributes", format: "formatted" };
-  const answer = await answerShown(task, services, view);
+  const response = await clusterAwareResponse(task, services, view);
   const more = await services.advice(task);
-  return warned(answer, services, { task: `main:${task.id}` }, more);
+  return withWarnings(response, services, { task: `main:${task.id}` }, more);
 }
 
-function checkOf({ query }: Call): StartCheck {
+function checkOf({ query }: RouteRequest): StartCheck {
   return query.get("force") === "true" ? "as stored" : "checked";
 }
 
-async function deleteTask(call: Call, services: HttpServices): Promise<Response> {
+async function deleteTask(call: RouteRequest, services: HttpServices): Promise<Response> {
   await services.tasks.delete(taskId(call));
-  return answerNothing();
+  return noContent();
 }
 
-async function getTask(call: Call, services: HttpServices): Promise<Response> {
+async function getTask(call: RouteRequest, services: HttpServices): Promise<Response> {
   const id = taskId(call);
   const slash = id.indexOf("/");
   if (slash > 0) {
     const [task, endpoint] = [id.slice(0, slash), id.slice(slash + 1)];
     const result =
       services.engine.endpoint(task, endpoint) ?? services.replays.endpoint(task, endpoint);
-    if (result !== undefined) return answerCompact(result);
+    if (result !== undefined) return compactJsonResponse(result);
     const elsewhere = await endpointElsewhere(task, endpoint, services);
-    if (elsewhere !== undefined) return answerText(elsewhere);
+    if (elsewhere !== undefined) return textResponse(elsewhere);
   }
   const view = readView(call);
   const replay = call.query.get("replay-id") ?? "";
@@ -216,7 +216,7 @@ async function getTask(call: Call, services: HttpServices): Promise<Response> {
   if (task === undefined) throw unknown("no task exists");
   if (running !== undefined && running.task !== id)
     throw badRequest(`replay ${replay} is not for task: ${id}`);
-  return answerShown(task, services, { ...view, replay: running });
+  return clusterAwareResponse(task, services, { ...view, replay: running });
 }
 
 async function endpointElsewhere(
@@ -228,17 +228,17 @@ async function endpointElsewhere(
   return clusterTasks.endpointOf(id, endpoint);
 }
 
-function taskId(call: Call): string {
+function taskId(call: RouteRequest): string {
   const id = call.params["*"] ?? "";
   if (id === "") throw badRequest("must specify task id on path");
   return id;
 }
 
-async function readChange(call: Call, services: HttpServices) {
+async function readChange(call: RouteRequest, services: HttpServices) {
   return parseTaskChange(await jsonOf(call.request), services.language);
 }
 
-async function answerShown(
+async function clusterAwareResponse(
   task: StoredTask,
   services: HttpServices,
   view: View,
@@ -249,25 +249,25 @@ async function answerShown(
     !services.tasks.isExecuting(task.id) &&
     task.error === "";
   const shown = isElsewhere ? await services.clusterTasks.showOf(task.id, view.dotView) : undefined;
-  return answerTask(task, services, { ...view, shown });
+  return taskResponse(task, services, { ...view, shown });
 }
 
-function answerTask(task: StoredTask, services: HttpServices, view: View): Response {
+function taskResponse(task: StoredTask, services: HttpServices, view: View): Response {
   const row = new TaskRow(task, view, services);
   const body: Record<string, unknown> = {};
   for (const field of OBJECT_ORDER) body[field] = FIELDS[field](row);
   body["template-id"] = task.templateId;
   body["stats"] ??= {};
-  return Object.values(task.vars).every(isPlainVar) ? answerPlain(body) : answerJson(body);
+  return Object.values(task.vars).every(isPlainVar) ? plainJsonResponse(body) : jsonResponse(body);
 }
 
-/** Integers beyond 2^53 and a negative zero are written by ourselves. */
+/** False for integers beyond 2^53 and negative zero, which need our own JSON encoder. */
 function isPlainVar(variable: unknown): boolean {
   const value: unknown = Reflect.get(Object(variable), "value");
   return typeof value === "number" ? isPlainNumber(value) : typeof value !== "bigint";
 }
 
-/** One task with what is worked out for it at most once per answer. */
+/** A task with derived values that are computed at most once per response. */
 class TaskRow {
   readonly task: StoredTask;
   readonly #view: View;
@@ -313,7 +313,7 @@ class TaskRow {
     return this.isShared() === true && (this.members()?.length ?? 0) > 0;
   }
 
-  /** `undefined` where the cluster has no task of this ID; false where one of this member stands before it. */
+  /** `undefined` if there is no cluster task with this ID. False if a local task shadows it. */
   isShared(): boolean | undefined {
     if (this.task.cluster !== undefined) return true;
     return this.members() === undefined ? undefined : false;
@@ -334,7 +334,7 @@ class TaskRow {
 const FIELDS = {
   link: (row: TaskRow) => link(`/tasks/${pathPart(row.task.id)}`),
   id: (row: TaskRow) => row.task.id,
-  // A list leaves the template out where there is none.
+  // Lists omit an empty template ID.
   "template-id": (row: TaskRow) => row.task.templateId || undefined,
   type: (row: TaskRow) => row.task.type,
   dbrps: (row: TaskRow) => row.task.dbrps,
@@ -348,7 +348,7 @@ const FIELDS = {
   created: (row: TaskRow) => row.task.created,
   modified: (row: TaskRow) => row.task.modified,
   "last-enabled": (row: TaskRow) => row.task.lastEnabled,
-  // Only of cluster tasks.
+  // Present only for cluster tasks.
   cluster: (row: TaskRow) => row.isShared(),
   members: (row: TaskRow) =>
     row.members()?.map(({ id, address }) => ({ id, "api-address": address })),
@@ -356,7 +356,7 @@ const FIELDS = {
 
 const ALWAYS = ["id", "link", "cluster", "members"] as const;
 
-/** Key order of a single task; that of a list is alphabetical. */
+/** The key order for a single task. Lists sort their keys. */
 const OBJECT_ORDER = [
   "link",
   "id",

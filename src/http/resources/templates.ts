@@ -1,4 +1,4 @@
-/** `/templates`: scripts with open vars. */
+/** `/templates`: scripts with vars that each task fills in. */
 
 import type { Principal } from "#auth/permissions.ts";
 import { sorted } from "#lib/formats/json.ts";
@@ -9,8 +9,8 @@ import { badRequest, unknown } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
 import { choice, LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
 import { scriptFor, varsFor } from "../middleware/redact.ts";
-import { answerJson, answerNothing, link, pathPart } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, link, noContent, pathPart } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const VIEW_QUERY = { "script-format": "formatted (default) or raw." } as const;
@@ -24,39 +24,39 @@ export const templates = defineResource({
       path: "/templates",
       summary: "Lists templates by ID.",
       query: { ...LIST_QUERY, ...VIEW_QUERY },
-      answers: { 200: '{"templates": […]}', 400: "error" },
-      answer: listTemplates,
+      responses: { 200: '{"templates": […]}', 400: "error" },
+      handler: listTemplates,
     },
     {
       method: "POST",
       path: "/templates",
       summary: "Defines a template.",
       body: TemplateBody,
-      answers: { 200: "the template", 400: "error" },
-      answer: createTemplate,
+      responses: { 200: "the template", 400: "error" },
+      handler: createTemplate,
     },
     {
       method: "GET",
       path: "/templates/*",
       summary: "Shows a template.",
       query: VIEW_QUERY,
-      answers: { 200: "the template", 400: "error", 404: "error" },
-      answer: getTemplate,
+      responses: { 200: "the template", 400: "error", 404: "error" },
+      handler: getTemplate,
     },
     {
       method: "PATCH",
       path: "/templates/*",
       summary: "Changes a template and restarts its running tasks, all or none.",
       body: TemplateBody,
-      answers: { 200: "the template", 400: "error", 404: "error", 500: "nothing was changed" },
-      answer: updateTemplate,
+      responses: { 200: "the template", 400: "error", 404: "error", 500: "nothing was changed" },
+      handler: updateTemplate,
     },
     {
       method: "DELETE",
       path: "/templates/*",
       summary: "Deletes a template; its tasks keep running.",
-      answers: { 204: "gone, or was never there", 400: "error" },
-      answer: deleteTemplate,
+      responses: { 204: "gone, or was never there", 400: "error" },
+      handler: deleteTemplate,
     },
   ],
 });
@@ -66,7 +66,7 @@ interface View {
   readonly format: "formatted" | "raw";
 }
 
-function listTemplates(call: Call, services: HttpServices): Response {
+function listTemplates(call: RouteRequest, services: HttpServices): Response {
   const params = readListParams(call.query);
   const view = readView(call);
   const rows = services.templates
@@ -77,59 +77,59 @@ function listTemplates(call: Call, services: HttpServices): Response {
     always: ["id", "link"],
     onRequest: ["vars"],
   });
-  return answerJson({ templates: items });
+  return jsonResponse({ templates: items });
 }
 
-async function createTemplate(call: Call, services: HttpServices): Promise<Response> {
-  return answerTemplate(call, await services.templates.create(await readChange(call)), services);
+async function createTemplate(call: RouteRequest, services: HttpServices): Promise<Response> {
+  return templateResponse(call, await services.templates.create(await readChange(call)), services);
 }
 
-async function updateTemplate(call: Call, services: HttpServices): Promise<Response> {
+async function updateTemplate(call: RouteRequest, services: HttpServices): Promise<Response> {
   const id = templateId(call);
-  return answerTemplate(
+  return templateResponse(
     call,
     await services.templates.update(id, await readChange(call)),
     services,
   );
 }
 
-async function deleteTemplate(call: Call, services: HttpServices): Promise<Response> {
+async function deleteTemplate(call: RouteRequest, services: HttpServices): Promise<Response> {
   await services.templates.delete(templateId(call));
-  return answerNothing();
+  return noContent();
 }
 
-function getTemplate(call: Call, services: HttpServices): Response {
+function getTemplate(call: RouteRequest, services: HttpServices): Response {
   const id = templateId(call);
   const view = readView(call);
   const template = services.templates.get(id);
   if (template === undefined) throw unknown("no template exists");
-  return answerTemplate(view, template, services);
+  return templateResponse(view, template, services);
 }
 
-function readView({ query, user }: Call): View {
+function readView({ query, user }: RouteRequest): View {
   return { user, format: choice(query, "script-format", ["formatted", "raw"]) };
 }
 
-function templateId(call: Call): string {
+function templateId(call: RouteRequest): string {
   const id = call.params["*"] ?? "";
   if (id === "") throw badRequest("must specify template id on path");
   return id;
 }
 
-async function readChange(call: Call) {
+async function readChange(call: RouteRequest) {
   return parseTemplateChange(await jsonOf(call.request));
 }
 
-function answerTemplate(
+function templateResponse(
   { user, format = "formatted" }: Pick<View, "user"> & Partial<View>,
   template: StoredTemplate,
   services: HttpServices,
 ): Response {
   const row = new TemplateRow(template, { user, format }, services);
-  return answerJson(Object.fromEntries(OBJECT_ORDER.map((field) => [field, FIELDS[field](row)])));
+  return jsonResponse(Object.fromEntries(OBJECT_ORDER.map((field) => [field, FIELDS[field](row)])));
 }
 
-/** One template with what is worked out for it at most once per answer. */
+/** A template with derived values that are computed at most once per response. */
 class TemplateRow {
   readonly template: StoredTemplate;
   readonly #view: View;

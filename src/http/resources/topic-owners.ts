@@ -1,11 +1,12 @@
 /**
- * `/cluster/owners/*`: which members own a topic and what they have to do for it. Used by `kapacitorctl topic owners`. Ours.
+ * `/cluster/owners/*`: the owners of a topic and their queues, for `kapacitorctl topic owners`. An
+ * extension.
  */
 
 import type { OwnerReport } from "#alert/ports.ts";
 import { badRequest } from "../errors.ts";
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const topicOwners = defineResource({
@@ -17,22 +18,22 @@ export const topicOwners = defineResource({
       path: "/cluster/owners/*",
       summary:
         "Lists the members for a topic in the order in which they notify, with their queues.",
-      answers: {
+      responses: {
         200:
           '{"topic", "members": [{"id", "api-address", "status", "home", "acting", "answered", "handlers", ' +
           '"pending", "sending"}]}; the last three are null of a member that did not answer',
         400: "error",
       },
-      answer: showOwners,
+      handler: showOwners,
     },
   ],
 });
 
-async function showOwners(call: Call, { topicReads }: HttpServices): Promise<Response> {
+async function showOwners(call: RouteRequest, { topicReads }: HttpServices): Promise<Response> {
   const topic = call.params["*"] ?? "";
   if (topic === "") throw badRequest("must specify a topic on path");
   const members = await topicReads.owners(topic);
-  return answerJson({ topic, members: members.map(ownerJson) });
+  return jsonResponse({ topic, members: members.map(ownerJson) });
 }
 
 function ownerJson({ id, apiAddress, status, home, acting, duties }: OwnerReport): unknown {

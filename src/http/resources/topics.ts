@@ -1,8 +1,8 @@
 /**
- * `/alerts/topics`: alert topics and what they remember of their events.
+ * `/alerts/topics`: topics and the states of their events. Handlers are in `handlers.ts`.
  *
- * A topic's own path, its events and its handlers share one subtree; handlers are in `handlers.ts`. There is
- * no delete of a single event: a DELETE below a topic that is not a handler deletes the topic.
+ * Single events cannot be deleted: a DELETE under a topic that does not name a handler deletes the
+ * topic.
  */
 
 import { type EventState, toldTimeOf } from "#alert/event.ts";
@@ -12,10 +12,10 @@ import { formatGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import { badRequest, failure, unknown } from "../errors.ts";
-import { answerList } from "../middleware/long-list.ts";
+import { listResponse } from "../middleware/long-list.ts";
 import { stableUriWithQuery } from "../middleware/request-path.ts";
-import { answerJson, answerNothing, link, pathPart } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, link, noContent, pathPart } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const LEVEL_QUERY = { "min-level": "OK (default), INFO, WARNING or CRITICAL." } as const;
@@ -29,42 +29,42 @@ export const topics = defineResource({
       path: "/alerts/topics",
       summary: "Lists topics by ID.",
       query: { ...LEVEL_QUERY, pattern: "Glob over IDs; empty takes all." },
-      answers: { 200: '{"link", "topics": […]}', 400: "error" },
-      answer: listTopics,
+      responses: { 200: '{"link", "topics": […]}', 400: "error" },
+      handler: listTopics,
     },
     {
       method: "GET",
       path: "/alerts/topics/*",
       summary: "Shows a topic.",
-      answers: { 200: "the topic", 400: "error", 404: "error" },
-      answer: getTopic,
+      responses: { 200: "the topic", 400: "error", 404: "error" },
+      handler: getTopic,
     },
     {
       method: "DELETE",
       path: "/alerts/topics/*",
       summary: "Deletes a topic's events. Its handlers stay.",
-      answers: { 204: "gone, or was never there", 400: "error" },
-      answer: deleteTopic,
+      responses: { 204: "gone, or was never there", 400: "error" },
+      handler: deleteTopic,
     },
     {
       method: "GET",
       path: "/alerts/topics/:topic/events",
       summary: "Lists the events of a topic.",
       query: LEVEL_QUERY,
-      answers: { 200: '{"link", "topic", "events": […]}', 400: "error", 500: "unknown topic" },
-      answer: listEvents,
+      responses: { 200: '{"link", "topic", "events": […]}', 400: "error", 500: "unknown topic" },
+      handler: listEvents,
     },
     {
       method: "GET",
       path: "/alerts/topics/:topic/events/*",
       summary: "Shows one event.",
-      answers: { 200: "the event", 404: "error" },
-      answer: getEvent,
+      responses: { 200: "the event", 404: "error" },
+      handler: getEvent,
     },
   ],
 });
 
-async function listTopics(call: Call, services: HttpServices): Promise<Response> {
+async function listTopics(call: RouteRequest, services: HttpServices): Promise<Response> {
   const minLevel = readMinLevel(call.query);
   let found: readonly TopicInfo[];
   try {
@@ -75,29 +75,29 @@ async function listTopics(call: Call, services: HttpServices): Promise<Response>
   const href = stableUriWithQuery(call.request.url);
   const before = { link: { rel: "self", href } };
   const { clock } = services;
-  return answerList({ name: "topics", before, slices: [found], item: topicJson, clock });
+  return listResponse({ name: "topics", before, slices: [found], item: topicJson, clock });
 }
 
-async function getTopic(call: Call, services: HttpServices): Promise<Response> {
+async function getTopic(call: RouteRequest, services: HttpServices): Promise<Response> {
   const id = topicId(call);
   const topic = await services.topicReads.get(id);
   if (topic === undefined) throw unknown(`unknown topic: "${id}"`);
-  return answerJson(topicJson(topic));
+  return jsonResponse(topicJson(topic));
 }
 
-async function deleteTopic(call: Call, services: HttpServices): Promise<Response> {
-  // A path that names no topic as a whole is cut at its first slash, as clients of the original rely on.
+async function deleteTopic(call: RouteRequest, services: HttpServices): Promise<Response> {
+  // As in upstream, if the whole path is not a topic, its first segment is used.
   const whole = topicId(call);
   const isKnown = services.topics.get(whole) !== undefined;
   await services.topics.delete(isKnown ? whole : (call.rest[0] ?? ""));
-  return answerNothing();
+  return noContent();
 }
 
-async function listEvents(call: Call, services: HttpServices): Promise<Response> {
+async function listEvents(call: RouteRequest, services: HttpServices): Promise<Response> {
   const topic = call.params["topic"] ?? "";
   const events = await services.topicReads.events(topic, readMinLevel(call.query));
   if (events === undefined) throw failure(`failed to get topic events: unknown topic "${topic}"`);
-  return answerList({
+  return listResponse({
     name: "events",
     before: { link: { rel: "self", href: call.uri }, topic },
     slices: [events],
@@ -106,15 +106,15 @@ async function listEvents(call: Call, services: HttpServices): Promise<Response>
   });
 }
 
-async function getEvent(call: Call, services: HttpServices): Promise<Response> {
+async function getEvent(call: RouteRequest, services: HttpServices): Promise<Response> {
   const topic = call.params["topic"] ?? "";
   const id = call.params["*"] ?? "";
   const event = await services.topicReads.event(topic, id);
   if (event === undefined) throw unknown(`unknown event "${id}" in topic "${topic}"`);
-  return answerJson(eventJson(topic, event));
+  return jsonResponse(eventJson(topic, event));
 }
 
-function topicId(call: Call): string {
+function topicId(call: RouteRequest): string {
   const id = call.params["*"] ?? "";
   if (id === "") throw badRequest("must specify topic id on path");
   return id;

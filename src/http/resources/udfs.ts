@@ -1,7 +1,9 @@
-/** `/udfs`: what the functions of `[udf.functions]` say of themselves, so that tools can check scripts that use them. */
+/**
+ * `/udfs`: the signatures of the configured UDFs, so that tools can check scripts that call them.
+ */
 
-import { answerJson } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 export const udfs = defineResource({
@@ -13,20 +15,20 @@ export const udfs = defineResource({
       path: "/udfs",
       summary:
         "Lists the user-defined functions of this member with their input, output and options.",
-      answers: {
+      responses: {
         200: '{"udfs": [{"name", "wants", "provides", "options": {"<name>": ["<type>"]}}]}',
       },
-      answer: list,
+      handler: list,
     },
   ],
 });
 
-function list(_call: Call, { udfs }: HttpServices): Response {
+function list(_call: RouteRequest, { udfs }: HttpServices): Response {
   const listed = [...udfs].map(([name, { wants, provides, options }]) => ({
     name,
     wants,
     provides,
     options: Object.fromEntries(options),
   }));
-  return answerJson({ udfs: listed });
+  return jsonResponse({ udfs: listed });
 }

@@ -1,4 +1,4 @@
-/** `/users`: who may use the API. */
+/** `/users`: API users and their permissions. */
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
@@ -9,8 +9,8 @@ import { compileGlob, type Glob } from "#lib/glob.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
 import { readJson } from "../middleware/body.ts";
 import { LIST_QUERY, listItems, readListParams } from "../middleware/list-params.ts";
-import { answerJson, answerNothing, link, pathPart } from "../response.ts";
-import { type Call, defineResource } from "../route.ts";
+import { jsonResponse, link, noContent, pathPart } from "../response.ts";
+import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
@@ -33,38 +33,38 @@ export const users = defineResource({
       path: "/users",
       summary: "Lists users by name.",
       query: LIST_QUERY,
-      answers: { 200: '{"users": […]}', 400: "error" },
-      answer: listUsers,
+      responses: { 200: '{"users": […]}', 400: "error" },
+      handler: listUsers,
     },
     {
       method: "POST",
       path: "/users",
       summary: "Creates a user.",
       body: UserBody,
-      answers: { 200: "the user", 400: "error" },
-      answer: createUser,
+      responses: { 200: "the user", 400: "error" },
+      handler: createUser,
     },
     {
       method: "GET",
       path: "/users/*",
       summary: "Shows a user.",
-      answers: { 200: "the user", 400: "error", 404: "error" },
-      answer: getUser,
+      responses: { 200: "the user", 400: "error", 404: "error" },
+      handler: getUser,
     },
     {
       method: "PATCH",
       path: "/users/*",
       summary: "Changes a user; what is absent stays.",
       body: UserBody,
-      answers: { 200: "the user", 400: "error", 500: "error" },
-      answer: updateUser,
+      responses: { 200: "the user", 400: "error", 500: "error" },
+      handler: updateUser,
     },
     {
       method: "DELETE",
       path: "/users/*",
       summary: "Deletes a user.",
-      answers: { 204: "gone, or was never there", 400: "error" },
-      answer: deleteUser,
+      responses: { 204: "gone, or was never there", 400: "error" },
+      handler: deleteUser,
     },
   ],
 });
@@ -75,7 +75,7 @@ function storeOf(services: HttpServices): UserService {
   return services.users;
 }
 
-function listUsers(call: Call, services: HttpServices): Response {
+function listUsers(call: RouteRequest, services: HttpServices): Response {
   const params = readListParams(call.query);
   const glob = readGlob(params.pattern);
   const start = Math.max(0, params.offset);
@@ -83,7 +83,7 @@ function listUsers(call: Call, services: HttpServices): Response {
     .list()
     .filter((user) => glob(user.name))
     .slice(start, params.limit < 0 ? undefined : start + params.limit);
-  return answerJson({
+  return jsonResponse({
     users: listItems(rows, params, { fields: FIELDS, always: ["link", "name"] }),
   });
 }
@@ -97,20 +97,24 @@ function readGlob(pattern: string): Glob {
   }
 }
 
-async function createUser(call: Call, services: HttpServices): Promise<Response> {
+async function createUser(call: RouteRequest, services: HttpServices): Promise<Response> {
   const body = await readBody(call);
   const change = changeOf(body);
   const store = storeOf(services);
-  const isUnasked = !store.hasAdmin();
-  return answered(async () => {
+  const isUnauthenticated = !store.hasAdmin();
+  return userResponse(async () => {
     const user = await store.create(body.name ?? "", change);
-    if (isUnasked) tellOfUnasked(user, call, services);
+    if (isUnauthenticated) logUnauthenticatedCreation(user, call, services);
     return user;
   }, "");
 }
 
 /** Logs the sender's address, so that administrators can recognize a user whom they did not create. */
-function tellOfUnasked({ name, isAdmin }: Principal, call: Call, { log }: HttpServices): void {
+function logUnauthenticatedCreation(
+  { name, isAdmin }: Principal,
+  call: RouteRequest,
+  { log }: HttpServices,
+): void {
   const what = isAdmin ? "the first administrator" : "a user";
   log.warn(`${name} was made ${what} without a password being asked for`, {
     service: "http",
@@ -118,62 +122,67 @@ function tellOfUnasked({ name, isAdmin }: Principal, call: Call, { log }: HttpSe
   });
 }
 
-async function updateUser(call: Call, services: HttpServices): Promise<Response> {
+async function updateUser(call: RouteRequest, services: HttpServices): Promise<Response> {
   const name = nameOf(call);
   const change = changeOf(await readBody(call));
-  return answered(
+  return userResponse(
     () => storeOf(services).update(name, change),
     "failed to create user: updating user: ",
   );
 }
 
-function getUser(call: Call, services: HttpServices): Response {
+function getUser(call: RouteRequest, services: HttpServices): Response {
   const user = storeOf(services).get(nameOf(call));
   if (user === undefined) throw unknown("no user exists");
-  return answerJson(userJson(user));
+  return jsonResponse(userJson(user));
 }
 
-async function deleteUser(call: Call, services: HttpServices): Promise<Response> {
+async function deleteUser(call: RouteRequest, services: HttpServices): Promise<Response> {
   const name = nameOf(call);
   try {
     await storeOf(services).delete(name);
   } catch (error) {
-    throw refusal(error, "");
+    throw toApiError(error, "");
   }
   // Sessions and bearer tokens look up their user on every request; these do not.
   services.joinTokens.revokeIssuedTo(name);
   await services.oncall.calendars.endIssuedTo(name);
-  return answerNothing();
+  return noContent();
 }
 
-async function answered(edit: () => Promise<Principal>, missing: string): Promise<Response> {
+async function userResponse(
+  edit: () => Promise<Principal>,
+  missingPrefix: string,
+): Promise<Response> {
   try {
-    return answerJson(userJson(await edit()));
+    return jsonResponse(userJson(await edit()));
   } catch (error) {
-    throw refusal(error, missing);
+    throw toApiError(error, missingPrefix);
   }
 }
 
-/** A refused change with its status; `missing` stands before the text of an unknown user. */
-function refusal(error: unknown, missing: string): unknown {
+/**
+ * Maps a `UserError` to an `ApiError`. `missingPrefix` is upstream's prefix for an unknown user.
+ */
+function toApiError(error: unknown, missingPrefix: string): unknown {
   if (!(error instanceof UserError)) return error;
   switch (error.reason) {
     case "invalid":
       return badRequest(error.message);
     case "missing":
-      return failure(missing + error.message);
+      return failure(missingPrefix + error.message);
     case "busy":
       return new ApiError(503, error.message);
   }
 }
 
-function nameOf(call: Call): string {
+function nameOf(call: RouteRequest): string {
   const name = call.params["*"] ?? "";
   if (name === "") throw badRequest("must specify username on path");
   return name;
 }
 
-async function readBody(call: Call): Promise<Static<typeof UserBody>> {
+async function readBody(call: RouteRequest): Promise<Static<typeof UserBody>> {
   const body = await readJson(call.request, UserBody);
   if (!body.ok) throw badRequest(`invalid JSON: ${body.error}`);
   if (!Value.Check(UserBody, body.value))

@@ -1,11 +1,12 @@
 /**
- * `/write` and `/api/v2/write`: points come in as line protocol.
+ * `/write` and `/api/v2/write`: line protocol.
  *
- * The whole body is taken or, when any line is bad, nothing of it. The answer comes when every task has
- * processed the points and the alerts they raised are safe. When the engine's backlog or the number of
- * writes at work is full, the request is refused with 503 and nothing is written; senders try again.
- * Errors of `/write` are plain text. `/api/v2/write` is ours: clients that only speak the 2.x API can write
- * here; a bucket is `db/rp` or `db`, and errors have that API's shape.
+ * A body with any invalid line is rejected as a whole. The response is sent once all tasks have
+ * processed the points and the resulting alerts are durable. If the engine's backlog is full or too
+ * many writes are in flight, the status is 503 and nothing is written.
+ *
+ * `/api/v2/write` is an extension for InfluxDB 2 clients. Its bucket is `db/rp` or `db`, and its
+ * errors have that API's format.
  */
 
 import type { Precision } from "#engine/ports.ts";
@@ -13,7 +14,7 @@ import { ZERO_TIME } from "#lib/time.ts";
 import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { type ApiError, asCoded, asText, badRequest } from "../errors.ts";
-import { type Aim, takeWrite } from "../middleware/write-handler.ts";
+import { handleWrite, type WriteTarget } from "../middleware/write-handler.ts";
 import { defineResource } from "../route.ts";
 
 const PRECISIONS: ReadonlyMap<string, Precision> = new Map([
@@ -49,14 +50,15 @@ export const write = defineResource({
         precision: "Unit of time stamps: n, ns (default), u, ms, s, m, h.",
         consistency: "Accepted and ignored.",
       },
-      answers: {
+      responses: {
         204: "written",
         400: "text: one message per bad line; nothing was written",
         401: "text: the user may not write to this database",
         413: "text: the body is too large",
         503: "text: too much is waiting; nothing was written",
       },
-      answer: (call, services) => takeWrite(call, services, { aim: aimOfDatabase, told: asText }),
+      handler: (call, services) =>
+        handleWrite(call, services, { target: targetFromDatabase, formatError: asText }),
     },
     {
       method: "POST",
@@ -69,19 +71,20 @@ export const write = defineResource({
         org: "Accepted and ignored.",
         orgID: "Accepted and ignored.",
       },
-      answers: {
+      responses: {
         204: "written",
         400: "code `invalid`: one message per bad line; nothing was written",
         401: "code `unauthorized`: the user may not write to this database",
         413: "code `request too large`",
         503: "code `unavailable`: too much is waiting; nothing was written",
       },
-      answer: (call, services) => takeWrite(call, services, { aim: aimOfBucket, told: asCoded }),
+      handler: (call, services) =>
+        handleWrite(call, services, { target: targetFromBucket, formatError: asCoded }),
     },
   ],
 });
 
-const aimOfDatabase: Aim = ({ query }, { settings }, body) => {
+const targetFromDatabase: WriteTarget = ({ query }, { settings }, body) => {
   const db = query.get("db") ?? "";
   if (db === "") throw withoutDatabase(body);
   return {
@@ -91,7 +94,7 @@ const aimOfDatabase: Aim = ({ query }, { settings }, body) => {
   };
 };
 
-const aimOfBucket: Aim = ({ query }, { settings }) => {
+const targetFromBucket: WriteTarget = ({ query }, { settings }) => {
   const bucket = query.get("bucket") ?? "";
   const slash = bucket.indexOf("/");
   const db = slash < 0 ? bucket : bucket.slice(0, slash);
@@ -105,7 +108,7 @@ const aimOfBucket: Aim = ({ query }, { settings }) => {
   return { db, rp: rp || settings.defaultRetentionPolicy, precision };
 };
 
-/** Bad lines are named before the missing database, as clients of the original see it. */
+/** As in upstream, parse errors take precedence over the missing database. */
 function withoutDatabase(body: Uint8Array): ApiError {
   const reader = new LineProtocolReader(new SeriesTable());
   const options = { db: "", rp: "", precision: "ns" as const, now: ZERO_TIME, wants: () => false };

@@ -1,14 +1,12 @@
 /**
- * The services with a self-test that no handler kind talks to, and the options of their tests.
- *
- * Handler kinds bring their own test along (`test` in `handlers/<kind>.ts`).
+ * The service tests that do not belong to a handler kind. Handler kinds define their own `test`.
  */
 
 import type { ServiceTest } from "../services.ts";
 
 export type OtherService = Pick<ServiceTest, "name" | "options">;
 
-/** A source of targets; its test only names one. */
+/** The only option of a discovery service's test is its ID. */
 const SOURCE = { id: "" };
 
 /** Sorted by name. */

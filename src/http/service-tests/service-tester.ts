@@ -1,9 +1,6 @@
 /**
- * The self-tests of all services: those that the handler kinds bring along, and those of services that are no
- * handler's.
- *
- * A kind's test sends one real event by its handler: no topic, no queue, no repetition. Each test is bounded in
- * time, and one that is not built says so.
+ * Builds the list of all service tests. A handler kind's test sends one real event directly,
+ * without queueing or retries. Every test has a timeout.
  */
 
 import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
@@ -12,37 +9,43 @@ import { handlerTests, withinTestTime } from "#handlers/self-test.ts";
 import type { ServiceTest } from "../services.ts";
 import { OTHER_SERVICES } from "./service-test-table.ts";
 
-export interface ServiceTesterParts {
+export interface ServiceTesterDeps {
   readonly kinds: readonly HandlerKind[];
-  /** Kinds that may not send: `-disable-handlers`. Their tests are listed, and fail. */
+  /** Kinds disabled with `-disable-handlers`. Their tests are listed, but fail. */
   readonly disabled?: ReadonlySet<string> | undefined;
-  /** Sections are asked for at test time, so that overrides count. */
+  /** Configuration is read when a test runs, so that overrides apply. */
   readonly services: HandlerServices;
-  /** Asks a cloud, an orchestrator or a place of targets; rejects with why it cannot be used. Absent: cannot be tested. */
+  /**
+   * Tests a discovery or orchestration service, and rejects with the error. If absent, those tests
+   * are unavailable.
+   */
   readonly checkSource?:
     | ((of: { readonly name: string; readonly id: string }, signal: AbortSignal) => Promise<void>)
     | undefined;
-  /** Reaches an InfluxDB by name: why it cannot be reached, or undefined. Absent: cannot be tested. */
+  /**
+   * Pings an InfluxDB by name, and resolves to the error message, if any. If absent, that test is
+   * unavailable.
+   */
   readonly pingInflux?:
     | ((cluster: string, signal: AbortSignal) => Promise<string | undefined>)
     | undefined;
 }
 
-/** The self-tests of all services, also of those that are not enabled. */
-export function serviceTestsOf(parts: ServiceTesterParts): readonly ServiceTest[] {
+/** Includes the tests of disabled services. */
+export function serviceTestsOf(deps: ServiceTesterDeps): readonly ServiceTest[] {
   const others = OTHER_SERVICES.map(({ name, options }) => ({
     name,
     options,
     run: async (given: ServiceTest["options"]) =>
-      name === "influxdb" ? testInflux(given, parts) : testSource(name, given, parts),
+      name === "influxdb" ? testInflux(given, deps) : testSource(name, given, deps),
   }));
-  return [...handlerTests(parts.kinds, parts.services, parts.disabled), ...others];
+  return [...handlerTests(deps.kinds, deps.services, deps.disabled), ...others];
 }
 
 async function testSource(
   name: string,
   options: ServiceTest["options"],
-  { services, checkSource }: ServiceTesterParts,
+  { services, checkSource }: ServiceTesterDeps,
 ): Promise<string | undefined> {
   if (checkSource === undefined) return `testing ${name} is not available yet`;
   const id = String(options["id"] ?? options["name"] ?? options["cluster"] ?? "");
@@ -54,7 +57,7 @@ async function testSource(
 
 async function testInflux(
   options: ServiceTest["options"],
-  { services, pingInflux }: ServiceTesterParts,
+  { services, pingInflux }: ServiceTesterDeps,
 ): Promise<string | undefined> {
   const cluster = String(options["cluster"] ?? "");
   const isEnabled = sectionElements(services, "influxdb").some(

@@ -1,7 +1,7 @@
-/** The web pages as the build puts them into the binary; absent when the program runs from source. */
+/** The web UI files embedded by the build. The module does not exist when running from source. */
 
 declare module "kapacitor:pages" {
-  /** Place below the page's address → path of the file, packed with gzip. */
+  /** Maps each URL path to the path of its gzipped file. */
   const files: Readonly<Record<string, string>>;
   export default files;
 }

@@ -1,20 +1,23 @@
-/** `/docs`: the manual of this very program. It contains nothing about the server, so nobody has to log in for it. */
+/**
+ * `/docs`: serves the embedded manual. It reveals nothing about the server, so it needs no
+ * authentication.
+ */
 
 import { notFound } from "../errors.ts";
 import type { RequestPath } from "../middleware/request-path.ts";
-import { GUARDS } from "./policy.ts";
+import { SECURITY_HEADERS } from "./policy.ts";
 
 const ROOT = "/docs";
 
-/** Undefined for requests that mean something else. Throws `ApiError` for a page that is not there. */
-export async function answerManual(
+/** Returns `undefined` for other paths. Throws `ApiError` for an unknown page. */
+export async function manualResponse(
   method: string,
   { path, query }: RequestPath,
 ): Promise<Response | undefined> {
   if (method !== "GET" || !(path === ROOT || path.startsWith(`${ROOT}/`))) return undefined;
-  const place = path.slice(ROOT.length + 1);
-  // Links between pages are relative, also below a path of a reverse proxy.
-  if (place === "") {
+  const pagePath = path.slice(ROOT.length + 1);
+  // The redirect is relative, so that it works under a reverse proxy path.
+  if (pagePath === "") {
     const Location = path === ROOT ? "docs/README.md" : "README.md";
     return new Response(null, { status: 302, headers: { Location } });
   }
@@ -24,23 +27,23 @@ export async function answerManual(
       import("#manual/files.ts"),
       import("#manual/html-page.ts"),
     ]);
-  if (place === SEARCH) return html(searchPage(new URLSearchParams(query).get("q") ?? ""));
-  const part = ASKED_FOR.get(place);
+  if (pagePath === SEARCH) return html(searchPage(new URLSearchParams(query).get("q") ?? ""));
+  const part = ASKED_FOR.get(pagePath);
   if (part !== undefined) return answer(part.text, part.type);
-  const picture = PICTURES.get(place);
+  const picture = PICTURES.get(pagePath);
   if (picture !== undefined) return answer(picture.content, picture.type);
-  const file = FILES.get(place);
-  if (file !== undefined) return new Response(file, { headers: GUARDS });
+  const file = FILES.get(pagePath);
+  if (file !== undefined) return new Response(file, { headers: SECURITY_HEADERS });
   const { MOVED_PAGES } = await import("#manual/moved.ts");
-  const moved = MOVED_PAGES.get(place);
+  const moved = MOVED_PAGES.get(pagePath);
   if (moved !== undefined) return new Response(null, { status: 301, headers: { Location: moved } });
-  const text = PAGES.get(place);
+  const text = PAGES.get(pagePath);
   if (text === undefined) throw notFound();
-  return html(htmlPage(text, place));
+  return html(htmlPage(text, pagePath));
 }
 
 const html = (page: string): Response => answer(page, "text/html; charset=utf-8");
 
 function answer(content: string | Blob, type: string): Response {
-  return new Response(content, { headers: { "Content-Type": type, ...GUARDS } });
+  return new Response(content, { headers: { "Content-Type": type, ...SECURITY_HEADERS } });
 }

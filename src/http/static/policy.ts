@@ -1,20 +1,23 @@
-/** Headers of everything that browsers show: a foreign word that gets into a page can do nothing there. */
+/** Security headers for all HTML pages, as a defence against XSS. */
 
-/** Only what this server sends is run, shown or asked, and no other page may frame it. */
+/** Allows only same-origin resources, and forbids framing. */
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
   "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-export const GUARDS = {
+export const SECURITY_HEADERS = {
   "Content-Security-Policy": POLICY,
   "Referrer-Policy": "no-referrer",
   "X-Content-Type-Options": "nosniff",
 } as const;
 
-/** For a page that holds its style itself, or the first of it. */
-export function guardsWith(style: string, isFirst = false): Readonly<Record<string, string>> {
+/** For a page with an inline style. `allowsStyleSheets` also permits same-origin style sheets. */
+export function securityHeadersWithStyle(
+  style: string,
+  allowsStyleSheets = false,
+): Readonly<Record<string, string>> {
   const hash = new Bun.CryptoHasher("sha256").update(style).digest("base64");
-  const others = isFirst ? "'self' " : "";
+  const others = allowsStyleSheets ? "'self' " : "";
   const policy = POLICY.replace("style-src 'self'", `style-src ${others}'sha256-${hash}'`);
-  return { ...GUARDS, "Content-Security-Policy": policy };
+  return { ...SECURITY_HEADERS, "Content-Security-Policy": policy };
 }

@@ -1,15 +1,16 @@
 /**
- * The web pages at the server's root, from the files inside the binary. Nothing is read before somebody looks.
+ * Serves the embedded web UI at the server's root. Files are read on demand.
  *
- * Clients that ask for `/` and do not accept HTML (checks of load balancers, old clients) get the same answer as without the
- * pages. All addresses in the pages are relative, so the pages also work below a path of a reverse proxy.
+ * Clients that request `/` without accepting HTML, such as load balancer checks, get the same
+ * response as when the UI is disabled. All URLs in the UI are relative, so it works under a reverse
+ * proxy path.
  */
 
-import { UNPACKED } from "../response.ts";
-import { GUARDS, guardsWith } from "./policy.ts";
+import { NO_COMPRESSION } from "../response.ts";
+import { SECURITY_HEADERS, securityHeadersWithStyle } from "./policy.ts";
 
-/** Finds the packed bytes of a file by its place below the root. */
-export type PageFiles = (place: string) => Promise<Uint8Array<ArrayBuffer> | undefined>;
+/** Returns a file's gzipped bytes by its path. */
+export type PageFiles = (filePath: string) => Promise<Uint8Array<ArrayBuffer> | undefined>;
 
 const TYPES: Readonly<Record<string, string>> = {
   html: "text/html; charset=utf-8",
@@ -18,56 +19,58 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: "image/svg+xml",
 };
 
-/** People type the name of a page behind the server's: it stands behind a `#`. */
-const TYPED = /^\/(alerts|oncall|silences|history|tasks|handlers|cluster|log|config|users)$/;
+/** Paths that users type by hand, which redirect to the UI's hash routes. */
+const UI_ROUTE = /^\/(alerts|oncall|silences|history|tasks|handlers|cluster|log|config|users)$/;
 
-/** The page or one of its files, or `undefined` when the request is for something else. */
-export async function answerPage(
+/** Returns `undefined` if the request is not for the web UI. */
+export async function webUiResponse(
   { method, headers }: Request,
   path: string,
   files: PageFiles | undefined,
 ): Promise<Response | undefined> {
   if (files === undefined || method !== "GET") return undefined;
   const isBrowser = headers.get("accept")?.includes("text/html") === true;
-  const typed = isBrowser ? TYPED.exec(path)?.[1] : undefined;
-  if (typed !== undefined)
-    return new Response(null, { status: 302, headers: { Location: `./#${typed}` } });
+  const uiRoute = isBrowser ? UI_ROUTE.exec(path)?.[1] : undefined;
+  if (uiRoute !== undefined)
+    return new Response(null, { status: 302, headers: { Location: `./#${uiRoute}` } });
   const isPage = path === "/" && isBrowser;
   if (!isPage && !path.startsWith("/ui/")) return undefined;
-  const place = isPage ? "index.html" : path.slice(1);
-  const packed = await files(place);
-  if (packed === undefined) return undefined;
-  const takesPacked = headers.get("accept-encoding")?.includes("gzip") === true;
-  return new Response(takesPacked ? packed : Bun.gunzipSync(packed), {
+  const filePath = isPage ? "index.html" : path.slice(1);
+  const gzipped = await files(filePath);
+  if (gzipped === undefined) return undefined;
+  const acceptsGzip = headers.get("accept-encoding")?.includes("gzip") === true;
+  return new Response(acceptsGzip ? gzipped : Bun.gunzipSync(gzipped), {
     headers: {
-      "Content-Type": TYPES[place.slice(place.lastIndexOf(".") + 1)] ?? "text/plain",
-      ...(isPage ? guardsWith(styleIn(packed), true) : GUARDS),
+      "Content-Type": TYPES[filePath.slice(filePath.lastIndexOf(".") + 1)] ?? "text/plain",
+      ...(isPage ? securityHeadersWithStyle(styleIn(gzipped), true) : SECURITY_HEADERS),
       // The hash in a file's name changes with its content.
       "Cache-Control": isPage ? "no-cache" : "public, max-age=31536000, immutable",
       Vary: "Accept, Accept-Encoding",
-      [UNPACKED]: "1",
-      ...(takesPacked ? { "Content-Encoding": "gzip" } : {}),
+      [NO_COMPRESSION]: "1",
+      ...(acceptsGzip ? { "Content-Encoding": "gzip" } : {}),
     },
   });
 }
 
-/** The styles of what is seen before the style sheet has come. */
+/** Extracts the inline critical CSS. */
 function styleIn(page: Uint8Array<ArrayBuffer>): string {
   const html = new TextDecoder().decode(Bun.gunzipSync(page));
   return /<style>(.*?)<\/style>/s.exec(html)?.[1] ?? "";
 }
 
-/** Those inside the program; when it runs from source, those of `./scripts/dev`. */
-export const embeddedPages: PageFiles = async (place) => {
-  const path = (await places())[place];
+/**
+ * The files embedded in the executable. When running from source, `./scripts/dev` provides them.
+ */
+export const embeddedPages: PageFiles = async (filePath) => {
+  const path = (await embeddedFiles())[filePath];
   return path === undefined ? undefined : Bun.file(path).bytes();
 };
 
-async function places(): Promise<Readonly<Record<string, string>>> {
+async function embeddedFiles(): Promise<Readonly<Record<string, string>>> {
   try {
     return (await import("kapacitor:pages")).default;
   } catch {
-    // Run from source, where only `./scripts/dev` has them.
+    // Running from source without `./scripts/dev`.
     return {};
   }
 }

@@ -1,8 +1,8 @@
 /** Flags as Go programs take them. */
 
 import { describe, expect, test } from "bun:test";
-import { type FlagSpec, type Flags, parsed, readLine } from "#cli/arguments/flags.ts";
-import { HelpWanted, UsageError } from "#cli/command.ts";
+import { type FlagSpec, type Flags, parseArgv, toFlags } from "#cli/arguments/flags.ts";
+import { HelpRequested, UsageError } from "#cli/command.ts";
 import { CONFIG_FLAGS, flagUsage } from "#cli/kapacitord-flags.ts";
 
 const SPEC: FlagSpec = {
@@ -14,7 +14,7 @@ const SPEC: FlagSpec = {
 };
 
 const read = (words: readonly string[], place: "first" | "anywhere" = "first"): Flags =>
-  parsed(readLine(words, SPEC, place, ["secret"]), SPEC);
+  toFlags(parseArgv(words, SPEC, place, ["secret"]), SPEC);
 
 const found = (flags: Flags) => ({
   config: flags.text("config"),
@@ -79,12 +79,12 @@ describe("refused", () => {
   });
 
   test.each([["-h"], ["-help"], ["--help"], ["--h"]])("%s asks for help", (word) => {
-    expect(() => read([word])).toThrow(HelpWanted);
+    expect(() => read([word])).toThrow(HelpRequested);
   });
 
   test("a declared flag named h is no call for help", () => {
     const spec = { h: "boolean" } as const;
-    expect(parsed(readLine(["-h"], spec, "first"), spec).isSet("h")).toBe(true);
+    expect(toFlags(parseArgv(["-h"], spec, "first"), spec).isSet("h")).toBe(true);
   });
 });
 

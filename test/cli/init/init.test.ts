@@ -4,8 +4,8 @@ import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parsed, readLine } from "#cli/arguments/flags.ts";
-import { firstConfig, PACKAGED } from "#cli/init/first-config.ts";
+import { parseArgv, toFlags } from "#cli/arguments/flags.ts";
+import { initialConfig, PACKAGED } from "#cli/init/first-config.ts";
 import { initialise } from "#cli/init/init.ts";
 import { answersOf } from "#cli/init/questions.ts";
 import { readReceiver } from "#cli/init/receiver.ts";
@@ -87,7 +87,7 @@ test.each([
 ])("what is written starts: %s", (_title, given) => {
   const nothing = { notify: undefined, mailServer: undefined, influxdb: undefined };
   const answers = answersOf({ ...nothing, isShared: undefined, ...given });
-  const text = firstConfig({ dataDir: '/a "b"', ...answers });
+  const text = initialConfig({ dataDir: '/a "b"', ...answers });
   const { config, notes } = loadConfig({ file: { path: "k.conf", text }, judge: startMistakes });
   expect([config.data_dir, notes]).toEqual(['/a "b"', []]);
   expect(config.http["bind-address"]).toBe("influxdb" in given ? ":9092" : "127.0.0.1:9092");
@@ -95,7 +95,7 @@ test.each([
 });
 
 test("a package's file leaves alone who already gets alerts twice on purpose", () => {
-  const { config } = loadConfig({ file: { path: "k.conf", text: firstConfig(PACKAGED) } });
+  const { config } = loadConfig({ file: { path: "k.conf", text: initialConfig(PACKAGED) } });
   expect(config.alert["global-once"]).toBe(false);
 });
 
@@ -108,7 +108,7 @@ describe("the file", () => {
 
   async function init(words: readonly string[], answers?: readonly string[]) {
     const spec = Object.fromEntries(INIT_FLAGS.map(({ name, kind }) => [name, kind]));
-    const flags = parsed(readLine(["-no-start", "-no-test", ...words], spec, "first"), spec);
+    const flags = toFlags(parseArgv(["-no-start", "-no-test", ...words], spec, "first"), spec);
     let said = "";
     const say = (text: string): void => {
       said += text;
@@ -148,7 +148,7 @@ describe("the file", () => {
 
   test("that a package has brought is filled in without force, once", async () => {
     const path = join(home, "packaged.conf");
-    writeFileSync(path, firstConfig(PACKAGED));
+    writeFileSync(path, initialConfig(PACKAGED));
     const words = ["-config", path, "-notify", "https://ntfy.sh/a"];
     expect((await init(words)).code).toBe(0);
     expect(read(path)).toMatchObject({ data_dir: PACKAGED.dataDir, ntfy: { topic: "a" } });

@@ -1,7 +1,7 @@
 /** Errors and warnings: plain for scripts, coloured for people, whatever the environment asks for. */
 
 import { expect, test } from "bun:test";
-import { say } from "#cli/output/messages.ts";
+import { printMessage } from "#cli/output/messages.ts";
 import { runCli } from "../support.ts";
 
 const RED = "\x1b[31mError:\x1b[39m no\n";
@@ -20,14 +20,14 @@ test.each([
   const err = (more: string): void => {
     text += more;
   };
-  await say({ variables, errIsTerminal, err }, "error", "Error: no");
+  await printMessage({ variables, errIsTerminal, err }, "error", "Error: no");
   expect(text).toBe(said);
 });
 
 test("what is said ten times is said ten times", async () => {
   const said: string[] = [];
   const screen = { variables: {}, errIsTerminal: false, err: (text: string) => said.push(text) };
-  for (let i = 0; i < 10; i++) await say(screen, "warn", "warning: same");
+  for (let i = 0; i < 10; i++) await printMessage(screen, "warn", "warning: same");
   expect(said).toEqual(Array(10).fill("warning: same\n"));
 });
 

@@ -1,7 +1,7 @@
 /** A task that is enabled and fails on every point is no healthy one. */
 
 import { expect, test } from "bun:test";
-import { troubleOf } from "#cli/output/task-status.ts";
+import { taskHealthOf } from "#cli/output/task-status.ts";
 
 const stats = (collected: number, errors: number) => ({
   "node-stats": { stream0: { collected, errors: 0 }, eval2: { collected, errors } },
@@ -22,9 +22,12 @@ test.each([
   [{ stats: query(0) }, "3, on every point; last: eval2: no v", true],
   [{ error: "no such UDF", stats: stats(5, 0) }, "no such UDF", true],
 ])("%j", (task, text, isFailing) => {
-  expect(troubleOf(task, reasons)).toEqual({ text, isFailing });
+  expect(taskHealthOf(task, reasons)).toEqual({ text, isFailing });
 });
 
 test("a member that knows no reasons still tells the number", () => {
-  expect(troubleOf({ stats: stats(5, 5) })).toEqual({ text: "5, on every point", isFailing: true });
+  expect(taskHealthOf({ stats: stats(5, 5) })).toEqual({
+    text: "5, on every point",
+    isFailing: true,
+  });
 });

@@ -1,7 +1,7 @@
 /** Texts by other people cannot control the terminal of their reader. */
 
 import { expect, test } from "bun:test";
-import { visible, visibleCell } from "#cli/output/escape-controls.ts";
+import { escapeCell, escapeControls } from "#cli/output/escape-controls.ts";
 import { tableLines } from "#cli/output/table.ts";
 
 test.each([
@@ -11,11 +11,11 @@ test.each([
   ["user\u202eexe.txt", "user\\u202eexe.txt"],
   ["Müller 💾 日本", "Müller 💾 日本"],
 ])("%j is printed as text", (text, shown) => {
-  expect(visible(text)).toBe(shown);
-  expect(visibleCell(text)).toBe(shown);
+  expect(escapeControls(text)).toBe(shown);
+  expect(escapeCell(text)).toBe(shown);
 });
 
 test("lines stay lines in a text, and a cell stays one line", () => {
-  expect(visible("a\n\tb")).toBe("a\n\tb");
+  expect(escapeControls("a\n\tb")).toBe("a\n\tb");
   expect(tableLines(["ID", "Comment"], [["a\nb", "x"]])).toEqual(["ID   Comment", "a\\nb x"]);
 });

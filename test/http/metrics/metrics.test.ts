@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { METRIC_FAMILIES, type MetricFamily } from "#http/metrics/metric-families.ts";
-import { type MetricsForm, metricsOf, metricsText } from "#http/metrics/metrics-text.ts";
+import { type MetricsFormat, metricsOf, metricsText } from "#http/metrics/metrics-text.ts";
 import type { Statistic } from "#http/services.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { Pace } from "#lib/yield.ts";
@@ -24,9 +24,9 @@ const family: MetricFamily = {
 
 const pace = new Pace(new VirtualClock());
 
-async function textOf(form: MetricsForm): Promise<string> {
+async function textOf(form: MetricsFormat): Promise<string> {
   const text = await metricsText(await metricsOf([family], statistics, pace), form, pace);
-  return text.answer().text();
+  return text.toResponse().text();
 }
 
 describe("metrics", () => {
@@ -72,7 +72,7 @@ const promtool = Bun.which("promtool");
 describe.skipIf(promtool === null)("promtool", () => {
   test("finds nothing wrong with names, units and rules", async () => {
     const metrics = METRIC_FAMILIES.map((each) => ({ ...each, samples: new Map([["", 1]]) }));
-    const text = await (await metricsText(metrics, "prometheus", pace)).answer().bytes();
+    const text = await (await metricsText(metrics, "prometheus", pace)).toResponse().bytes();
     const check = (...words: string[]) =>
       Bun.spawnSync([promtool ?? "", "check", ...words], {
         stdin: text,

@@ -1,14 +1,14 @@
 import { expect, test } from "bun:test";
-import { SingleFile } from "#http/middleware/list-throttle.ts";
+import { ListThrottle } from "#http/middleware/list-throttle.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 /** Starts three requests at once that take `workMs` each. Gives the number that has begun at each turn of the event loop. */
 async function begunByTurn(workMs: number): Promise<readonly number[]> {
   const clock = new VirtualClock();
-  const file = new SingleFile(clock);
+  const file = new ListThrottle(clock);
   const begun: number[] = [];
   const begin = async (request: number): Promise<void> => {
-    await file.turn();
+    await file.acquire();
     begun.push(request);
     clock.advance(workMs);
   };
@@ -26,7 +26,7 @@ async function begunByTurn(workMs: number): Promise<readonly number[]> {
   await Promise.all(all);
   expect(begun).toEqual([0, 1, 2]);
   await new Promise(setImmediate);
-  expect(file.turn()).toBeUndefined();
+  expect(file.acquire()).toBeUndefined();
   return seen;
 }
 

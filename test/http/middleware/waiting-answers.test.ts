@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { gunzipSync } from "node:zlib";
 import { createApp } from "#http/app.ts";
 import { READER_STALLED_MS, WHOLE_LIST_LENGTH_MAX } from "#http/limits.ts";
-import { WaitingAnswers } from "#http/middleware/response-streaming.ts";
+import { ResponseStreamer } from "#http/middleware/response-streaming.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
@@ -13,7 +13,7 @@ const body = (size: number, fill: number): Uint8Array<ArrayBuffer> =>
 
 describe("long answers", () => {
   test("that are equal are held once, until the last reader has them", async () => {
-    const waiting = new WaitingAnswers(new VirtualClock(), 100);
+    const waiting = new ResponseStreamer(new VirtualClock(), 100);
     const [first, second] = [waiting.send(body(80, 1)), waiting.send(body(80, 1))];
     expect(waiting.bytes).toBe(80);
     expect(new Uint8Array(await new Response(first).arrayBuffer())).toEqual(body(80, 1));
@@ -23,7 +23,7 @@ describe("long answers", () => {
   });
 
   test("are refused beyond the bound, and sent when there is room again", async () => {
-    const waiting = new WaitingAnswers(new VirtualClock(), 100);
+    const waiting = new ResponseStreamer(new VirtualClock(), 100);
     const first = waiting.send(body(80, 1));
     expect(() => waiting.send(body(21, 2))).toThrow(
       "more than 100 bytes of answers wait for clients that read slowly, try again",
@@ -34,7 +34,7 @@ describe("long answers", () => {
 
   test("push out those whose readers have stalled", async () => {
     const clock = new VirtualClock();
-    const waiting = new WaitingAnswers(clock, 100);
+    const waiting = new ResponseStreamer(clock, 100);
     const stalled = waiting.send(body(80, 1)).getReader();
     clock.advance(READER_STALLED_MS);
     const next = waiting.send(body(80, 2));
@@ -44,7 +44,7 @@ describe("long answers", () => {
   });
 
   test("of any size go out when nothing else waits", () => {
-    expect(new WaitingAnswers(new VirtualClock(), 100).send(body(101, 1))).toBeDefined();
+    expect(new ResponseStreamer(new VirtualClock(), 100).send(body(101, 1))).toBeDefined();
   });
 
   test("of the API are whole, packed or not, on both sides of the length where pieces begin", async () => {

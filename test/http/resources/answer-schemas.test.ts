@@ -7,7 +7,7 @@ import { Value } from "@sinclair/typebox/value";
 import type { OwnerReport, TopicReads } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { DoctorReport } from "#health/doctor/report.ts";
-import { ANSWERS, errorAnswer } from "#http/answer-schemas.ts";
+import { errorSchema, RESPONSE_SCHEMAS } from "#http/answer-schemas.ts";
 import { createApp } from "#http/app.ts";
 import { resources } from "#http/resources/registry.ts";
 import type { Route } from "#http/route.ts";
@@ -115,26 +115,29 @@ test.each(Object.entries(MADE))("%s is as its schema says", async (name, path) =
   const method = name.split(" ")[0] ?? "";
   const url = `http://localhost/kapacitor/v1${path}`;
   const answer: unknown = await (await app.handle(new Request(url, { method }))).json();
-  const schema = ANSWERS[name] ?? Type.Never();
+  const schema = RESPONSE_SCHEMAS[name] ?? Type.Never();
   expect([...Value.Errors(schema, answer)].map(({ path, message }) => [path, message])).toEqual([]);
   expect(Value.Clean(schema, structuredClone(answer))).toEqual(answer);
 });
 
 describe("every pinned answer is as its schema says", () => {
-  test.each(Object.entries(ANSWERS).filter(([name]) => !(name in MADE)))("%s", (name, schema) => {
-    const answers = pinned.filter((one) => one.name === name).map(({ json }) => json);
-    expect(answers.length).toBeGreaterThan(0);
-    for (const answer of answers) {
-      expect([...Value.Errors(schema, answer)].map(({ path, message }) => [path, message])).toEqual(
-        [],
-      );
-    }
-  });
+  test.each(Object.entries(RESPONSE_SCHEMAS).filter(([name]) => !(name in MADE)))(
+    "%s",
+    (name, schema) => {
+      const answers = pinned.filter((one) => one.name === name).map(({ json }) => json);
+      expect(answers.length).toBeGreaterThan(0);
+      for (const answer of answers) {
+        expect(
+          [...Value.Errors(schema, answer)].map(({ path, message }) => [path, message]),
+        ).toEqual([]);
+      }
+    },
+  );
 
   test("errors", () => {
     const errors = pinned.filter(({ status }) => status >= 400);
     expect(errors.length).toBeGreaterThan(50);
-    expect(errors.filter(({ path, json }) => !Value.Check(errorAnswer(path), json))).toEqual([]);
+    expect(errors.filter(({ path, json }) => !Value.Check(errorSchema(path), json))).toEqual([]);
   });
 });
 
@@ -143,10 +146,12 @@ const OPEN = /^GET \/(:routes|debug\/|openapi|logs)/;
 
 test("every pinned answer in JSON has a schema, with all of its keys", () => {
   const found = pinned.filter(({ name, status }) => status < 300 && !OPEN.test(name));
-  const missing = found.filter(({ name }) => ANSWERS[name] === undefined).map(({ name }) => name);
+  const missing = found
+    .filter(({ name }) => RESPONSE_SCHEMAS[name] === undefined)
+    .map(({ name }) => name);
   expect(missing).toEqual([]);
   for (const { name, json } of found) {
-    const schema = ANSWERS[name];
+    const schema = RESPONSE_SCHEMAS[name];
     if (schema !== undefined)
       expect([name, Value.Clean(schema, structuredClone(json))]).toEqual([name, json]);
   }
@@ -154,9 +159,9 @@ test("every pinned answer in JSON has a schema, with all of its keys", () => {
 
 test("every schema is that of a route and a status which it names", () => {
   const named = new Set(
-    routes.flatMap(({ method, path, answers }) =>
+    routes.flatMap(({ method, path, responses: answers }) =>
       Object.keys(answers).map((status) => `${method} ${path} ${status}`),
     ),
   );
-  expect(Object.keys(ANSWERS).filter((name) => !named.has(name))).toEqual([]);
+  expect(Object.keys(RESPONSE_SCHEMAS).filter((name) => !named.has(name))).toEqual([]);
 });

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { createApp } from "#http/app.ts";
 import { WHOLE_LIST_LENGTH_MAX } from "#http/limits.ts";
-import { answerList } from "#http/middleware/long-list.ts";
+import { listResponse } from "#http/middleware/long-list.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { put } from "#storage/store.ts";
@@ -33,7 +33,7 @@ class SlowClock implements Clock {
 async function answered(rows: readonly unknown[]) {
   const clock = new SlowClock();
   const slices = [rows.slice(0, 3), [], rows.slice(3)];
-  const answer = await answerList({ name: "rows", slices, item: (row) => row, clock });
+  const answer = await listResponse({ name: "rows", slices, item: (row) => row, clock });
   const isWhole = !answer.headers.has("X-Unpacked");
   return { isWhole, text: await answer.text(), turns: clock.turns };
 }
@@ -59,7 +59,7 @@ describe("a list", () => {
   test("may stand between other members", async () => {
     const [before, more] = [{ link: { href: "/" }, topic: "t" }, { counts: { all: 2 } }];
     const list = { name: "rows", before, more, slices: [[1], [2]], item: (row: number) => row };
-    const answer = await answerList({ ...list, clock: new SlowClock() });
+    const answer = await listResponse({ ...list, clock: new SlowClock() });
     expect(await answer.text()).toBe(encodeJson({ ...before, rows: [1, 2], ...more }, 4));
   });
 
@@ -68,7 +68,7 @@ describe("a list", () => {
       throw new Error("unknown field");
     };
     const list = { name: "rows", slices: [[1]], item, clock: new SlowClock() };
-    expect(answerList(list)).rejects.toThrow("unknown field");
+    expect(listResponse(list)).rejects.toThrow("unknown field");
   });
 });
 

@@ -32,7 +32,7 @@ export function oneResource(resource: Resource, services: HttpServices): Answeri
           sender: () => "-",
           keepOpen: () => {},
         };
-        return route.answer(call, services);
+        return route.handler(call, services);
       },
       { parse: "none" },
     );
