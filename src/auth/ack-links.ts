@@ -1,11 +1,11 @@
 /**
- * Makes and reads the tokens of addresses that open an alert's answer page without a login.
+ * Creates and verifies the tokens in acknowledgement links.
  *
- * A token contains everything that its page needs, so members that never received the alert can read it, too. It is encrypted and
- * authenticated with a key that all members share. Its characters are no markup in any chat, and a double click selects it all.
+ * A token is self-contained, so any member can verify it. It is encrypted and authenticated with a
+ * cluster-wide key, and encoded in base 62, which no chat treats as markup.
  *
- * The first member that needs a key makes it. When two members do so at the same time, or when members or clusters that were
- * apart meet, all keep both keys: new tokens use the older key, and tokens of both are accepted.
+ * The first member that needs a key creates it. If two keys are created concurrently, or two
+ * clusters merge, both are kept: new tokens use the older key, and both are accepted.
  */
 
 import { createCipheriv, createDecipheriv } from "node:crypto";
@@ -20,7 +20,7 @@ import { MINUTE_MS } from "#lib/time-units.ts";
 import { ACK_CLAIM_BYTES_MAX, ACK_TOKEN_LENGTH_MAX } from "./limits.ts";
 
 export interface AckKey {
-  /** Random: two keys are never taken for one. */
+  /** A random ID. */
   readonly id: string;
   /** Wall-clock time, ms. */
   readonly madeMs: number;
@@ -43,67 +43,69 @@ export const ackKeys = sharedRecord<AckKey>({
 const CIPHER = "aes-256-gcm";
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
-/** The shortest that is safe where whoever guesses has to ask a server: tokens stand in text messages. */
+/** The shortest tag that is safe against online guessing. Tokens must fit into text messages. */
 const TAG_BYTES = 12;
 
-export interface AckLinksParts {
+export interface AckLinksDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** The address at which people reach the pages; when empty, notifications have no addresses of answer pages. */
+  /**
+   * The external URL of the web UI. If it is empty, notifications have no acknowledgement links.
+   */
   readonly publicUrl: string;
 }
 
 export class AckLinks {
-  readonly #parts: AckLinksParts;
+  readonly #deps: AckLinksDeps;
   #table: SharedTable<AckKey> | undefined;
-  /** Those of the table, and one that is on its way there; the first made first. */
+  /** The replicated keys plus any key that is still being stored, oldest first. */
   #keys: readonly AckKey[] = [];
 
-  constructor(parts: AckLinksParts) {
-    this.#parts = parts;
+  constructor(deps: AckLinksDeps) {
+    this.#deps = deps;
   }
 
-  /** Connects what members share; before that there are no addresses. */
+  /** Attaches the replicated key table. No links are created before this is called. */
   share(table: SharedTable<AckKey>): void {
     this.#table = table;
-    this.#take(table.list());
-    table.onChange(() => this.#take(table.list()));
+    this.#mergeKeys(table.list());
+    table.onChange(() => this.#mergeKeys(table.list()));
   }
 
-  /** Empty where there is no public address, and for alerts whose names are too long for one. */
+  /** Returns an empty string if there is no public URL, or the claim is too large for a token. */
   urlOf(claim: AckClaim): string {
-    const { publicUrl } = this.#parts;
+    const { publicUrl } = this.#deps;
     if (publicUrl === "" || this.#table === undefined) return "";
-    const token = this.#seal(claim, this.#keys[0] ?? this.#make(this.#table));
+    const token = this.#seal(claim, this.#keys[0] ?? this.#createKey(this.#table));
     return token === undefined ? "" : `${publicUrl.replace(/\/+$/, "")}${ACK_PATH}${token}`;
   }
 
-  /** `undefined` for what no member made. */
+  /** Returns `undefined` for an invalid token. */
   open(token: string): AckClaim | undefined {
     if (token.length > ACK_TOKEN_LENGTH_MAX) return undefined;
-    const bytes = fromLetters(token);
+    const bytes = fromBase62(token);
     if (bytes === undefined || bytes.length <= 1 + NONCE_BYTES + TAG_BYTES) return undefined;
     for (const key of this.#keys) {
-      const plain = decrypted(bytes, key);
+      const plain = decrypt(bytes, key);
       if (plain !== undefined) return readClaim(plain, bytes[0]);
     }
     return undefined;
   }
 
-  #take(keys: readonly AckKey[]): void {
+  #mergeKeys(keys: readonly AckKey[]): void {
     const all = new Map([...this.#keys, ...keys].map((key) => [key.id, key]));
     this.#keys = [...all.values()].sort((a, b) => a.madeMs - b.madeMs || (a.id < b.id ? -1 : 1));
   }
 
-  #make(table: SharedTable<AckKey>): AckKey {
-    const { clock, log, random } = this.#parts;
+  #createKey(table: SharedTable<AckKey>): AckKey {
+    const { clock, log, random } = this.#deps;
     const key = {
       id: Buffer.from(random.bytes(8)).toString("hex"),
       madeMs: Math.round(clock.now().ms),
       secret: Buffer.from(random.bytes(KEY_BYTES)).toString("base64"),
     };
-    this.#take([key]);
+    this.#mergeKeys([key]);
     table.put(key).catch((error: unknown) => {
       const err = errorMessage(error);
       log.error("the key of addresses in notifications is not kept: they end with this process", {
@@ -116,29 +118,31 @@ export class AckLinks {
   #seal(claim: AckClaim, { secret }: AckKey): string | undefined {
     const plain = claimBytes(claim);
     if (plain.length > ACK_CLAIM_BYTES_MAX) return undefined;
-    const packed = plain.length < PACKED_MIN ? plain : zlib().deflateRawSync(plain);
-    const [one, body] = packed.length < plain.length ? [PACKED, packed] : [PLAIN, plain];
+    const packed = plain.length < DEFLATE_BYTES_MIN ? plain : zlib().deflateRawSync(plain);
+    const [one, body] = packed.length < plain.length ? [DEFLATED, packed] : [PLAIN, plain];
     const form = claim.tags === undefined ? one : one + GROUPED;
-    const nonce = this.#parts.random.bytes(NONCE_BYTES);
+    const nonce = this.#deps.random.bytes(NONCE_BYTES);
     const cipher = createCipheriv(CIPHER, Buffer.from(secret, "base64"), nonce, {
       authTagLength: TAG_BYTES,
     }).setAAD(Buffer.of(form));
-    const parts = [Buffer.of(form), nonce, cipher.update(body), cipher.final()];
-    return toLetters(Buffer.concat([...parts, cipher.getAuthTag()]));
+    const deps = [Buffer.of(form), nonce, cipher.update(body), cipher.final()];
+    return toBase62(Buffer.concat([...deps, cipher.getAuthTag()]));
   }
 }
 
-/** The first byte of a token; never 0, which a number would lose. */
+/**
+ * The format byte that starts a token. It is never 0, because base 62 would drop a leading zero.
+ */
 const PLAIN = 1;
-const PACKED = 2;
+const DEFLATED = 2;
 
-/** Added for several alerts: their tags stand in place of the event ID. */
+/** Added to the format byte for a group of alerts, whose tags replace the event ID. */
 const GROUPED = 2;
 
-/** Shorter claims, bytes, hardly become shorter by it. */
-const PACKED_MIN = 60;
+/** Shorter claims hardly compress. */
+const DEFLATE_BYTES_MIN = 60;
 
-function decrypted(bytes: Buffer, { secret }: AckKey): Buffer | undefined {
+function decrypt(bytes: Buffer, { secret }: AckKey): Buffer | undefined {
   const nonce = bytes.subarray(1, 1 + NONCE_BYTES);
   const end = bytes.length - TAG_BYTES;
   try {
@@ -156,23 +160,23 @@ function decrypted(bytes: Buffer, { secret }: AckKey): Buffer | undefined {
 /** The time is rounded up to a full minute, because incidents of an alert are further apart. */
 const TIME_BYTES = 4;
 
-/** Time, then topic, handler and person with their lengths, then the event ID. */
+/** The layout: time, length-prefixed topic, handler and person, and then the event ID. */
 function claimBytes({ topic, id, tags, time, handler, person = "" }: AckClaim): Buffer {
   const minutes = Buffer.alloc(TIME_BYTES);
   minutes.writeInt32BE(Math.floor(time.ms / MINUTE_MS) + 1);
   const named = [topic, handler, person].flatMap((text) => {
     const bytes = Buffer.from(text);
-    return [lengthBytes(bytes.length), bytes];
+    return [varint(bytes.length), bytes];
   });
   return Buffer.concat([minutes, ...named, Buffer.from(tags ? JSON.stringify(tags) : id)]);
 }
 
-/** Made by a member, but perhaps by one of a later release. */
+/** Returns `undefined` for a format byte from a later release. */
 function readClaim(body: Buffer, form: number | undefined): AckClaim | undefined {
-  const isGrouped = form === PLAIN + GROUPED || form === PACKED + GROUPED;
+  const isGrouped = form === PLAIN + GROUPED || form === DEFLATED + GROUPED;
   const one = isGrouped ? form - GROUPED : form;
-  if (one !== PLAIN && one !== PACKED) return undefined;
-  const bytes = one === PACKED ? zlib().inflateRawSync(body) : body;
+  if (one !== PLAIN && one !== DEFLATED) return undefined;
+  const bytes = one === DEFLATED ? zlib().inflateRawSync(body) : body;
   let at = TIME_BYTES;
   const next = (): string => {
     let length = 0;
@@ -193,38 +197,38 @@ function readClaim(body: Buffer, form: number | undefined): AckClaim | undefined
   return { topic, ...alerts, time, handler, ...(person === "" ? {} : { person }) };
 }
 
-/** Seven bits a byte, the lowest first. */
-function lengthBytes(length: number): Buffer {
+/** LEB128: seven bits per byte, least significant first. */
+function varint(length: number): Buffer {
   const bytes: number[] = [];
   let left = length;
   for (; left >= 0x80; left >>>= 7) bytes.push((left & 0x7f) | 0x80);
   return Buffer.of(...bytes, left);
 }
 
-const LETTERS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-/** So many letters at once are a number that is exact. */
-const STEP = 8;
-const STEP_BASE = BigInt(LETTERS.length ** STEP);
+const BASE62_DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+/** Eight base-62 digits fit into a safe integer. */
+const DIGITS_PER_CHUNK = 8;
+const CHUNK_BASE = BigInt(BASE62_DIGITS.length ** DIGITS_PER_CHUNK);
 
-function toLetters(bytes: Buffer): string {
+function toBase62(bytes: Buffer): string {
   const letters: string[] = [];
-  for (let left = BigInt(`0x${bytes.toString("hex")}`); left > 0n; left /= STEP_BASE) {
-    let part = Number(left % STEP_BASE);
-    for (let i = 0; i < STEP; i++) {
-      letters.push(LETTERS.charAt(part % LETTERS.length));
-      part = Math.floor(part / LETTERS.length);
+  for (let left = BigInt(`0x${bytes.toString("hex")}`); left > 0n; left /= CHUNK_BASE) {
+    let part = Number(left % CHUNK_BASE);
+    for (let i = 0; i < DIGITS_PER_CHUNK; i++) {
+      letters.push(BASE62_DIGITS.charAt(part % BASE62_DIGITS.length));
+      part = Math.floor(part / BASE62_DIGITS.length);
     }
   }
   return letters.reverse().join("").replace(/^0+/, "");
 }
 
-function fromLetters(text: string): Buffer | undefined {
-  // One token has one spelling.
+function fromBase62(text: string): Buffer | undefined {
+  // Reject leading zeros, so that each token has a single encoding.
   if (!/^[1-9A-Za-z][0-9A-Za-z]*$/.test(text)) return undefined;
-  const first = text.length % STEP;
+  const first = text.length % DIGITS_PER_CHUNK;
   let number = BigInt(numberOf(text.slice(0, first)));
-  for (let at = first; at < text.length; at += STEP) {
-    number = number * STEP_BASE + BigInt(numberOf(text.slice(at, at + STEP)));
+  for (let at = first; at < text.length; at += DIGITS_PER_CHUNK) {
+    number = number * CHUNK_BASE + BigInt(numberOf(text.slice(at, at + DIGITS_PER_CHUNK)));
   }
   const hex = number.toString(16);
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, "hex");
@@ -232,7 +236,8 @@ function fromLetters(text: string): Buffer | undefined {
 
 function numberOf(letters: string): number {
   let value = 0;
-  for (const letter of letters) value = value * LETTERS.length + LETTERS.indexOf(letter);
+  for (const letter of letters)
+    value = value * BASE62_DIGITS.length + BASE62_DIGITS.indexOf(letter);
   return value;
 }
 

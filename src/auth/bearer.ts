@@ -1,8 +1,8 @@
 /**
- * Bearer tokens: JWTs signed with the secret that `[http] shared-secret` names.
+ * Verifies bearer tokens: JWTs signed with `[http] shared-secret`.
  *
- * `jose` checks the signature, and is loaded with the first token; the claims are judged here, because every refusal has a text that clients show.
- * An empty secret accepts no token: a key that everybody knows is none.
+ * `jose` checks the signature and is imported lazily. Claims are checked here, to produce
+ * upstream's error texts. With an empty secret, no token is accepted.
  */
 
 import { parseJson } from "#lib/formats/json.ts";
@@ -31,7 +31,7 @@ export async function readBearer(
   if (typeof algorithm !== "string" || !ALGORITHMS.includes(algorithm))
     return invalid(`unexpected signing method: ${shown(algorithm)}`);
   const problem = secret === "" ? "signature is invalid" : await signatureProblem(token, secret);
-  return problem === undefined ? judge(claims, nowMs / 1000) : invalid(problem);
+  return problem === undefined ? checkClaims(claims, nowMs / 1000) : invalid(problem);
 }
 
 async function signatureProblem(token: string, secret: string): Promise<string | undefined> {
@@ -46,15 +46,15 @@ async function signatureProblem(token: string, secret: string): Promise<string |
 }
 
 /** `now` is seconds since 1970. */
-function judge(claims: Claims, now: number): BearerResult {
+function checkClaims(claims: Claims, now: number): BearerResult {
   const expires = seconds(claims["exp"]);
   if (expires > 0 && expires < now) return invalid("Token is expired");
   if (seconds(claims["iat"]) > now) return invalid("Token used before issued");
   if (seconds(claims["nbf"]) > now) return invalid("Token is not valid yet");
-  if (expires <= 0) return refused("token expiration required");
+  if (expires <= 0) return rejected("token expiration required");
   const username = claims["username"];
-  if (typeof username !== "string") return refused("username in token must be a string");
-  return username === "" ? refused("token must contain a username") : { ok: true, username };
+  if (typeof username !== "string") return rejected("username in token must be a string");
+  return username === "" ? rejected("token must contain a username") : { ok: true, username };
 }
 
 /** A time claim; anything but a number counts as absent. */
@@ -76,9 +76,9 @@ function shown(algorithm: unknown): string {
 }
 
 function invalid(reason: string): BearerResult {
-  return refused(`invalid token: ${reason}`);
+  return rejected(`invalid token: ${reason}`);
 }
 
-function refused(error: string): BearerResult {
+function rejected(error: string): BearerResult {
   return { ok: false, error };
 }

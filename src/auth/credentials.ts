@@ -1,6 +1,6 @@
 /**
- * The credentials that a request offers. The first source that fits wins: a bearer token, Basic, the query parameters `u` and `p`
- * (both not empty).
+ * Extracts a request's credentials: a bearer token, Basic authentication, or the `u` and `p` query
+ * parameters, in that order.
  */
 
 export type Credentials =
@@ -9,16 +9,16 @@ export type Credentials =
   | { readonly kind: "subscription"; readonly token: string }
   | { readonly kind: "none" };
 
-/** The user name under which subscriptions give their token as password. */
+/** The username that InfluxDB subscriptions use. Their token is the password. */
 export const SUBSCRIBER = "~subscriber";
 
-export interface Offered {
+export interface CredentialSources {
   /** The header `Authorization`. */
   readonly authorization: string | null;
   readonly query: URLSearchParams;
 }
 
-export function readCredentials({ authorization, query }: Offered): Credentials {
+export function readCredentials({ authorization, query }: CredentialSources): Credentials {
   const [scheme, value, ...more] = (authorization ?? "").split(" ");
   if (value !== undefined && more.length === 0) {
     if (scheme === "Bearer") return { kind: "bearer", token: value };

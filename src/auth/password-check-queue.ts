@@ -1,42 +1,47 @@
 /**
- * Passwords are checked one after the other, however many ask.
+ * Runs password checks one at a time, in round-robin order of client IPs.
  *
- * bcrypt keeps a thread of the pool busy, and the same pool flushes the disk that alerts wait for. So one check runs at a
- * time, and addresses take turns: a guesser holds up nobody but himself. Within an address, names that were just
- * given a wrong password come last, and few of them may wait, because each guess costs as much as a right password.
+ * bcrypt occupies a thread of the pool that also flushes alerts to disk, so only one check runs at
+ * once. A brute-force attack delays only its own IP. Within an IP, usernames that recently failed
+ * have lower priority and a shorter queue.
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { CHECKS_WAITING_MAX, GUESS_MS, GUESSED_NAMES_MAX, GUESSES_WAITING_MAX } from "./limits.ts";
+import {
+  CHECKS_WAITING_MAX,
+  FAILED_LOGIN_CACHE_MS,
+  FAILED_LOGINS_MAX,
+  GUESSES_WAITING_MAX,
+} from "./limits.ts";
 
 interface Check {
   readonly name: string;
   run(): Promise<void>;
 }
 
-interface Line {
-  readonly first: Check[];
-  /** Of names with a wrong password lately. */
-  readonly last: Check[];
+interface AddressQueue {
+  readonly normal: Check[];
+  /** Checks for usernames that recently failed. */
+  readonly suspicious: Check[];
 }
 
-export class PasswordLine {
+export class PasswordCheckQueue {
   readonly #clock: Clock;
-  /** By address, in the order of their turns. */
-  readonly #lines = new Map<string, Line>();
-  /** Address and name of wrong passwords, and until when they count. */
-  readonly #guessed = new Map<string, number>();
+  /** By IP, in round-robin order. */
+  readonly #queues = new Map<string, AddressQueue>();
+  /** Maps IP and username to the time when the failure expires. */
+  readonly #recentFailures = new Map<string, number>();
   #isBusy = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Runs the check when it is its turn; `undefined` when too many of this address wait already. */
+  /** Queues a check. Returns `undefined` if the queue of this IP is full. */
   check(address: string, name: string, run: () => Promise<boolean>): Promise<boolean> | undefined {
-    const line = this.#lines.get(address) ?? { first: [], last: [] };
-    const isGuess = this.#isGuessed(address, name);
-    const waiting = isGuess ? line.last : line.first;
+    const queue = this.#queues.get(address) ?? { normal: [], suspicious: [] };
+    const isGuess = this.#failedRecently(address, name);
+    const waiting = isGuess ? queue.suspicious : queue.normal;
     if (waiting.length >= CHECKS_WAITING_MAX) return undefined;
     if (isGuess && waiting.filter((other) => other.name === name).length >= GUESSES_WAITING_MAX)
       return undefined;
@@ -45,20 +50,20 @@ export class PasswordLine {
       name,
       run: async () => {
         try {
-          const isRight = await run();
-          if (!isRight) this.#remember(address, name);
-          resolve(isRight);
+          const isValid = await run();
+          if (!isValid) this.#recordFailure(address, name);
+          resolve(isValid);
         } catch (error) {
           reject(error);
         }
       },
     });
-    this.#lines.set(address, line);
-    void this.#work();
+    this.#queues.set(address, queue);
+    void this.#drain();
     return promise;
   }
 
-  async #work(): Promise<void> {
+  async #drain(): Promise<void> {
     if (this.#isBusy) return;
     this.#isBusy = true;
     for (let check = this.#next(); check !== undefined; check = this.#next()) await check.run();
@@ -66,21 +71,21 @@ export class PasswordLine {
   }
 
   #next(): Check | undefined {
-    for (const [address, line] of this.#lines) {
-      this.#lines.delete(address);
-      const check = line.first.shift() ?? line.last.shift();
-      if (line.first.length + line.last.length > 0) this.#lines.set(address, line);
+    for (const [address, queue] of this.#queues) {
+      this.#queues.delete(address);
+      const check = queue.normal.shift() ?? queue.suspicious.shift();
+      if (queue.normal.length + queue.suspicious.length > 0) this.#queues.set(address, queue);
       if (check !== undefined) return check;
     }
     return undefined;
   }
 
-  #isGuessed(address: string, name: string): boolean {
-    return (this.#guessed.get(`${address} ${name}`) ?? 0) > this.#clock.monoMs();
+  #failedRecently(address: string, name: string): boolean {
+    return (this.#recentFailures.get(`${address} ${name}`) ?? 0) > this.#clock.monoMs();
   }
 
-  #remember(address: string, name: string): void {
-    if (this.#guessed.size >= GUESSED_NAMES_MAX) this.#guessed.clear();
-    this.#guessed.set(`${address} ${name}`, this.#clock.monoMs() + GUESS_MS);
+  #recordFailure(address: string, name: string): void {
+    if (this.#recentFailures.size >= FAILED_LOGINS_MAX) this.#recentFailures.clear();
+    this.#recentFailures.set(`${address} ${name}`, this.#clock.monoMs() + FAILED_LOGIN_CACHE_MS);
   }
 }

@@ -1,10 +1,14 @@
 /**
- * The permissions of users. Each is a word that opens a part of the API.
+ * User permissions.
  *
- * `api` opens everything but writes and configuration. It also lets users run programs, because tasks and handlers have `exec`.
- * `read` (ours) opens the data that people look at, without the keys of receivers. `config_api` opens the configuration,
- * `write_points` permits writes to every database, `write_points:DB` (ours) to that one; each opens ping. Only administrators
- * change users, so that nobody can extend their own rights (the original lets `api` do it).
+ * - `api`: everything except writing points and the configuration. This includes running programs
+ *   through `exec`.
+ * - `read` (an extension): read-only access, with secrets redacted.
+ * - `config_api`: the configuration.
+ * - `write_points`: writes to any database. `write_points:DB` (an extension) allows only one.
+ *
+ * Each of them allows ping. Unlike in upstream, only administrators can change users, which
+ * prevents privilege escalation.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -13,12 +17,12 @@ export const PERMISSIONS = ["none", "read", "api", "config_api", "write_points",
 
 const WRITE_ONE = "write_points:";
 
-/** Writes to one database, named behind the colon. */
-export type WriteOne = `${typeof WRITE_ONE}${string}`;
+/** Permission to write to the database named after the colon. */
+export type DatabaseWrite = `${typeof WRITE_ONE}${string}`;
 
-export type Permission = (typeof PERMISSIONS)[number] | WriteOne;
+export type Permission = (typeof PERMISSIONS)[number] | DatabaseWrite;
 
-export function writeTo(database: string): WriteOne {
+export function writeTo(database: string): DatabaseWrite {
   return `${WRITE_ONE}${database}`;
 }
 
@@ -29,26 +33,29 @@ export interface Principal {
 }
 
 export function isPermission(word: string): word is Permission {
-  return PERMISSIONS.some((known) => known === word) || isWriteOne(word);
+  return PERMISSIONS.some((known) => known === word) || isDatabaseWrite(word);
 }
 
-function isWriteOne(word: string): word is WriteOne {
+function isDatabaseWrite(word: string): word is DatabaseWrite {
   return word.startsWith(WRITE_ONE) && word.length > WRITE_ONE.length;
 }
 
-/** Everybody is an administrator where there are no users. */
+/** The principal used when authentication is disabled. */
 export function administrator(name: string): Principal {
   return { name, isAdmin: true, permissions: [] };
 }
 
-/** The permissions in their shortest form: none is left out, all three parts are `all`. In a fixed order. */
+/**
+ * Normalizes permissions: removes `none` and redundant entries, merges a complete set into `all`,
+ * and sorts.
+ */
 export function collapse(permissions: readonly Permission[]): readonly Permission[] {
   const given = new Set(permissions);
   const whole = ["api", "config_api", "write_points"] as const;
   if (given.has("all") || whole.every((part) => given.has(part))) return ["all"];
   if (given.has("api")) given.delete("read");
   const parts = PERMISSIONS.filter((part) => part !== "none" && given.has(part));
-  const databases = [...given].filter(isWriteOne).sort(compareBytes);
+  const databases = [...given].filter(isDatabaseWrite).sort(compareBytes);
   return given.has("write_points") ? parts : [...parts, ...databases];
 }
 
@@ -61,7 +68,10 @@ export function privilegeOf(method: string): Privilege | undefined {
   return method === "GET" ? "read" : "write";
 }
 
-/** The first words of paths below the API root that `read` opens. The other paths lead to logs, profiles, users and secrets. */
+/**
+ * The first path segments that `read` allows. The other paths expose logs, profiles, users or
+ * secrets.
+ */
 const READABLE: ReadonlySet<string> = new Set([
   ...(["alerts", "tasks", "task-errors", "templates", "recordings", "replays"] as const),
   ...(["cluster", "measurements", "metrics", "scripts", "udfs", "prometheus"] as const),
@@ -79,21 +89,21 @@ function isReadable(part: string, path: string): boolean {
   return READABLE.has(part) || READABLE_PATHS.has(path);
 }
 
-/** The keys of receivers stand in scripts and in handlers' options. */
-export function seesKeys({ isAdmin, permissions }: Principal): boolean {
+/** True if the user may see the secrets in scripts and handler options. */
+export function canSeeSecrets({ isAdmin, permissions }: Principal): boolean {
   return isAdmin || permissions.includes("api") || permissions.includes("all");
 }
 
-/** May this user do that? `path` is below the API root: `/tasks/x`, `/write`. */
+/** `path` is relative to the API root, such as `/tasks/x` or `/write`. */
 export function isAllowed(user: Principal, privilege: Privilege, path: string): boolean {
   if (user.isAdmin) return true;
   const [, part = ""] = path.split("/");
-  // Everybody may know who he is, and sign out.
+  // Every user may see their own session and sign out.
   if (part === "sessions") return true;
   if (part === "users" && privilege !== "read") return false;
   const given = new Set(user.permissions);
   if (given.has("all")) return true;
-  const writes = given.has("write_points") || user.permissions.some(isWriteOne);
+  const writes = given.has("write_points") || user.permissions.some(isDatabaseWrite);
   switch (part) {
     case "ping":
       return given.has("api") || given.has("read") || given.has("config_api") || writes;
@@ -107,7 +117,7 @@ export function isAllowed(user: Principal, privilege: Privilege, path: string): 
   }
 }
 
-/** May this user, to whom `/write` is open, write to this database? */
+/** The per-database check, which follows the check for `/write`. */
 export function mayWriteTo(user: Principal, database: string): boolean {
   if (user.isAdmin) return true;
   return user.permissions.some(

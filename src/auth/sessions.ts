@@ -1,8 +1,8 @@
 /**
- * Sessions of people at the web pages: a random token stands for a user that has proved who he is.
+ * Web UI sessions, identified by random tokens.
  *
- * Kept in memory only: after a restart people sign in again. A session ends with its password, with its user, and after a
- * time without a request.
+ * They are kept only in memory, so users sign in again after a restart. A session ends when it is
+ * idle, when its user is deleted, or when the password changes.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -13,7 +13,7 @@ const TOKEN_BYTES = 32;
 
 interface Session {
   readonly name: string;
-  /** Hash of the password that opened it. */
+  /** The password hash at sign-in, to detect a password change. */
   readonly hash: string;
   untilMs: number;
 }
@@ -21,39 +21,39 @@ interface Session {
 export class Sessions {
   readonly #clock: Clock;
   readonly #random: Random;
-  /** By token, the one that was opened or used longest ago first. */
-  readonly #open = new Map<string, Session>();
+  /** By token, least recently used first. */
+  readonly #sessions = new Map<string, Session>();
 
   constructor({ clock, random }: { readonly clock: Clock; readonly random: Random }) {
     this.#clock = clock;
     this.#random = random;
   }
 
-  /** A token for the user; the session that was used longest ago makes room. */
+  /** Returns a new token, evicting the least recently used session if necessary. */
   open(name: string, hash: string): string {
-    const [oldest] = this.#open.keys();
-    if (this.#open.size >= SESSIONS_MAX && oldest !== undefined) this.#open.delete(oldest);
+    const [oldest] = this.#sessions.keys();
+    if (this.#sessions.size >= SESSIONS_MAX && oldest !== undefined) this.#sessions.delete(oldest);
     const token = Buffer.from(this.#random.bytes(TOKEN_BYTES)).toString("base64url");
-    this.#open.set(token, { name, hash, untilMs: this.#end() });
+    this.#sessions.set(token, { name, hash, untilMs: this.#expiry() });
     return token;
   }
 
-  /** Gives the session of a token, and prolongs it; `undefined` when there is none or it has ended. */
+  /** Looks up a session and extends it. Returns `undefined` if it is unknown or expired. */
   use(token: string): Omit<Session, "untilMs"> | undefined {
-    const session = this.#open.get(token);
+    const session = this.#sessions.get(token);
     if (session === undefined) return undefined;
-    this.#open.delete(token);
+    this.#sessions.delete(token);
     if (session.untilMs < this.#clock.monoMs()) return undefined;
-    session.untilMs = this.#end();
-    this.#open.set(token, session);
+    session.untilMs = this.#expiry();
+    this.#sessions.set(token, session);
     return session;
   }
 
   close(token: string): void {
-    this.#open.delete(token);
+    this.#sessions.delete(token);
   }
 
-  #end(): number {
+  #expiry(): number {
     return this.#clock.monoMs() + SESSION_IDLE_MS;
   }
 }

@@ -1,10 +1,9 @@
 /**
- * Tokens by which InfluxDB's subscriptions prove that they were created by us: the password of the user
- * `~subscriber` in a subscription's destination.
+ * Stores the tokens with which our InfluxDB subscriptions authenticate, as the password of
+ * `~subscriber`.
  *
- * This file stores, lists and checks the tokens; the code that creates the subscriptions grants and revokes them. A token permits
- * writes to the database of its subscription. It is stored in clear text, because InfluxDB stores it so, too, and the two must be
- * comparable.
+ * A token allows writes to its subscription's database. Tokens are stored in plain text, because
+ * they must be compared with the destinations that InfluxDB lists.
  */
 
 import {
@@ -18,7 +17,7 @@ import {
 import { SUBSCRIPTION_TOKEN_LENGTH_MAX, SUBSCRIPTION_TOKENS_MAX } from "./limits.ts";
 import { type Permission, writeTo } from "./permissions.ts";
 
-/** The databases to which a token permits writes: one, or all with `true`, which earlier releases stored. */
+/** `true` allows all databases. Only earlier releases stored that. */
 type Scope = { readonly database: string } | true;
 
 /** The token is the key. */
@@ -50,17 +49,14 @@ export class SubscriptionTokenStore {
     return [...this.#tokens.keys()];
   }
 
-  /** The permission that a token gives; none for a token that is not ours. */
+  /** Returns `undefined` for an unknown token. */
   permission(token: string): Permission | undefined {
     const scope = this.#tokens.get(token);
     if (scope === undefined) return undefined;
     return scope === true ? "write_points" : writeTo(scope.database);
   }
 
-  /**
-   * Makes a token valid for writes to one database; durable when it resolves. Throws `Error` for one too long or
-   * one too many.
-   */
+  /** Stores a token for one database. Throws `Error` if it is too long or there are too many. */
   async grant(token: string, database: string): Promise<void> {
     if (this.#tokens.has(token)) return;
     if (token === "" || token.length > SUBSCRIPTION_TOKEN_LENGTH_MAX)
@@ -73,7 +69,7 @@ export class SubscriptionTokenStore {
     this.#tokens.set(token, { database });
   }
 
-  /** Makes a token worthless at once, and for good when it resolves. */
+  /** Invalidates a token immediately. The change is durable once the promise resolves. */
   async revoke(token: string): Promise<void> {
     if (!this.#tokens.delete(token)) return;
     await this.#store.commit([remove(subscriptionTokenKind, token)]);

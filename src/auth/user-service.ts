@@ -1,13 +1,13 @@
 /**
- * Users of this daemon: stored with a bcrypt hash, checked with a short memory.
+ * Stores users with bcrypt hashes, and verifies passwords.
  *
- * bcrypt is slow on purpose, and clients send their password with every request; so a password that was
- * right is remembered for an hour as a salted SHA-256, in memory only. Changing or deleting a user forgets
- * it at once. Equal checks that wait together share one, a wrong password is remembered for a minute, and what is
- * left is checked one after the other (`password-check-queue.ts`).
+ * Clients send their password with every request and bcrypt is slow, so a correct password is
+ * cached in memory for an hour as a salted SHA-256. Changing the user invalidates the entry.
+ * Identical concurrent checks are coalesced, failures are cached for a minute, and the rest are
+ * queued (`password-check-queue.ts`).
  *
- * One administrator always remains: the last one can be neither deleted nor made a normal user. While there is none, a request
- * from this machine may create a user without credentials (`http/middleware/authenticate.ts`), so that nobody is locked out.
+ * The last administrator cannot be deleted or demoted. While there is none, a local request may
+ * create a user without credentials (`http/middleware/authenticate.ts`).
  */
 
 import { createHash, timingSafeEqual } from "node:crypto";
@@ -18,15 +18,15 @@ import { suggest } from "#lib/did-you-mean.ts";
 import type { Random } from "#lib/random.ts";
 import { jsonCodec, put, remove, StorageError, type Store } from "#storage/store.ts";
 import {
-  GUESS_MS,
-  GUESSED_NAMES_MAX,
+  FAILED_LOGIN_CACHE_MS,
+  FAILED_LOGINS_MAX,
   PERMISSION_LENGTH_MAX,
   USER_CHANGES_WAITING_MAX,
   USER_NAME_LENGTH_MAX,
   USER_PERMISSIONS_MAX,
   USERS_MAX,
 } from "./limits.ts";
-import { PasswordLine } from "./password-check-queue.ts";
+import { PasswordCheckQueue } from "./password-check-queue.ts";
 import {
   collapse,
   isPermission,
@@ -36,14 +36,13 @@ import {
 } from "./permissions.ts";
 import { Sessions } from "./sessions.ts";
 
-/** The time for which a checked password is remembered, and the number of users with such a password. */
-export const PASSWORD_MEMORY_MS = 60 * 60 * 1000;
-export const PASSWORD_MEMORY_USERS_MAX = 10_000;
+/** The lifetime and size of the cache of verified passwords. */
+export const PASSWORD_CACHE_MS = 60 * 60 * 1000;
+export const PASSWORD_CACHE_USERS_MAX = 10_000;
 
-/** bcrypt takes no more; a longer password is refused rather than cut. */
+/** bcrypt's limit. A longer password is rejected rather than truncated. */
 export const PASSWORD_BYTES_MAX = 72;
 
-/** Random bytes in front of a remembered password. */
 const SALT_BYTES = 16;
 
 const NAME = /^[-._\p{L}0-9@]+$/u;
@@ -55,7 +54,7 @@ const StoredUserSchema = Type.Object({
   hash: Type.String(),
 });
 
-/** A user as stored. The hash never leaves this room. */
+/** The hash never leaves this module. */
 type StoredUser = Readonly<Static<typeof StoredUserSchema>>;
 
 export const userKind = jsonCodec<StoredUser>("users", (input) => {
@@ -71,8 +70,8 @@ export function hasAdministrator(store: Store): boolean {
 }
 
 /**
- * A refused request about users; nothing was changed. `missing`: no such user; `invalid`: the request's fault;
- * `busy`: too much at once, try again.
+ * A rejected request, which changed nothing. `missing`: no such user. `invalid`: a client error.
+ * `busy`: a queue is full.
  */
 export class UserError extends Error {
   override name = "UserError";
@@ -84,20 +83,20 @@ export class UserError extends Error {
   }
 }
 
-/** The change of a user that a request asks for; absent members stay as they are. */
+/** Omitted properties are left unchanged. */
 export interface UserChange {
   readonly password?: string;
   readonly type?: "normal" | "admin";
   readonly permissions?: readonly string[];
 }
 
-export interface UserServices {
+export interface UserServiceDeps {
   readonly store: Store;
   readonly clock: Clock;
   readonly random: Random;
 }
 
-interface Remembered {
+interface CachedLogin {
   readonly hash: string;
   readonly salt: Uint8Array;
   readonly digest: Buffer;
@@ -105,25 +104,25 @@ interface Remembered {
 }
 
 export class UserService {
-  readonly #services: UserServices;
+  readonly #services: UserServiceDeps;
   readonly #cost: number;
-  readonly #memory = new Map<string, Remembered>();
+  readonly #cache = new Map<string, CachedLogin>();
   readonly #checks = new Map<string, Promise<boolean>>();
-  /** Checks that failed, and until when that is believed. */
-  readonly #wrong = new Map<string, number>();
-  readonly #line: PasswordLine;
+  /** Failed checks, with their expiry times. */
+  readonly #failures = new Map<string, number>();
+  readonly #checkQueue: PasswordCheckQueue;
   readonly #sessions: Sessions;
-  /** Salt of the digests that show which checks are equal, so that no password is kept. */
+  /** Salts the digests that identify identical checks, so that no password is kept in memory. */
   readonly #salt: Uint8Array;
   #tail: Promise<unknown> = Promise.resolve();
   #waiting = 0;
 
   /** `bcryptCost` 4 … 31. */
-  constructor(services: UserServices, bcryptCost: number) {
+  constructor(services: UserServiceDeps, bcryptCost: number) {
     this.#services = services;
     this.#cost = bcryptCost;
     this.#salt = services.random.bytes(SALT_BYTES);
-    this.#line = new PasswordLine(services.clock);
+    this.#checkQueue = new PasswordCheckQueue(services.clock);
     this.#sessions = new Sessions(services);
   }
 
@@ -137,7 +136,7 @@ export class UserService {
     return user === undefined ? undefined : principalOf(user);
   }
 
-  /** By name. */
+  /** Sorted by name. */
   list(): readonly Principal[] {
     return this.#services.store
       .table(userKind)
@@ -145,7 +144,7 @@ export class UserService {
       .map(([, user]) => principalOf(user));
   }
 
-  /** Throws `UserError` when the name is taken or anything is wrong with the request. */
+  /** Throws `UserError` if the name is taken or the request is invalid. */
   create(name: string, change: UserChange): Promise<Principal> {
     return this.#change(async () => {
       checkName(name);
@@ -168,7 +167,7 @@ export class UserService {
       const old = this.#stored(name);
       if (old === undefined) throw new UserError("missing", "no user exists");
       const isAdmin = type === undefined ? old.isAdmin : type === "admin";
-      if (!isAdmin) this.#keepAdmin(old, "made a normal user");
+      if (!isAdmin) this.#assertNotLastAdmin(old, "made a normal user");
       const permissions =
         change.permissions === undefined ? old.permissions : readPermissions(change.permissions);
       const hash = password === "" ? old.hash : await this.#hash(password);
@@ -176,30 +175,30 @@ export class UserService {
     });
   }
 
-  /** A missing one is fine. Throws `UserError` for the last administrator. */
+  /** Deleting an unknown user succeeds. Throws `UserError` for the last administrator. */
   delete(name: string): Promise<void> {
     return this.#change(async () => {
       const old = this.#stored(name);
       if (old === undefined) return;
-      this.#keepAdmin(old, "deleted");
-      this.#memory.delete(name);
+      this.#assertNotLastAdmin(old, "deleted");
+      this.#cache.delete(name);
       await this.#services.store.commit([remove(userKind, name)]);
     });
   }
 
   /**
-   * The user, when name and password belong together. Takes as long for unknown names as for known. `address`: who asks,
-   * since addresses take turns. Throws `UserError` `busy` when too many passwords of an address wait.
+   * Returns the user if the password is correct. It takes equally long for unknown names, to
+   * prevent user enumeration. Throws `UserError` if too many checks from `address` are queued.
    */
   async verify(name: string, password: string, address = ""): Promise<Principal | undefined> {
     const user = this.#stored(name);
     if (password === "" || Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return undefined;
-    if (user !== undefined && this.#remembers(user, password)) return principalOf(user);
-    const isRight = await this.#checked(name, password, address);
+    if (user !== undefined && this.#isCached(user, password)) return principalOf(user);
+    const isValid = await this.#checkCoalesced(name, password, address);
     const now = this.#stored(name);
     // The user may have been changed or deleted while the password was checked.
-    if (!isRight || user === undefined || now?.hash !== user.hash) return undefined;
-    this.#remember(now, password);
+    if (!isValid || user === undefined || now?.hash !== user.hash) return undefined;
+    this.#cacheLogin(now, password);
     return principalOf(now);
   }
 
@@ -219,29 +218,30 @@ export class UserService {
     this.#sessions.close(token);
   }
 
-  #checked(name: string, password: string, address: string): Promise<boolean> {
+  #checkCoalesced(name: string, password: string, address: string): Promise<boolean> {
     const hash = this.#stored(name)?.hash;
     const given = digest(this.#salt, password).toString("hex");
     const key = JSON.stringify([hash === undefined ? name : hash, given]);
-    if ((this.#wrong.get(key) ?? 0) > this.#services.clock.monoMs()) return Promise.resolve(false);
+    if ((this.#failures.get(key) ?? 0) > this.#services.clock.monoMs())
+      return Promise.resolve(false);
     const running = this.#checks.get(key);
     if (running !== undefined) return running;
-    const turn = this.#line.check(address, name, () => this.#check(password, hash));
-    if (turn === undefined)
+    const queued = this.#checkQueue.check(address, name, () => this.#check(password, hash));
+    if (queued === undefined)
       throw new UserError("busy", "too many passwords are being verified, try again later");
-    const check = turn
-      .then((isRight) => {
-        if (!isRight) this.#rememberWrong(key);
-        return isRight;
+    const check = queued
+      .then((isValid) => {
+        if (!isValid) this.#cacheFailure(key);
+        return isValid;
       })
       .finally(() => this.#checks.delete(key));
     this.#checks.set(key, check);
     return check;
   }
 
-  #rememberWrong(key: string): void {
-    if (this.#wrong.size >= GUESSED_NAMES_MAX) this.#wrong.clear();
-    this.#wrong.set(key, this.#services.clock.monoMs() + GUESS_MS);
+  #cacheFailure(key: string): void {
+    if (this.#failures.size >= FAILED_LOGINS_MAX) this.#failures.clear();
+    this.#failures.set(key, this.#services.clock.monoMs() + FAILED_LOGIN_CACHE_MS);
   }
 
   async #check(password: string, hash: string | undefined): Promise<boolean> {
@@ -249,7 +249,7 @@ export class UserService {
     try {
       return await Bun.password.verify(password, wanted, "bcrypt");
     } catch {
-      // A stored hash that bcrypt does not understand lets nobody in.
+      // An invalid stored hash never matches.
       return false;
     }
   }
@@ -259,12 +259,12 @@ export class UserService {
     return rows.map(([, user]) => user).filter((user) => user.isAdmin);
   }
 
-  #keepAdmin(user: StoredUser, what: string): void {
+  #assertNotLastAdmin(user: StoredUser, what: string): void {
     if (user.isAdmin && this.#admins().length === 1)
       throw invalid(`the last admin cannot be ${what}`);
   }
 
-  /** One change after the other, so that what was checked still holds when it is stored. */
+  /** Serializes changes, so that validation and storing are atomic. */
   async #change<T>(work: () => Promise<T>): Promise<T> {
     if (this.#waiting >= USER_CHANGES_WAITING_MAX)
       throw new UserError(
@@ -286,7 +286,7 @@ export class UserService {
   }
 
   async #save(user: StoredUser): Promise<Principal> {
-    this.#memory.delete(user.name);
+    this.#cache.delete(user.name);
     await this.#services.store.commit([put(userKind, user.name, user)]);
     return principalOf(user);
   }
@@ -305,21 +305,21 @@ export class UserService {
     return this.#decoyHash;
   }
 
-  #remembers(user: StoredUser, password: string): boolean {
-    const known = this.#memory.get(user.name);
+  #isCached(user: StoredUser, password: string): boolean {
+    const known = this.#cache.get(user.name);
     if (known === undefined || known.hash !== user.hash) return false;
     if (known.untilMs < this.#services.clock.monoMs()) return false;
     return timingSafeEqual(digest(known.salt, password), known.digest);
   }
 
-  #remember(user: StoredUser, password: string): void {
-    if (this.#memory.size >= PASSWORD_MEMORY_USERS_MAX) this.#memory.clear();
+  #cacheLogin(user: StoredUser, password: string): void {
+    if (this.#cache.size >= PASSWORD_CACHE_USERS_MAX) this.#cache.clear();
     const salt = this.#services.random.bytes(SALT_BYTES);
-    this.#memory.set(user.name, {
+    this.#cache.set(user.name, {
       hash: user.hash,
       salt,
       digest: digest(salt, password),
-      untilMs: this.#services.clock.monoMs() + PASSWORD_MEMORY_MS,
+      untilMs: this.#services.clock.monoMs() + PASSWORD_CACHE_MS,
     });
   }
 }

@@ -29,7 +29,7 @@ function runnable({ flags = {}, run }: Pick<Verb, "flags" | "run">): Runnable {
 /** Creates a command from its spec. A command with verbs accepts the flags of all its verbs. */
 export function command({
   verbs = {},
-  positionals: words = NO_POSITIONALS,
+  positionals = NO_POSITIONALS,
   flags = {},
   ...spec
 }: CommandSpec): Command {
@@ -42,7 +42,7 @@ export function command({
     ...about,
     ...runnable({ flags, run }),
     meta: { name, description, hidden },
-    positionals: words,
+    positionals,
   };
   const all = Object.entries(verbs);
   if (all.length === 0) return own;
@@ -58,14 +58,14 @@ export function command({
 /** Rejects with `UsageError` for invalid arguments, or with the command's own error. */
 export async function dispatch(
   { subCommands = {}, default: defaultVerb = "", ...own }: Command,
-  { flags, positionals: words }: ParsedArgv,
+  { flags, positionals }: ParsedArgv,
   data: CommandContext,
 ): Promise<void> {
-  const [verb = defaultVerb, ...more] = words;
+  const [verb = defaultVerb, ...more] = positionals;
   const found = Object.hasOwn(subCommands, verb) ? subCommands[verb] : undefined;
   const runs = found ?? own;
   const known = Object.keys(runs.flags);
   for (const name of flags.keys()) if (!known.includes(name)) throw unknownFlag(name, known);
-  const rawArgs = cittyArgv({ flags, positionals: found === undefined ? words : more });
+  const rawArgs = cittyArgv({ flags, positionals: found === undefined ? positionals : more });
   await runCommand(runs, { rawArgs, data });
 }

@@ -116,7 +116,7 @@ interface RunDeps {
 async function runCommand(
   command: Command,
   args: readonly string[],
-  { flags, environment, output, errors: refuse, dryRun }: RunDeps,
+  { flags, environment, output, errors, dryRun }: RunDeps,
 ): Promise<number> {
   let client: ApiClient | undefined;
   const { requestTimeoutMs } = command;
@@ -140,7 +140,7 @@ async function runCommand(
     if (command.offline !== true) client = connected();
   } catch (error) {
     const code = error instanceof UrlError ? EXIT_BAD_URL : EXIT_NO_COMMAND;
-    return failed(refuse.plain(errorMessage(error), code));
+    return failed(errors.plain(errorMessage(error), code));
   }
   try {
     await dispatch(command, parseArgv(args, command.flags, "anywhere"), context);
@@ -149,8 +149,8 @@ async function runCommand(
     if (error instanceof ProblemsFound) return EXIT_PROBLEMS;
     if (error instanceof DifferencesFound) return EXIT_DIFFERENCES;
     if (error instanceof UsageError)
-      return failed(refuse.usage(withDryRun(error.message, command), synopsisOf(command, args[0])));
-    return failed(refuse.failed(error));
+      return failed(errors.usage(withDryRun(error.message, command), synopsisOf(command, args[0])));
+    return failed(errors.failed(error));
   }
 }
 

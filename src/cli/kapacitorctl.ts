@@ -64,7 +64,7 @@ export async function runKapacitorctl(
     const dry = extractDryRun(taken.rest);
     const line = parseArgv(dry.rest, { ...FLAGS, ...member.flags }, "anywhere");
     const flags = toFlags(line, FLAGS);
-    const [name, ...words] = line.positionals;
+    const [name, ...positionals] = line.positionals;
     const help = requestedHelp(line.positionals, flags);
     if (help !== undefined) {
       environment.out(`${help}\n`);
@@ -82,7 +82,7 @@ export async function runKapacitorctl(
       output,
       ...(dryRun === undefined ? { api } : { api: readOnlyClient(api, dryRun), dryRun }),
     };
-    await dispatch(command, { flags: own, positionals: words }, context);
+    await dispatch(command, { flags: own, positionals }, context);
     if (dryRun !== undefined) environment.out(formatSteps(dryRun, output));
     return EXIT_OK;
   } catch (error) {

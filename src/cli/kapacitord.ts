@@ -244,7 +244,7 @@ async function config(flags: Flags, shell: DaemonShell): Promise<number> {
     return 0;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    for (const { message } of error.mistakes) shell.err(`config: ${message}\n`);
+    for (const { message } of error.errors) shell.err(`config: ${message}\n`);
     return 1;
   }
 }
@@ -257,12 +257,12 @@ async function check(path: string, flags: Flags, shell: DaemonShell): Promise<nu
   const { startMistakes } = await import("#daemon/preflight.ts");
   const { endpointTemplateWarnings } = await import("#daemon/endpoint-templates.ts");
   try {
-    const { config, notes } = load(flags, path, { shell, rooted: false, judge: startMistakes });
+    const { config, notes } = load(flags, path, { shell, rooted: false, validate: startMistakes });
     for (const note of [...notes, ...endpointTemplateWarnings(config.httppost)])
       shell.err(`note: ${note}\n`);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    for (const { brief } of error.mistakes) shell.err(`${brief}\n`);
+    for (const { brief } of error.errors) shell.err(`${brief}\n`);
     return 1;
   }
   shell.out(`${path} is right\n`);
@@ -276,7 +276,7 @@ function load(
   options: {
     readonly shell: DaemonShell;
     readonly rooted: boolean;
-    readonly judge?: NonNullable<LoadOptions["judge"]>;
+    readonly validate?: NonNullable<LoadOptions["validate"]>;
   },
 ): LoadedConfig {
   const { environment } = options.shell;
@@ -290,7 +290,7 @@ function load(
   return loadConfig({
     environment,
     exists: existsSync,
-    ...(options.judge === undefined ? {} : { judge: options.judge }),
+    ...(options.validate === undefined ? {} : { validate: options.validate }),
     ...(path === undefined ? {} : { file: readConfigFile(path) }),
     ...(path === undefined || options.rooted ? { root: userRoot(environment) } : {}),
     flags: {
@@ -363,7 +363,7 @@ async function start(flags: Flags, shell: DaemonShell, limits: Limits): Promise<
   shell.err(`${startupLine(systemClock.now().ms, using)}\n`);
   const { startMistakes } = await import("#daemon/preflight.ts");
   const read = (): LoadedConfig =>
-    load(flags, path, { shell, rooted: false, judge: startMistakes });
+    load(flags, path, { shell, rooted: false, validate: startMistakes });
   let loaded: LoadedConfig;
   try {
     loaded = read();

@@ -1,15 +1,16 @@
 /**
- * The cluster's settings with zeros replaced, milliseconds instead of durations, and addresses completed.
+ * Resolves the cluster settings: fills in defaults and addresses, and converts durations to
+ * milliseconds.
  *
- * Where zero stands for a value of the membership protocol itself, the key is left out here, so that the
- * protocol's own defaults stay the only place that knows it.
+ * Unset options of the membership protocol are omitted, so that its defaults are defined in one
+ * place.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
 import type { DaemonConfig } from "./daemon-config.ts";
 import { splitAddress } from "./sections/shared.ts";
 
-/** The values for zero in settings that do not belong to the membership protocol, ms. */
+/** Defaults for settings outside the membership protocol. */
 const DELAY_PER_MEMBER_MS = 10_000;
 const FULL_SYNC_INTERVAL_MS = 5 * 60 * 1000;
 
@@ -34,7 +35,7 @@ export interface ClusterSettings {
   readonly apiAdvertise: string;
   readonly roles: readonly string[];
   readonly zone: string;
-  /** Only what is set; the rest is the protocol's own default. */
+  /** Only the options that are set. */
   readonly protocol: {
     readonly gossipMembers?: number;
     readonly gossipIntervalMs?: number;
@@ -46,7 +47,7 @@ export interface ClusterSettings {
     readonly deadTimeMs?: number;
     readonly packetMax?: number;
   };
-  /** 32 bytes each; the first seals. */
+  /** 32 bytes each. The first key encrypts. */
   readonly encryptionKeys: readonly Uint8Array[];
   readonly acceptPlain: boolean;
   /** Files for TLS between members; absent: plain TCP. */
@@ -99,13 +100,13 @@ export function rpcTlsFiles(rpc: DaemonConfig["rpc"]): RpcTlsFiles | undefined {
   };
 }
 
-/** The settings of `[cluster]` that a running member accepts. */
+/** The settings of `[cluster]` that can change without a restart. */
 export type LiveClusterSettings = Pick<
   ClusterSettings,
   "protocol" | "encryptionKeys" | "acceptPlain"
 >;
 
-/** The keys that it comes from. */
+/** The configuration keys behind `LiveClusterSettings`. */
 export const LIVE_CLUSTER_KEYS = [
   "gossip-members",
   "gossip-interval",

@@ -1,11 +1,11 @@
 /**
- * Errors in the configuration. Nothing was started, and a new attempt fails until somebody has corrected them.
+ * Configuration errors.
  *
- * The message is complete, a line for each mistake. A mistake in the file names file, line, column, section and key and
- * says what was expected; mistakes of the environment and of values that contradict each other keep the original's texts.
+ * The message has one line per error. Errors in the file give the position, the key and the
+ * expected value. Errors in environment variables and validation errors keep upstream's texts.
  */
 
-import type { Place } from "./toml/locate.ts";
+import type { FilePosition } from "./toml/locate.ts";
 
 export interface ConfigErrorOptions {
   /** The key as in the file, with its sub-tables: `headers.x`. */
@@ -13,8 +13,8 @@ export interface ConfigErrorOptions {
   readonly section?: string;
   /** The origin of the value: a file with line and column, or an environment variable. */
   readonly source?: string;
-  readonly place?: Place | undefined;
-  /** The message without the words for what the start was doing; the message when absent. */
+  readonly position?: FilePosition | undefined;
+  /** The message without its prefix, such as `parse config:`. The default is `message`. */
   readonly brief?: string;
 }
 
@@ -23,7 +23,7 @@ export class ConfigError extends Error {
   readonly section: string | undefined;
   readonly key: string | undefined;
   readonly source: string | undefined;
-  readonly place: Place | undefined;
+  readonly position: FilePosition | undefined;
   readonly brief: string;
 
   constructor(message: string, options: ConfigErrorOptions = {}) {
@@ -31,47 +31,47 @@ export class ConfigError extends Error {
     this.section = options.section;
     this.key = options.key;
     this.source = options.source;
-    this.place = options.place;
+    this.position = options.position;
     this.brief = options.brief ?? message;
   }
 
-  /** Every mistake on its own. */
-  get mistakes(): readonly ConfigError[] {
+  /** The individual errors. */
+  get errors(): readonly ConfigError[] {
     return [this];
   }
 }
 
 class ConfigErrors extends ConfigError {
-  readonly #mistakes: readonly ConfigError[];
+  readonly #errors: readonly ConfigError[];
 
-  constructor(mistakes: readonly ConfigError[]) {
-    super(mistakes.map(({ message }) => message).join("\n"), {
-      brief: mistakes.map(({ brief }) => brief).join("\n"),
+  constructor(errors: readonly ConfigError[]) {
+    super(errors.map(({ message }) => message).join("\n"), {
+      brief: errors.map(({ brief }) => brief).join("\n"),
     });
-    this.#mistakes = mistakes;
+    this.#errors = errors;
   }
 
-  override get mistakes(): readonly ConfigError[] {
-    return this.#mistakes;
+  override get errors(): readonly ConfigError[] {
+    return this.#errors;
   }
 }
 
-/** Throws all mistakes as one, in the order of the file; returns when there are none. */
-export function throwMistakes(mistakes: readonly ConfigError[]): void {
+/** Throws the errors as one, sorted by position. Does nothing if there are none. */
+export function throwErrors(errors: readonly ConfigError[]): void {
   const last = Number.MAX_SAFE_INTEGER;
-  const sorted = mistakes.toSorted(
+  const sorted = errors.toSorted(
     (a, b) =>
-      (a.place?.line ?? last) - (b.place?.line ?? last) ||
-      (a.place?.column ?? last) - (b.place?.column ?? last),
+      (a.position?.line ?? last) - (b.position?.line ?? last) ||
+      (a.position?.column ?? last) - (b.position?.column ?? last),
   );
   const [first] = sorted;
   if (first !== undefined) throw sorted.length === 1 ? first : new ConfigErrors(sorted);
 }
 
-/** A place in the configuration: section, list index, key, sub-key. */
+/** A path in the configuration: section, list index, key and sub-key. */
 export type ConfigPath = readonly (string | number)[];
 
-/** A value that its field refuses; the loader turns it into a `ConfigError` with file and line. */
+/** An invalid value. The loader adds the file position and converts it to a `ConfigError`. */
 export class FieldError extends Error {
   override name = "FieldError";
   readonly path: ConfigPath;

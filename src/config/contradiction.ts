@@ -1,24 +1,24 @@
-/** Values that contradict each other, with the place of what they name. */
+/** Converts validation problems to errors with a file position. */
 
 import { ConfigError } from "./config-error.ts";
 import { FILE_START, type ReadConfig } from "./read-file.ts";
 import type { Problem, Section } from "./section.ts";
-import type { Place } from "./toml/locate.ts";
+import type { FilePosition } from "./toml/locate.ts";
 
-interface Around {
+interface ErrorContext {
   readonly section: Section;
   readonly read: ReadConfig;
-  /** The file's; `undefined` when there is none. */
+  /** The configuration file, if there is one. */
   readonly path: string | undefined;
 }
 
-/** The original's words, because people search for them. */
-export function contradiction(problem: Problem, around: Around): ConfigError {
+/** The text is upstream's, because people search for it. */
+export function validationError(problem: Problem, context: ErrorContext): ConfigError {
   const { text } = problem;
-  const { section, read, path } = around;
+  const { section, read, path } = context;
   const isWritten = section.name === "" || read.mentioned.has(section.name);
-  const place = path === undefined || !isWritten ? undefined : placeOf(problem, around);
-  const source = place === undefined ? undefined : `${path}:${place.line}:${place.column}`;
+  const position = path === undefined || !isWritten ? undefined : positionOf(problem, context);
+  const source = position === undefined ? undefined : `${path}:${position.line}:${position.column}`;
   const brief = source === undefined ? text : `${source}: ${text}`;
   const message =
     `create server: invalid configuration: ${brief}. To generate a valid configuration file run ` +
@@ -26,13 +26,16 @@ export function contradiction(problem: Problem, around: Around): ConfigError {
   return new ConfigError(message, {
     section: section.name,
     brief,
-    place,
+    position,
     ...(source === undefined ? {} : { source }),
   });
 }
 
-/** Of the first key that the text names and the file has, or of the section. */
-function placeOf({ text, element = 0, key }: Problem, { section, read }: Around): Place {
+/** The position of the first key that the problem mentions and the file sets, or of the section. */
+function positionOf(
+  { text, element = 0, key }: Problem,
+  { section, read }: ErrorContext,
+): FilePosition {
   const written = read.mentioned.get(section.name);
   const root = written === undefined ? [] : [written];
   const start = section.list === undefined ? root : [...root, element];
@@ -41,10 +44,10 @@ function placeOf({ text, element = 0, key }: Problem, { section, read }: Around)
     .map((key) => ({ key, at: text.search(new RegExp(`(?<![\\w-])${key}(?![\\w-])`)) }))
     .filter(({ at }) => at >= 0)
     .toSorted((a, b) => a.at - b.at);
-  // A list of one may be written as a table.
+  // A list with one element may be written as a plain table.
   const paths = [key ?? [], ...named.map((one) => one.key)].flat().flatMap((name) => [
     [...start, name],
     [...root, name],
   ]);
-  return read.placeOf(paths.find(read.isWritten) ?? start) ?? FILE_START;
+  return read.positionOf(paths.find(read.isWritten) ?? start) ?? FILE_START;
 }

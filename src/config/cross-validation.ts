@@ -1,4 +1,4 @@
-/** Contradictions between sections that are valid by themselves. */
+/** Validation across sections. */
 
 import type { Draft } from "./decode.ts";
 import type { ConfigDraft } from "./read-file.ts";
@@ -16,13 +16,16 @@ interface Listener {
   readonly port: number;
 }
 
-/** Two parts that want one port and cannot both start: nothing else would say which two. */
+/**
+ * Finds listeners that are configured for the same port. The bind error at startup would not say
+ * which two they are.
+ */
 export function portProblems(draft: ConfigDraft): Iterable<SectionProblem> {
   const { http, gossip, rpc, udp } = listenersOf(draft);
   return [
-    ...clashes([...http, ...gossip]),
-    ...clashes([...http, ...rpc]),
-    ...clashes([...gossip, ...udp]),
+    ...portConflicts([...http, ...gossip]),
+    ...portConflicts([...http, ...rpc]),
+    ...portConflicts([...gossip, ...udp]),
   ];
 }
 
@@ -43,21 +46,24 @@ function listenersOf(draft: ConfigDraft) {
   };
 }
 
-function* clashes(listeners: readonly Listener[]): Generator<SectionProblem, void> {
+function* portConflicts(listeners: readonly Listener[]): Generator<SectionProblem, void> {
   for (const [i, { section, element, host, port }] of listeners.entries()) {
     const other = listeners
       .slice(0, i)
-      .find((one) => one.port === port && (one.host === host || isAny(one.host) || isAny(host)));
+      .find(
+        (one) =>
+          one.port === port && (one.host === host || isWildcard(one.host) || isWildcard(host)),
+      );
     if (other === undefined) continue;
     const text = `${section}: bind-address: port ${port} is that of [${other.section}] bind-address`;
     yield { section, element, text };
   }
 }
 
-const isAny = (host: string): boolean => ["", "0.0.0.0", "::"].includes(host);
+const isWildcard = (host: string): boolean => ["", "0.0.0.0", "::"].includes(host);
 
-/** Settings that do nothing because another section lacks theirs; a start goes on. */
-export function idleSettings(draft: ConfigDraft): readonly string[] {
+/** Warnings about settings that have no effect without a setting in another section. */
+export function ineffectiveSettings(draft: ConfigDraft): readonly string[] {
   const [http = {}] = elementsOf(draft, "http");
   const [auth = {}] = elementsOf(draft, "auth");
   const unsigned = elementsOf(draft, "influxdb").filter(
@@ -65,8 +71,10 @@ export function idleSettings(draft: ConfigDraft): readonly string[] {
   );
   const { gossip, rpc } = listenersOf(draft);
   return [
-    // A member that is alone runs all the same.
-    ...[...clashes([...gossip, ...rpc])].map(({ text }) => `${text}; no members can be added`),
+    // Only a warning, because a standalone server runs without these listeners.
+    ...[...portConflicts([...gossip, ...rpc])].map(
+      ({ text }) => `${text}; no members can be added`,
+    ),
     ...(auth["enabled"] === true && http["auth-enabled"] === false
       ? ["[auth] enabled asks nobody for a password while [http] auth-enabled is off"]
       : []),

@@ -1,8 +1,8 @@
 /**
- * Parsed TOML (or JSON) into values, field by field.
+ * Decodes parsed TOML or JSON field by field.
  *
- * Everything is checked: unknown keys, wrong types, bad durations, numbers out of range. A mistake is a `FieldError`
- * with its path and what was expected instead; the first one ends the reading, unless somebody collects them.
+ * Unknown keys, wrong types and out-of-range values become a `FieldError`. Decoding stops at the
+ * first error unless the caller collects them.
  */
 
 import type { TSchema } from "@sinclair/typebox";
@@ -18,20 +18,20 @@ import type { Field, Fields } from "./field.ts";
 /** Values under construction; frozen at the end of loading. */
 export type Draft = Record<string, unknown>;
 
-/** Takes a mistake; when it returns, the key is left as it was and the reading goes on. */
-export type TakeMistake = (mistake: FieldError) => void;
+/** Receives an error. If it returns, the key keeps its old value and decoding continues. */
+export type ErrorSink = (error: FieldError) => void;
 
-const refuse: TakeMistake = (mistake) => {
-  throw mistake;
+const throwError: ErrorSink = (error) => {
+  throw error;
 };
 
-/** Lays `raw` over a copy of `base`. Mistakes in keys go to `take`, which may throw them, as it does by default. */
+/** Merges `raw` into a copy of `base`. Errors go to `onError`, which throws by default. */
 export function decodeTable(
   fields: Fields,
   raw: unknown,
   base: unknown,
   path: ConfigPath,
-  take: TakeMistake = refuse,
+  onError: ErrorSink = throwError,
 ): Draft {
   if (!isTable(raw)) throw new FieldError(path, `expected a table, found ${describe(raw)}`);
   const draft: Draft = { ...(base as Draft) };
@@ -41,35 +41,35 @@ export function decodeTable(
     const spec = key === "" ? undefined : fields[key];
     const at = [...path, written];
     if (spec === undefined) {
-      take(unknownKey(at, written, keys));
+      onError(unknownKey(at, written, keys));
       continue;
     }
     try {
-      const decoded = decodeField(spec, value, draft[key], at, take);
+      const decoded = decodeField(spec, value, draft[key], at, onError);
       draft[key] = isMap(spec) ? { ...(draft[key] as Draft), ...(decoded as Draft) } : decoded;
     } catch (error) {
       if (!(error instanceof FieldError)) throw error;
-      take(error);
+      onError(error);
     }
   }
   return draft;
 }
 
-/** Its keys are the user's; those of a file join those of the default, as with fixed keys. */
+/** Maps have user-defined keys, which are merged with those of the default. */
 function isMap({ shape }: Field<unknown>): boolean {
   return shape.kind === "text-map" || shape.kind === "texts-map";
 }
 
-/** Decodes one value; `base` is what stands there now: an empty text leaves it, sub-tables are laid over it. */
+/** Decodes one value. `base` is the current value, into which sub-tables are merged. */
 export function decodeField(
   spec: Field<unknown>,
   raw: unknown,
   base: unknown,
   path: ConfigPath,
-  take: TakeMistake = refuse,
+  onError: ErrorSink = throwError,
 ): unknown {
   const { shape } = spec;
-  // Files that tools write have `timeout = ""` for what nobody set.
+  // Generated files often have `timeout = ""` for unset values.
   if (raw === "" && base !== undefined && !Value.Check(spec.schema, raw)) return base;
   switch (shape.kind) {
     case "text":
@@ -84,9 +84,9 @@ export function decodeField(
     case "duration":
       return checked(spec.schema, durationOf(raw, spec, path), spec, path);
     case "table":
-      return decodeTable(shape.fields, raw, base, path, take);
+      return decodeTable(shape.fields, raw, base, path, onError);
     case "table-map":
-      return decodeTableMap(shape.fields, raw, { spec, path, take });
+      return decodeTableMap(shape.fields, raw, { spec, path, onError });
   }
 }
 
@@ -96,14 +96,14 @@ function decodeTableMap(
   {
     spec,
     path,
-    take,
-  }: { readonly spec: Field<unknown>; readonly path: ConfigPath; readonly take: TakeMistake },
+    onError,
+  }: { readonly spec: Field<unknown>; readonly path: ConfigPath; readonly onError: ErrorSink },
 ): Draft {
-  if (!isTable(raw)) throw refused(spec, raw, path);
+  if (!isTable(raw)) throw unexpectedValue(spec, raw, path);
   const zero = Object.entries(fields).map(([key, { zero }]) => [key, zero] as const);
   const base = Object.fromEntries(zero);
   const tables = Object.entries(raw).map(
-    ([name, value]) => [name, decodeTable(fields, value, base, [...path, name], take)] as const,
+    ([name, value]) => [name, decodeTable(fields, value, base, [...path, name], onError)] as const,
   );
   return Object.fromEntries(tables);
 }
@@ -114,11 +114,11 @@ function checked(schema: TSchema, value: unknown, spec: Field<unknown>, path: Co
   } else if (Value.Check(schema, value)) {
     return isTable(value) ? structuredClone(value) : value;
   }
-  throw refused(spec, value, path);
+  throw unexpectedValue(spec, value, path);
 }
 
-function refused(spec: Field<unknown>, found: unknown, path: ConfigPath): FieldError {
-  // A secret of the wrong type is still a secret.
+function unexpectedValue(spec: Field<unknown>, found: unknown, path: ConfigPath): FieldError {
+  // Never show a secret, even if it has the wrong type.
   const shown = spec.redacted && typeof found === "string" ? "a string" : describe(found);
   return new FieldError(path, `expected ${spec.expected}, found ${shown}`);
 }
@@ -127,7 +127,7 @@ function numberText(raw: unknown): unknown {
   return typeof raw === "number" || typeof raw === "bigint" ? String(raw) : raw;
 }
 
-/** Floats may be written as integers that only a bigint holds. */
+/** The parser returns a large integer as a bigint, even for a float field. */
 function plainNumber(raw: unknown): unknown {
   return typeof raw === "bigint" ? Number(raw) : raw;
 }
@@ -141,7 +141,7 @@ function durationOf(raw: unknown, spec: Field<unknown>, path: ConfigPath): Durat
   } else if (typeof raw === "number" && Number.isSafeInteger(raw)) {
     return raw;
   }
-  throw refused(spec, raw, path);
+  throw unexpectedValue(spec, raw, path);
 }
 
 export function isTable(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -150,7 +150,7 @@ export function isTable(value: unknown): value is Readonly<Record<string, unknow
 
 const SHOWN_LENGTH_MAX = 60;
 
-/** A found value in an error message: what it is and, when short, the value itself. */
+/** Describes a value for an error message. */
 export function describe(value: unknown): string {
   if (typeof value === "string") {
     const shown = value.length > SHOWN_LENGTH_MAX ? `${value.slice(0, SHOWN_LENGTH_MAX)}…` : value;

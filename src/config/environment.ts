@@ -1,9 +1,9 @@
 /**
- * Environment variables over the file: `KAPACITOR_<SECTION>_<KEY>`, with indexes into what exists already.
+ * Applies environment variables of the form `KAPACITOR_<SECTION>_<KEY>`.
  *
- * A variable that names nothing is ignored, so is an empty one. Lists of strings grow by the next index, tables of strings
- * and of such lists take new keys; elements of sections are only changed, and a variable for one that is not there is noted.
- * The error texts are the original's, Go type and field names included, because people search for them.
+ * Unknown and empty variables are ignored. Variables can append to lists of strings and add keys to
+ * maps, but cannot add elements to a section. Error texts are upstream's, including the Go names,
+ * because people search for them.
  */
 
 import { nearestName } from "#lib/did-you-mean.ts";
@@ -20,14 +20,14 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 const PREFIX = "KAPACITOR";
 
-/** Changes the draft in place. Gives what cannot be applied, each with the line for the operator. */
+/** Modifies the draft in place and returns the errors. */
 export function applyEnvironment(
   draft: ConfigDraft,
   variables: Environment,
   declared: { readonly globals: Section; readonly sections: readonly Section[] },
 ): readonly ConfigError[] {
-  const mistakes: ConfigError[] = [];
-  const given = { variables, mistakes };
+  const errors: ConfigError[] = [];
+  const given = { variables, errors };
   for (const section of [declared.globals, ...declared.sections]) {
     const prefix = prefixOf(section.name);
     const value = draft.get(section.name);
@@ -42,24 +42,23 @@ export function applyEnvironment(
     if (section.list?.implicitIndex === true && value.length === 1 && only !== undefined)
       applyFields(section.fields, only, prefix, given);
   }
-  return mistakes;
+  return errors;
 }
 
-/** Is there a variable for a key of a section, or for any of its keys? */
-export function givesVariable(variables: Environment, section: string, key?: string): boolean {
+/** True if a variable sets this key, or any key of the section if `key` is omitted. */
+export function hasVariable(variables: Environment, section: string, key?: string): boolean {
   const prefix = `${prefixOf(section)}_`;
   if (key !== undefined) return (variables[prefix + variable(key)] ?? "") !== "";
   return Object.keys(variables).some((name) => name.startsWith(prefix) && variables[name] !== "");
 }
 
-/** The variables to apply, and the list that gets the refusals. */
-interface Given {
+interface EnvironmentContext {
   readonly variables: Environment;
-  readonly mistakes: ConfigError[];
+  readonly errors: ConfigError[];
 }
 
-/** Variables that mean an element which no file has: they do nothing, and somebody waits for it. */
-export function idleVariables(
+/** Warns about variables for a section element that does not exist. */
+export function ineffectiveVariables(
   draft: ConfigDraft,
   environment: Environment,
   sections: readonly Section[],
@@ -78,7 +77,10 @@ export function idleVariables(
   });
 }
 
-/** Variables that hardly differ from one that means a key. Others may be those of another program, as containers get them. */
+/**
+ * Warns about variables that are close to a known name. Others may belong to another program, as in
+ * containers.
+ */
 export function misspeltVariables(
   environment: Environment,
   sections: readonly Section[],
@@ -91,7 +93,7 @@ export function misspeltVariables(
     const keys = Object.keys(fields).map(variable);
     return names.flatMap((given) => {
       const key = given.startsWith(prefix) ? given.slice(prefix.length) : "";
-      // Lists and tables go on behind their name.
+      // The variables of lists and tables have a suffix after the key.
       if (key === "" || keys.some((one) => key === one || key.startsWith(`${one}_`))) return [];
       const near = nearestName(key, keys);
       return near === undefined ? [] : [`${given} has no effect; did you mean ${prefix}${near}?`];
@@ -99,7 +101,7 @@ export function misspeltVariables(
   });
 }
 
-/** Most daemons have none, and their start need not look at each key of each section. */
+/** Usually empty, which lets startup skip the checks. */
 function ownNames(environment: Environment): readonly string[] {
   return Object.keys(environment).filter((name) => name.startsWith(`${PREFIX}_`));
 }
@@ -111,14 +113,19 @@ function variable(name: string): string {
   return name.toUpperCase().replaceAll("-", "_");
 }
 
-function applyFields(fields: Fields, draft: Draft, prefix: string, given: Given): void {
+function applyFields(
+  fields: Fields,
+  draft: Draft,
+  prefix: string,
+  given: EnvironmentContext,
+): void {
   for (const [key, spec] of Object.entries(fields)) {
     const target = { key, name: `${prefix}_${variable(key)}`, given };
     try {
       draft[key] = applyField(spec, draft[key], target);
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      given.mistakes.push(error);
+      given.errors.push(error);
     }
   }
 }
@@ -128,7 +135,7 @@ interface Target {
   readonly key: string;
   /** The variable. */
   readonly name: string;
-  readonly given: Given;
+  readonly given: EnvironmentContext;
 }
 
 function applyField(spec: Field<unknown>, value: unknown, target: Target): unknown {
@@ -171,7 +178,7 @@ function applyTexts(texts: readonly unknown[], { name, given }: Target): unknown
   }
 }
 
-/** Keys are the user's, case and all: `…_SUBSCRIPTIONS_telegraf_0`. */
+/** Map keys keep their case, as in `…_SUBSCRIPTIONS_telegraf_0`. */
 function applyTextsMap(
   lists: Readonly<Record<string, unknown>>,
   target: Target,
@@ -227,11 +234,11 @@ function parseScalar(spec: Field<unknown>, given: string, target: Target): unkno
 function scalar(spec: Field<unknown>, given: string, target: Target): unknown {
   switch (spec.shape.kind) {
     case "flag":
-      return parseGoBool(given) ?? refuse(target, "bool", given);
+      return parseGoBool(given) ?? throwInvalid(target, "bool", given);
     case "integer":
-      return parseGoInt(given) ?? refuse(target, "int", given);
+      return parseGoInt(given) ?? throwInvalid(target, "int", given);
     case "float":
-      return parseGoFloat(given) ?? refuse(target, "float64", given);
+      return parseGoFloat(given) ?? throwInvalid(target, "float64", given);
     case "duration":
       if (parseGoDuration(given) !== undefined) return given;
       throw new ConfigError(
@@ -243,7 +250,7 @@ function scalar(spec: Field<unknown>, given: string, target: Target): unknown {
   }
 }
 
-function refuse(target: Target, type: string, given: string): never {
+function throwInvalid(target: Target, type: string, given: string): never {
   const field = goFieldName(target.key);
   throw new ConfigError(
     `apply env config: failed to apply ${target.name} to ${field} using type ${type} and value '${given}'`,

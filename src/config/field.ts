@@ -1,9 +1,9 @@
 /**
- * Fields: the kinds of value a configuration key can have.
+ * Constructors for configuration fields.
  *
- * One constructor per kind gives the TypeScript type, the TypeBox schema of the value as it is written, the
- * compiled default, and the zero that elements of longer lists start from. Reading, printing and environment
- * overrides all switch over the same closed union, so a new kind is found by the compiler everywhere.
+ * Each gives a field's TypeScript type, schema and defaults. Decoding, printing and environment
+ * overrides all switch over `FieldShape`, so the compiler finds every place that a new kind
+ * affects.
  */
 
 import { type TSchema, Type } from "@sinclair/typebox";
@@ -28,23 +28,26 @@ export interface Field<T> {
   readonly schema: TSchema;
   /** Compiled default, used where the configuration says nothing. */
   readonly initial: T;
-  /** The initial value in the only element of a list, where a file has one; mostly `initial`. */
+  /** The default in a list section with a single element. Usually the same as `initial`. */
   readonly lone: T;
-  /** The initial value in elements of a list of two or more. */
+  /** The default in a list section with two or more elements. */
   readonly zero: T;
-  /** The initial value in elements that the configuration API adds. */
+  /** The default in elements added through the configuration API. */
   readonly added: T;
   /** The expected value, as error messages name it: `a string`. */
   readonly expected: string;
-  /** Shown as set or unset only, never as itself. */
+  /** The API shows only whether the value is set. */
   readonly redacted: boolean;
-  /** Another environment variable that sets it. */
+  /** An additional environment variable that sets this field. */
   readonly environment: string | undefined;
   /** The key in the configuration API, where it differs from that in the file. */
   readonly apiName: string | undefined;
-  /** Came after clients had learnt what the section holds: the API shows it only when it is set. */
+  /**
+   * Added after the section was released. The API shows it only when it is set, so that existing
+   * clients see no change.
+   */
   readonly later: boolean;
-  /** The text that the API shows for an empty one, unless a running part says what it uses. */
+  /** What the API shows for an empty value, unless a running service reports the value in use. */
   readonly shownUnset: string;
   readonly doc: string;
 }
@@ -69,9 +72,9 @@ export interface FieldOptions<T> {
 }
 
 export interface TextOptions extends FieldOptions<string> {
-  /** The only values allowed; "" stands for the default. */
+  /** The allowed values. An empty string selects the default. */
   readonly oneOf?: readonly string[];
-  /** A number may be written, too, and is kept as its text. */
+  /** Also accepts a number, and stores it as a string. */
   readonly numbers?: true;
 }
 
@@ -81,7 +84,7 @@ export interface NumberOptions extends FieldOptions<number> {
 }
 
 export interface DurationOptions extends FieldOptions<DurationNs> {
-  /** Durations are refused when negative unless this is set. */
+  /** Allows negative durations. */
   readonly negative?: true;
 }
 
@@ -102,7 +105,7 @@ export function text(initial = "", options: TextOptions = {}): Field<string> {
   return field({ kind: "text" }, { schema, initial, zero: "", expected }, options);
 }
 
-/** Was the text written as a number, where a field takes both? */
+/** True if the value of a `numbers` field is an integer. */
 export function isWholeNumber(value: string): boolean {
   return /^\d{1,15}$/.test(value);
 }
@@ -196,7 +199,7 @@ export function table<F extends Fields>(
   return field({ kind: "table", fields }, known, options);
 }
 
-/** Sub-tables with fixed keys under names of the user's choice. */
+/** A map of sub-tables, each with fixed keys. */
 export function tableMap<F extends Fields>(
   fields: F,
   options: FieldOptions<Readonly<Record<string, ValuesOf<F>>>> = {},

@@ -1,9 +1,9 @@
 /**
  * Finds and reads the configuration file.
  *
- * Search: flag, then `KAPACITOR_CONFIG_PATH`, then `~/.kapacitor/kapacitor.conf`, then
- * `/etc/kapacitor/kapacitor.conf` (the first that is not empty); without any, compiled defaults rooted at
- * `~/.kapacitor`.
+ * The search order is the flag, `KAPACITOR_CONFIG_PATH`, `~/.kapacitor/kapacitor.conf` and
+ * `/etc/kapacitor/kapacitor.conf`. Empty files are skipped. Without a file, the defaults apply,
+ * with data under `~/.kapacitor`.
  */
 
 import { readFileSync, statSync } from "node:fs";
@@ -72,7 +72,7 @@ const SYSTEM_TEXTS: Readonly<Record<string, string>> = {
   ENOSPC: "no space left on device",
 };
 
-/** `open PATH: no such file or directory`: the way these errors are known to users. */
+/** Formats a system error as Go does: `open PATH: no such file or directory`. */
 export function systemErrorText(error: unknown, path: string, call = "open"): string {
   const code = typeof error === "object" && error !== null && "code" in error ? error.code : "";
   const text = SYSTEM_TEXTS[String(code)];

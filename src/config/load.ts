@@ -1,45 +1,45 @@
 /**
- * The configuration, resolved once: compiled defaults ← file ← environment ← flags, checked, then frozen.
+ * Resolves the configuration from defaults, file, environment and flags, in increasing precedence,
+ * and then validates and freezes it.
  *
- * Pure: file text, environment and flags are given; `find-file.ts` looks for the file. The daemon later applies the changes that
- * the API has stored to sections that it may override.
+ * It does no I/O. `find-file.ts` finds the file, and the daemon applies stored overrides later.
  */
 
-import { ConfigError, throwMistakes } from "./config-error.ts";
-import { contradiction } from "./contradiction.ts";
-import { idleSettings, portProblems } from "./cross-validation.ts";
+import { ConfigError, throwErrors } from "./config-error.ts";
+import { validationError } from "./contradiction.ts";
+import { ineffectiveSettings, portProblems } from "./cross-validation.ts";
 import type { DaemonConfig } from "./daemon-config.ts";
 import type { Draft } from "./decode.ts";
 import {
   applyEnvironment,
   type Environment,
-  givesVariable,
-  idleVariables,
+  hasVariable,
+  ineffectiveVariables,
   misspeltVariables,
 } from "./environment.ts";
 import {
   type ConfigDraft,
   type ConfigText,
+  type DisabledElementError,
   defaultDraft,
-  type MistakeWhileOff,
   NOTHING_READ,
   type ReadConfig,
   readConfigText,
 } from "./read-file.ts";
-import { isOff, type Section, sectionProblems } from "./section.ts";
-import { placeData, rootPaths } from "./sections/data-paths.ts";
+import { isDisabled, type Section, sectionProblems } from "./section.ts";
+import { resolveDataPaths, rootPaths } from "./sections/data-paths.ts";
 import { globals } from "./sections/globals.ts";
-import { moveForInstance } from "./sections/instance.ts";
+import { applyInstance } from "./sections/instance.ts";
 import { SECTIONS } from "./sections/registry.ts";
 import { protocolMismatches } from "./subscription-protocol.ts";
-import type { Place } from "./toml/locate.ts";
+import type { FilePosition } from "./toml/locate.ts";
 
-/** Settings of the command line; they win over everything in file and environment. */
+/** Command-line settings, which override the file and the environment. */
 export interface ConfigFlags {
   readonly hostname?: string;
   readonly logFile?: string;
   readonly logLevel?: string;
-  /** Of several daemons that share the file; absent: the one that it is written for. */
+  /** The `-instance` number, if several daemons share the file. */
   readonly instance?: number;
 }
 
@@ -50,23 +50,26 @@ export interface LoadOptions {
   readonly root?: string;
   readonly environment?: Environment;
   readonly flags?: ConfigFlags;
-  /** Does something lie at this path? Data of former starts are found where they are; absent: there are none. */
+  /** Checks whether a path exists, to find data from earlier runs. By default nothing exists. */
   readonly exists?: (path: string) => boolean;
-  /** Finds what else is wrong; called even when there are mistakes, so that all are reported at once. */
-  readonly judge?: (loaded: LoadedConfig) => readonly ConfigError[];
+  /** Additional validation. It runs even if there are errors, so that all are reported together. */
+  readonly validate?: (loaded: LoadedConfig) => readonly ConfigError[];
 }
 
 export interface LoadedConfig {
   readonly config: DaemonConfig;
-  /** Lines for the log: what is accepted and has no effect, or another one than its writer may think. */
+  /** Warnings about settings that are accepted but may not have the intended effect. */
   readonly notes: readonly string[];
-  /** Does the file or the environment say anything of this section? */
+  /** True if the file or the environment configures this section. */
   isGiven(section: string): boolean;
-  /** The place of a section or of one of its keys, also as `FILE:LINE:COLUMN`; empty when the file lacks it. */
-  placeOf(
+  /**
+   * The position of a section or key, also formatted as `FILE:LINE:COLUMN`. Empty if it is not in
+   * the file.
+   */
+  positionOf(
     section: string,
     key?: string,
-  ): { readonly place?: Place | undefined; readonly source: string };
+  ): { readonly position?: FilePosition | undefined; readonly source: string };
 }
 
 const DECLARED: { readonly globals: Section; readonly sections: readonly Section[] } = {
@@ -79,57 +82,57 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   const { file, environment = {} } = options;
   const draft = defaultDraft(DECLARED.globals, DECLARED.sections);
   const read = file === undefined ? NOTHING_READ : readConfigText(draft, file, DECLARED);
-  const isSaid = (section: string, key: string): boolean =>
-    read.gives(section, key) || givesVariable(environment, section, key);
-  if (options.root !== undefined && (file === undefined || !isSaid("", "data_dir"))) {
-    rootPaths(draft, options.root, read.gives);
+  const isSet = (section: string, key: string): boolean =>
+    read.hasKey(section, key) || hasVariable(environment, section, key);
+  if (options.root !== undefined && (file === undefined || !isSet("", "data_dir"))) {
+    rootPaths(draft, options.root, read.hasKey);
   }
   const { instance } = options.flags ?? {};
   if (instance !== undefined) {
     fillConditional(draft);
-    moveForInstance(draft, instance);
+    applyInstance(draft, instance);
   }
-  const refused = applyEnvironment(draft, environment, DECLARED);
+  const environmentErrors = applyEnvironment(draft, environment, DECLARED);
   applyFlags(draft, options.flags ?? {});
-  const moved = placeData(draft, { isSaid, exists: options.exists ?? (() => false) });
-  const isOn = ({ section, index }: MistakeWhileOff): boolean =>
-    !isOff(draftElements(draft, section)[index]);
+  const moved = resolveDataPaths(draft, { isSet, exists: options.exists ?? (() => false) });
+  const isOn = ({ section, index }: DisabledElementError): boolean =>
+    !isDisabled(draftElements(draft, section)[index]);
   fillConditional(draft);
-  const mistakes = [
-    ...read.mistakes,
-    ...refused,
-    // The environment may have switched it on.
-    ...read.mistakesWhileOff.filter(isOn).map(({ error }) => error),
-    ...contradictions(draft, read, file?.path),
+  const errors = [
+    ...read.errors,
+    ...environmentErrors,
+    // An environment variable may have enabled the element.
+    ...read.disabledElementErrors.filter(isOn).map(({ error }) => error),
+    ...validationErrors(draft, read, file?.path),
   ];
-  if (options.judge === undefined) throwMistakes(mistakes);
+  if (options.validate === undefined) throwErrors(errors);
   const ignored = DECLARED.sections.flatMap(({ name, ignored }) =>
     ignored !== undefined && read.mentioned.has(name) ? [ignored] : [],
   );
-  const skipped = read.mistakesWhileOff.map(
+  const skipped = read.disabledElementErrors.map(
     ({ error }) => `${error.brief}; left out, the section is off`,
   );
-  const idle = [
-    ...idleVariables(draft, environment, DECLARED.sections),
+  const ineffective = [
+    ...ineffectiveVariables(draft, environment, DECLARED.sections),
     ...misspeltVariables(environment, [DECLARED.globals, ...DECLARED.sections]),
-    ...idleSettings(draft),
+    ...ineffectiveSettings(draft),
   ];
   const config = freeze(draft);
-  const mismatches = mistakes.length === 0 ? protocolMismatches(config) : [];
+  const mismatches = errors.length === 0 ? protocolMismatches(config) : [];
   const loaded: LoadedConfig = {
     config,
-    notes: [...ignored, ...read.notes, ...skipped, ...idle, ...mismatches, ...moved],
-    isGiven: (section) => read.mentioned.has(section) || givesVariable(environment, section),
-    placeOf(section, key) {
+    notes: [...ignored, ...read.notes, ...skipped, ...ineffective, ...mismatches, ...moved],
+    isGiven: (section) => read.mentioned.has(section) || hasVariable(environment, section),
+    positionOf(section, key) {
       const written = read.mentioned.get(section);
       if (file === undefined || written === undefined) return { source: "" };
-      const place = read.placeOf(key === undefined ? [written] : [written, key]);
-      if (place === undefined) return { source: "" };
-      return { place, source: `${file.path}:${place.line}:${place.column}` };
+      const position = read.positionOf(key === undefined ? [written] : [written, key]);
+      if (position === undefined) return { source: "" };
+      return { position, source: `${file.path}:${position.line}:${position.column}` };
     },
   };
-  const isWhole = ({ section = "" }: ConfigError): boolean => !read.isIncomplete(section);
-  throwMistakes([...mistakes, ...(options.judge?.(loaded) ?? []).filter(isWhole)]);
+  const isComplete = ({ section = "" }: ConfigError): boolean => !read.isIncomplete(section);
+  throwErrors([...errors, ...(options.validate?.(loaded) ?? []).filter(isComplete)]);
   return loaded;
 }
 
@@ -137,7 +140,7 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
 export function findUnavailable(config: DaemonConfig): readonly ConfigError[] {
   return DECLARED.sections.flatMap((section) => {
     const elements = elementsOf(Reflect.get(config, section.name));
-    const what = section.unavailable(elements.filter((element) => !isOff(element)));
+    const what = section.unavailable(elements.filter((element) => !isDisabled(element)));
     if (what === undefined) return [];
     const message = `section [${section.name}]: ${what} is not available yet`;
     return [new ConfigError(message, { section: section.name })];
@@ -154,7 +157,7 @@ export function declaredGlobals(): Section {
   return DECLARED.globals;
 }
 
-/** The one spot where a list of sections forgets what their values look like. */
+/** Erases a section's value type, so that sections can share one list. */
 function erased(section: unknown): Section {
   return section as Section;
 }
@@ -176,8 +179,8 @@ function fillConditional(draft: ConfigDraft): void {
       Object.assign(element, section.conditional(element));
 }
 
-/** Finds contradictions. Sections with a mistake are left out, because the value that they lack may be misspelt. */
-function contradictions(
+/** Validates all sections, except those with errors, where a missing value may only be misspelt. */
+function validationErrors(
   draft: ConfigDraft,
   read: ReadConfig,
   path: string | undefined,
@@ -190,7 +193,7 @@ function contradictions(
       [
         ...sectionProblems(section, draftElements(draft, section.name), { hostname }),
         ...between.filter((problem) => problem.section === section.name),
-      ].map((problem) => contradiction(problem, { section, read, path })),
+      ].map((problem) => validationError(problem, { section, read, path })),
     );
 }
 
@@ -210,7 +213,8 @@ function freeze(draft: ConfigDraft): DaemonConfig {
     if (name === "") Object.assign(values, value);
     else values[name] = value;
   }
-  // Every declared section has been set, each decoded by the fields its type comes from.
+  // The cast is safe, because every declared section was decoded from the fields that define its
+  // type.
   return deepFreeze(structuredClone(values)) as unknown as DaemonConfig;
 }
 

@@ -1,8 +1,7 @@
 /**
- * The configuration as TOML, in the original's order and layout; reading it back gives the same configuration.
+ * Prints the configuration as TOML, in upstream's order and layout. The output round-trips.
  *
- * Lists and tables that are empty are left out, unless the default is not empty: then leaving out would bring
- * the default back.
+ * Empty lists and tables are omitted, unless their default is not empty.
  */
 
 import { formatGoDuration } from "#lib/duration.ts";
@@ -46,13 +45,13 @@ function body(fields: Fields, value: unknown, path: readonly string[]): string {
 function scalars(fields: Fields, value: unknown, indent: string): string {
   let out = "";
   for (const [key, spec] of Object.entries(fields)) {
-    const shown = scalarText(spec, memberOf(value, key));
+    const shown = scalarText(spec, propertyOf(value, key));
     if (shown !== undefined) out += `${indent}${keyText(key)} = ${shown}\n`;
   }
   return out;
 }
 
-function memberOf(value: unknown, key: string): unknown {
+function propertyOf(value: unknown, key: string): unknown {
   return isTable(value) ? value[key] : undefined;
 }
 
@@ -84,13 +83,13 @@ function scalarText(spec: Field<unknown>, value: unknown): string | undefined {
 function tables(fields: Fields, value: unknown, path: readonly string[]): string {
   let out = "";
   for (const [key, spec] of Object.entries(fields)) {
-    const member = memberOf(value, key);
+    const child = propertyOf(value, key);
     const inner = [...path, key];
-    if (spec.shape.kind === "table") out += headed(inner, body(spec.shape.fields, member, inner));
+    if (spec.shape.kind === "table") out += headed(inner, body(spec.shape.fields, child, inner));
     else if (spec.shape.kind === "text-map" || spec.shape.kind === "texts-map")
-      out += mapText(spec, member, inner);
-    else if (spec.shape.kind === "table-map" && isTable(member))
-      for (const [name, element] of Object.entries(member))
+      out += mapText(spec, child, inner);
+    else if (spec.shape.kind === "table-map" && isTable(child))
+      for (const [name, element] of Object.entries(child))
         out += headed([...inner, name], body(spec.shape.fields, element, [...inner, name]));
   }
   return out;

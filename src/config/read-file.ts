@@ -1,9 +1,8 @@
 /**
- * Configuration text into a draft of every section: parse, lay over defaults, point at mistakes.
+ * Parses a configuration file and merges it into the defaults.
  *
- * The original ignores what it does not know; here an unknown section or key is an error, because a setting that silently does
- * nothing is found only when an alert does not come. All mistakes are reported, one line each:
- * `parse config: FILE:LINE:COLUMN: section [S], key K: expected …, found …`.
+ * Unlike in upstream, an unknown section or key is an error, because a silently ignored setting is
+ * noticed only when an alert is missed. All errors are reported, one per line.
  */
 
 import { knownName } from "#lib/case-insensitive.ts";
@@ -19,8 +18,8 @@ import { checkDurations } from "./durations.ts";
 import { valuesOf } from "./field.ts";
 import { LIST_ELEMENTS_MAX } from "./limits.ts";
 import type { Section } from "./section.ts";
-import { KeyPlaces, type Place } from "./toml/locate.ts";
-import { parseToml, type SyntaxMistake } from "./toml/parse.ts";
+import { type FilePosition, KeyPositions } from "./toml/locate.ts";
+import { parseToml, type TomlSyntaxError } from "./toml/parse.ts";
 
 /** A configuration under construction: a table, or a list of tables, per section; the top level under "". */
 export type ConfigDraft = Map<string, Draft | Draft[]>;
@@ -45,8 +44,10 @@ function loneElement(section: Section, initial: Draft): Draft[] {
   return section.list?.lone === true ? [initial] : [];
 }
 
-/** A mistake in an element that is off: it counts only if something switches the element on after all. */
-export interface MistakeWhileOff {
+/**
+ * An error in a disabled element. It counts only if an environment variable enables the element.
+ */
+export interface DisabledElementError {
   readonly section: string;
   readonly index: number;
   readonly error: ConfigError;
@@ -56,26 +57,26 @@ export interface ReadConfig {
   /** Sections that the file has, and how it spells them. */
   readonly mentioned: ReadonlyMap<string, string>;
   readonly notes: readonly string[];
-  readonly mistakes: readonly ConfigError[];
-  readonly mistakesWhileOff: readonly MistakeWhileOff[];
-  /** Not all of it could be read, so that what it leaves out says nothing. */
+  readonly errors: readonly ConfigError[];
+  readonly disabledElementErrors: readonly DisabledElementError[];
+  /** True if part of the section was unreadable, so that missing keys should not be reported. */
   isIncomplete(section: string): boolean;
   isWritten(path: ConfigPath): boolean;
-  /** Has the file a value for the key of a section, or of the top level (""), in whatever case it is written? */
-  gives(section: string, key: string): boolean;
+  /** True if the file sets the key, in any case. The section "" is the top level. */
+  hasKey(section: string, key: string): boolean;
   /** The place of a section, or of one of its keys, in the file. */
-  placeOf(path: ConfigPath): Place | undefined;
+  positionOf(path: ConfigPath): FilePosition | undefined;
 }
 
 export const NOTHING_READ: ReadConfig = {
   mentioned: new Map(),
   notes: [],
-  mistakes: [],
-  mistakesWhileOff: [],
+  errors: [],
+  disabledElementErrors: [],
   isIncomplete: () => false,
   isWritten: () => false,
-  gives: () => false,
-  placeOf: () => undefined,
+  hasKey: () => false,
+  positionOf: () => undefined,
 };
 
 interface DeclaredSections {
@@ -83,7 +84,7 @@ interface DeclaredSections {
   readonly sections: readonly Section[];
 }
 
-/** Lays a file over the draft. Mistakes are left out and returned. */
+/** Merges a file into the draft. Invalid keys are skipped, and their errors are returned. */
 export function readConfigText(
   draft: ConfigDraft,
   file: ConfigText,
@@ -94,12 +95,12 @@ export function readConfigText(
   const names = [...byName.keys(), ...Object.keys(declared.globals.fields)];
   const mentioned = new Map<string, string>();
   const noted: FieldError[] = [];
-  const wrong: FieldError[] = [];
-  const off: { section: string; index: number; error: FieldError }[] = [];
+  const fieldErrors: FieldError[] = [];
+  const disabled: { section: string; index: number; error: FieldError }[] = [];
   const reader: ElementReader = {
-    refuse: (error) => wrong.push(error),
+    reject: (error) => fieldErrors.push(error),
     note: (error) => noted.push(error),
-    skip: (section, index, error) => off.push({ section, index, error }),
+    skip: (section, index, error) => disabled.push({ section, index, error }),
   };
   for (const [written, value] of Object.entries(withoutRetired(declared.globals, toml.tables))) {
     const name = knownName(written, names);
@@ -115,44 +116,49 @@ export function readConfigText(
       } else {
         const what = isTable(value) || describe(value) === "a list of tables" ? "section" : "key";
         const near = nearestName(written, names);
-        const advice = near === undefined ? "kapacitord config shows all" : suggest(written, names);
+        const hint = near === undefined ? "kapacitord config shows all" : suggest(written, names);
         throw new FieldError(
           [written],
-          `unknown ${what}, ${advice}`,
+          `unknown ${what}, ${hint}`,
           what === "section" ? "unknown-section" : undefined,
         );
       }
     } catch (error) {
       if (!(error instanceof FieldError)) throw error;
-      wrong.push(error);
+      fieldErrors.push(error);
     }
   }
-  const places = lazy(() => new KeyPlaces(toml.text));
-  const place = (error: FieldError): ConfigError =>
-    located(misplaced(error, declared), file, byName, places());
-  const mistakes = [
-    ...toml.mistakes.map((mistake) => syntaxError(mistake, file)),
-    ...wrong.map(place),
+  const positions = lazy(() => new KeyPositions(toml.text));
+  const position = (error: FieldError): ConfigError =>
+    withPosition(withSectionHint(error, declared), file, byName, positions());
+  const errors = [
+    ...toml.errors.map((problem) => syntaxError(problem, file)),
+    ...fieldErrors.map(position),
   ];
-  const incomplete = new Set(wrong.map(({ path }) => knownName(String(path[0]), names) ?? ""));
+  const incomplete = new Set(
+    fieldErrors.map(({ path }) => knownName(String(path[0]), names) ?? ""),
+  );
   for (const written of toml.incomplete ?? []) incomplete.add(knownName(written, names) ?? "");
   return {
     mentioned,
-    notes: noted.map((error) => place(error).brief),
-    mistakes,
-    mistakesWhileOff: off.map((mistake) => ({ ...mistake, error: place(mistake.error) })),
+    notes: noted.map((error) => position(error).brief),
+    errors,
+    disabledElementErrors: disabled.map((problem) => ({
+      ...problem,
+      error: position(problem.error),
+    })),
     isIncomplete: (section) => toml.incomplete === undefined || incomplete.has(section),
-    isWritten: (path) => places().has(path),
-    gives: (section, key) => {
+    isWritten: (path) => positions().has(path),
+    hasKey: (section, key) => {
       const table = section === "" ? toml.tables : toml.tables[mentioned.get(section) ?? ""];
       if (!isTable(table)) return false;
       return Object.keys(table).some((name) => knownName(name, [key]) !== undefined);
     },
-    placeOf: (path) => places().of(path),
+    positionOf: (path) => positions().of(path),
   };
 }
 
-/** Places are looked for when there is something to say. */
+/** Positions are computed only if there is something to report. */
 function lazy<T>(make: () => T): () => T {
   let made: { readonly value: T } | undefined;
   return () => {
@@ -161,30 +167,30 @@ function lazy<T>(make: () => T): () => T {
   };
 }
 
-/** A mistake at a place of the file, in the words of a start. */
+/** An error with a file position and upstream's prefix. */
 function parseError(
   { path }: ConfigText,
-  place: Place,
+  position: FilePosition,
   what: string,
   options: ConfigErrorOptions = {},
 ): ConfigError {
-  const source = `${path}:${place.line}:${place.column}`;
+  const source = `${path}:${position.line}:${position.column}`;
   const brief = `${source}: ${what}`;
-  return new ConfigError(`parse config: ${brief}`, { ...options, source, place, brief });
+  return new ConfigError(`parse config: ${brief}`, { ...options, source, position, brief });
 }
 
-function syntaxError({ place, what }: SyntaxMistake, file: ConfigText): ConfigError {
-  return parseError(file, place, `invalid TOML: ${what}`);
+function syntaxError({ position, what }: TomlSyntaxError, file: ConfigText): ConfigError {
+  return parseError(file, position, `invalid TOML: ${what}`);
 }
 
-/** Collects mistakes; none ends the reading. */
+/** Collects errors without stopping. */
 interface ElementReader {
-  refuse(error: FieldError): void;
+  reject(error: FieldError): void;
   note(error: FieldError): void;
   skip(section: string, index: number, error: FieldError): void;
 }
 
-interface SectionPlace {
+interface SectionContext {
   readonly path: ConfigPath;
   readonly reader: ElementReader;
 }
@@ -193,7 +199,7 @@ function readSection(
   section: Section,
   value: unknown,
   base: Draft | Draft[] | undefined,
-  { path, reader }: SectionPlace,
+  { path, reader }: SectionContext,
 ): Draft | Draft[] {
   const read = (element: unknown, under: unknown, at: ConfigPath): Draft =>
     readElement(section, element, under, { path: at, reader });
@@ -210,38 +216,38 @@ function readSection(
   return value.map((element, i) => read(element, zero, [...path, i]));
 }
 
-/** One table. Keys that cannot be read are left out; in an element that is off they are not held against it. */
+/** Reads one table, skipping invalid keys. Errors in a disabled element are only warnings. */
 function readElement(
   section: Section,
   value: unknown,
   base: unknown,
-  { path, reader }: SectionPlace,
+  { path, reader }: SectionContext,
 ): Draft {
   if (!isTable(value)) return decodeTable(section.fields, value, base, path);
   const written = withoutRetired(section, value);
   const table = { ...written, ...section.implied(written) };
-  const mistakes: FieldError[] = [];
-  const refuse = (mistake: FieldError): void => void mistakes.push(mistake);
-  const decoded = decodeTable(section.fields, table, base, path, refuse);
-  const readable = without(table, mistakes, path);
-  checkDurations(section.fields, readable, path, { refuse, note: reader.note });
-  if (mistakes.length === 0) return decoded;
+  const errors: FieldError[] = [];
+  const reject = (problem: FieldError): void => void errors.push(problem);
+  const decoded = decodeTable(section.fields, table, base, path, reject);
+  const readable = without(table, errors, path);
+  checkDurations(section.fields, readable, path, { reject, note: reader.note });
+  if (errors.length === 0) return decoded;
   const index = typeof path[1] === "number" ? path[1] : 0;
-  for (const mistake of mistakes) {
-    if (saysOff(table)) reader.skip(section.name, index, mistake);
-    else reader.refuse(mistake);
+  for (const problem of errors) {
+    if (isExplicitlyDisabled(table)) reader.skip(section.name, index, problem);
+    else reader.reject(problem);
   }
-  return decodeTable(section.fields, without(table, mistakes, path), base, path);
+  return decodeTable(section.fields, without(table, errors, path), base, path);
 }
 
-/** The table without the keys in which the mistakes are. */
-function without(table: Draft, mistakes: readonly FieldError[], { length }: ConfigPath): Draft {
-  const wrong = new Set(mistakes.map((mistake) => mistake.path[length]));
-  return Object.fromEntries(Object.entries(table).filter(([name]) => !wrong.has(name)));
+/** Removes the keys that have errors. */
+function without(table: Draft, errors: readonly FieldError[], { length }: ConfigPath): Draft {
+  const fieldErrors = new Set(errors.map((problem) => problem.path[length]));
+  return Object.fromEntries(Object.entries(table).filter(([name]) => !fieldErrors.has(name)));
 }
 
-/** Only who says so: a misspelt `enabled` is a mistake, too, and must not excuse itself. */
-function saysOff(written: Draft): boolean {
+/** Requires an explicit `enabled = false`, so that a misspelt `enabled` is still an error. */
+function isExplicitlyDisabled(written: Draft): boolean {
   const key = Object.keys(written).find((name) => knownName(name, ["enabled"]) !== undefined);
   return key !== undefined && written[key] === false;
 }
@@ -250,8 +256,8 @@ function withoutRetired(
   { retired }: Section,
   table: Readonly<Record<string, unknown>>,
 ): Readonly<Record<string, unknown>> {
-  const members = Object.entries(table);
-  return Object.fromEntries(members.filter(([name]) => knownName(name, retired) === undefined));
+  const entries = Object.entries(table);
+  return Object.fromEntries(entries.filter(([name]) => knownName(name, retired) === undefined));
 }
 
 /** The values that the keys of a single block replace: the default element where the section has one, else zero values. */
@@ -259,8 +265,8 @@ function lone(section: Section): unknown {
   return valuesOf(section.fields, section.list?.lone === true ? "lone" : "zero");
 }
 
-/** A key that no key of its section is like, and that stands elsewhere. */
-function misplaced(error: FieldError, { globals, sections }: DeclaredSections): FieldError {
+/** Adds a hint if an unknown key belongs to another section. */
+function withSectionHint(error: FieldError, { globals, sections }: DeclaredSections): FieldError {
   if (error.code !== "unrelated-key") return error;
   const has = ({ fields }: Section): boolean =>
     knownName(String(error.path.at(-1)), Object.keys(fields)) !== undefined;
@@ -268,17 +274,17 @@ function misplaced(error: FieldError, { globals, sections }: DeclaredSections): 
   const [owner] = owners;
   if (has(globals))
     return new FieldError(error.path, "unknown key here, it stands above the first section");
-  // A key of many sections, such as url, is no sign of any.
+  // A key that many sections have, such as `url`, gives no hint.
   return owner === undefined || owners.length > 1
     ? error
     : new FieldError(error.path, `unknown key here, it stands in [${owner.name}]`);
 }
 
-function located(
+function withPosition(
   error: FieldError,
   file: ConfigText,
   sections: ReadonlyMap<string, Section>,
-  places: KeyPlaces,
+  positions: KeyPositions,
 ): ConfigError {
   const [first, ...rest] = error.path;
   const section = sections.get(knownName(String(first), [...sections.keys()]) ?? "");
@@ -286,15 +292,15 @@ function located(
   const key = keyPath.join(".");
   const where = section === undefined ? "" : `section ${header(section, error.path)}`;
   const what = unknownSection(error) || key === "" ? "" : `key ${key}`;
-  const place = [where, what].filter((part) => part !== "").join(", ");
-  const about = place === "" ? `section [${String(first)}]` : place;
-  return parseError(file, places.of(error.path) ?? FILE_START, `${about}: ${error.message}`, {
+  const position = [where, what].filter((part) => part !== "").join(", ");
+  const about = position === "" ? `section [${String(first)}]` : position;
+  return parseError(file, positions.of(error.path) ?? FILE_START, `${about}: ${error.message}`, {
     key,
     ...(section === undefined ? {} : { section: section.name }),
   });
 }
 
-export const FILE_START: Place = { line: 1, column: 1 };
+export const FILE_START: FilePosition = { line: 1, column: 1 };
 
 function unknownSection(error: FieldError): boolean {
   return error.code === "unknown-section";

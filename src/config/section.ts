@@ -1,8 +1,8 @@
 /**
- * A configuration section, declared once: its keys, defaults, rules, and who may override it.
+ * The declaration of a configuration section, which drives parsing, environment variables,
+ * printing, validation and the configuration API.
  *
- * Reading the file, the environment, printing, validation and the configuration API all come from this one
- * object. A section is a table, or a list of tables (`[[influxdb]]`) whose elements have a key of their own.
+ * A section is a table, or a list of tables such as `[[influxdb]]`.
  */
 
 import type { Field, Fields, ValuesOf } from "./field.ts";
@@ -19,16 +19,19 @@ export interface ListRule {
 /** Data from outside a section that its validation needs. */
 export interface ValidationContext {
   readonly hostname: string;
-  /** The elements include stored overrides, by which a list grows that the file wrote for one. */
+  /**
+   * The elements include overrides, which may have added to a list that the file wrote with one
+   * element.
+   */
   readonly overridden?: boolean;
 }
 
-/** A contradiction in a section, as complete text. */
+/** A validation error. */
 export interface Problem {
   readonly text: string;
-  /** The number of the element at fault. */
+  /** The index of the offending element. */
   readonly element?: number;
-  /** The key at fault, where the text does not name it. */
+  /** The offending key, if the text does not name it. */
   readonly key?: string;
 }
 
@@ -46,17 +49,17 @@ export interface Section<N extends string = string, T = unknown, L extends boole
   readonly overridable: boolean;
   /** Keys whose values are secrets. */
   readonly redacted: readonly string[];
-  /** Keys of files for older releases that mean nothing any more; accepted and left out. */
+  /** Obsolete keys, which are accepted and ignored. */
   readonly retired: readonly string[];
-  /** Fills in what depends on other values; gets a draft of one element. */
+  /** Returns the defaults that depend on other values of the element. */
   conditional(element: T): Partial<T>;
-  /** Everything that contradicts. Gets all elements. */
+  /** Validates all elements together. */
   validate(elements: readonly T[], context: ValidationContext): readonly Problem[];
-  /** The feature that these elements switch on and that does not exist yet (`the collectd listener`), or undefined. */
+  /** Names an unsupported feature that these elements enable, if any. */
   unavailable(elements: readonly T[]): string | undefined;
   /** A line for the log when the file mentions a section that has no effect here. */
   readonly ignored: string | undefined;
-  /** Keys that a file leaves out, with the values that follow from the keys that it has. */
+  /** Returns the defaults that are implied by the keys in the file. */
   implied(written: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>>;
 }
 
@@ -105,32 +108,37 @@ function complete<N extends string, F extends Fields>(
   };
 }
 
-/** Is the element switched off? Then nothing in it is a reason to refuse anything. */
-export function isOff(element: unknown): boolean {
+/** Disabled elements are not validated. */
+export function isDisabled(element: unknown): boolean {
   return (
     typeof element === "object" && element !== null && Reflect.get(element, "enabled") === false
   );
 }
 
-/** As a list, whatever the form. */
+/** Normalizes a validation result to a list. */
 export function listed(problems: Problems): readonly Problem[] {
   if (problems === undefined) return [];
   const all = typeof problems === "string" ? [problems] : [...problems];
   return all.map((problem) => (typeof problem === "string" ? { text: problem } : problem));
 }
 
-/** Finds the problems of a section. Elements that are off cause none, but count where others need them, as a default. */
+/**
+ * Validates a section. Disabled elements cause no errors, but can satisfy a requirement such as
+ * having a default.
+ */
 export function sectionProblems<T>(
   section: Pick<Section<string, T>, "validate">,
   elements: readonly T[],
   context: ValidationContext,
-  isJudged: (element: T) => boolean = (element) => !isOff(element),
+  shouldValidate: (element: T) => boolean = (element) => !isDisabled(element),
 ): readonly Problem[] {
-  const judged = elements.flatMap((element, number) => (isJudged(element) ? [number] : []));
-  if (judged.length === 0 || section.validate(elements, context).length === 0) return [];
-  const values = elements.filter(isJudged);
+  const validated = elements.flatMap((element, number) =>
+    shouldValidate(element) ? [number] : [],
+  );
+  if (validated.length === 0 || section.validate(elements, context).length === 0) return [];
+  const values = elements.filter(shouldValidate);
   return section.validate(values, context).map(({ element, ...problem }) => {
-    const number = element === undefined ? undefined : judged[element];
+    const number = element === undefined ? undefined : validated[element];
     return number === undefined ? problem : { ...problem, element: number };
   });
 }

@@ -10,7 +10,7 @@ import { serverTls } from "#http/tls.ts";
 import { readRpcTls } from "./cluster/rpc-tls.ts";
 
 /** Returns each mistake with the place of its key, in the words of a start. Opens no port. */
-export function startMistakes({ config, placeOf }: LoadedConfig): readonly ConfigError[] {
+export function startMistakes({ config, positionOf }: LoadedConfig): readonly ConfigError[] {
   const rpcTls = rpcTlsFiles(config.rpc);
   const found = [
     ...findUnavailable(config),
@@ -18,9 +18,9 @@ export function startMistakes({ config, placeOf }: LoadedConfig): readonly Confi
     ...refusalsOf(() => rpcTls && readRpcTls(rpcTls)),
   ];
   return found.map(({ message, section = "", key }) => {
-    const { source, place } = placeOf(section, key);
+    const { source, position } = positionOf(section, key);
     const brief = source === "" ? message : `${source}: ${message}`;
-    return new ConfigError(`open server: ${brief}`, { section, brief, place });
+    return new ConfigError(`open server: ${brief}`, { section, brief, position });
   });
 }
 
@@ -29,7 +29,7 @@ function refusalsOf(read: () => unknown): readonly ConfigError[] {
     read();
     return [];
   } catch (error) {
-    if (error instanceof ConfigError) return error.mistakes;
+    if (error instanceof ConfigError) return error.errors;
     throw error;
   }
 }

@@ -48,7 +48,7 @@ export class ConfigReload {
       if (outcome.kind === "done") this.#take(loaded, outcome.changed);
       this.#refuse(outcome.kind === "done" ? [] : [outcome.error]);
     } catch (error) {
-      const mistakes = error instanceof ConfigError ? error.mistakes : [error];
+      const mistakes = error instanceof ConfigError ? error.errors : [error];
       this.#refuse(
         mistakes.map((mistake) =>
           mistake instanceof ConfigError ? mistake.brief : errorMessage(mistake),
@@ -86,7 +86,10 @@ export class ConfigReload {
 const REFUSED = "configuration not reloaded, nothing was changed";
 
 /** `section.key (FILE:LINE:COLUMN)` of what differs from the start and needs another one. */
-function waitingKeys(started: DaemonConfig, { config, placeOf }: LoadedConfig): readonly string[] {
+function waitingKeys(
+  started: DaemonConfig,
+  { config, positionOf: placeOf }: LoadedConfig,
+): readonly string[] {
   return [declaredGlobals(), ...declaredSections()].flatMap((section) => {
     const { name, fields } = section;
     const valueIn = (whole: DaemonConfig, key: string): unknown => {

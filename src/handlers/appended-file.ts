@@ -1,24 +1,24 @@
 /**
- * A file that lines are appended to, opened for each line.
+ * Appends lines to a file, which is opened for each line.
  *
- * A pipe without a reader is an error at once instead of a wait without end. A file system that does not answer holds up one
- * line: the lines after it wait for that one, so it occupies one thread of the runtime's pool.
+ * A pipe without a reader fails immediately instead of blocking. Writes are serialized, so a hung
+ * file system occupies only one thread of the pool.
  */
 
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { errorCode } from "#lib/errors.ts";
 
-/** `O_NONBLOCK` matters to pipes alone. */
+/** `O_NONBLOCK` only affects pipes. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NONBLOCK;
 
-/** Pause before a full pipe is written to again, ms. */
+/** The delay before retrying a write to a full pipe. */
 const FULL_PIPE_MS = 50;
 
 export class AppendedFile {
   readonly #path: string;
   readonly #mode: number;
-  /** Never rejects. */
+  /** The previous write. Never rejects. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(path: string, mode: number) {
@@ -56,7 +56,7 @@ export class AppendedFile {
   }
 }
 
-/** Returns how many bytes were written: none when the pipe is full, after a pause. */
+/** Returns the number of bytes written. If the pipe is full, waits and returns 0. */
 async function writeSome(file: FileHandle, bytes: Buffer): Promise<number> {
   try {
     return (await file.write(bytes)).bytesWritten;

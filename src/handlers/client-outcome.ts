@@ -1,8 +1,8 @@
 /**
- * Converts the failure of a client to an outcome of the delivery. Not an entry of the registry.
+ * Converts the result of a protocol client (Kafka, MQTT, SMTP, SNMP) to a delivery outcome.
  *
- * Trouble on the way is worth repeating, a refusal or settings that cannot work are not; an abort is the queue's own
- * decision and worth repeating. Secrets are removed from the text.
+ * Network errors and aborts are retried. Rejections and invalid settings are not. Secrets are
+ * redacted from the error.
  */
 
 import type { Outcome } from "#alert/outcome.ts";
@@ -10,13 +10,13 @@ import { SENT } from "#alert/outcome.ts";
 import { SendError } from "#clients/send-error.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { ERROR_BODY_MAX } from "./limits.ts";
-import { withoutSecrets } from "./options/secrets.ts";
+import { redactSecrets } from "./options/secrets.ts";
 
 export interface ClientCall {
   /** The receiver's name in error texts: `Kafka`. */
   readonly service: string;
   readonly signal: AbortSignal;
-  /** Texts that must not show in errors. */
+  /** Secrets to redact from errors. */
   readonly secrets: readonly string[];
 }
 
@@ -30,10 +30,10 @@ export async function clientOutcome(
   } catch (error) {
     const isAbort = signal.aborted && error === signal.reason;
     const text = isAbort ? errorMessage(error) : `${service}: ${errorMessage(error)}`;
-    const isFinal = error instanceof SendError && !error.retryable;
+    const isPermanent = error instanceof SendError && !error.retryable;
     return {
-      kind: isFinal ? "rejected" : "retry",
-      error: withoutSecrets(text, secrets).slice(0, ERROR_BODY_MAX),
+      kind: isPermanent ? "rejected" : "retry",
+      error: redactSecrets(text, secrets).slice(0, ERROR_BODY_MAX),
     };
   }
 }

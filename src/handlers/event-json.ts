@@ -3,7 +3,7 @@
 import { encodeAlertData } from "#alert/data.ts";
 import type { Delivery } from "#alert/handler.ts";
 
-/** The JSON with its final newline. */
+/** The JSON, with a trailing newline. */
 export function eventJson(delivery: Delivery): string {
   return `${encodeAlertData(delivery)}\n`;
 }

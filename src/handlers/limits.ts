@@ -1,78 +1,87 @@
-/** Bounds of handlers: bytes read back from receivers, and sizes that receivers or safety ask for. */
+/** The limits of handlers. */
 
-/** Bytes read from an answer; the rest is thrown away. Enough for every error text worth showing. */
-export const ANSWER_BYTES_MAX = 16_384;
+/** How much of a response is read. It is enough for any useful error message. */
+export const RESPONSE_BYTES_MAX = 16_384;
 
-/** Characters of a receiver's answer in an error text. */
+/** How many characters of a response an error text includes. */
 export const ERROR_BODY_MAX = 1_024;
 
-/** The same where nobody has asked for the answer: enough for a reason. */
+/** The shorter excerpt that `post` includes unless `capture-response` is set. */
 export const ERROR_START_MAX = 200;
 
 /** Bytes of a command's stdout and stderr that are kept for the log. */
 export const EXEC_OUTPUT_MAX = 16_384;
 
 /**
- * The time after which the event of a program that still runs counts as sent, ms. Less than an attempt may take
- * (`alert/limits.ts`).
+ * If a program runs this long, its event counts as sent. This must be less than the timeout of an
+ * attempt (`alert/limits.ts`).
  */
 export const EXEC_WAIT_MS = 20_000;
 
-/** The longest time that a program may run, ms; then it is killed, because no other one starts while it runs. */
+/** A program is killed after this long, because it blocks the next one. */
 export const EXEC_MS_MAX = 3_600_000;
 
-/** Files of body templates, bytes. */
+/** The size of a body template file, in bytes. */
 export const TEMPLATE_FILE_MAX = 1_048_576;
 
-/** The largest number of `publish` handlers that one event may pass; ends publish cycles. */
+/** How many `publish` handlers an event may pass through. This breaks cycles. */
 export const PUBLISH_HOPS_MAX = 16;
 
-/** Messages and rows one aggregate keeps between two summaries; later ones are counted, but not shown. */
+/** Events buffered per aggregate interval. Further events are only counted. */
 export const AGGREGATE_EVENTS_MAX = 10_000;
 
-/** The longest time that a self-test of a service may take, ms. */
+/** The timeout of a service test. */
 export const SERVICE_TEST_MS_MAX = 30_000;
 
 /**
- * The length to which a message and its details are cut, characters, when a receiver refuses the request for its size.
- * Enough to describe the alert, and less than any known limit.
+ * The length to which the message and details are truncated after a 413. It is below every known
+ * receiver limit.
  */
 export const SHORT_TEXT_MAX = 1_000;
 
-/** Alerts of one Slack handler whose first message is remembered for the recovery; beyond it the oldest is forgotten. */
+/**
+ * How many first messages a Slack handler remembers for threading recoveries. The oldest is
+ * evicted.
+ */
 export const FIRST_MESSAGES_MAX = 1_000;
 
-/** Additions to notifications that were sent (another colour of a message), under way or waiting; further ones are left out. */
-export const ADDITIONS_MAX = 1_000;
+/** Follow-up requests in flight or waiting. Further ones are dropped. */
+export const FOLLOW_UPS_MAX = 1_000;
 
 /**
- * The number of attempts for one addition, the time limit of each, and the first and longest pause between them, ms:
- * pauses double unless the receiver names its own.
+ * The retry policy of follow-up requests. The backoff doubles unless the receiver specifies a
+ * delay.
  */
-export const ADDITION_TRIES_MAX = 5;
-export const ADDITION_MS_MAX = 30_000;
-export const ADDITION_PAUSE_MS = 1_000;
-export const ADDITION_PAUSE_MAX_MS = 300_000;
+export const FOLLOW_UP_ATTEMPTS_MAX = 5;
+export const FOLLOW_UP_TIMEOUT_MS = 30_000;
+export const FOLLOW_UP_BACKOFF_MS = 1_000;
+export const FOLLOW_UP_BACKOFF_MAX_MS = 300_000;
 
-/** Mails under way of which is known who has got them; beyond it the oldest is forgotten, and its next attempt goes to all. */
+/**
+ * How many partly delivered emails are tracked. If one is evicted, its retry goes to all
+ * recipients.
+ */
 export const MAILS_REMEMBERED_MAX = 1_000;
 
-/** Redirects followed for one request, where they are followed by hand. */
+/** Redirects followed per request. */
 export const REDIRECTS_MAX = 10;
 
 /**
- * Requests of all handlers under way at once; more wait. The runtime has 256 places for the whole process, and
- * InfluxDB, scraping and discovery need some of them.
+ * Concurrent requests of all handlers. The runtime allows 256, and InfluxDB, scraping and discovery
+ * need some of them.
  */
 export const REQUESTS_MAX = 192;
 
-/** Requests to one receiver under way at once; more wait. As many as one handler has. */
+/** Concurrent requests to one origin. It equals the concurrency of one handler. */
 export const ORIGIN_REQUESTS_MAX = 64;
-/** The same while half of all places are taken: several hung receivers must not hold up the others. */
+/**
+ * The lower limit per origin once half of all slots are in use, so that several hung receivers
+ * cannot block the rest.
+ */
 export const ORIGIN_REQUESTS_SHARE = 16;
 
-/** URLs whose origins are remembered; beyond it they are read anew. */
+/** The size of the cache of parsed URLs. */
 export const URLS_KEPT_MAX = 256;
 
-/** Characters of a message that a call reads out: half a minute. */
+/** How many characters a voice call reads out: about half a minute. */
 export const SPOKEN_TEXT_MAX = 400;

@@ -1,37 +1,37 @@
-/** Programs that handlers have started: they may outlive an attempt, but not the daemon. */
+/** Tracks the programs that handlers start. They may outlive an attempt, but not the daemon. */
 
 import type { Subprocess } from "bun";
 import type { Clock } from "#lib/clock.ts";
 
-/** The time that programs may go on when the daemon stops, ms; then they get SIGTERM, and after the same time SIGKILL. */
+/** At shutdown, programs get SIGTERM after this long, and SIGKILL after as long again. */
 export const PROGRAM_GRACE_MS = 3_000;
 
 const running = new Set<Subprocess>();
 
-/** `program` was started as the leader of a group (`detached`). */
-export function noteProgram(program: Subprocess): void {
+/** `program` must lead its own process group (`detached`). */
+export function trackProgram(program: Subprocess): void {
   running.add(program);
   void program.exited.then(() => running.delete(program));
 }
 
-/** A script is ended with what it runs: it leads a group of its own. */
-function endGroup(leader: number, signal: NodeJS.Signals): void {
+/** Signals the whole process group, so that a script's children stop too. */
+function killProcessGroup(leader: number, signal: NodeJS.Signals): void {
   try {
     process.kill(-leader, signal);
   } catch {
-    // It has just ended.
+    // It has already exited.
   }
 }
 
-/** Resolves when none is left. */
+/** Resolves when all programs have exited. */
 export async function endPrograms(clock: Clock): Promise<void> {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     if (running.size === 0) return;
-    const late = Promise.withResolvers<void>();
-    const cancel = clock.after(PROGRAM_GRACE_MS, late.resolve);
-    await Promise.race([Promise.all([...running].map(({ exited }) => exited)), late.promise]);
+    const timeout = Promise.withResolvers<void>();
+    const cancel = clock.after(PROGRAM_GRACE_MS, timeout.resolve);
+    await Promise.race([Promise.all([...running].map(({ exited }) => exited)), timeout.promise]);
     cancel();
-    for (const { pid } of running) endGroup(pid, signal);
+    for (const { pid } of running) killProcessGroup(pid, signal);
   }
   await Promise.all([...running].map(({ exited }) => exited));
 }

@@ -1,7 +1,4 @@
-/**
- * Self-tests of services as data: a kind says with which options and which event its handler is tried, and the
- * event goes the way of every other event. So a test that succeeds has sent the real request.
- */
+/** Service tests for handler kinds. A test opens the real handler and sends it one event. */
 
 import type { AlertEvent } from "#alert/event.ts";
 import type { HandlerKind, HandlerServices, HandlerTest, TestResult } from "#alert/handler.ts";
@@ -16,7 +13,7 @@ import type { FieldValue } from "#model/shape.ts";
 import { SERVICE_TEST_MS_MAX } from "./limits.ts";
 import { NOT_ENABLED, SectionReader } from "./options/section-reader.ts";
 
-/** The request of a test: the handler's options, and the differences of its event from a plain CRITICAL one. */
+/** The handler's options, and overrides for the default CRITICAL event. */
 export interface TestSend {
   readonly options?: Readonly<Record<string, unknown>>;
   readonly event: Partial<AlertEvent>;
@@ -39,15 +36,15 @@ export function sendsEvent(toSend: (given: SectionReader) => TestSend): HandlerT
   };
 }
 
-/** The same test, in the words that clients know of this service while it is off. */
-export function offSays(
+/** Replaces the "not enabled" error with upstream's text for this service. */
+export function withDisabledMessage(
   run: HandlerTest["run"],
   words: (given: SectionReader) => string,
 ): HandlerTest["run"] {
   return async (given, services, parts) => {
     const result = await run(given, services, parts);
-    const isOff = !result.success && result.message === NOT_ENABLED.error;
-    return isOff ? failed(words(new SectionReader(given))) : result;
+    const isDisabled = !result.success && result.message === NOT_ENABLED.error;
+    return isDisabled ? failed(words(new SectionReader(given))) : result;
   };
 }
 
@@ -76,7 +73,7 @@ function plainEvent({ clock }: HandlerServices): AlertEvent {
   };
 }
 
-// Reading test options; each throws an `Error` with the test's message.
+// The parsers below throw an `Error` that becomes the test's message.
 
 const LEVELS: readonly Level[] = [OK, INFO, WARNING, CRITICAL];
 
@@ -101,7 +98,7 @@ export function testDuration(text: string): DurationNs {
   return duration;
 }
 
-/** The default of an option that describes the event's data, with the members clients know. */
+/** The default value of upstream's `event_data` option. */
 export function defaultEventData(name: string): Readonly<Record<string, unknown>> {
   return {
     Name: name,
@@ -115,7 +112,7 @@ export function defaultEventData(name: string): Readonly<Record<string, unknown>
   };
 }
 
-/** The event that such an option describes. The rows of `Result` are not taken over. */
+/** Converts an `event_data` option to an event. `Result` is ignored. */
 export function testEventData(data: SectionReader): Partial<AlertEvent> {
   return {
     name: data.text("Name"),
@@ -141,13 +138,18 @@ function isFieldValue(value: unknown): value is FieldValue {
 /** A service's self-test as the API wants it. */
 export interface ServiceSelfTest {
   readonly name: string;
-  /** Read anew each time: defaults follow the configuration. */
+  /** A getter, because the defaults follow the configuration. */
   readonly options: Readonly<Record<string, unknown>>;
-  /** Returns the reason of a failure, or `undefined` for a success. Bounded in time; never rejects. */
+  /**
+   * Resolves to the error message, or `undefined` on success. It has a timeout and never rejects.
+   */
   run(options: Readonly<Record<string, unknown>>): Promise<string | undefined>;
 }
 
-/** The tests of all kinds that have one. Kinds in `disabled` (`-disable-handlers`) say so instead of sending. */
+/**
+ * The tests of all kinds that have one. Kinds in `disabled` (`-disable-handlers`) fail without
+ * sending.
+ */
 export function handlerTests(
   kinds: readonly HandlerKind[],
   services: HandlerServices,
@@ -165,7 +167,7 @@ export function handlerTests(
         run: async (options) =>
           disabled.has(kind.kind)
             ? HANDLER_DISABLED
-            : withinTestTime(services.clock, async (signal) => {
+            : withTestTimeout(services.clock, async (signal) => {
                 const { success, message } = await test.run(options, services, { kind, signal });
                 return success ? undefined : message;
               }),
@@ -174,8 +176,11 @@ export function handlerTests(
   });
 }
 
-/** Bounds a test in time: why it failed, also when it throws or takes too long, or `undefined`. Never rejects. */
-export async function withinTestTime(
+/**
+ * Runs a test with a timeout. Resolves to the error message, or `undefined` on success. Never
+ * rejects.
+ */
+export async function withTestTimeout(
   clock: Clock,
   run: (signal: AbortSignal) => Promise<string | undefined>,
 ): Promise<string | undefined> {

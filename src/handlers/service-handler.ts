@@ -1,15 +1,16 @@
 /**
- * The frame of kinds that send one HTTP request per event as their configuration section says. A kind states its service's
- * contract and builds the request; a switched-off section, a template that does not fit, values JSON cannot hold and
- * every answer are dealt with here.
+ * The base of handler kinds that send one HTTP request per event.
+ *
+ * A kind declares its service's contract and builds the request. This file handles disabled
+ * sections, template errors and responses.
  */
 
 import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
-import type { AnswerRules } from "./http/http-outcome.ts";
+import type { ResponseRules } from "./http/http-outcome.ts";
 import { type HttpRequest, JSON_HEADERS, sendHttp } from "./http/http-sender.ts";
-import type { Said } from "./http/response.ts";
+import type { ReceiverResponse } from "./http/response.ts";
 import { SHORT_TEXT_MAX } from "./limits.ts";
 import { rejectingTemplateErrors } from "./options/option-template.ts";
 import {
@@ -20,38 +21,50 @@ import {
 } from "./options/section-reader.ts";
 import { tlsSettings } from "./options/tls-settings.ts";
 import { messageOf } from "./text/message.ts";
-import { cutText } from "./text/truncate.ts";
+import { truncate } from "./text/truncate.ts";
 
 export { cutBytes } from "./text/truncate.ts";
 
 /** The documented rules of a service, as far as sending depends on them. */
-export interface Contract extends AnswerRules {
-  /** Keys of the section that name whose requests are counted; options of the same names override them. */
+export interface Contract extends ResponseRules {
+  /**
+   * The configuration keys that identify the account for rate limiting. Handler options with the
+   * same names override them.
+   */
   readonly account: readonly string[];
-  /** More keys that say who in the account is notified; lists of the options end in `-list`. */
-  readonly place?: readonly string[] | ((section: SectionReader) => readonly string[]);
-  /** Longest texts by member: characters, or bytes where the kind says so. Longer ones are refused by the service. */
-  readonly longest?: Readonly<Record<string, number>>;
+  /**
+   * Further keys that identify the recipient within the account. List options have the suffix
+   * `-list`.
+   */
+  readonly destination?: readonly string[] | ((section: SectionReader) => readonly string[]);
+  /** The service's length limit for each field, in characters unless the kind says bytes. */
+  readonly maxLengths?: Readonly<Record<string, number>>;
 }
 
 export interface ServiceKind {
   readonly contract: Contract;
   /** The configuration section. */
   readonly section: string;
-  /** Of a section that is a list: the element the handler names; empty = the default one. */
+  /** For a list section, the element to use. Empty selects the default. */
   readonly workspace?: string;
   /** The handler's options. */
   readonly given: object;
 }
 
-/** The parts of a request that a kind decides; the contract and the section decide the rest. JSON unless its headers differ. */
+/**
+ * The parts of a request that a kind builds. The content type is JSON unless the headers override
+ * it.
+ */
 export interface ServiceRequest extends Pick<HttpRequest, "url" | "headers" | "body" | "secrets"> {
-  /** As of `HttpRequest`. */
-  again?(said: Said): ServiceRequest | undefined;
-  after?(said: Said): ServiceRequest | undefined;
+  /** See `HttpRequest`. */
+  fallback?(response: ReceiverResponse): ServiceRequest | undefined;
+  onSuccess?(response: ReceiverResponse): ServiceRequest | undefined;
 }
 
-/** The request for an event, the same for several receivers of whom one is enough, or why there is none. */
+/**
+ * Returns a request, several requests of which one must succeed, or an outcome if nothing can be
+ * sent.
+ */
 export type BuildRequest = (
   section: SectionReader,
   delivery: Delivery,
@@ -72,15 +85,15 @@ export function serviceHandler(
         const built = build(section, withMessage(delivery));
         const sendOne = (request: ServiceRequest): Promise<Outcome> =>
           sendHttp(services, requestOf(kind.contract, section, request), signal);
-        if (isList(built)) return best(await Promise.all(built.map(sendOne)));
+        if (isList(built)) return bestOutcome(await Promise.all(built.map(sendOne)));
         if ("kind" in built) return built;
-        const again = (said: Said): ServiceRequest | undefined =>
-          built.again?.(said) ?? (said.status === TOO_LARGE ? shorter() : undefined);
+        const fallback = (response: ReceiverResponse): ServiceRequest | undefined =>
+          built.fallback?.(response) ?? (response.status === TOO_LARGE ? shorter() : undefined);
         const shorter = (): ServiceRequest | undefined => {
           const other = build(section, shortened(delivery));
           return isList(other) || "kind" in other ? undefined : other;
         };
-        return sendOne({ ...built, again });
+        return sendOne({ ...built, fallback });
       }),
   };
 }
@@ -92,13 +105,13 @@ function withMessage(delivery: Delivery): Delivery {
   return message === event.message ? delivery : { ...delivery, event: { ...event, message } };
 }
 
-/** A receiver that refuses a request for its size, by a limit that no contract knows, gets shorter texts. */
+/** After a 413, the request is retried once with shorter texts. */
 const TOO_LARGE = 413;
 
 function shortened(delivery: Delivery): Delivery {
   const { event } = withMessage(delivery);
-  const message = cutText(event.message, SHORT_TEXT_MAX);
-  const details = cutText(event.details, SHORT_TEXT_MAX);
+  const message = truncate(event.message, SHORT_TEXT_MAX);
+  const details = truncate(event.details, SHORT_TEXT_MAX);
   return { ...delivery, event: { ...event, message, details, series: null } };
 }
 
@@ -106,8 +119,8 @@ function isList<T>(value: T | readonly T[]): value is readonly T[] {
   return Array.isArray(value);
 }
 
-/** The outcome of one that was sent; otherwise of one that may still be sent later. */
-function best(outcomes: readonly Outcome[]): Outcome {
+/** Prefers a success, then a retryable failure. */
+function bestOutcome(outcomes: readonly Outcome[]): Outcome {
   const [first = NOT_ENABLED] = outcomes;
   const sent = outcomes.find(({ kind }) => kind === "sent");
   return sent ?? outcomes.find(({ kind }) => kind !== "rejected") ?? first;
@@ -115,7 +128,7 @@ function best(outcomes: readonly Outcome[]): Outcome {
 
 function requestOf(contract: Contract, section: SectionReader, built: ServiceRequest): HttpRequest {
   const tls = tlsSettings(section);
-  const { again, after, ...plain } = built;
+  const { fallback, onSuccess, ...plain } = built;
   const whole = (next: ServiceRequest | undefined): HttpRequest | undefined =>
     next && requestOf(contract, section, next);
   return {
@@ -124,12 +137,16 @@ function requestOf(contract: Contract, section: SectionReader, built: ServiceReq
     ...plain,
     headers: built.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...built.headers },
     ...(tls === undefined ? {} : { tls }),
-    ...(again === undefined ? {} : { again: (said: Said) => whole(again(said)) }),
-    ...(after === undefined ? {} : { after: (said: Said) => whole(after(said)) }),
+    ...(fallback === undefined
+      ? {}
+      : { fallback: (response: ReceiverResponse) => whole(fallback(response)) }),
+    ...(onSuccess === undefined
+      ? {}
+      : { onSuccess: (response: ReceiverResponse) => whole(onSuccess(response)) }),
   };
 }
 
-/** The section in force, or why there is none. */
+/** The section element to use, or the outcome if it is missing or disabled. */
 function elementOf(
   services: HandlerServices,
   { section, workspace = "" }: ServiceKind,
@@ -140,7 +157,7 @@ function elementOf(
   return { kind: "rejected", error: unknownWorkspace(workspace) };
 }
 
-/** The error for a named workspace that the configuration does not have. A section that is off gives none. */
+/** The error for an unknown workspace. There is none if the whole section is disabled. */
 export function workspaceProblem(
   services: HandlerServices,
   section: string,
@@ -148,15 +165,18 @@ export function workspaceProblem(
 ): string | undefined {
   const elements = sectionElements(services, section);
   const isKnown = elements.some((element) => element.text("workspace") === workspace);
-  const isOff = !elements.some((element) => element.flag("enabled"));
-  return workspace === "" || isKnown || isOff ? undefined : unknownWorkspace(workspace);
+  const isDisabled = !elements.some((element) => element.flag("enabled"));
+  return workspace === "" || isKnown || isDisabled ? undefined : unknownWorkspace(workspace);
 }
 
 function unknownWorkspace(workspace: string): string {
   return `unknown workspace ${JSON.stringify(workspace)}`;
 }
 
-/** Asked before each send, so it is made anew only when the configuration has changed. */
+/**
+ * Returns a function that names the account. It runs before each send, so the result is cached
+ * until the configuration changes.
+ */
 export function accountOf(services: HandlerServices, kind: ServiceKind): () => string {
   const options = new Map<string, unknown>(Object.entries(kind.given));
   let known: unknown;
@@ -175,14 +195,14 @@ export function accountOf(services: HandlerServices, kind: ServiceKind): () => s
   };
 }
 
-/** Without the kind: several kinds can post to one webhook. */
+/** The key omits the kind, because several kinds can post to the same webhook. */
 function receiversOf(services: HandlerServices, kind: ServiceKind): readonly string[] {
   const options = new Map<string, unknown>(Object.entries(kind.given));
   const element = elementOf(services, kind);
   if ("kind" in element) return [];
-  const { account, place = [] } = kind.contract;
-  const places = typeof place === "function" ? place(element) : place;
-  const parts = [...account, ...places].map(
+  const { account, destination = [] } = kind.contract;
+  const destinations = typeof destination === "function" ? destination(element) : destination;
+  const parts = [...account, ...destinations].map(
     (key) =>
       `${options.get(key) || options.get(`${key}-list`) || element.text(key) || element.texts(key)}`,
   );
@@ -190,7 +210,7 @@ function receiversOf(services: HandlerServices, kind: ServiceKind): readonly str
   return [receiverKey(address, ...rest)];
 }
 
-/** `address`: URL of a webhook, which is a receiver by itself; else `parts` say who behind it. */
+/** Identifies a receiver by its URL and, for a shared API, the account and recipient in `parts`. */
 export function receiverKey(address: string, ...parts: readonly string[]): string {
   const last = parts.findLastIndex((part) => part !== "");
   return JSON.stringify([URL.parse(address)?.href ?? address, ...parts.slice(0, last + 1)]);
@@ -216,17 +236,17 @@ export function firstText(...texts: readonly (string | undefined)[]): string {
   return texts.find((text) => text !== undefined && text !== "") ?? "";
 }
 
-/** The first list that has members. */
+/** The first non-empty list. */
 export function firstList(...lists: readonly (readonly string[] | undefined)[]): readonly string[] {
   return lists.find((list) => list !== undefined && list.length > 0) ?? [];
 }
 
-/** The address of this daemon that receivers show as the sender's. */
+/** The URL of this daemon, which receivers show as the source. */
 export function clientUrl(services: HandlerServices): string {
   return services.server.apiUrl ?? `http://${services.server.hostname}:9092/kapacitor/v1`;
 }
 
-/** HTTP's basic authentication, and what of it must not show. Nothing without a user. */
+/** The Basic authentication header and the secrets to redact. Empty without a username. */
 export function basicAuth(
   username: string,
   password: string,

@@ -1,27 +1,26 @@
 /**
- * Clients that all handlers of a kind share: one connection per mail server, broker or cluster, however many handlers
- * name it. Not an entry of the registry.
+ * Shares one client per mail server, broker or cluster among all handlers of a kind.
  *
- * A client belongs to an element of the configuration. When its settings were changed, the next send makes a new one
- * and the old one takes leave after what it has under way. The last handler's end closes them all.
+ * When the settings change, the next send creates a new client, and the old one closes after
+ * draining. All clients close with the last handler.
  */
 
 import type { HandlerServices } from "#alert/handler.ts";
 import type { Clock } from "#lib/clock.ts";
 
 interface Closable {
-  /** Ends when nothing is under way; never throws. */
+  /** Waits for sends in flight. Never throws. */
   close(): Promise<void>;
 }
 
-interface Held<C> {
+interface PooledClient<C> {
   readonly settings: string;
   readonly client: C;
 }
 
 interface Pool<C> {
   handlers: number;
-  readonly clients: Map<string, Held<C>>;
+  readonly clients: Map<string, PooledClient<C>>;
 }
 
 /** The access of one handler to the shared clients. */
@@ -33,7 +32,7 @@ export interface ClientLease<Settings, C> {
 
 export class SharedClients<Settings, C extends Closable> {
   readonly #make: (settings: Settings, clock: Clock) => C;
-  /** By configuration: handlers of one daemon see the same one, those of another daemon in this process do not. */
+  /** Keyed by configuration, so that two daemons in one process do not share clients. */
   readonly #pools = new WeakMap<HandlerServices["section"], Pool<C>>();
 
   constructor(make: (settings: Settings, clock: Clock) => C) {
@@ -41,7 +40,10 @@ export class SharedClients<Settings, C extends Closable> {
   }
 
   lease({ section, clock }: HandlerServices): ClientLease<Settings, C> {
-    const pool = this.#pools.get(section) ?? { handlers: 0, clients: new Map<string, Held<C>>() };
+    const pool = this.#pools.get(section) ?? {
+      handlers: 0,
+      clients: new Map<string, PooledClient<C>>(),
+    };
     this.#pools.set(section, pool);
     pool.handlers++;
     let open = true;
@@ -64,11 +66,11 @@ export class SharedClients<Settings, C extends Closable> {
 
   #client(pool: Pool<C>, element: string, settings: Settings, clock: Clock): C {
     const text = JSON.stringify(settings);
-    const held = pool.clients.get(element);
-    if (held?.settings === text) return held.client;
+    const pooled = pool.clients.get(element);
+    if (pooled?.settings === text) return pooled.client;
     const client = this.#make(settings, clock);
     pool.clients.set(element, { settings: text, client });
-    void held?.client.close();
+    void pooled?.client.close();
     return client;
   }
 }

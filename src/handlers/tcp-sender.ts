@@ -1,22 +1,20 @@
-/**
- * Sends bytes over one TCP connection and, where the protocol wants it, reads a short answer.
- */
+/** Sends bytes over one TCP connection, and optionally reads a short reply. */
 
 import type { HandlerServices } from "#alert/handler.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { parseHostPort } from "#lib/host-port.ts";
 import { allowedAddress, BlockedAddress, isRestricted } from "./http/allowed-address.ts";
 import { connectionError } from "./http/http-sender.ts";
-import { ANSWER_BYTES_MAX } from "./limits.ts";
+import { RESPONSE_BYTES_MAX } from "./limits.ts";
 
 export interface TcpMessage {
   /** `host:port`. */
   readonly address: string;
   readonly data: string;
-  /** Judges what the receiver said until it closed or `complete` said stop; absent: nothing is read. */
-  readonly answer?: {
+  /** Reads until the connection closes or `complete` returns true. If absent, nothing is read. */
+  readonly reply?: {
     complete(text: string): boolean;
-    judge(text: string): Outcome;
+    toOutcome(text: string): Outcome;
   };
 }
 
@@ -54,19 +52,19 @@ export async function sendTcp(
 
 function exchange(
   target: { readonly host: string; readonly port: number },
-  { data, answer }: TcpMessage,
+  { data, reply }: TcpMessage,
   signal: AbortSignal,
 ): Promise<Outcome> {
   const { promise, resolve, reject } = Promise.withResolvers<Outcome>();
   let rest = new TextEncoder().encode(data);
-  let heard = "";
+  let received = "";
   const decoder = new TextDecoder();
   const write = (socket: Bun.Socket<undefined>): void => {
-    const taken = socket.write(rest);
-    if (taken < 0) return;
-    rest = rest.subarray(taken);
-    if (rest.length > 0 || answer !== undefined) return;
-    // Before end(): that may call close() at once.
+    const written = socket.write(rest);
+    if (written < 0) return;
+    rest = rest.subarray(written);
+    if (rest.length > 0 || reply !== undefined) return;
+    // Resolve before `end()`, which may call `close()` synchronously.
     resolve(SENT);
     socket.end();
   };
@@ -80,13 +78,16 @@ function exchange(
         if (rest.length > 0) write(socket);
       },
       data(socket, chunk) {
-        heard = (heard + decoder.decode(chunk, { stream: true })).slice(0, ANSWER_BYTES_MAX);
-        if (answer?.complete(heard) !== true) return;
-        resolve(answer.judge(heard));
+        received = (received + decoder.decode(chunk, { stream: true })).slice(
+          0,
+          RESPONSE_BYTES_MAX,
+        );
+        if (reply?.complete(received) !== true) return;
+        resolve(reply.toOutcome(received));
         socket.end();
       },
       close() {
-        if (answer !== undefined && rest.length === 0) resolve(answer.judge(heard));
+        if (reply !== undefined && rest.length === 0) resolve(reply.toOutcome(received));
         else reject(new Error("connection closed before everything was sent"));
       },
       error: (_socket, error) => reject(error),

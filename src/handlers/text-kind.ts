@@ -1,6 +1,6 @@
 /**
- * Kinds whose options are texts: each is a template, and overrides the section's key of the same name. Such a kind says its
- * options once, for topic handlers, scripts and the self-test, and what its request is.
+ * Defines handler kinds whose options are all string templates that override the configuration key
+ * of the same name. One declaration serves topic handlers, scripts and the service test.
  */
 
 import { handlerTemplateData } from "#alert/data.ts";
@@ -28,28 +28,30 @@ export interface TextKind {
   /** Also the section's name. */
   readonly kind: string;
   readonly doc: string;
-  /** The TICKscript property that opens it. */
+  /** The TICKscript property that creates the handler. */
   readonly property: string;
   readonly properties: TextProperties;
   readonly contract: Contract;
   /** See `HandlerKind`. */
   readonly groupsItself?: true;
   readonly hasAckButton?: true;
-  /** The request, or the same for several receivers, one of which is enough. */
-  build(ask: Ask, delivery: Delivery, section: SectionReader, nowMs: number): Requests;
+  /** Returns a request, or several requests of which one must succeed. */
+  build(ask: RenderOption, delivery: Delivery, section: SectionReader, nowMs: number): Requests;
   /** See `Handler`. */
   remindMs?(section: SectionReader): number;
 }
 
-type Requests = ServiceRequest | readonly ServiceRequest[] | ReturnType<typeof refused>;
+type Requests = ServiceRequest | readonly ServiceRequest[] | ReturnType<typeof rejected>;
 
-/** An option of the handler or, where it has none, the section's; rendered for the event, or for another one. */
-export type Ask = (option: string, event?: AlertEvent) => string;
+/**
+ * Renders a handler option, or its default from the configuration, for this event or the given one.
+ */
+export type RenderOption = (option: string, event?: AlertEvent) => string;
 
 type Texts = Readonly<Record<string, string>>;
 
 /** The outcome for an event that cannot be sent with these options. */
-export function refused(error: string): { readonly kind: "rejected"; readonly error: string } {
+export function rejected(error: string): { readonly kind: "rejected"; readonly error: string } {
   return { kind: "rejected", error };
 }
 
@@ -75,7 +77,7 @@ export function textKind(what: TextKind): HandlerKind {
     test: {
       options: (services) => {
         const [section] = sectionElements(services, kind);
-        // A webhook's address is its password; empty means the section's.
+        // Do not reveal the webhook URL, which is a secret. Empty selects the configured one.
         const own = options.map(([name]) => [
           name,
           name === "url" ? "" : (section?.text(name) ?? ""),
@@ -104,14 +106,14 @@ export function textKind(what: TextKind): HandlerKind {
         services,
         { contract, section: kind, given },
         (section, delivery) => {
-          const ask: Ask = (option, event = delivery.event) => {
+          const ask: RenderOption = (option, event = delivery.event) => {
             const of = { ...delivery, event };
             const own = given[option] ?? "";
-            const usual = (): string =>
+            const renderDefault = (): string =>
               renderOption(optionTemplate(option, section.text(option)), of);
-            if (own === "") return usual();
+            if (own === "") return renderDefault();
             const data = handlerTemplateData(of);
-            return renderOr(optionTemplate(option, own), data, of, undefined) ?? usual();
+            return renderOr(optionTemplate(option, own), data, of, undefined) ?? renderDefault();
           };
           return what.build(ask, delivery, section, services.clock.now().ms);
         },

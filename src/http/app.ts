@@ -94,8 +94,8 @@ export function createApp(services: HttpServices): App {
   };
   /** Acknowledgement pages are authorized by the token in their URL. */
   const handleAck = async (request: Request, path: string, peer: Peer): Promise<Response> => {
-    acks ??= import("./ack/ack-route.ts").then(({ createAckHandler: ackAnswerer }) =>
-      ackAnswerer(services),
+    acks ??= import("./ack/ack-route.ts").then(({ createAckHandler }) =>
+      createAckHandler(services),
     );
     return (await acks)(request, path, peer.address);
   };

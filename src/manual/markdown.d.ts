@@ -1,4 +1,4 @@
-/** Pages of the manual, and what they lead to, are imported as text. */
+/** The manual's pages and linked files are imported as text. */
 declare module "*.md" {
   const text: string;
   export default text;
@@ -15,7 +15,7 @@ declare module "*.svg" {
   const text: string;
   export default text;
 }
-/** The path of the file, in the binary too. */
+/** The file's path, which also works inside the executable. */
 declare module "*.webp" {
   const path: string;
   export default path;

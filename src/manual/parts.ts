@@ -1,4 +1,4 @@
-/** The manual's pages by their headings. */
+/** Parses the headings of manual pages. */
 
 export interface Heading {
   readonly level: number;
@@ -12,7 +12,7 @@ export function readable(text: string): string {
   return text.replace(/^(<!-- .* -->|!\[.*\]\(.*\)\n)\n| <!-- [A-Z_ ]+ -->/gm, "");
 }
 
-/** Finds the headings; lines in blocks of code are none. */
+/** Finds the headings, ignoring code blocks. */
 export function headingsOf(lines: readonly string[]): readonly Heading[] {
   const headings: Heading[] = [];
   let isCode = false;
@@ -24,7 +24,7 @@ export function headingsOf(lines: readonly string[]): readonly Heading[] {
   return headings;
 }
 
-/** The part of a heading's address behind `#`. */
+/** The URL fragment of a heading. */
 export function anchorOf(title: string): string {
   return title
     .toLowerCase()

@@ -1,4 +1,4 @@
-/** The style of the manual in browsers: colours and fonts of the other pages, for long texts. */
+/** The manual's style sheet, based on the web UI's theme. */
 
 import theme from "../ui/theme.css" with { type: "text" };
 

@@ -2,12 +2,12 @@
 
 import { beforeEach, describe, expect, spyOn, test } from "bun:test";
 import {
-  GUESS_MS,
+  FAILED_LOGIN_CACHE_MS,
   GUESSES_WAITING_MAX,
   USER_CHANGES_WAITING_MAX,
   USER_NAME_LENGTH_MAX,
 } from "#auth/limits.ts";
-import { PASSWORD_MEMORY_MS, UserService, userKind } from "#auth/user-service.ts";
+import { PASSWORD_CACHE_MS, UserService, userKind } from "#auth/user-service.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { MemoryStore } from "#storage/memory.ts";
@@ -108,7 +108,7 @@ describe("checking a password", () => {
     try {
       const found = await Promise.all(Array.from({ length: 100 }, () => users.verify("bob", "p")));
       expect(found.every((user) => user?.name === "bob")).toBe(true);
-      clock.advance(PASSWORD_MEMORY_MS);
+      clock.advance(PASSWORD_CACHE_MS);
       await users.verify("bob", "p");
       expect(bcrypt).toHaveBeenCalledTimes(1);
       clock.advance(1);
@@ -179,7 +179,7 @@ describe("checking a password", () => {
       for (let i = 0; i < 3; i++) expect(await users.verify("bob", "wrong")).toBeUndefined();
       expect(bcrypt).toHaveBeenCalledTimes(1);
       expect(await users.verify("bob", "right")).toBeDefined();
-      clock.advance(GUESS_MS);
+      clock.advance(FAILED_LOGIN_CACHE_MS);
       expect(await users.verify("bob", "wrong")).toBeUndefined();
       expect(bcrypt).toHaveBeenCalledTimes(3);
     } finally {

@@ -22,7 +22,7 @@ function briefs(text: string): readonly string[] {
   try {
     loadConfig({ file: { path: "k.conf", text: `data_dir = "/d"\n${text}` } });
   } catch (error) {
-    if (error instanceof ConfigError) return error.mistakes.map(({ brief }) => brief);
+    if (error instanceof ConfigError) return error.errors.map(({ brief }) => brief);
     throw error;
   }
   return [];

@@ -8,9 +8,9 @@ import { HandlerKinds } from "#alert/handler-kinds.ts";
 import { INFO, OK, WARNING } from "#alert/level.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { httpOutcome } from "#handlers/http/http-outcome.ts";
-import { saidBy } from "#handlers/http/response.ts";
+import { receiverResponse } from "#handlers/http/response.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { withoutSecrets } from "#handlers/options/secrets.ts";
+import { redactSecrets } from "#handlers/options/secrets.ts";
 import { cutBytes } from "#handlers/service-handler.ts";
 import type { PropertyCall, TickValue } from "#tick/environment.ts";
 import { delivery } from "../alert/support.ts";
@@ -578,7 +578,7 @@ describe("TICKscript properties become the options of topic handlers", () => {
 describe("outcomes of statuses", () => {
   const rules = { service: "X" };
   const answer = (status: number, body = "") => ({
-    said: saidBy(status, body, "http://x/"),
+    response: receiverResponse(status, body, "http://x/"),
     retryAfter: null,
   });
   test.each([
@@ -614,7 +614,7 @@ describe("outcomes of statuses", () => {
 });
 
 test("secrets are hidden in every form", () => {
-  const shown = withoutSecrets('a b/c "a b/c" a%20b%2Fc x', ["a b/c", ""]);
+  const shown = redactSecrets('a b/c "a b/c" a%20b%2Fc x', ["a b/c", ""]);
   expect(shown).toBe('*** "***" *** x');
 });
 

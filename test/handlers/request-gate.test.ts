@@ -15,7 +15,7 @@ async function turns(): Promise<void> {
 }
 
 async function enter(gate: RequestGate, name: string, signal = open): Promise<void> {
-  await gate.enter(name, signal);
+  await gate.acquire(name, signal);
 }
 
 /** Enters and says whether that happened at once. */
@@ -50,13 +50,13 @@ describe("a gate of 4 places, 2 for each receiver", () => {
     const a = [await tryEnter(gate, "a"), await tryEnter(gate, "a")];
     const b = await tryEnter(gate, "b");
     const entered = () => [...a, b].map((one) => one.entered);
-    gate.leave("a");
+    gate.release("a");
     await turns();
     expect(entered()).toEqual([true, false, false]);
-    gate.leave("a");
+    gate.release("a");
     await turns();
     expect(entered()).toEqual([true, false, true]);
-    gate.leave("b");
+    gate.release("b");
     await turns();
     expect(entered()).toEqual([true, true, true]);
   });
@@ -70,7 +70,7 @@ describe("a gate of 4 places, 2 for each receiver", () => {
     await turns();
     expect(late).toEqual({ entered: false, refused: "no answer within 30s" });
     expect(gate.counts).toEqual({ active: 1, waiting: 0, origins: 1 });
-    gate.leave("a");
+    gate.release("a");
     expect(gate.counts).toEqual({ active: 0, waiting: 0, origins: 0 });
     expect((await tryEnter(gate, "a", abort.signal)).refused).toBe("no answer within 30s");
   });
@@ -83,19 +83,19 @@ test("a receiver has many places while half of all are free, and then its share"
   expect(first.map(({ entered }) => entered)).toEqual([true, true, true, true, false]);
   const second = [await tryEnter(gate, "second"), await tryEnter(gate, "second")];
   expect(second.map(({ entered }) => entered)).toEqual([true, false]);
-  gate.leave("second");
+  gate.release("second");
   await turns();
   expect(second.map(({ entered }) => entered)).toEqual([true, true]);
-  gate.leave("first");
-  gate.leave("first");
+  gate.release("first");
+  gate.release("first");
   await turns();
   expect(first.map(({ entered }) => entered)).toEqual([true, true, true, true, true]);
 });
 
 test("a place that is free is taken without waiting", () => {
   const gate = new RequestGate(2, 1);
-  expect(gate.enter("a", open)).toBeUndefined();
-  expect(gate.enter("a", open)).toBeInstanceOf(Promise);
+  expect(gate.acquire("a", open)).toBeUndefined();
+  expect(gate.acquire("a", open)).toBeInstanceOf(Promise);
   expect(gate.counts).toEqual({ active: 1, waiting: 1, origins: 1 });
 });
 
@@ -152,7 +152,7 @@ test("bounds hold and nobody is forgotten, whatever happens in which order", asy
         } else if (inside[key] > 0) {
           inside[key]--;
           done++;
-          gate.leave(key);
+          gate.release(key);
         }
         await turns();
         const all = inside.a + inside.b + inside.c;

@@ -8,7 +8,13 @@ import {
   TELEGRAM_MARKDOWN,
   TELEGRAM_MARKDOWN_2,
 } from "#handlers/text/markup.ts";
-import { cutText, cutToBytes, fittingBody, pieces, shortKey } from "#handlers/text/truncate.ts";
+import {
+  fittingBody,
+  shortKey,
+  splitText,
+  truncate,
+  truncateToBytes,
+} from "#handlers/text/truncate.ts";
 import fc from "#test/support/fc.ts";
 import { event } from "../alert/support.ts";
 
@@ -25,7 +31,7 @@ test.each([
   [`a${family}b`, 8, "a…"],
   ["ab", 1, "…"],
 ])("%p cut to %d is %p", (whole, max, want) => {
-  expect(cutText(whole, max)).toBe(want);
+  expect(truncate(whole, max)).toBe(want);
 });
 
 test.each([
@@ -33,16 +39,16 @@ test.each([
   ["disk is full https://k.example/a and more", 34, "disk is full https://k.example/a …"],
   ["see http:// and more", 17, "see http:// and …"],
 ])("%p cut to %d keeps no part of an address", (whole, max, want) => {
-  expect(cutText(whole, max)).toBe(want);
-  expect(cutToBytes(whole, max + 2)).toBe(want);
+  expect(truncate(whole, max)).toBe(want);
+  expect(truncateToBytes(whole, max + 2)).toBe(want);
 });
 
 test("a cut text is short enough, still text, and begins as the whole one", () => {
   fc.assert(
     fc.property(text, fc.integer({ min: 3, max: 250 }), (whole, max) => {
       const [cut, bytes, key] = [
-        cutText(whole, max),
-        cutToBytes(whole, max),
+        truncate(whole, max),
+        truncateToBytes(whole, max),
         shortKey(whole, max + 20),
       ];
       expect(cut.length).toBeLessThanOrEqual(max);
@@ -59,7 +65,7 @@ test("a cut text is short enough, still text, and begins as the whole one", () =
 
 test("an emoji without end is cut at a code point", () => {
   const endless = `${"👩‍".repeat(500)}`;
-  for (let max = 90; max < 110; max++) expect(cutText(endless, max).isWellFormed()).toBe(true);
+  for (let max = 90; max < 110; max++) expect(truncate(endless, max).isWellFormed()).toBe(true);
 });
 
 test("long keys stay different, and the same", () => {
@@ -71,7 +77,7 @@ test("long keys stay different, and the same", () => {
 test("pieces are short enough and together the whole", () => {
   fc.assert(
     fc.property(text, fc.integer({ min: 2, max: 100 }), (whole, max) => {
-      const parts = pieces(whole, max);
+      const parts = splitText(whole, max);
       expect(parts.join("")).toBe(whole);
       for (const part of parts) expect(part.length).toBeLessThanOrEqual(max);
     }),

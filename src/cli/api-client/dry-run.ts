@@ -189,10 +189,7 @@ async function rotaStep({ method, segments }: Request, api: ApiClient): Promise<
   return `${method === "DELETE" ? "end" : "make"} the address of the calendar of ${id}`;
 }
 
-async function swapStep(
-  { method, segments, body }: Request,
-  api: ApiClient,
-): Promise<string> {
+async function swapStep({ method, segments, body }: Request, api: ApiClient): Promise<string> {
   const [, , id = ""] = segments;
   if (method === "DELETE") return `end swap ${id}`;
   if (id !== "") return `accept swap ${id}`;
@@ -264,10 +261,7 @@ async function jobStep(
   return how === "stream" ? `record what task ${task} gets` : `record ${what}`;
 }
 
-async function clusterStep(
-  { method, segments, body }: Request,
-  api: ApiClient,
-): Promise<string> {
+async function clusterStep({ method, segments, body }: Request, api: ApiClient): Promise<string> {
   const [, kind, id = ""] = segments;
   if (kind === "tokens") return "make a token";
   if (method === "POST") return `add member ${text(body, "rpc-address")}`;

@@ -28,8 +28,8 @@ export async function applyOnce(
   const plan = await compare(directory, context, options);
   if (plan.length > 0) await checkChanges(api, plan);
   if (dryRun !== undefined) {
-    const { lines, colours: marks } = formatPlan(plan);
-    return report(context, planJson(plan), lines, marks);
+    const { lines, colours } = formatPlan(plan);
+    return report(context, planJson(plan), lines, colours);
   }
   if (!options.skipConfirmation) await confirmDeletions(plan, context);
   await executePlan(api, plan, environment.nowMs());

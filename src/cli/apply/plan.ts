@@ -29,12 +29,12 @@ export interface PlanOptions {
 
 /** Returns the changes in execution order: dependencies first, deletions last. */
 export function makePlan(
-  { desired: wanted, kinds, hasRules }: DirectoryContents,
+  { desired, kinds, hasRules }: DirectoryContents,
   actual: readonly Definition[],
   { prune }: PlanOptions,
 ): readonly Change[] {
   const existing = byKey(actual, ({ texts }) => texts[".yaml"] ?? "");
-  const declared = byKey(wanted, (one) => one.complete(undefined).texts[".yaml"] ?? "");
+  const declared = byKey(desired, (one) => one.complete(undefined).texts[".yaml"] ?? "");
   const changes = [...declared].flatMap(([key, one]): readonly Change[] => {
     const before = existing.get(key);
     const after = one.complete(before);

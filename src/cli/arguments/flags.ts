@@ -116,8 +116,12 @@ export function cittyArgs(spec: FlagSpec): ArgsDef {
 }
 
 /** Converts a command line to citty's syntax. */
-export function cittyArgv({ flags, positionals: words }: ParsedArgv): string[] {
-  return [...[...flags].map(([name, value]) => `--${cittyName(name)}=${value}`), "--", ...words];
+export function cittyArgv({ flags, positionals }: ParsedArgv): string[] {
+  return [
+    ...[...flags].map(([name, value]) => `--${cittyName(name)}=${value}`),
+    "--",
+    ...positionals,
+  ];
 }
 
 /** Camel case prevents citty from reading `--no-x` as the negation of `x`. */

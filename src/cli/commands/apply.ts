@@ -52,10 +52,10 @@ async function applyDirectory(flags: Flags, context: CommandContext): Promise<vo
   if (directory === undefined || more.length > 0) {
     throw new UsageError("Must provide one directory.");
   }
-  const { applyOnce, watchDirectory: whenChanged } = await import("../apply/apply.ts");
+  const { applyOnce, watchDirectory } = await import("../apply/apply.ts");
   const options = optionsOf(flags);
   if (!flags.isSet("watch")) return applyOnce(directory, context, options);
-  await whenChanged(directory, context, () => applyOnce(directory, context, options));
+  await watchDirectory(directory, context, () => applyOnce(directory, context, options));
 }
 
 function optionsOf(flags: Flags) {

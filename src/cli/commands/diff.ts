@@ -28,11 +28,11 @@ Options:
       throw new UsageError("Must provide one directory.");
     }
     const { compare } = await import("../apply/compare.ts");
-    const { planJson, formatPlan: showPlan } = await import("../apply/plan.ts");
+    const { planJson, formatPlan } = await import("../apply/plan.ts");
     const options = { prune: flags.isSet("prune"), cluster: flags.isSet("cluster") };
     const plan = await compare(directory, context, options);
-    const { lines, colours: marks } = showPlan(plan);
-    report(context, planJson(plan), lines, marks);
+    const { lines, colours } = formatPlan(plan);
+    report(context, planJson(plan), lines, colours);
     if (plan.length > 0) throw new DifferencesFound();
   },
 });

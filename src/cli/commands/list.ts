@@ -98,9 +98,9 @@ async function listKind({ rest }: Flags, context: CommandContext): Promise<void>
       `cannot list '${kind}' did you mean 'tasks', 'recordings', 'replays', 'topics', 'topic-handlers' or 'service-tests'?${other === undefined ? "" : ` Write: kapacitor ${other}`}`,
     );
   }
-  const { rows, lines, colours: marks } = await lister(patterns, context);
+  const { rows, lines, colours } = await lister(patterns, context);
   const key = kind === "topic-handlers" ? "handlers" : kind === "service-tests" ? "services" : kind;
-  report(context, { [key]: rows }, lines, marks);
+  report(context, { [key]: rows }, lines, colours);
 }
 
 /** Suggestions for kinds that another command lists, or that have another name. */

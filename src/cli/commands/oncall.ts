@@ -136,17 +136,17 @@ function noteOn(shift: JsonRecord): string {
 async function takeShift(flags: Flags, context: CommandContext): Promise<void> {
   const [rota, ...more] = flags.rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
-  const who = flags.text("user") ?? userName(context.environment);
+  const user = flags.text("user") ?? userName(context.environment);
   const known = await rotaOf(rota, context);
   const isAccepting = ["for", "from", "until"].every((name) => !flags.isSet(name));
   const requested = records(known, "swaps").find(
-    (swap) => swap["asked"] === true && text(swap, "who") === who,
+    (swap) => swap["asked"] === true && text(swap, "who") === user,
   );
   if (isAccepting && requested !== undefined) {
     const path = `/oncall/swaps/${pathPart(text(requested, "id"))}/accept`;
     return reportSwap(record(await context.api.post(path, {})), context);
   }
-  await swap({ rota, who, user: who }, known, flags, context);
+  await swap({ rota, who: user, user }, known, flags, context);
 }
 
 async function giveShift(flags: Flags, context: CommandContext): Promise<void> {
@@ -188,11 +188,11 @@ function reportSwap(created: JsonRecord, context: CommandContext): void {
   const [from, until] = [text(created, "from"), text(created, "until")].map((time) =>
     formatLocalTime(time, timeZone),
   );
-  const [who, rota] = [text(created, "who"), text(created, "rota")];
+  const [user, rota] = [text(created, "who"), text(created, "rota")];
   const line =
     created["asked"] === true
-      ? `${who} is asked to take ${rota} until ${until}, and has it after kapacitor oncall take ${rota}`
-      : `${who} has ${rota} from ${from} until ${until}`;
+      ? `${user} is asked to take ${rota} until ${until}, and has it after kapacitor oncall take ${rota}`
+      : `${user} has ${rota} from ${from} until ${until}`;
   report(context, created, [line]);
 }
 

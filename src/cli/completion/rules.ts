@@ -47,13 +47,14 @@ function rulesOf({
   name,
   flags,
   flagValues = {},
-  positionals: words,
+  positionals,
   changes,
 }: Command): CompletionRule[] {
   const dry = changes === true ? ({ "dry-run": "boolean" } as const) : {};
   const own = flagsOf({ ...flags, ...dry }, flagValues);
-  if (!("verbs" in words)) return [{ path: name, flags: own, words, isOpen: false }];
-  const verbs = Object.entries(words.verbs);
+  if (!("verbs" in positionals))
+    return [{ path: name, flags: own, words: positionals, isOpen: false }];
+  const verbs = Object.entries(positionals.verbs);
   return [
     { path: name, flags: own, words: { each: [verbs.map(([verb]) => verb)] }, isOpen: true },
     ...verbs.map(([verb, after]) => ({

@@ -95,7 +95,7 @@ const OWNER_AND_GROUP = 0o640;
 
 /** Writes the file atomically and keeps the previous one as `PATH.old`. Throws `InitError`. */
 export function writeConfig(
-  { path, text: former, isPackageDefault: isUntouched }: ConfigTarget,
+  { path, text: former, isPackageDefault }: ConfigTarget,
   text: string,
   dataDir: string,
 ): void {
@@ -105,7 +105,7 @@ export function writeConfig(
     // The file may contain secrets.
     writeFileSync(tempPath, text, { mode: OWNER_ONLY, flag: "wx" });
     grantServiceRead(tempPath, dataDir);
-    if (former !== undefined && !isUntouched) renameSync(path, `${path}.old`);
+    if (former !== undefined && !isPackageDefault) renameSync(path, `${path}.old`);
     renameSync(tempPath, path);
   } catch (error) {
     rmSync(tempPath, { force: true });

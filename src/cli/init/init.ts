@@ -67,8 +67,8 @@ async function run(flags: Flags, shell: InitShell): Promise<number> {
   if (!shouldStart) return 0;
   const startOptions = await startOptionsOf(target, text, shell);
   if (isPid1()) execDaemon(startOptions);
-  const { isRunning, message: said } = await startDaemon(startOptions);
-  (isRunning ? shell.out : shell.err)(`${said}\n`);
+  const { isRunning, message } = await startDaemon(startOptions);
+  (isRunning ? shell.out : shell.err)(`${message}\n`);
   if (!isRunning) return 1;
   shell.out(`${webUiUrl(config)} shows in a browser what is wrong and who was notified\n`);
   return 0;

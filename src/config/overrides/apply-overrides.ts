@@ -1,19 +1,17 @@
 /**
- * Overrides laid over a section as file and environment left it; the result is a new value or a refusal.
- *
- * Nothing is changed in place: the caller tries a set of overrides on a copy, and only a copy that the section
- * itself finds valid is ever shown to a running part.
+ * Applies overrides to a copy of a section and validates the result. Services only ever see a valid
+ * copy.
  */
 
 import { FieldError } from "../config-error.ts";
 import { type Draft, decodeField, isTable } from "../decode.ts";
 import { type Field, type Fields, valuesOf } from "../field.ts";
 import { LIST_ELEMENTS_MAX } from "../limits.ts";
-import { isOff, type Section, sectionProblems, type ValidationContext } from "../section.ts";
-import { WeakTypeError, weakValue } from "./coerce.ts";
+import { isDisabled, type Section, sectionProblems, type ValidationContext } from "../section.ts";
+import { CoercionError, coerceValue } from "./coerce.ts";
 import type { StoredOverride } from "./stored-override.ts";
 
-/** Overrides that cannot be applied: the sender's fault, nothing was changed. */
+/** A client error: the overrides cannot be applied. */
 export class OverrideError extends Error {
   override name = "OverrideError";
 }
@@ -29,10 +27,7 @@ export function elementName(section: Section, element: unknown): string {
   return key === "" || !isTable(element) ? "" : String(element[key] ?? "");
 }
 
-/**
- * The section's value with the overrides, checked by the section. `value` is that of the file. Throws
- * `OverrideError` with the text behind `failed to override configuration …: `.
- */
+/** Returns the file's `value` with the overrides applied and validated. Throws `OverrideError`. */
 export function applyOverrides(
   section: Section,
   value: unknown,
@@ -57,12 +52,12 @@ export function applyOverrides(
   if (elements.length > LIST_ELEMENTS_MAX)
     throw new OverrideError(`section ${section.name} has more than ${LIST_ELEMENTS_MAX} elements`);
   for (const element of elements) Object.assign(element, section.conditional(element));
-  // An element that is off is not checked, unless an override changes it.
+  // A disabled element is validated only if an override changes it.
   validate(
     section,
     elements,
     context,
-    (element) => changed.has(element as Draft) || !isOff(element),
+    (element) => changed.has(element as Draft) || !isDisabled(element),
   );
   return section.list === undefined ? elements[0] : elements;
 }
@@ -83,8 +78,8 @@ function addedElement(
 
 function setOptions(section: Section, element: Draft, { options }: StoredOverride): void {
   const byName = fieldsByApiName(section.fields);
-  const strange = Object.keys(options).filter((name) => !byName.has(name));
-  if (strange.length > 0) throw unknownOptions(section.name, strange);
+  const unknownNames = Object.keys(options).filter((name) => !byName.has(name));
+  if (unknownNames.length > 0) throw unknownOptions(section.name, unknownNames);
   for (const [name, raw] of Object.entries(options)) {
     const found = byName.get(name);
     if (found !== undefined) setOption(section, element, { ...found, name, raw });
@@ -101,11 +96,11 @@ interface Option {
 function setOption(section: Section, element: Draft, { key, spec, name, raw }: Option): void {
   let value: unknown;
   try {
-    value = decodeField(spec, weakValue(spec, raw), element[key], [name]);
+    value = decodeField(spec, coerceValue(spec, raw), element[key], [name]);
   } catch (error) {
     if (error instanceof FieldError)
       throw new OverrideError(`cannot set option ${error.path.join(".")}: ${error.message}`);
-    if (error instanceof WeakTypeError)
+    if (error instanceof CoercionError)
       throw new OverrideError(`cannot set option ${name}: ${error.message}`);
     throw error;
   }
@@ -123,7 +118,7 @@ export function fieldsByApiName(
   );
 }
 
-/** The refusal of options that do not exist, or whose section or element does not. */
+/** Upstream's error for unknown options, and for options of an unknown section or element. */
 export function unknownOptions(section: string, names: readonly string[]): OverrideError {
   const listed = [...names].sort().join(" ");
   return new OverrideError(`unknown options [${listed}] in section ${section}`);
@@ -133,12 +128,12 @@ function validate(
   section: Section,
   elements: readonly Draft[],
   context: ValidationContext,
-  isJudged: (element: unknown) => boolean,
+  shouldValidate: (element: unknown) => boolean,
 ): void {
-  const unbuilt = section.unavailable(elements.filter((element) => !isOff(element)));
+  const unsupported = section.unavailable(elements.filter((element) => !isDisabled(element)));
   const problem =
-    sectionProblems(section, elements, context, isJudged)[0]?.text ??
-    (unbuilt === undefined ? undefined : `${unbuilt} is not available yet`);
+    sectionProblems(section, elements, context, shouldValidate)[0]?.text ??
+    (unsupported === undefined ? undefined : `${unsupported} is not available yet`);
   if (problem === undefined) return;
   const prefix = `${section.name}: `;
   const text = problem.startsWith(prefix) ? problem.slice(prefix.length) : problem;

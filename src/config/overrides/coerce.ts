@@ -1,16 +1,16 @@
 /**
- * Values of the configuration API: typed loosely, because clients send form fields as text.
+ * Coerces values from the configuration API, where clients often send form fields as strings.
  *
- * Numbers and truth values may come as text, durations as Go text or nanoseconds, an empty list or table as null. The converted
- * value must then pass the checks of its field (`decodeField`): range, allowed words.
+ * Numbers and booleans may be strings, durations may be Go strings or nanoseconds, and empty
+ * collections may be null. `decodeField` validates the result.
  */
 
 import { isTable } from "../decode.ts";
 import type { Field, FieldShape } from "../field.ts";
 import { parseGoBool, parseGoFloat, parseGoInt } from "../go-values.ts";
 
-/** The value does not have the option's type; the sender's fault. The message does not name the option. */
-export class WeakTypeError extends Error {
+/** The value cannot be converted to the option's type. The caller adds the option's name. */
+export class CoercionError extends Error {
   override name = "WeakTypeError";
 }
 
@@ -29,11 +29,11 @@ const GO_TYPES: Readonly<Record<FieldShape["kind"], string>> = {
 };
 
 /** `raw` in the type of the field. Throws `WeakTypeError`. */
-export function weakValue(spec: Field<unknown>, raw: unknown): unknown {
+export function coerceValue(spec: Field<unknown>, raw: unknown): unknown {
   const value = converted(spec.shape, raw);
   if (value !== undefined) return value;
   const shown = spec.redacted ? typeName(raw) : shownValue(raw);
-  throw new WeakTypeError(`cannot convert ${shown} into ${GO_TYPES[spec.shape.kind]}`);
+  throw new CoercionError(`cannot convert ${shown} into ${GO_TYPES[spec.shape.kind]}`);
 }
 
 function converted(shape: FieldShape, raw: unknown): unknown {
@@ -84,12 +84,12 @@ function mapped(raw: unknown, convert: (value: unknown) => unknown): unknown {
   return entries.some(([, value]) => value === undefined) ? undefined : Object.fromEntries(entries);
 }
 
-/** Keys that are no fields are left for `decodeField` to name. */
+/** Unknown keys are kept for `decodeField` to report. */
 function table(fields: Readonly<Record<string, Field<unknown>>>, raw: unknown): unknown {
   if (!isTable(raw)) return undefined;
   const entries = Object.entries(raw).map(([key, value]) => {
     const spec = Object.hasOwn(fields, key) ? fields[key] : undefined;
-    return [key, spec === undefined ? value : weakValue(spec, value)] as const;
+    return [key, spec === undefined ? value : coerceValue(spec, value)] as const;
   });
   return Object.fromEntries(entries);
 }

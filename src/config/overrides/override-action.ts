@@ -1,8 +1,8 @@
 /**
- * One request to change the configuration, and which stored overrides it makes of those there are.
+ * Translates a configuration update request to changes of the stored overrides.
  *
- * `set` and `delete` change one element, `add` and `remove` the list; a request does one or the other. Pure: the
- * result is a list of overrides to store or forget. Texts are the original's.
+ * `set` and `delete` change one element, and `add` and `remove` change the list. A request cannot
+ * do both. Error texts are upstream's.
  */
 
 import { isTable } from "../decode.ts";
@@ -22,17 +22,17 @@ export interface Target {
   readonly element: string | undefined;
 }
 
-/** An action that makes no sense; the sender's fault. The text stands behind `failed to apply update: `. */
+/** An invalid action. The caller adds the prefix `failed to apply update: `. */
 export class ActionError extends Error {
   override name = "ActionError";
 }
 
-/** Key → what is stored from now on; `undefined` forgets it. */
+/** The new override for each key. `undefined` deletes it. */
 export type OverrideChanges = ReadonlyMap<string, StoredOverride | undefined>;
 
 const NAME = /^[-\w+]+$/;
 
-/** An action from JSON; a text says what is wrong with it. */
+/** Parses an action. Returns the error message if it is invalid. */
 export function readAction(input: unknown): UpdateAction | string {
   if (input === null) return { set: {}, delete: [], add: {}, remove: [] };
   if (!isTable(input)) return mismatch(input, "value of type client.ConfigUpdateAction");
@@ -116,7 +116,9 @@ function actionProblem({ changes, adds, removes }: Parts, target: Target): strin
   return undefined;
 }
 
-/** The options of one element after `set` and `delete`; an override that says nothing any more is forgotten. */
+/**
+ * Applies `set` and `delete` to an element's override. An override that becomes empty is deleted.
+ */
 export function changedElement(
   target: { readonly section: string; readonly element: string },
   action: UpdateAction,

@@ -1,7 +1,8 @@
 /**
- * All stored overrides, and which of them are in effect.
+ * Tracks the stored overrides and which of them are active.
  *
- * One that does not fit the file any more stays stored, but idle, and can be repaired through the API.
+ * An override that no longer fits the file stays stored but inactive, and can be fixed through the
+ * API.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -16,8 +17,11 @@ import {
   type StoredOverride,
 } from "./stored-override.ts";
 
-/** A section's value with the overrides that fit, by their keys, and why others do not. */
-export interface Fitted {
+/**
+ * A section's value with the applicable overrides. `taken` has their keys, and `left` has the
+ * errors of the others.
+ */
+export interface ApplicableOverrides {
   readonly value: unknown;
   readonly taken: readonly string[];
   readonly left: ReadonlyMap<string, string>;
@@ -25,10 +29,10 @@ export interface Fitted {
 
 export class OverrideSet {
   readonly #log: Log;
-  /** Everything stored that can be read, by key and in its order. */
+  /** All readable overrides, sorted by key. */
   #stored: ReadonlyMap<string, StoredOverride>;
-  /** Keys of those that are not in effect. */
-  readonly #idle = new Set<string>();
+  /** The keys of overrides that are not in effect. */
+  readonly #inactive = new Set<string>();
 
   /** Reads what is stored. Throws what the store throws. */
   constructor(store: OverrideStore, log: Log) {
@@ -36,13 +40,13 @@ export class OverrideSet {
     const stored = new Map<string, StoredOverride>();
     for (const [key, row] of store.table(configOverrides).entries()) {
       const override = readOverride(key, row);
-      if (override === undefined) this.#ignored(key, "unknown form");
+      if (override === undefined) this.#logIgnored(key, "unknown form");
       else stored.set(key, override);
     }
     this.#stored = byKey(stored);
   }
 
-  /** The sections that something is stored for. */
+  /** The sections that have overrides. */
   get sections(): ReadonlySet<string> {
     return new Set([...this.#stored.values()].map(({ section }) => section));
   }
@@ -51,11 +55,11 @@ export class OverrideSet {
     return this.#stored.get(key);
   }
 
-  /** Those of a section that are in effect, with these changes. */
+  /** The active overrides of a section, with `changes` applied. */
   effective(section: string, changes: OverrideChanges = new Map()): readonly StoredOverride[] {
     const overrides = new Map<string, StoredOverride>();
     for (const [key, override] of this.#stored) {
-      if (override.section === section && !this.#idle.has(key)) overrides.set(key, override);
+      if (override.section === section && !this.#inactive.has(key)) overrides.set(key, override);
     }
     for (const [key, override] of changes) {
       if (override === undefined) overrides.delete(key);
@@ -64,18 +68,18 @@ export class OverrideSet {
     return [...overrides.values()];
   }
 
-  /** Would these changes change nothing? */
-  holds(changes: OverrideChanges): boolean {
+  /** True if the changes would have no effect. */
+  isNoOp(changes: OverrideChanges): boolean {
     return [...changes].every(([key, override]) => {
       const stored = this.#stored.get(key);
-      return Bun.deepEquals(stored, override) && !(stored !== undefined && this.#idle.has(key));
+      return Bun.deepEquals(stored, override) && !(stored !== undefined && this.#inactive.has(key));
     });
   }
 
-  take(changes: OverrideChanges): void {
+  commit(changes: OverrideChanges): void {
     const stored = new Map(this.#stored);
     for (const [key, override] of changes) {
-      this.#idle.delete(key);
+      this.#inactive.delete(key);
       if (override === undefined) stored.delete(key);
       else stored.set(key, override);
     }
@@ -83,14 +87,14 @@ export class OverrideSet {
   }
 
   /**
-   * Lays what is stored over a section's value in the file: all together if that is valid; else as many as can be, so that
-   * one bad override does not take others along. `apply` throws `OverrideError`.
+   * Applies all of a section's overrides if that is valid, and otherwise as many as possible, so
+   * that one bad override does not disable the others. `apply` throws `OverrideError`.
    */
-  fit(
+  findApplicable(
     section: string,
     file: unknown,
     apply: (overrides: readonly StoredOverride[]) => unknown,
-  ): Fitted {
+  ): ApplicableOverrides {
     let taken: StoredOverride[] = [];
     let left = this.#of(section);
     const problems = new Map<StoredOverride, string>();
@@ -122,20 +126,20 @@ export class OverrideSet {
     };
   }
 
-  /** The fitted value is in force now. */
-  settle({ taken, left }: Fitted): void {
-    for (const key of taken) this.#idle.delete(key);
+  /** Records that a result of `findApplicable` is now in effect. */
+  activate({ taken, left }: ApplicableOverrides): void {
+    for (const key of taken) this.#inactive.delete(key);
     for (const [key, problem] of left) {
-      this.#idle.add(key);
-      this.#ignored(key, problem);
+      this.#inactive.add(key);
+      this.#logIgnored(key, problem);
     }
   }
 
-  /** None of a section's is in effect; `reason` is for the log, where it is anybody's fault. */
-  leaveOut(section: string, reason?: string): void {
+  /** Deactivates all overrides of a section, and logs `reason` if it is given. */
+  deactivate(section: string, reason?: string): void {
     for (const override of this.#of(section)) {
-      this.#idle.add(keyOf(override));
-      if (reason !== undefined) this.#ignored(keyOf(override), reason);
+      this.#inactive.add(keyOf(override));
+      if (reason !== undefined) this.#logIgnored(keyOf(override), reason);
     }
   }
 
@@ -143,7 +147,7 @@ export class OverrideSet {
     return [...this.#stored.values()].filter((override) => override.section === section);
   }
 
-  #ignored(key: string, reason: string): void {
+  #logIgnored(key: string, reason: string): void {
     this.#log.error("stored override is not applied", { id: key, err: reason });
   }
 }

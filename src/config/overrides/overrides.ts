@@ -1,10 +1,9 @@
 /**
- * The configuration while the daemon runs: file and environment below, stored overrides on top.
+ * The live configuration: the file and environment, with stored overrides on top.
  *
- * A change is tried on a copy, shown to the parts that listen, made durable, and only then becomes current; any
- * step that fails leaves everything as it was. Changes are taken one after the other. At start every stored
- * override is checked again: one that no longer fits is reported and left out, because a daemon that does not
- * start pages nobody. It stays stored and can be repaired through the API.
+ * Changes are serialized. Each is validated on a copy, passed to listeners and stored before it
+ * becomes current, and any failure rolls it back. At startup, an override that is no longer valid
+ * is logged and skipped, because a daemon that does not start sends no alerts.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -32,15 +31,15 @@ import {
   type Target,
   type UpdateAction,
 } from "./override-action.ts";
-import { type Fitted, OverrideSet } from "./override-set.ts";
+import { type ApplicableOverrides, OverrideSet } from "./override-set.ts";
 import { type ElementChange, type ElementView, viewSection } from "./redact.ts";
 import { type SectionListener, SectionListeners } from "./section-listeners.ts";
 import {
-  forgetting,
+  deleteOverride,
   type OverrideStore,
   overrideKey,
+  putOverride,
   type StoredOverride,
-  storing,
 } from "./stored-override.ts";
 import { unmaskedOptions } from "./unmask.ts";
 
@@ -53,8 +52,8 @@ export interface ConfigServiceOptions {
 }
 
 /**
- * The result of a change. `refused`: the request was wrong. `failed`: a running part did not accept the change, or too many
- * changes were waiting. Both change nothing. Texts are complete.
+ * `refused`: the request was invalid. `failed`: a service rejected the change, or the queue was
+ * full. In both cases nothing changed.
  */
 export type UpdateOutcome =
   | { readonly kind: "done" }
@@ -74,11 +73,11 @@ export class ConfigService {
   #base: DaemonConfig;
   #current: DaemonConfig;
   readonly #store: OverrideStore;
-  /** Those that can be changed. */
+  /** The overridable sections. */
   readonly #sections: ReadonlyMap<string, Section>;
   readonly #overrides: OverrideSet;
   readonly #listeners: SectionListeners;
-  readonly #followers: ((sections: readonly string[]) => void)[] = [];
+  readonly #observers: ((sections: readonly string[]) => void)[] = [];
   readonly #inUse = new Map<string, InUse>();
   #tail: Promise<unknown> = Promise.resolve();
   #waiting = 0;
@@ -96,12 +95,12 @@ export class ConfigService {
     this.#applyStored();
   }
 
-  /** The configuration in force, frozen; sections that change come as new objects. */
+  /** The effective configuration. It is frozen, and a changed section is a new object. */
   current(): DaemonConfig {
     return this.#current;
   }
 
-  /** False when `[config-override]` is off: the API refuses everything. */
+  /** False if `[config-override]` is disabled, in which case the API rejects all requests. */
   get isEnabled(): boolean {
     return this.#base["config-override"].enabled;
   }
@@ -116,10 +115,12 @@ export class ConfigService {
 
   /** Calls the listener after sections have changed, with their names. */
   onCurrent(listener: (sections: readonly string[]) => void): void {
-    this.#followers.push(listener);
+    this.#observers.push(listener);
   }
 
-  /** A running part gives the values that it uses where an element's option is empty: views show them. */
+  /**
+   * Lets a service report the values that it uses for empty options, so that the API can show them.
+   */
   showInUse(section: keyof DaemonConfig & string, inUse: InUse): void {
     this.#inUse.set(section, inUse);
   }
@@ -181,8 +182,8 @@ export class ConfigService {
   }
 
   /**
-   * Takes over the sections that can change from a file that was read anew, under the stored overrides: all or none. Gives
-   * the names of those that are different now.
+   * Atomically reloads the overridable sections from a new file, keeping the overrides. Returns the
+   * names of the changed sections.
    */
   rebase(file: DaemonConfig): Promise<RebaseOutcome> {
     const mine = this.#tail.then(() => this.#rebase(file));
@@ -196,22 +197,22 @@ export class ConfigService {
       ...this.#base,
       ...Object.fromEntries(names.map((name) => [name, Reflect.get(file, name)])),
     });
-    const fitted = [...this.#sections.values()].map((section) => ({
+    const applicable = [...this.#sections.values()].map((section) => ({
       name: section.name,
-      ...this.#fitted(section, base),
+      ...this.#applicable(section, base),
     }));
-    const changed = fitted.filter(
+    const changed = applicable.filter(
       ({ name, value }) => !Bun.deepEquals(Reflect.get(this.#current, name), value),
     );
     for (const [i, { name, value }] of changed.entries()) {
       const problem = await this.#push(name, value);
       if (problem === undefined) continue;
-      for (const told of changed.slice(0, i).toReversed()) await this.#takeBack(told.name);
+      for (const applied of changed.slice(0, i).toReversed()) await this.#rollBack(applied.name);
       return { kind: "failed", error: `section [${name}]: ${problem}` };
     }
     this.#base = base;
     this.#makeCurrent(Object.fromEntries(changed.map(({ name, value }) => [name, value])));
-    for (const each of fitted) this.#overrides.settle(each);
+    for (const each of applicable) this.#overrides.activate(each);
     return { kind: "done", changed: changed.map(({ name }) => name) };
   }
 
@@ -237,17 +238,17 @@ export class ConfigService {
         };
       throw error;
     }
-    if (this.#overrides.holds(changes)) return DONE;
+    if (this.#overrides.isNoOp(changes)) return DONE;
     const problem = await this.#push(section.name, value);
     if (problem !== undefined)
       return { kind: "failed", error: `failed to update configuration ${path}: ${problem}` };
     await this.#persist(section.name, changes);
-    this.#overrides.take(changes);
+    this.#overrides.commit(changes);
     this.#makeCurrent({ [section.name]: value });
     return DONE;
   }
 
-  /** Views show secrets as masks; who writes one back means what is there. Throws `ActionError`. */
+  /** Restores the secrets that a client sent back in masked form. Throws `ActionError`. */
   #unmasked({ section: name, element = "" }: Target, action: UpdateAction): UpdateAction {
     const section = this.#sections.get(name);
     if (section === undefined) return action;
@@ -265,10 +266,16 @@ export class ConfigService {
     };
   }
 
-  /** The changes that the action makes to stored overrides; removals of what is not stored are left out. Throws `ActionError`. */
+  /**
+   * Translates an action to override changes, dropping deletions of overrides that do not exist.
+   * Throws `ActionError`.
+   */
   #changes(target: Target, action: UpdateAction): OverrideChanges {
     checkAction(target, action);
-    const tiny = tinyOption(this.#sections.get(target.section), { ...action.set, ...action.add });
+    const tiny = tinyDurationError(this.#sections.get(target.section), {
+      ...action.set,
+      ...action.add,
+    });
     if (tiny !== undefined) throw new ActionError(tiny);
     const changes = [...this.#wanted(target, action)];
     return new Map(
@@ -316,31 +323,31 @@ export class ConfigService {
     const names = Object.keys(sections);
     if (names.length === 0) return;
     this.#current = Object.freeze({ ...this.#current, ...sections });
-    for (const listener of this.#followers) listener(names);
+    for (const listener of this.#observers) listener(names);
   }
 
   async #push(section: string, value: unknown): Promise<string | undefined> {
     return this.#listeners.push(section, value, Reflect.get(this.#current, section));
   }
 
-  async #takeBack(section: string): Promise<void> {
-    await this.#listeners.takeBack(section, Reflect.get(this.#current, section));
+  async #rollBack(section: string): Promise<void> {
+    await this.#listeners.rollBack(section, Reflect.get(this.#current, section));
   }
 
   /** Stores the changes; when that fails the listeners get the old value back. */
   async #persist(section: string, changes: OverrideChanges): Promise<void> {
     const writes = [...changes].map(([key, override]) =>
-      override === undefined ? forgetting(key) : storing(override),
+      override === undefined ? deleteOverride(key) : putOverride(override),
     );
     try {
       await this.#store.commit(writes);
     } catch (error) {
-      await this.#takeBack(section);
+      await this.#rollBack(section);
       throw error;
     }
   }
 
-  /** Are stored overrides left out altogether? */
+  /** True if stored overrides are ignored. */
   get #isSkipping(): boolean {
     return this.#base["skip-config-overrides"] || !this.isEnabled;
   }
@@ -348,28 +355,28 @@ export class ConfigService {
   #applyStored(): void {
     for (const name of this.#overrides.sections) {
       const section = this.#sections.get(name);
-      if (this.#isSkipping) this.#overrides.leaveOut(name);
-      else if (section === undefined) this.#overrides.leaveOut(name, "unknown section");
+      if (this.#isSkipping) this.#overrides.deactivate(name);
+      else if (section === undefined) this.#overrides.deactivate(name, "unknown section");
       else {
-        const fitted = this.#fitted(section, this.#base);
-        this.#current = Object.freeze({ ...this.#current, [name]: fitted.value });
-        this.#overrides.settle(fitted);
+        const applicable = this.#applicable(section, this.#base);
+        this.#current = Object.freeze({ ...this.#current, [name]: applicable.value });
+        this.#overrides.activate(applicable);
       }
     }
   }
 
-  /** A section of a file with the stored overrides that fit. */
-  #fitted(section: Section, file: DaemonConfig): Fitted {
+  /** A section of the file with the applicable overrides. */
+  #applicable(section: Section, file: DaemonConfig): ApplicableOverrides {
     const value: unknown = Reflect.get(file, section.name);
     if (this.#isSkipping) return { value, taken: [], left: new Map() };
-    return this.#overrides.fit(section.name, value, (overrides) =>
+    return this.#overrides.findApplicable(section.name, value, (overrides) =>
       this.#valueOf(section, overrides, file),
     );
   }
 }
 
 /** Finds a duration that is too short to be meant: a client that sends `"timeout": 10` wants seconds, not nanoseconds. */
-function tinyOption(
+function tinyDurationError(
   section: Section | undefined,
   options: Readonly<Record<string, unknown>>,
 ): string | undefined {

@@ -1,9 +1,8 @@
 /**
- * A section as the configuration API shows it: every option, secrets only as "is one set".
+ * Renders a section for the configuration API, with secrets redacted.
  *
- * Passwords and keys in addresses and in headers are secrets, too; what stands around them is shown.
- *
- * Options are sorted by name, durations are Go text, lists and tables with nothing in them are null.
+ * A secret option shows only whether it is set. Secrets inside URLs and headers are masked. Options
+ * are sorted, durations are Go strings, and empty collections are null.
  */
 
 import { formatGoDuration } from "#lib/duration.ts";
@@ -60,7 +59,7 @@ function viewOptions(fields: Fields, element: unknown): Readonly<Record<string, 
   return Object.fromEntries(options);
 }
 
-/** True when a secret is set: a text, or a list or table with any text in it. */
+/** True for a non-empty string, or a collection that contains one. */
 function isSet(value: unknown): boolean {
   if (typeof value === "object" && value !== null) return Object.values(value).some(isSet);
   return value !== undefined && value !== null && value !== "";
@@ -90,7 +89,7 @@ function viewValue(spec: Field<unknown>, value: unknown): unknown {
   }
 }
 
-/** Headers that prove who sends a request. */
+/** Headers that carry credentials. */
 const SECRET_HEADER = /auth|cookie|token|secret|key|password|credential|signature/i;
 
 function viewHeaders(value: unknown): unknown {

@@ -1,11 +1,11 @@
-/** The running parts that follow sections of the configuration: all take a new value, or all have the old one again. */
+/** Notifies services of section changes. If one rejects a change, all get the old value back. */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { LISTENER_MS_MAX } from "../limits.ts";
 
-/** Takes a changed section; throwing or rejecting refuses it, and the old value comes as the next call. */
+/** Applies a changed section. If it throws, it is called again with the old value. */
 export type SectionListener<T> = (value: T) => void | Promise<void>;
 
 export class SectionListeners {
@@ -26,52 +26,52 @@ export class SectionListeners {
   }
 
   /**
-   * Calls all listeners with a value that replaces `old`. Returns the reason when one refuses; those called so far get `old`
-   * again.
+   * Passes `value` to all listeners. If one rejects it, restores `old` and returns the error
+   * message.
    */
   async push(section: string, value: unknown, old: unknown): Promise<string | undefined> {
     if (Bun.deepEquals(old, value)) return undefined;
-    const told: SectionListener<never>[] = [];
+    const notified: SectionListener<never>[] = [];
     for (const listener of this.#bySection.get(section) ?? []) {
-      told.push(listener);
-      const problem = await this.#tell(listener, value);
+      notified.push(listener);
+      const problem = await this.#notify(listener, value);
       if (problem === undefined) continue;
-      await this.#goBack(section, told, old);
+      await this.#restore(section, notified, old);
       return problem;
     }
     return undefined;
   }
 
-  /** Gives all listeners the old value again, after `push` went through. */
-  async takeBack(section: string, old: unknown): Promise<void> {
-    await this.#goBack(section, this.#bySection.get(section) ?? [], old);
+  /** Restores the old value after a successful `push`. */
+  async rollBack(section: string, old: unknown): Promise<void> {
+    await this.#restore(section, this.#bySection.get(section) ?? [], old);
   }
 
-  async #goBack(
+  async #restore(
     section: string,
-    told: Iterable<SectionListener<never>>,
+    notified: Iterable<SectionListener<never>>,
     old: unknown,
   ): Promise<void> {
-    for (const listener of told) {
-      const problem = await this.#tell(listener, old);
+    for (const listener of notified) {
+      const problem = await this.#notify(listener, old);
       if (problem !== undefined)
         this.#log.error("could not go back to the old configuration", { section, err: problem });
     }
   }
 
-  /** Gives a value to the listener. Resolves to the reason when the listener refuses it. */
-  async #tell(listener: SectionListener<never>, value: unknown): Promise<string | undefined> {
+  /** Resolves to the error message if the listener rejects the value or times out. */
+  async #notify(listener: SectionListener<never>, value: unknown): Promise<string | undefined> {
     let cancel: Cancel = () => {};
-    const late = new Promise<string>((resolve) => {
+    const timeout = new Promise<string>((resolve) => {
       const seconds = LISTENER_MS_MAX / 1000;
       cancel = this.#clock.after(LISTENER_MS_MAX, () =>
         resolve(`timeout: the service did not take the configuration within ${seconds}s`),
       );
     });
     try {
-      // Registered under the section's name with its type; the map forgets it.
-      const taken = Promise.resolve((listener as SectionListener<unknown>)(value));
-      return await Promise.race([taken.then(() => undefined), late]);
+      // The cast is safe, because the listener was registered with this section's type.
+      const accepted = Promise.resolve((listener as SectionListener<unknown>)(value));
+      return await Promise.race([accepted.then(() => undefined), timeout]);
     } catch (error) {
       return errorMessage(error);
     } finally {

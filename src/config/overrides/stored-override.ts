@@ -1,9 +1,8 @@
 /**
- * A stored override: what the API changed about one element of one section.
+ * The stored form of an override: the API's changes to one element of one section.
  *
- * Options are kept as clients sent them and decoded again at every start, so a stored value never becomes
- * more trusted than a sent one. The key on disk is `SECTION/ELEMENT`; sections without elements have the empty
- * element. The store is asked for by its shape: this room knows no other.
+ * Options are stored as the client sent them, and validated again at every start. The key is
+ * `SECTION/ELEMENT`, where the element is empty for a single table.
  */
 
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
@@ -14,7 +13,9 @@ export interface StoredOverride {
   readonly element: string;
   /** Keys as the API spells them, values as clients sent them. */
   readonly options: Readonly<Record<string, unknown>>;
-  /** True for elements that exist only here, false for changes of elements of the file. */
+  /**
+   * True if the element was added through the API, and false if it modifies an element of the file.
+   */
   readonly create: boolean;
 }
 
@@ -53,19 +54,17 @@ export function overrideKey(section: string, element: string): string {
   return `${section}/${element}`;
 }
 
-/** The write that stores an override. */
-export function storing(override: StoredOverride): OverrideWrite {
+export function putOverride(override: StoredOverride): OverrideWrite {
   const { section, element, options, create } = override;
   const key = overrideKey(section, element);
   return { kind: configOverrides, key, value: { id: key, options, create } };
 }
 
-/** The write that forgets one. */
-export function forgetting(key: string): OverrideWrite {
+export function deleteOverride(key: string): OverrideWrite {
   return { kind: configOverrides, key, value: undefined };
 }
 
-/** A row as an override; `undefined` when it has another form. */
+/** Returns `undefined` for a malformed row. */
 export function readOverride(key: string, value: unknown): StoredOverride | undefined {
   const slash = key.indexOf("/");
   if (slash < 0 || !isTable(value)) return undefined;

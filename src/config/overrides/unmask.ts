@@ -1,14 +1,18 @@
 /**
- * Replaces masks by the secrets that they hide, because clients write values back as the API showed them.
+ * Restores masked secrets, because clients send values back as the API showed them.
  *
- * A mask in a text that was changed around it is refused: storing it would silently cost the alerts that go there.
+ * A masked value that was otherwise edited is rejected. Storing the mask would silently break
+ * notifications.
  */
 
 import { MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { isTable } from "../decode.ts";
 import { ActionError } from "./override-action.ts";
 
-/** The options with secrets in place of masks. `known`: values of an option that the client may have been shown. */
+/**
+ * Replaces masks with their secrets. `known` returns the values that the client may have been
+ * shown.
+ */
 export function unmaskedOptions(
   options: Readonly<Record<string, unknown>>,
   known: (option: string) => readonly unknown[],
@@ -27,7 +31,7 @@ function unmasked(option: string, value: unknown, known: readonly unknown[]): un
     const place = `${option}.${name}`;
     // Secret headers are masked whole.
     if (item !== MASK) return [name, unmasked(place, item, before)];
-    if (before[0] === undefined) throw standsForNothing(place);
+    if (before[0] === undefined) throw unknownMaskError(place);
     return [name, before[0]];
   });
   return Object.fromEntries(entries);
@@ -42,17 +46,19 @@ function unmaskedText(option: string, text: string, known: readonly string[]): s
   if (!text.includes(MASK)) return text;
   const found = known.find((one) => redactUrl(one) === text);
   if (found !== undefined) return found;
-  if (!hidesKey(text)) return text;
-  throw standsForNothing(option);
+  if (!masksSecret(text)) return text;
+  throw unknownMaskError(option);
 }
 
-function standsForNothing(option: string): ActionError {
+function unknownMaskError(option: string): ActionError {
   return new ActionError(`${option} holds ${MASK} in place of a secret: write the whole value`);
 }
 
-const ANY_KEY = "0123456789abcdef0123456789abcdef";
+const SAMPLE_SECRET = "0123456789abcdef0123456789abcdef";
 
-/** Does the mask stand where a key would be masked? The word may mean itself. */
-function hidesKey(text: string): boolean {
-  return redactUrl(text.replaceAll(MASK, ANY_KEY)) === text;
+/**
+ * True if the mask is in a position where a secret would be masked, and is not just literal text.
+ */
+function masksSecret(text: string): boolean {
+  return redactUrl(text.replaceAll(MASK, SAMPLE_SECRET)) === text;
 }

@@ -30,8 +30,8 @@ interface Workspace {
 }
 
 /**
- * The rules of sections with a default workspace among several; the last one marked as default is it. A file must name
- * each of several. Overrides may add workspaces to the nameless one of an everyday file, as Chronograf does.
+ * Validates sections with several workspaces. In a file, each must have a name and one must be the
+ * default. Overrides may add workspaces next to an unnamed one, as Chronograf does.
  */
 function* workspaceProblems(
   section: string,
@@ -105,7 +105,7 @@ const slackFields = {
   url: text("", { redacted: true }),
   token: text("", { redacted: true }),
   channel: text(),
-  // A section that names nobody leaves the name to the webhook.
+  // If the file sets no username, the webhook's own name is used.
   username: text("kapacitor", { lone: "" }),
   "icon-emoji": text(),
   global: globalField(),

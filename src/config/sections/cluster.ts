@@ -1,15 +1,10 @@
-/**
- * The communication between members. Zero and empty stand for defaults that suit local networks.
- *
- * The first group of keys is the original's, the rest is ours; all are optional.
- */
+/** The `[cluster]` and `[rpc]` sections. Zero and empty values select defaults that suit a LAN. */
 
 import { duration, flag, integer, text, texts, type ValuesOf } from "../field.ts";
 import { ZONE_BYTES_MAX } from "../limits.ts";
 import { defineSection } from "../section.ts";
 import { addressProblem, advertiseProblem } from "./shared.ts";
 
-/** A sealing key's size, bytes. */
 export const ENCRYPTION_KEY_BYTES = 32;
 
 const clusterFields = {
@@ -131,7 +126,7 @@ export const rpc = defineSection({
 
 const TLS_KEYS = ["tls-ca", "tls-certificate", "tls-private-key"] as const;
 
-/** TLS works both ways or not at all. */
+/** Mutual TLS needs all three files. */
 function tlsProblem(
   element: Readonly<Record<(typeof TLS_KEYS)[number], string>>,
 ): string | undefined {

@@ -1,4 +1,4 @@
-/** Sections of the daemon itself: HTTP, logging, storage, tasks and their life. */
+/** The daemon's own sections: HTTP, logging, storage, tasks and others. */
 
 import { isAbsolute } from "node:path";
 import { HOUR, MINUTE, SECOND } from "#lib/duration.ts";
@@ -383,7 +383,8 @@ export const auth = defineSection({
     (element?.["meta-addr"] ?? "") === ""
       ? undefined
       : "authenticating against a meta node (meta-addr)",
-  // Kapacitor Enterprise has no key `enabled`: who names a meta node there has users, and must not start without.
+  // Kapacitor Enterprise has no `enabled` key. A meta node implies authentication, so the daemon
+  // must not start without it.
   implied: (written) =>
     (written["meta-addr"] ?? "") !== "" && !("enabled" in written) ? { enabled: true } : {},
 });

@@ -1,48 +1,48 @@
 /**
- * The default places of data: all in `data_dir`.
+ * Defaults the data paths to `data_dir`.
  *
- * Former releases kept the database and the recordings under the user's or the working directory, whatever `data_dir` was. Data
- * that is still there, and not in `data_dir`, is used there.
+ * Earlier releases kept the database and recordings in the home or working directory, regardless of
+ * `data_dir`. Existing data in those locations is still used.
  */
 
 import { join } from "node:path";
 import type { ConfigDraft } from "../read-file.ts";
 
 /** Paths that follow `data_dir`, and their names in it. */
-const PLACES = [
+const DATA_PATHS = [
   ["storage", "boltdb", "kapacitor.db"],
   ["replay", "dir", "replay"],
   ["task", "dir", "tasks"],
 ] as const;
 
-type Says = (section: string, key: string) => boolean;
+type KeyPredicate = (section: string, key: string) => boolean;
 
-/** Puts what the file leaves out under the user's directory. */
-export function rootPaths(draft: ConfigDraft, root: string, isWritten: Says): void {
-  const all = [["", "data_dir", ""], ["load", "dir", "load"], ...PLACES] as const;
+/** Defaults the unset paths to the user's directory. */
+export function rootPaths(draft: ConfigDraft, root: string, isWritten: KeyPredicate): void {
+  const all = [["", "data_dir", ""], ["load", "dir", "load"], ...DATA_PATHS] as const;
   for (const [section, key, name] of all) {
     if (!isWritten(section, key)) set(draft, section, key, join(root, name));
   }
 }
 
-/** Changes the draft in place; gives a line for the log when the database is elsewhere. */
-export function placeData(
+/** Modifies the draft in place. Returns a log message if the database is in a legacy location. */
+export function resolveDataPaths(
   draft: ConfigDraft,
-  options: { readonly isSaid: Says; readonly exists: (path: string) => boolean },
+  options: { readonly isSet: KeyPredicate; readonly exists: (path: string) => boolean },
 ): readonly string[] {
-  const { isSaid, exists } = options;
+  const { isSet, exists } = options;
   const root = get(draft, "", "data_dir");
-  if (!isSaid("", "data_dir") || root === "") return [];
+  if (!isSet("", "data_dir") || root === "") return [];
   const notes: string[] = [];
-  for (const [section, key, name] of PLACES) {
-    if (isSaid(section, key)) continue;
+  for (const [section, key, name] of DATA_PATHS) {
+    if (isSet(section, key)) continue;
     const own = join(root, name);
-    const former = get(draft, section, key);
-    const isFormer = !exists(own) && exists(former);
-    if (!isFormer) set(draft, section, key, own);
+    const legacy = get(draft, section, key);
+    const usesLegacyPath = !exists(own) && exists(legacy);
+    if (!usesLegacyPath) set(draft, section, key, own);
     else if (section === "storage") {
       notes.push(
-        `the database is ${former}, where it was before; to begin anew in data_dir, set [storage] boltdb = ${JSON.stringify(own)}`,
+        `the database is ${legacy}, where it was before; to begin anew in data_dir, set [storage] boltdb = ${JSON.stringify(own)}`,
       );
     }
   }

@@ -58,7 +58,7 @@ export const scraper = defineListSection({
 });
 
 /**
- * Sources with their targets in ZooKeeper, for which this runtime has no maintained client. Their sections are accepted, but
+ * ZooKeeper sources. This runtime has no maintained client, so their sections are accepted but
  * cannot be enabled.
  */
 const IN_ZOOKEEPER: ReadonlySet<string> = new Set(["nerve", "serverset"]);
@@ -198,7 +198,7 @@ export const staticDiscovery = source("static-discovery", {
   labels: textMap(),
 });
 
-/** The original's packaged file has it below [[static-discovery]], where its name should be [static-discovery.labels]. */
+/** Upstream's packaged file has `[static.labels]` where it means `[static-discovery.labels]`. */
 export const staticLabels = defineSection({
   name: "static",
   doc: "A misnamed section in the default configuration of InfluxData Kapacitor. It is ignored.",

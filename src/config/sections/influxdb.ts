@@ -1,4 +1,4 @@
-/** The databases that points come from and go to. */
+/** The `[[influxdb]]` section. */
 
 import { MINUTE } from "#lib/duration.ts";
 import { duration, flag, integer, text, texts, textsMap, type ValuesOf } from "../field.ts";
@@ -6,7 +6,7 @@ import { defineListSection, listed, type Problem } from "../section.ts";
 import { inEach, invalidUrl, keyPairProblem, tlsClientFields } from "./shared.ts";
 
 const UDP_BUFFER_PACKETS = 1000;
-/** The database with this daemon's own statistics, which must not come back as points. */
+/** Excluded from subscriptions by default, so that the daemon's own statistics do not loop back. */
 const OWN_STATISTICS = { _kapacitor: ["autogen"] };
 
 const fields = {
@@ -136,7 +136,7 @@ function isHttpUrl(text: string): boolean {
   return url !== null && (url.protocol === "http:" || url.protocol === "https:");
 }
 
-/** The element used where nothing is named: the marked one, or the only enabled one. */
+/** The element marked as default, or the only enabled one. */
 export function defaultInfluxdb(elements: readonly InfluxdbConfig[]): InfluxdbConfig | undefined {
   const enabled = elements.filter((element) => element.enabled);
   return (

@@ -1,4 +1,4 @@
-/** Listeners for points in foreign protocols. */
+/** Inputs for other protocols. */
 
 import { SECOND } from "#lib/duration.ts";
 import { duration, flag, integer, text, texts } from "../field.ts";
@@ -15,7 +15,7 @@ interface Switch {
   readonly enabled: boolean;
 }
 
-/** Names what is not built when any element is enabled. */
+/** Reports a feature as unsupported if any element enables it. */
 export function unavailableWhenEnabled(what: string) {
   return (elements: readonly Switch[]): string | undefined =>
     elements.some((element) => element.enabled) ? what : undefined;

@@ -1,8 +1,8 @@
 /**
- * Several daemons on one host from one file: what a file says for one of them, moved along for the others.
+ * `-instance`: derives ports, paths and client IDs, so that several daemons on one host can share a
+ * file.
  *
- * The number comes with the start. Environment and flags are laid over it, so that what is said for one daemon alone holds
- * as it is said.
+ * Environment variables and flags are applied afterwards, so their values are used unchanged.
  */
 
 import { basename, dirname, extname, isAbsolute, join, relative } from "node:path";
@@ -11,10 +11,10 @@ import { INSTANCES_MAX } from "../limits.ts";
 import type { ConfigDraft } from "../read-file.ts";
 import { addressProblem } from "./shared.ts";
 
-/** Between a port of one instance and that of the next; ports of one daemon are closer to each other. */
+/** The port offset between instances. It must exceed the spread of one daemon's ports. */
 const PORT_STEP = 100;
 
-/** Addresses with a port that is opened here, or announced to other members. */
+/** The addresses that are bound or advertised. */
 const ADDRESSES: readonly (readonly [section: string, key: string])[] = [
   ["http", "bind-address"],
   ["http", "advertise-address"],
@@ -28,21 +28,22 @@ const ADDRESSES: readonly (readonly [section: string, key: string])[] = [
   ["graphite", "bind-address"],
 ];
 
-/** The number of `-instance`, or undefined when it is none. */
+/** Parses `-instance`. Returns `undefined` if it is invalid. */
 export function instanceNumber(text: string): number | undefined {
   const number = /^[1-9]\d*$/.test(text) ? Number(text) : 0;
   return number >= 1 && number <= INSTANCES_MAX ? number : undefined;
 }
 
-/** Changes the draft in place. Values that cannot be read stay, and are refused by later checks. */
-export function moveForInstance(draft: ConfigDraft, instance: number): void {
+/** Modifies the draft in place. Invalid values are left for validation to report. */
+export function applyInstance(draft: ConfigDraft, instance: number): void {
   const change = (section: string, key: string, move: (value: unknown) => unknown): void => {
     for (const element of elementsOf(draft, section)) element[key] = move(element[key]);
   };
-  for (const [section, key] of ADDRESSES) change(section, key, (at) => movedAddress(at, instance));
-  // Zero says that of [http].
-  change("influxdb", "http-port", (port) => (port ? movedPort(Number(port), instance) : port));
-  // A broker lets one connection go when another one comes with the same ID.
+  for (const [section, key] of ADDRESSES)
+    change(section, key, (at) => instanceAddress(at, instance));
+  // Zero means the port of `[http]`.
+  change("influxdb", "http-port", (port) => (port ? instancePort(Number(port), instance) : port));
+  // A broker disconnects a client when another connects with the same ID.
   for (const section of ["mqtt", "mqtt-input"])
     change(section, "client-id", (id) => (id ? `${id}-${instance}` : id));
 
@@ -65,15 +66,15 @@ export function moveForInstance(draft: ConfigDraft, instance: number): void {
   change("", "data_dir", () => (root === "" ? root : join(root, String(instance))));
 }
 
-function movedAddress(address: unknown, instance: number): unknown {
+function instanceAddress(address: unknown, instance: number): unknown {
   if (typeof address !== "string" || addressProblem(address) !== undefined) return address;
   const colon = address.lastIndexOf(":");
-  const port = movedPort(Number(address.slice(colon + 1)), instance);
+  const port = instancePort(Number(address.slice(colon + 1)), instance);
   return `${address.slice(0, colon + 1)}${port}`;
 }
 
-/** Zero stays any free one. */
-function movedPort(port: number, instance: number): number {
+/** Zero still means any free port. */
+function instancePort(port: number, instance: number): number {
   return port === 0 ? port : port + instance * PORT_STEP;
 }
 

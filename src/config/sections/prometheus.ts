@@ -1,4 +1,4 @@
-/** The databases that are asked in PromQL: Prometheus, VictoriaMetrics, Mimir, Thanos. */
+/** The `[[prometheus]]` section: servers that are queried with PromQL. */
 
 import { SECOND } from "#lib/duration.ts";
 import { duration, flag, text, textMap, type ValuesOf } from "../field.ts";
@@ -69,7 +69,7 @@ function* each(element: PrometheusConfig): Generator<Problem, void> {
       yield { text: `${of}: ${JSON.stringify(name)} is no header`, key: "headers" };
 }
 
-/** The element that is asked where nothing is named: the marked one, or the only enabled one. */
+/** The element marked as default, or the only enabled one. */
 export function defaultPrometheus(
   elements: readonly PrometheusConfig[],
 ): PrometheusConfig | undefined {

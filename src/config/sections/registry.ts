@@ -1,6 +1,6 @@
 /**
- * Every section of the file, in the order in which `kapacitord config` prints them: the original's order, then
- * the sections that it never prints.
+ * All sections in the order in which `kapacitord config` prints them: upstream's order, followed by
+ * the rest.
  */
 
 import { kubernetes, swarm } from "./autoscale.ts";

@@ -1,4 +1,4 @@
-/** Handler sections of services that the original does not know. */
+/** Handler sections for services that upstream does not support. */
 
 import { HOUR } from "#lib/duration.ts";
 import { duration, flag, text, texts } from "../field.ts";

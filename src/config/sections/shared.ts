@@ -5,7 +5,7 @@ import { splitAtPort } from "#lib/host-port.ts";
 import { duration, type Field, flag, text, textMap, texts } from "../field.ts";
 import { listed, type Problem, type Problems } from "../section.ts";
 
-/** The client side of TLS, as every section that calls out spells it. */
+/** The TLS client options that all outgoing connections share. */
 export const tlsClientFields = {
   "ssl-ca": text("", {
     doc: "Path of the PEM file with the CA certificate used to verify the server.",
@@ -17,14 +17,14 @@ export const tlsClientFields = {
   }),
 } satisfies Record<string, Field<string> | Field<boolean>>;
 
-/** Log in to Kafka with a name … */
+/** Kafka SASL authentication with a password. */
 export const saslUserFields = {
   "sasl-username": text(),
   "sasl-password": text("", { redacted: true }),
   "sasl-mechanism": text(),
 };
 
-/** … or with a token. */
+/** Kafka SASL authentication with a token. */
 export const saslTokenFields = {
   "sasl-access-token": text("", { redacted: true }),
   "sasl-oauth-service": text(),
@@ -46,7 +46,7 @@ export const globalField = (): Field<boolean> =>
 export const stateChangesOnlyField = (): Field<boolean> =>
   flag(false, { doc: "When `global` is set, notify only when the alert level changes." });
 
-/** Checks each element, and adds its number to the problems found. */
+/** Checks each element, and adds its index to the problems. */
 export function* inEach<T>(
   items: Iterable<T>,
   check: (item: T) => Problems,
@@ -62,7 +62,7 @@ export function isWebAddress(address: string): boolean {
   return /^https?:$/.test(URL.parse(address)?.protocol ?? "");
 }
 
-/** `invalid URL "influx:8086"; write http://influx:8086`: what is left out most is the scheme. */
+/** The error for an invalid URL, with a hint if the scheme is missing. */
 export function invalidUrl(address: string): string {
   const isBare = /^[\w.-]+(:\d+)?(\/|$)/.test(address);
   const scheme = /^[^/]*:\d+/.test(address) ? "http" : "https";
@@ -70,7 +70,7 @@ export function invalidUrl(address: string): string {
   return `invalid URL ${JSON.stringify(address)}${hint}`;
 }
 
-/** The problem of a `host:port` (host may be empty), or undefined. */
+/** Validates `host:port`, where the host may be empty. Returns the error message, if any. */
 export function addressProblem(address: string): string | undefined {
   const split = /^(?:\[([^\]]*)\]|([^:[\]]*)):([^:]*)$/.exec(address);
   if (split === null) {
@@ -117,7 +117,10 @@ export function needs<T extends Switch>(
 
 const SIZES: Readonly<Record<string, number>> = { "": 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3 };
 
-/** Bytes of `64m`, as InfluxDB's configuration writes sizes; `undefined` for what is none. */
+/**
+ * Parses a size such as `64m`, as in InfluxDB's configuration. Returns `undefined` if it is
+ * invalid.
+ */
 export function byteSize(text: string): number | undefined {
   const [, digits = "", unit = ""] = /^(\d{1,12})([kmg]?)$/i.exec(text) ?? [];
   const unitSize = SIZES[unit.toLowerCase()];

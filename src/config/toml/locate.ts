@@ -1,22 +1,24 @@
 /**
- * Finds where a key of a TOML file stands.
+ * Finds the positions of keys in a TOML file.
  *
- * The TOML parser keeps no positions of values, so the text is scanned once more, and only when there is a
- * mistake to report: headers and keys are read, values are skipped with their strings, comments and brackets.
- * The text has already been parsed, so what is met here is well-formed.
+ * The parser does not keep positions, so the text is scanned again when there is an error to
+ * report. It has already been parsed, so the scanner can assume that it is well-formed.
  */
 
 import type { ConfigPath } from "../config-error.ts";
 
 /** Line and column, both counted from 1; columns are characters. */
-export interface Place {
+export interface FilePosition {
   readonly line: number;
   readonly column: number;
 }
 
-/** Places by path. A key inside an inline table or array has the place of the key that holds it. */
-export class KeyPlaces {
-  readonly #places = new Map<string, Place>();
+/**
+ * Maps paths to positions. A key inside an inline table or array gets the position of the enclosing
+ * key.
+ */
+export class KeyPositions {
+  readonly #positions = new Map<string, FilePosition>();
   readonly #counts = new Map<string, number>();
   readonly #text: string;
   #at = 0;
@@ -28,18 +30,21 @@ export class KeyPlaces {
     this.#scan();
   }
 
-  /** The place of the path or of the nearest part of it that has one; `undefined` when not even its section has. */
-  of(path: ConfigPath): Place | undefined {
+  /**
+   * The position of the path or its nearest ancestor. `undefined` if the section is not in the
+   * file.
+   */
+  of(path: ConfigPath): FilePosition | undefined {
     for (let length = path.length; length > 0; length--) {
-      const place = this.#places.get(pathKey(path.slice(0, length)));
-      if (place !== undefined) return place;
+      const position = this.#positions.get(pathKey(path.slice(0, length)));
+      if (position !== undefined) return position;
     }
     return undefined;
   }
 
-  /** Is exactly this written? */
+  /** True if exactly this path is in the file. */
   has(path: ConfigPath): boolean {
-    return this.#places.has(pathKey(path));
+    return this.#positions.has(pathKey(path));
   }
 
   #scan(): void {
@@ -53,17 +58,17 @@ export class KeyPlaces {
   }
 
   #header(): ConfigPath {
-    const place = this.#here();
+    const position = this.#here();
     const isList = this.#text.startsWith("[[", this.#at);
     this.#at += isList ? 2 : 1;
     const names = this.#keys("]");
     this.#at += isList ? 2 : 1;
     const path = this.#resolve(names, isList);
-    this.#note(path, place);
+    this.#record(path, position);
     return path;
   }
 
-  /** Puts list indexes into a header's path: names of lists mean their last element. */
+  /** Adds list indexes to a header's path. The name of a list refers to its last element. */
   #resolve(names: readonly string[], isList: boolean): ConfigPath {
     const path: (string | number)[] = [];
     for (const [i, name] of names.entries()) {
@@ -81,22 +86,22 @@ export class KeyPlaces {
   }
 
   #pair(header: ConfigPath): void {
-    const place = this.#here();
+    const position = this.#here();
     const names = this.#keys("=");
-    this.#note([...header, ...names], place);
+    this.#record([...header, ...names], position);
     this.#at++;
     this.#skipValue();
   }
 
-  #here(): Place {
+  #here(): FilePosition {
     const before = this.#text.slice(this.#lineStart, this.#at).replace("\ufeff", "");
     return { line: this.#line, column: [...before].length + 1 };
   }
 
-  #note(path: ConfigPath, place: Place): void {
+  #record(path: ConfigPath, position: FilePosition): void {
     for (let length = 1; length <= path.length; length++) {
       const key = pathKey(path.slice(0, length));
-      if (!this.#places.has(key)) this.#places.set(key, place);
+      if (!this.#positions.has(key)) this.#positions.set(key, position);
     }
   }
 

@@ -1,7 +1,12 @@
-/** Advice on common mistakes in TOML, such as the syntax of other formats. Texts never repeat values, which may be secret. */
+/**
+ * Hints for common TOML errors, such as syntax from other formats. They never repeat values, which
+ * may be secret.
+ */
 
-/** The mistake in a line that is no TOML, with the correct form; `undefined` for uncommon mistakes. */
-export function tomlAdvice(lines: readonly string[], at: number, message: string) {
+/**
+ * Describes the error in a line and its fix. Returns `undefined` if the error is not recognized.
+ */
+export function tomlHint(lines: readonly string[], at: number, message: string) {
   const line = lines[at] ?? "";
   if (/^\s*(;|\/\/|--)/.test(line)) return "a comment begins with #";
   if (/[“”„‘’‚]/.test(line))
@@ -12,10 +17,10 @@ export function tomlAdvice(lines: readonly string[], at: number, message: string
   if (sign === "") return undefined;
   const before = earlierLine(lines, at, key);
   if (before !== undefined) return `${key} stands in line ${before + 1} already`;
-  return valueAdvice(key, value, message);
+  return valueHint(key, value, message);
 }
 
-function valueAdvice(key: string, value: string, message: string): string | undefined {
+function valueHint(key: string, value: string, message: string): string | undefined {
   const bare = value.replace(/\s*#.*$/, "");
   if (bare === "") return `the value of ${key} is missing`;
   if (/^(true|yes|on)$/i.test(bare)) return `write ${key} = true`;
@@ -28,7 +33,7 @@ function valueAdvice(key: string, value: string, message: string): string | unde
   return isOpen ? `the closing ${quote} is missing` : undefined;
 }
 
-/** The line of the same section that has the key, too. */
+/** The earlier line in the same section that sets this key. */
 function earlierLine(lines: readonly string[], at: number, key: string): number | undefined {
   for (let i = at - 1; i >= 0 && !/^\s*\[/.test(lines[i] ?? ""); i--)
     if (/^\s*([\w.-]+)\s*=/.exec(lines[i] ?? "")?.[1] === key) return i;

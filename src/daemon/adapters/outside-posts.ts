@@ -10,7 +10,7 @@ import type { HttppostConfig } from "#config/sections/transports.ts";
 import type { HttpPoster, PostAnswer, PostEndpoint, PostRequest } from "#engine/io-ports.ts";
 import type { AddressGuard } from "#handlers/http/allowed-address.ts";
 import { connectionError, fetchGuarded } from "#handlers/http/http-sender.ts";
-import { secretsOfUrl, withoutSecrets } from "#handlers/options/secrets.ts";
+import { redactSecrets, secretsOfUrl } from "#handlers/options/secrets.ts";
 import type { Clock } from "#lib/clock.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { mergeHeaders } from "#lib/http/http-headers.ts";
@@ -48,7 +48,7 @@ export class OutsidePosts implements HttpPoster {
     const { protocol } = URL.parse(url) ?? { protocol: "" };
     const secrets = [...secretsOfUrl(url), ...Object.values(headers).filter((v) => v.length >= 6)];
     if (protocol !== "http:" && protocol !== "https:") {
-      throw new Error(withoutSecrets(`invalid url ${JSON.stringify(url)}`, secrets));
+      throw new Error(redactSecrets(`invalid url ${JSON.stringify(url)}`, secrets));
     }
     const limitMs = request.timeoutMs > 0 ? request.timeoutMs : POST_MS_MAX;
     const late = new AbortController();
@@ -61,7 +61,7 @@ export class OutsidePosts implements HttpPoster {
       const answer = await fetchGuarded(this.#options.guard, sent, both);
       return { status: answer.status, body: await beginning(answer) };
     } catch (error) {
-      throw new Error(withoutSecrets(connectionError(error, both), secrets), { cause: error });
+      throw new Error(redactSecrets(connectionError(error, both), secrets), { cause: error });
     } finally {
       cancel();
     }

@@ -4,7 +4,7 @@ import { SIDELOAD_FILE_BYTES_MAX } from "#clients/limits.ts";
 import type { PostEndpoint } from "#engine/io-ports.ts";
 import type { AddressGuard } from "#handlers/http/allowed-address.ts";
 import { connectionError, fetchGuarded } from "#handlers/http/http-sender.ts";
-import { secretsOfUrl, withoutSecrets } from "#handlers/options/secrets.ts";
+import { redactSecrets, secretsOfUrl } from "#handlers/options/secrets.ts";
 import type { Clock } from "#lib/clock.ts";
 import { POST_MS_MAX } from "../limits.ts";
 
@@ -40,8 +40,8 @@ export async function sideloadDocument(
     if (!answer.ok) throw new Error(`the answer is ${answer.status}`);
     return await bounded(answer);
   } catch (error) {
-    const why = withoutSecrets(connectionError(error, late.signal), secrets);
-    throw new Error(`sideload: failed to read ${withoutSecrets(source, secrets)}: ${why}`, {
+    const why = redactSecrets(connectionError(error, late.signal), secrets);
+    throw new Error(`sideload: failed to read ${redactSecrets(source, secrets)}: ${why}`, {
       cause: error,
     });
   } finally {

@@ -1,33 +1,34 @@
 /**
- * Sends additions to events that were sent before, such as another colour for an earlier message.
+ * Sends follow-up requests for notifications that were already sent, such as recolouring an earlier
+ * message.
  *
- * Additions are sent separately: an event whose addition hangs would count as not sent, and be sent again. When the
- * receiver is in trouble or asks for a pause, the addition is tried again a few times.
+ * They run in the background, because a slow follow-up would otherwise cause the notification to be
+ * sent again. They are retried a few times with backoff.
  */
 
 import type { HandlerServices } from "#alert/handler.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import { errorMessage } from "#lib/errors.ts";
 import {
-  ADDITION_MS_MAX,
-  ADDITION_PAUSE_MAX_MS,
-  ADDITION_PAUSE_MS,
-  ADDITION_TRIES_MAX,
-  ADDITIONS_MAX,
+  FOLLOW_UP_ATTEMPTS_MAX,
+  FOLLOW_UP_BACKOFF_MAX_MS,
+  FOLLOW_UP_BACKOFF_MS,
+  FOLLOW_UP_TIMEOUT_MS,
+  FOLLOW_UPS_MAX,
 } from "../limits.ts";
 
 type Send = (signal: AbortSignal) => Promise<Outcome>;
 
-/** Of all handlers, under way or waiting. */
-let count = 0;
+/** The follow-ups in flight or waiting, across all handlers. */
+let pendingCount = 0;
 
-/** Returns at once; what cannot be added is logged. */
-export function add(services: Pick<HandlerServices, "clock" | "log">, send: Send): void {
-  if (count >= ADDITIONS_MAX) {
+/** Returns immediately. Failures are logged. */
+export function sendFollowUp(services: Pick<HandlerServices, "clock" | "log">, send: Send): void {
+  if (pendingCount >= FOLLOW_UPS_MAX) {
     services.log.warn("an addition to a sent event is left out", { err: "too many wait" });
     return;
   }
-  count++;
+  pendingCount++;
   void attempt(services, send, 1);
 }
 
@@ -37,27 +38,27 @@ async function attempt(
   tries: number,
 ): Promise<void> {
   const { clock, log } = services;
-  const outcome = await withinLimit(services, send);
-  const isOver =
+  const outcome = await sendWithTimeout(services, send);
+  const isFinal =
     outcome.kind === "sent" || outcome.kind === "rejected" || outcome.kind === "failed";
-  if (!isOver && tries < ADDITION_TRIES_MAX) {
-    const pauseMs = outcome.afterMs ?? ADDITION_PAUSE_MS * 2 ** (tries - 1);
-    clock.after(Math.min(pauseMs, ADDITION_PAUSE_MAX_MS), () => {
+  if (!isFinal && tries < FOLLOW_UP_ATTEMPTS_MAX) {
+    const pauseMs = outcome.afterMs ?? FOLLOW_UP_BACKOFF_MS * 2 ** (tries - 1);
+    clock.after(Math.min(pauseMs, FOLLOW_UP_BACKOFF_MAX_MS), () => {
       void attempt(services, send, tries + 1);
     });
     return;
   }
-  count--;
+  pendingCount--;
   if (outcome.kind !== "sent") log.warn("an addition to a sent event", { err: outcome.error });
 }
 
-async function withinLimit(
+async function sendWithTimeout(
   { clock }: Pick<HandlerServices, "clock">,
   send: Send,
 ): Promise<Outcome> {
   const abort = new AbortController();
-  const cancel = clock.after(ADDITION_MS_MAX, () =>
-    abort.abort(new Error(`no answer within ${ADDITION_MS_MAX / 1000}s`)),
+  const cancel = clock.after(FOLLOW_UP_TIMEOUT_MS, () =>
+    abort.abort(new Error(`no answer within ${FOLLOW_UP_TIMEOUT_MS / 1000}s`)),
   );
   try {
     return await send(abort.signal);

@@ -1,49 +1,52 @@
 /**
- * Converts HTTP answers to outcomes of the delivery; no other file does so.
+ * Classifies HTTP responses as delivery outcomes.
  *
- * Any 2xx without an error in its body is a success. 429 asks for a lower rate. 408, 425 and 5xx
- * are retried, after the delay that the receiver asks for. Every other status is a rejection.
+ * A 2xx without an error in its body is a success. 429 lowers the rate limit. 408, 425 and 5xx are
+ * retried, honouring `Retry-After`. Every other status is a rejection.
  */
 
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { ERROR_BODY_MAX, ERROR_START_MAX } from "../limits.ts";
-import { cutText } from "../text/truncate.ts";
-import { type Said, textAt, valueAt } from "./response.ts";
+import { truncate } from "../text/truncate.ts";
+import { type ReceiverResponse, textAt, valueAt } from "./response.ts";
 
-export interface HttpAnswer {
-  readonly said: Said;
+export interface HttpResult {
+  readonly response: ReceiverResponse;
   /** The header `Retry-After`, or null. */
   readonly retryAfter: string | null;
-  /** Where a redirect that was not followed points to. */
+  /** The target of a redirect that was not followed. */
   readonly location?: string | null;
-  /** Takes secrets out of what is shown of it. */
-  hide?(text: string): string;
+  /** Redacts secrets from text that goes into an error. */
+  redact?(text: string): string;
 }
 
-/** A receiver's objection to a request, in its own words. */
-export interface Refusal {
+/** An error that the receiver reported in its response body. */
+export interface ReceiverError {
   readonly kind: "slower" | "retry" | "rejected";
   readonly reason: string;
-  /** Where the receiver says it otherwise than by `Retry-After`. */
+  /** A retry delay from the body, which overrides `Retry-After`. */
   readonly afterMs?: number;
 }
 
-export interface AnswerRules {
+export interface ResponseRules {
   /** The receiver's name in error texts: `Slack`. */
   readonly service: string;
-  /** Statuses besides 429 by which this receiver asks for a slower pace. */
+  /** Statuses other than 429 that mean "rate limited" for this receiver. */
   readonly slower?: readonly number[];
   /** Kind-specific texts by status. */
   readonly texts?: Readonly<Record<number, string>>;
-  /** The part of a refusing answer that error texts show; default all that fits. */
+  /** How much of an error response to include in the error text. The default is `all`. */
   readonly shows?: "all" | "start" | "nothing";
   /**
    * The receiver is a known API, so a 2xx fails if its body is an HTML page (a login page of a
    * proxy) or JSON that reports an error. The body of an arbitrary webhook means nothing.
    */
   readonly checksBody?: boolean;
-  /** Reads a refusal out of an answer, whatever its status; `undefined` leaves the answer to its status. */
-  refusal?(said: Said): Refusal | undefined;
+  /**
+   * Extracts an error from a response with any status. If it returns `undefined`, the status
+   * decides.
+   */
+  parseError?(response: ReceiverResponse): ReceiverError | undefined;
 }
 
 export function isSuccess(status: number): boolean {
@@ -51,72 +54,78 @@ export function isSuccess(status: number): boolean {
 }
 
 /** `nowMs` is wall time, for `Retry-After` dates. */
-export function httpOutcome(answer: HttpAnswer, rules: AnswerRules, nowMs: number): Outcome {
-  const { status, body } = answer.said;
-  const refusal = rules.refusal?.(answer.said);
-  const waits = (): { readonly afterMs?: number } => {
-    const afterMs = refusal?.afterMs ?? retryAfterMs(answer.retryAfter, nowMs);
+export function httpOutcome(result: HttpResult, rules: ResponseRules, nowMs: number): Outcome {
+  const { status, body } = result.response;
+  const receiverError = rules.parseError?.(result.response);
+  const retryDelay = (): { readonly afterMs?: number } => {
+    const afterMs = receiverError?.afterMs ?? retryAfterMs(result.retryAfter, nowMs);
     return afterMs === undefined ? {} : { afterMs };
   };
-  if (refusal !== undefined) {
-    const reason = shown(refusal.reason, answer);
+  if (receiverError !== undefined) {
+    const reason = sanitize(receiverError.reason, result);
     const error = `${rules.service} answered with status ${status}: ${reason}`;
-    const { kind } = refusal;
-    return kind === "rejected" ? { kind, error } : { kind, error, ...waits() };
+    const { kind } = receiverError;
+    return kind === "rejected" ? { kind, error } : { kind, error, ...retryDelay() };
   }
   if (isSuccess(status)) {
     if (rules.checksBody !== true) return SENT;
-    if (isPage(body)) {
+    if (isHtml(body)) {
       const error = `${rules.service} answered with a web page (a login?) instead of its own answer`;
       return { kind: "rejected", error };
     }
-    if (!reportsError(answer.said.value)) return SENT;
+    if (!reportsError(result.response.value)) return SENT;
   }
-  const error = rules.texts?.[status] ?? errorText(answer, rules);
-  const kind = meaningOf(status, rules);
-  return kind === "rejected" ? { kind, error } : { kind, error, ...waits() };
+  const error = rules.texts?.[status] ?? errorText(result, rules);
+  const kind = outcomeKindOf(status, rules);
+  return kind === "rejected" ? { kind, error } : { kind, error, ...retryDelay() };
 }
 
-function meaningOf(status: number, { slower = [] }: AnswerRules): "slower" | "retry" | "rejected" {
+function outcomeKindOf(
+  status: number,
+  { slower = [] }: ResponseRules,
+): "slower" | "retry" | "rejected" {
   if (status === 429 || slower.includes(status)) return "slower";
   return status === 408 || status === 425 || status >= 500 ? "retry" : "rejected";
 }
 
-/** The usual ways in which a JSON API reports an error. Empty members report none. */
+/** Detects the common ways in which JSON APIs report errors. Empty values do not count. */
 function reportsError(value: unknown): boolean {
   if (/^(error|failure|failed)$/i.test(textAt(value, "status"))) return true;
   return ["error", "errors"].some((key) => reasonsIn(valueAt(value, key)) !== "");
 }
 
-function isPage(body: string): boolean {
+function isHtml(body: string): boolean {
   return /^\s*<(!doctype html|html)\b/i.test(body);
 }
 
-function errorText(answer: HttpAnswer, rules: AnswerRules): string {
+function errorText(result: HttpResult, rules: ResponseRules): string {
   const { service, shows = "all" } = rules;
-  const { location } = answer;
-  const { status, body, value } = answer.said;
+  const { location } = result;
+  const { status, body, value } = result.response;
   if (typeof location === "string") {
-    const to = shown(location.replace(/[?#].*$/s, ""), answer);
+    const to = sanitize(location.replace(/[?#].*$/s, ""), result);
     return `${service} answered with status ${status}, a redirect to ${to} that would lose the message`;
   }
   const plain = `${service} answered with status ${status}`;
   if (shows === "nothing") return plain;
   const max = shows === "start" ? ERROR_START_MAX : ERROR_BODY_MAX;
-  const said = messageIn(value);
-  const content = shown(said ?? body, answer, max);
-  if (said !== undefined) return `${plain}: ${content}`;
+  const response = messageIn(value);
+  const content = sanitize(response ?? body, result, max);
+  if (response !== undefined) return `${plain}: ${content}`;
   if (shows === "start") return content === "" ? plain : `${plain}: ${content}`;
   return `failed to understand ${service} response. code: ${status} content: ${content}`;
 }
 
-/** Words of a receiver on one line. Secrets go first, as a cut or a line's end within one would hide it from the search. */
-function shown(text: string, { hide }: HttpAnswer, max = ERROR_BODY_MAX): string {
-  const line = (hide?.(text) ?? text).replaceAll(/[\s\p{Cc}]+/gu, " ").trim();
-  return cutText(line, max);
+/**
+ * Redacts a receiver's text, puts it on one line and truncates it. Redaction comes first, because
+ * the other steps could split a secret.
+ */
+function sanitize(text: string, { redact }: HttpResult, max = ERROR_BODY_MAX): string {
+  const line = (redact?.(text) ?? text).replaceAll(/[\s\p{Cc}]+/gu, " ").trim();
+  return truncate(line, max);
 }
 
-/** Members in which receivers give their reason: the message, and the single errors where it has them. */
+/** Extracts the error message and any individual errors from a JSON response. */
 function messageIn(value: unknown): string | undefined {
   const texts = ["message", "error", "description"].map((key) => textAt(value, key));
   const [message] = texts.filter((text) => text !== "");
@@ -125,7 +134,7 @@ function messageIn(value: unknown): string | undefined {
   return all.length === 0 ? undefined : all.join(": ");
 }
 
-/** A text, a list, or an object of reasons by field. */
+/** Accepts a string, a list, or an object of errors by field. */
 function reasonsIn(errors: unknown): string {
   if (typeof errors === "string") return errors;
   if (Array.isArray(errors)) return errors.map(reasonsIn).join(", ");
@@ -135,7 +144,10 @@ function reasonsIn(errors: unknown): string {
     .join(", ");
 }
 
-/** Seconds, of which some receivers name a part, or an HTTP date; `undefined` when absent or malformed. */
+/**
+ * Parses seconds (possibly fractional) or an HTTP date. Returns `undefined` if the header is
+ * missing or malformed.
+ */
 function retryAfterMs(header: string | null, nowMs: number): number | undefined {
   if (header === null) return undefined;
   if (/^\s*\d{1,9}(\.\d+)?\s*$/.test(header)) return Math.ceil(Number(header) * 1000);

@@ -1,18 +1,17 @@
 /**
- * Sends one HTTP request for a handler and turns whatever happens into an `Outcome`.
+ * Sends one HTTP request for a handler and converts the result to an `Outcome`.
  *
- * Connections are pooled by the runtime, proxies come from the environment. Redirects are followed with method and body, or
- * not at all: a receiver that is asked without the message has not got it. Only the beginning of an answer is read. Trouble
- * on the way (refused, reset, TLS, time limit) is worth repeating; an address that is none, or that is blocked, is not.
- * Error texts pass `withoutSecrets`.
+ * Redirects are followed only if they keep the method and body. Only the start of the response is
+ * read. Network errors, TLS errors and timeouts are retried, but invalid and blocked addresses are
+ * not. Secrets are redacted from all errors.
  */
 
 import type { HandlerServices } from "#alert/handler.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { sendableHeaders } from "#lib/http/http-headers.ts";
-import { ANSWER_BYTES_MAX, REDIRECTS_MAX, URLS_KEPT_MAX } from "../limits.ts";
-import { secretsOfUrl, withoutSecrets } from "../options/secrets.ts";
+import { REDIRECTS_MAX, RESPONSE_BYTES_MAX, URLS_KEPT_MAX } from "../limits.ts";
+import { redactSecrets, secretsOfUrl } from "../options/secrets.ts";
 import type { TlsSettings } from "../options/tls-settings.ts";
 import {
   type AddressGuard,
@@ -20,51 +19,56 @@ import {
   BlockedAddress,
   isRestricted,
 } from "./allowed-address.ts";
-import { add } from "./follow-ups.ts";
-import { type AnswerRules, httpOutcome, isSuccess } from "./http-outcome.ts";
+import { sendFollowUp } from "./follow-ups.ts";
+import { httpOutcome, isSuccess, type ResponseRules } from "./http-outcome.ts";
 import { RequestGate } from "./request-gate.ts";
-import { type Said, saidBy } from "./response.ts";
+import { type ReceiverResponse, receiverResponse } from "./response.ts";
 
-export interface HttpRequest extends AnswerRules {
+export interface HttpRequest extends ResponseRules {
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string;
   readonly tls?: TlsSettings;
-  /** Texts that must not show in errors, besides what the URL holds. A function is called when there is an error. */
-  readonly secrets?: readonly string[] | (() => readonly string[]);
-  /** The request in another form, when the receiver refuses this one for good. Ends by itself. */
-  again?(said: Said): HttpRequest | undefined;
   /**
-   * Gets the answer of a receiver that took the message. A request that it returns is sent later; the event counts as sent in any
-   * case.
+   * Secrets to redact from errors, in addition to those in the URL. A function is called only if
+   * there is an error.
    */
-  after?(said: Said): HttpRequest | undefined;
+  readonly secrets?: readonly string[] | (() => readonly string[]);
+  /**
+   * Returns a simpler request to try after a permanent rejection. The chain of fallbacks must be
+   * finite.
+   */
+  fallback?(received: ReceiverResponse): HttpRequest | undefined;
+  /**
+   * Called after a success. It may return a follow-up request, whose result does not affect the
+   * outcome.
+   */
+  onSuccess?(received: ReceiverResponse): HttpRequest | undefined;
 }
 
-/** One for the process, as the places it guards are. */
+/** Shared by the whole process, like the runtime's connection limit. */
 const gate = new RequestGate();
 
-/** JSON's content type, which most receivers want. */
 export const JSON_HEADERS = { "Content-Type": "application/json" } as const;
 
-interface Aim {
+interface UrlParts {
   readonly protocol: string;
   readonly origin: string;
 }
 
-const NOWHERE: Aim = { protocol: "", origin: "" };
-const aims = new Map<string, Aim>();
+const INVALID_URL: UrlParts = { protocol: "", origin: "" };
+const urlCache = new Map<string, UrlParts>();
 
-/** Of a URL's text; handlers post to the same few again and again. */
-function aimOf(url: string): Aim {
-  let aim = aims.get(url);
-  if (aim === undefined) {
-    const { protocol, origin } = URL.parse(url) ?? NOWHERE;
-    aim = { protocol, origin };
-    if (aims.size >= URLS_KEPT_MAX) aims.clear();
-    aims.set(url, aim);
+/** Cached, because handlers post to the same few URLs. */
+function parseUrlCached(url: string): UrlParts {
+  let parts = urlCache.get(url);
+  if (parts === undefined) {
+    const { protocol, origin } = URL.parse(url) ?? INVALID_URL;
+    parts = { protocol, origin };
+    if (urlCache.size >= URLS_KEPT_MAX) urlCache.clear();
+    urlCache.set(url, parts);
   }
-  return aim;
+  return parts;
 }
 
 export async function sendHttp(
@@ -73,42 +77,43 @@ export async function sendHttp(
   signal: AbortSignal,
 ): Promise<Outcome> {
   const { service, url } = request;
-  const { protocol, origin } = aimOf(url);
+  const { protocol, origin } = parseUrlCached(url);
   if (protocol !== "http:" && protocol !== "https:") {
     const error = `${service}: invalid url ${JSON.stringify(url)}`;
-    return { kind: "rejected", error: hidden(request, error) };
+    return { kind: "rejected", error: redact(request, error) };
   }
-  let hasPlace = false;
+  let hasSlot = false;
   let result: Outcome;
   let next: HttpRequest | undefined;
   try {
-    const turn = gate.enter(origin, signal);
-    if (turn !== undefined) await turn;
-    hasPlace = true;
-    const answer = await fetchGuarded(services, request, signal);
-    const { status } = answer;
-    // A 204 has no body, and looking for one costs a stream.
-    const body = status === 204 ? "" : await readStart(answer);
-    const isPlain = request.refusal === undefined && request.checksBody !== true;
-    // Headers are made when somebody asks for them.
-    if (isPlain && request.after === undefined && isSuccess(status)) return SENT;
-    const said = saidBy(status, body, url);
+    const wait = gate.acquire(origin, signal);
+    if (wait !== undefined) await wait;
+    hasSlot = true;
+    const response = await fetchGuarded(services, request, signal);
+    const { status } = response;
+    // Skip the body of a 204, because accessing it allocates a stream.
+    const body = status === 204 ? "" : await readStart(response);
+    const isPlain = request.parseError === undefined && request.checksBody !== true;
+    // The fast path avoids accessing the response headers, which the runtime builds lazily.
+    if (isPlain && request.onSuccess === undefined && isSuccess(status)) return SENT;
+    const received = receiverResponse(status, body, url);
     const outcome = httpOutcome(
       {
-        said,
-        retryAfter: answer.headers.get("Retry-After"),
-        location: status >= 300 && status < 400 ? answer.headers.get("Location") : null,
-        hide: (text) => hidden(request, text),
+        response: received,
+        retryAfter: response.headers.get("Retry-After"),
+        location: status >= 300 && status < 400 ? response.headers.get("Location") : null,
+        redact: (text) => redact(request, text),
       },
       request,
       services.clock.now().ms,
     );
     result =
-      outcome.kind === "sent" ? outcome : { ...outcome, error: hidden(request, outcome.error) };
-    if (outcome.kind === "rejected") next = request.again?.(said);
+      outcome.kind === "sent" ? outcome : { ...outcome, error: redact(request, outcome.error) };
+    if (outcome.kind === "rejected") next = request.fallback?.(received);
     if (outcome.kind === "sent") {
-      const more = request.after?.(said);
-      if (more !== undefined) add(services, (limited) => sendHttp(services, more, limited));
+      const followUp = request.onSuccess?.(received);
+      if (followUp !== undefined)
+        sendFollowUp(services, (limited) => sendHttp(services, followUp, limited));
     }
   } catch (error) {
     if (error instanceof BlockedAddress) {
@@ -116,22 +121,22 @@ export async function sendHttp(
     }
     return {
       kind: "retry",
-      error: hidden(request, `${service}: ${connectionError(error, signal)}`),
+      error: redact(request, `${service}: ${connectionError(error, signal)}`),
     };
   } finally {
-    if (hasPlace) gate.leave(origin);
+    if (hasSlot) gate.release(origin);
   }
   return next === undefined ? result : sendHttp(services, next, signal);
 }
 
-function hidden({ secrets = [], url }: HttpRequest, text: string): string {
+function redact({ secrets = [], url }: HttpRequest, text: string): string {
   const own = typeof secrets === "function" ? secrets() : secrets;
-  return withoutSecrets(text, [...own, ...secretsOfUrl(url)]);
+  return redactSecrets(text, [...own, ...secretsOfUrl(url)]);
 }
 
 /**
- * Sends the request; redirects that keep it whole are followed, blocked addresses are not reached. Rejects with the
- * runtime's error.
+ * Sends a request, following body-preserving redirects and enforcing blocked addresses. Rejects
+ * with the runtime's error.
  */
 export async function fetchGuarded(
   services: AddressGuard,
@@ -152,10 +157,10 @@ export async function fetchGuarded(
       signal,
     };
     if (tls !== undefined) init.tls = tls;
-    const answer = await fetch(target.url, init);
-    const next = redirection(answer, url);
-    if (next === undefined) return answer;
-    await answer.body?.cancel();
+    const response = await fetch(target.url, init);
+    const next = redirection(response, url);
+    if (next === undefined) return response;
+    await response.body?.cancel();
     if (next.origin !== URL.parse(url)?.origin) headers = withoutCredentials(headers);
     url = next.href;
   }
@@ -163,8 +168,8 @@ export async function fetchGuarded(
 }
 
 /**
- * The URL with the judged address in place of the name. TLS needs the name, and its certificate proves that nobody else
- * answers to it.
+ * Replaces the host name with the checked IP address. HTTPS URLs keep the name, because the
+ * certificate check already prevents rebinding.
  */
 async function pinned(
   services: AddressGuard,
@@ -178,14 +183,14 @@ async function pinned(
 }
 
 /**
- * Redirects that pass the request on as it is. After 302 and 303 clients ask again without the body: whoever answers then,
- * mostly a login page, has not got the message.
+ * Redirects that preserve the request. A 302 or 303 drops the body, and usually leads to a login
+ * page.
  */
 const REDIRECTIONS = [301, 307, 308];
 
-function redirection(answer: Response, from: string): URL | undefined {
-  if (!REDIRECTIONS.includes(answer.status)) return undefined;
-  const location = answer.headers.get("Location");
+function redirection(response: Response, from: string): URL | undefined {
+  if (!REDIRECTIONS.includes(response.status)) return undefined;
+  const location = response.headers.get("Location");
   const next = location === null ? null : URL.parse(location, from);
   return next?.protocol === "http:" || next?.protocol === "https:" ? next : undefined;
 }
@@ -197,13 +202,13 @@ function withoutCredentials(
   return Object.fromEntries(kept);
 }
 
-async function readStart(answer: Response): Promise<string> {
-  if (isShort(answer.headers)) return answer.text();
-  if (answer.body === null) return "";
-  const reader = answer.body.getReader();
+async function readStart(response: Response): Promise<string> {
+  if (isShort(response.headers)) return response.text();
+  if (response.body === null) return "";
+  const reader = response.body.getReader();
   const chunks: Uint8Array[] = [];
   let size = 0;
-  while (size < ANSWER_BYTES_MAX) {
+  while (size < RESPONSE_BYTES_MAX) {
     const { done, value } = await reader.read();
     if (done) return text(chunks);
     chunks.push(value);
@@ -213,18 +218,18 @@ async function readStart(answer: Response): Promise<string> {
   return text(chunks);
 }
 
-/** Says that it is short, and is not packed: the usual answer, read in one go. */
+/** True for a small uncompressed body, which can be read in one call. */
 function isShort(headers: Headers): boolean {
   const length = headers.get("Content-Length");
   if (length === null || headers.has("Content-Encoding")) return false;
-  return Number(length) <= ANSWER_BYTES_MAX;
+  return Number(length) <= RESPONSE_BYTES_MAX;
 }
 
 function text(chunks: readonly Uint8Array[]): string {
-  return new TextDecoder().decode(Buffer.concat(chunks).subarray(0, ANSWER_BYTES_MAX));
+  return new TextDecoder().decode(Buffer.concat(chunks).subarray(0, RESPONSE_BYTES_MAX));
 }
 
-const KNOWN: Readonly<Record<string, string>> = {
+const ERROR_TEXTS: Readonly<Record<string, string>> = {
   ConnectionRefused: "connection refused",
   ECONNREFUSED: "connection refused",
   ConnectionClosed: "connection closed",
@@ -240,11 +245,11 @@ const KNOWN: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: "TLS: certificate is for another name",
 };
 
-/** The error of a connection, in plain words where its code is known. */
+/** A readable message for a connection error. */
 export function connectionError(error: unknown, signal: AbortSignal): string {
   if (signal.aborted) return errorMessage(signal.reason);
   const code = codeOf(error);
-  const known = KNOWN[code];
+  const known = ERROR_TEXTS[code];
   if (known !== undefined) return known;
   const message = errorMessage(error);
   return code === "" ? message : `${message} (${code})`;

@@ -1,11 +1,9 @@
 /**
- * Limits the requests that handlers may have under way at once, in all and to one receiver.
+ * Limits the concurrent requests of handlers, in total and per origin.
  *
- * The runtime runs at most 256 requests of the whole process side by side and lets the others wait in one line. Without a
- * gate the requests that one hung receiver keeps open would in time hold up every other handler, and writes to InfluxDB
- * too. With it a hung receiver fills its own share and no more; while there is room, that share is enough for a burst of
- * alerts to leave at once. Requests to one receiver wait in the order of their coming, until the attempt's time limit
- * ends the wait.
+ * The runtime runs at most 256 requests per process and queues the rest. Without this limit, one
+ * hung receiver would eventually block all other handlers and InfluxDB writes. Requests to an
+ * origin wait in FIFO order until a slot is free or their attempt times out.
  */
 
 import { ORIGIN_REQUESTS_MAX, ORIGIN_REQUESTS_SHARE, REQUESTS_MAX } from "../limits.ts";
@@ -17,14 +15,17 @@ interface Origin {
 
 export class RequestGate {
   readonly #origins = new Map<string, Origin>();
-  /** Those with waiters, in the order in which they get the next free place. */
-  readonly #line = new Set<Origin>();
+  /** Origins with waiting requests, in round-robin order. */
+  readonly #waitingOrigins = new Set<Origin>();
   readonly #max: number;
   readonly #originMax: number;
   readonly #originShare: number;
   #active = 0;
 
-  /** `originMax` holds until half of all places are taken, then `originShare`. */
+  /**
+   * The limit per origin is `originMax`, and drops to `originShare` once half of all slots are in
+   * use.
+   */
   constructor(
     max = REQUESTS_MAX,
     originMax = ORIGIN_REQUESTS_MAX,
@@ -36,10 +37,10 @@ export class RequestGate {
   }
 
   /**
-   * Takes a place, now (`undefined`) or when the promise resolves; give it back by `leave`. Throws, or rejects with, the
-   * signal's reason, and there is then no place to give back.
+   * Takes a slot, immediately (`undefined`) or when the promise resolves. Call `release`
+   * afterwards. If the signal aborts, this throws or rejects without taking a slot.
    */
-  enter(name: string, signal: AbortSignal): Promise<void> | undefined {
+  acquire(name: string, signal: AbortSignal): Promise<void> | undefined {
     signal.throwIfAborted();
     const origin = this.#origin(name);
     if (origin.waiting.size > 0 || !this.#mayStart(origin)) return this.#wait(name, origin, signal);
@@ -47,36 +48,36 @@ export class RequestGate {
     return undefined;
   }
 
-  leave(name: string): void {
+  release(name: string): void {
     const origin = this.#origins.get(name);
     if (origin === undefined) return;
     origin.active--;
     this.#active--;
-    this.#forget(name, origin);
+    this.#deleteIfIdle(name, origin);
     this.#startWaiting();
   }
 
   get counts(): { readonly active: number; readonly waiting: number; readonly origins: number } {
     let waiting = 0;
-    for (const origin of this.#line) waiting += origin.waiting.size;
+    for (const origin of this.#waitingOrigins) waiting += origin.waiting.size;
     return { active: this.#active, waiting, origins: this.#origins.size };
   }
 
   #wait(name: string, origin: Origin, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
-        signal.removeEventListener("abort", giveUp);
+        signal.removeEventListener("abort", onAbort);
         resolve();
       };
-      const giveUp = (): void => {
+      const onAbort = (): void => {
         origin.waiting.delete(begin);
-        if (origin.waiting.size === 0) this.#line.delete(origin);
-        this.#forget(name, origin);
+        if (origin.waiting.size === 0) this.#waitingOrigins.delete(origin);
+        this.#deleteIfIdle(name, origin);
         reject(signal.reason);
       };
-      signal.addEventListener("abort", giveUp, { once: true });
+      signal.addEventListener("abort", onAbort, { once: true });
       origin.waiting.add(begin);
-      this.#line.add(origin);
+      this.#waitingOrigins.add(origin);
     });
   }
 
@@ -99,21 +100,23 @@ export class RequestGate {
     this.#active++;
   }
 
-  /** One per origin in turn, so that a crowd before one receiver does not hold up the others. */
+  /**
+   * Starts one request per origin, so that a backlog for one receiver does not starve the others.
+   */
   #startWaiting(): void {
-    for (const origin of this.#line) {
+    for (const origin of this.#waitingOrigins) {
       if (this.#active >= this.#max) return;
       const [begin] = origin.waiting;
       if (begin === undefined || !this.#mayStart(origin)) continue;
       origin.waiting.delete(begin);
-      this.#line.delete(origin);
-      if (origin.waiting.size > 0) this.#line.add(origin);
+      this.#waitingOrigins.delete(origin);
+      if (origin.waiting.size > 0) this.#waitingOrigins.add(origin);
       this.#start(origin);
       begin();
     }
   }
 
-  #forget(name: string, origin: Origin): void {
+  #deleteIfIdle(name: string, origin: Origin): void {
     if (origin.active === 0 && origin.waiting.size === 0) this.#origins.delete(name);
   }
 }

@@ -1,29 +1,29 @@
-/** The answer of a receiver, and functions that read members of it, whatever its shape. */
+/** A receiver's response, with safe accessors for JSON of unknown shape. */
 
 import { parseJson } from "#lib/formats/json.ts";
 
-export interface Said {
-  /** The address that was asked. */
+export interface ReceiverResponse {
+  /** The request URL. */
   readonly url: string;
   readonly status: number;
   /** The beginning of the body. */
   readonly body: string;
-  /** The body as JSON; `undefined` when it is none. */
+  /** The parsed body, or `undefined` if it is not JSON. */
   readonly value: unknown;
 }
 
-export function saidBy(status: number, body: string, url: string): Said {
+export function receiverResponse(status: number, body: string, url: string): ReceiverResponse {
   return { url, status, body, value: jsonOf(body) };
 }
 
 function jsonOf(body: string): unknown {
-  // Most answers are a word or a page, and refusing those by an exception costs more than looking.
+  // Most responses are not JSON, and this check is cheaper than a parse error.
   if (!/^\s*[{[]/.test(body)) return undefined;
   const parsed = parseJson(body);
   return parsed.ok ? parsed.value : undefined;
 }
 
-/** The member at the end of these keys; `undefined` when there is none. */
+/** The value at a path of keys, or `undefined`. */
 export function valueAt(value: unknown, ...keys: readonly string[]): unknown {
   let found = value;
   for (const key of keys) {
@@ -33,13 +33,13 @@ export function valueAt(value: unknown, ...keys: readonly string[]): unknown {
   return found;
 }
 
-/** A text member; empty when there is none. */
+/** The string at a path of keys, or an empty string. */
 export function textAt(value: unknown, ...keys: readonly string[]): string {
   const found = valueAt(value, ...keys);
   return typeof found === "string" ? found : "";
 }
 
-/** A number of seconds as milliseconds; `undefined` when there is none. */
+/** Reads seconds at a path of keys and returns milliseconds, or `undefined`. */
 export function secondsAt(value: unknown, ...keys: readonly string[]): number | undefined {
   const found = valueAt(value, ...keys);
   return typeof found === "number" && found >= 0 ? Math.ceil(found * 1000) : undefined;

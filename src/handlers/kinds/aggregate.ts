@@ -1,8 +1,8 @@
 /**
- * `aggregate`: a summary event per interval instead of every event.
+ * `aggregate`: publishes one summary event per interval.
  *
- * Intervals are aligned to the epoch, so that all owners of a topic cut at the same moments and their summaries
- * are one event. What is pending when the handler is changed or removed is summed up then; after a restart the interval goes on.
+ * Intervals are aligned to the epoch, so that all owners of a topic produce the same summary.
+ * Buffered events are flushed when the handler is changed or removed, and survive a restart.
  */
 
 import type { Static } from "@sinclair/typebox";
@@ -54,7 +54,7 @@ export const aggregate = defineHandler<AggregateOptions>({
   open: (given, services) => new AggregateHandler(given, services),
 });
 
-/** `url`: of the sum's own page. */
+/** `url` links to the summary's own page. */
 function dataOf(count: number, interval: DurationNs, url: string): GoStruct {
   const fields = { Count: count, Interval: new GoDuration(interval) };
   return new GoStruct("alert.aggregateData", fields, undefined, { URL: url });
@@ -116,15 +116,15 @@ class AggregateHandler implements Handler {
     const [first] = events;
     if (first === undefined) return;
     const { gathered, log, publish } = this.#services;
-    const tell = (): void => {
+    const publishSummary = (): void => {
       try {
         publish(this.#summary(first, events, count));
       } catch (error) {
         log.error("failed to sum up events", { err: errorMessage(error) });
       }
     };
-    if (gathered === undefined) tell();
-    else gathered.tell(events, tell);
+    if (gathered === undefined) publishSummary();
+    else gathered.tell(events, publishSummary);
   }
 
   #summary(first: AlertEvent, events: readonly AlertEvent[], count: number): AlertEvent {

@@ -42,13 +42,16 @@ import {
   sortedJsonBody,
 } from "../service-handler.ts";
 
-/** Alerta, `POST /alert`: 202 means that it took the alert and keeps it quiet (a blackout, a flapping one). */
+/**
+ * Alerta's `POST /alert`. A 202 means that the alert was accepted but suppressed, for example by a
+ * blackout.
+ */
 const CONTRACT: Contract = {
   service: "Alerta",
   account: ["url", "token"],
 };
 
-/** When an alert expires at the receiver unless somebody says otherwise, seconds. */
+/** The default time after which Alerta expires an alert. */
 const DEFAULT_TIMEOUT_S = 86_400;
 const REMINDERS_PER_TIMEOUT = 3;
 
@@ -204,7 +207,8 @@ function alertaHandler(given: AlertaOptions, services: HandlerServices): Handler
   );
   const timeoutNow = () =>
     timeoutOf(given, sectionElements(services, "alerta")[0] ?? new SectionReader({}));
-  // Alerta expires an alert that it does not get again within this time, and removes it from its lists.
+  // Resend firing alerts, because Alerta expires an alert that it does not receive again within the
+  // timeout.
   return { ...handler, remindMs: () => (timeoutNow() * 1_000) / REMINDERS_PER_TIMEOUT };
 }
 
@@ -236,7 +240,9 @@ function levelOf(severity: string): Level {
   return level;
 }
 
-/** The template of the event name gets less than the others: what distinguishes alerts, not what changes with each event. */
+/**
+ * The event name's template sees only what identifies the alert, not what changes with each event.
+ */
 function eventData(event: AlertEvent): GoStruct {
   return new GoStruct("alerta.eventData", {
     ID: event.id,

@@ -1,9 +1,10 @@
 /**
- * `alertmanager`: the alert in Prometheus' Alertmanager (API v2), which groups, silences and routes it.
+ * `alertmanager`: sends alerts to Prometheus Alertmanager (API v2).
  *
- * It identifies alerts by their labels, and the severity is one: when the severity changes, a new alert begins and the one before
- * ends. People are notified of each end, so only what fired may end. It forgets alerts that it does not get again, and all when
- * it starts anew.
+ * Alertmanager identifies alerts by their labels, including severity, so a level change resolves
+ * the old alert and fires a new one. Only alerts that fired are resolved, because each resolution
+ * notifies people. Firing alerts must be resent, because Alertmanager expires them and loses them
+ * on restart.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -12,7 +13,7 @@ import { formatTime } from "#lib/time.ts";
 import type { SectionReader } from "../options/section-reader.ts";
 import { basicAuth, joinUrl, jsonBody } from "../service-handler.ts";
 import { plainDetails } from "../text/plain-details.ts";
-import { refused, textKind } from "../text-kind.ts";
+import { rejected, textKind } from "../text-kind.ts";
 
 export const alertmanager = textKind({
   kind: "alertmanager",
@@ -22,9 +23,9 @@ export const alertmanager = textKind({
     alertName: ["alert-name", "Value of the alertname label."],
     generatorURL: ["generator-url", "URL of the alert's source link."],
   },
-  contract: { service: "Alertmanager", account: ["username"], place: ["urls"] },
+  contract: { service: "Alertmanager", account: ["username"], destination: ["urls"] },
   groupsItself: true,
-  remindMs: (section) => Math.min(REMIND_MS, holdsMs(section) / REMINDERS_WHILE_IT_HOLDS),
+  remindMs: (section) => Math.min(REMIND_MS, resolveAfterMs(section) / RESENDS_PER_EXPIRY),
   build(ask, delivery, section, nowMs) {
     const { event, standing } = delivery;
     const token = section.text("token");
@@ -33,7 +34,7 @@ export const alertmanager = textKind({
         ? basicAuth(section.text("username"), section.text("password"))
         : { headers: { Authorization: `Bearer ${token}` }, secrets: [token] };
     const urls = section.texts("urls");
-    if (urls.length === 0) return refused("Alertmanager: no urls are configured");
+    if (urls.length === 0) return rejected("Alertmanager: no urls are configured");
     const generatorURL = ask("generator-url");
     const alertOf = (one: AlertEvent, endsMs: number) => ({
       labels: labelsOf(one, ask("alert-name", one) || one.taskName || one.name),
@@ -42,22 +43,23 @@ export const alertmanager = textKind({
       startsAt: formatTime(Math.trunc(startOf(one, nowMs)), 0),
       endsAt: formatTime(Math.trunc(endsMs), 0),
     });
-    const fires = event.level === OK ? undefined : alertOf(event, nowMs + holdsMs(section));
-    const known = standing === undefined ? undefined : alertOf(standing, nowMs);
-    const ends = known !== undefined && isEqual(known.labels, fires?.labels) ? undefined : known;
-    const body = jsonBody([fires, ends].filter((one) => one !== undefined));
-    // Members of a cluster of Alertmanagers do not pass alerts on: each gets them.
+    const firing = event.level === OK ? undefined : alertOf(event, nowMs + resolveAfterMs(section));
+    const previous = standing === undefined ? undefined : alertOf(standing, nowMs);
+    const resolved =
+      previous !== undefined && isEqual(previous.labels, firing?.labels) ? undefined : previous;
+    const body = jsonBody([firing, resolved].filter((one) => one !== undefined));
+    // Alertmanager peers do not replicate alerts, so send to each of them.
     return urls.map((url) => ({ ...auth, url: joinUrl(url, "api/v2/alerts"), body }));
   },
 });
 
-/** Prometheus: clients send alerts again after 30 s to 3 minutes as long as they go on. */
+/** The Alertmanager API asks clients to resend firing alerts every 30 s to 3 minutes. */
 const REMIND_MS = 60_000;
-/** … and more than once before they would count as over. */
-const REMINDERS_WHILE_IT_HOLDS = 3;
+/** Resend several times before an alert would expire. */
+const RESENDS_PER_EXPIRY = 3;
 
-/** The time after which Alertmanager ends an alert that is not sent again, ms. */
-function holdsMs(section: SectionReader): number {
+/** The time after which Alertmanager resolves an alert that is not resent. */
+function resolveAfterMs(section: SectionReader): number {
   return section.number("resolve-after") / 1e6;
 }
 
@@ -72,14 +74,17 @@ function isEqual(a: Labels, b: Labels = {}): boolean {
   return names.length === Object.keys(b).length && names.every((name) => a[name] === b[name]);
 }
 
-/** Tags, and the labels that distinguish alerts with the same tags. For Alertmanager an empty label is none. */
+/**
+ * The tags, plus labels that distinguish alerts with the same tags. Alertmanager ignores empty
+ * labels.
+ */
 function labelsOf(event: AlertEvent, alertname: string): Labels {
   const tags = Object.entries(event.tags).map(([key, tag]) => [labelName(key), tag]);
   const severity = levelName(event.level).toLowerCase();
   return { ...Object.fromEntries(tags), alertname, alert_id: event.id, severity };
 }
 
-/** Prometheus: letters, digits and underscores, not a digit first. */
+/** Label names consist of letters, digits and underscores, and cannot start with a digit. */
 function labelName(key: string): string {
   return key.replace(/[^A-Za-z0-9_]/g, "_").replace(/^(?=\d|$)/, "_");
 }

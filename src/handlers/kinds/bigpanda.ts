@@ -24,7 +24,7 @@ import { plainDetails } from "../text/plain-details.ts";
 const CONTRACT: Contract = {
   service: "BigPanda",
   account: ["url", "token"],
-  place: ["app-key"],
+  destination: ["app-key"],
 };
 
 const options = optionsSchema({
@@ -123,7 +123,7 @@ export const bigpanda = defineHandler<BigpandaOptions>({
 
 const STATUSES: Readonly<Record<Level, string>> = { 0: "ok", 1: "ok", 2: "warning", 3: "critical" };
 
-/** Tags and fields, as `auto-attributes` says; fields that are no text as JSON. */
+/** The tags and fields that `auto-attributes` selects. Non-string fields are encoded as JSON. */
 function automaticAttributes(
   section: SectionReader,
   { event }: Delivery,

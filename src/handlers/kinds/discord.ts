@@ -24,16 +24,17 @@ import {
 } from "../service-handler.ts";
 import { ACK_LABEL, withAckText } from "../text/ack-button.ts";
 import { escapeValues, MARKDOWN, mentionsIn } from "../text/markup.ts";
-import { cutText } from "../text/truncate.ts";
+import { truncate } from "../text/truncate.ts";
 
 /**
- * Discord, webhooks: empty texts are refused, absent ones are not; all texts of the embeds together may have 6,000 characters.
+ * Discord rejects empty strings but accepts missing ones. All embed texts together are limited to
+ * 6,000 characters.
  */
 const CONTRACT = {
   service: "Discord",
   account: ["url"],
-  longest: { content: 2_000, description: 4_096, title: 256, username: 80 },
-  refusal({ status, value, url }) {
+  maxLengths: { content: 2_000, description: 4_096, title: 256, username: 80 },
+  parseError({ status, value, url }) {
     const afterMs = status === 429 ? pauseMs(valueAt(value, "retry_after"), url) : undefined;
     return afterMs === undefined
       ? undefined
@@ -42,8 +43,8 @@ const CONTRACT = {
 } as const satisfies Contract;
 
 /**
- * Version 8 of the API counts in seconds, those before it in whole milliseconds. Addresses that Discord gives out name no
- * version, and get an old one.
+ * `retry_after` is in seconds since API version 8, and in milliseconds before. Webhook URLs without
+ * a version use the old API.
  */
 function pauseMs(after: unknown, url: string): number | undefined {
   if (typeof after !== "number" || after < 0) return undefined;
@@ -51,7 +52,7 @@ function pauseMs(after: unknown, url: string): number | undefined {
   return Math.ceil(version >= 8 || !Number.isInteger(after) ? after * 1000 : after);
 }
 
-/** A user, a role, everybody in the channel or everybody there now. */
+/** A user, a role, `@everyone` or `@here`. */
 const MENTION = /<@[!&]?\d+>|(?<![\w.-])@(?:everyone|here)(?![\w-]|\.\w)/g;
 
 const options = optionsSchema({
@@ -118,7 +119,7 @@ export const discord = defineHandler<Static<typeof options>>({
     const kind = { contract: CONTRACT, section: "discord", workspace, given };
     return serviceHandler(services, kind, (section, delivery) => {
       const { event } = delivery;
-      const { longest } = CONTRACT;
+      const { maxLengths } = CONTRACT;
       const title = firstText(given["embed-title"], section.text("embed-title"));
       // Whole seconds: Discord shows no more.
       const second = event.time.ms - (((event.time.ms % 1000) + 1000) % 1000);
@@ -127,20 +128,22 @@ export const discord = defineHandler<Static<typeof options>>({
       const embed = {
         color: colorOf(event.level),
         title:
-          cutText(renderOption(optionTemplate("embed-title", title), delivery), longest.title) ||
-          undefined,
-        description: cutText(escapeValues(message, event, MARKDOWN), longest.description),
+          truncate(
+            renderOption(optionTemplate("embed-title", title), delivery),
+            maxLengths.title,
+          ) || undefined,
+        description: truncate(escapeValues(message, event, MARKDOWN), maxLengths.description),
         timestamp: section.flag("timestamp") ? formatTime(second, 0) : undefined,
       };
       const avatar = firstText(given["avatar-url"], section.text("avatar-url"));
       const username = firstText(given.username, section.text("username"));
-      const calls = callsOf(event);
-      const request = (looks: { readonly avatar_url?: string; readonly username?: string }) => ({
+      const calls = mentionsOf(event);
+      const request = (sender: { readonly avatar_url?: string; readonly username?: string }) => ({
         url: components === undefined ? section.text("url") : withComponents(section.text("url")),
         body: jsonBody({
-          avatar_url: looks.avatar_url,
+          avatar_url: sender.avatar_url,
           embeds: [embed],
-          username: looks.username,
+          username: sender.username,
           ...calls,
           components,
         }),
@@ -148,10 +151,10 @@ export const discord = defineHandler<Static<typeof options>>({
       return {
         ...request({
           ...(avatar === "" ? {} : { avatar_url: avatar }),
-          ...(username === "" ? {} : { username: cutText(username, longest.username) }),
+          ...(username === "" ? {} : { username: truncate(username, maxLengths.username) }),
         }),
-        // Some names are not allowed; the alert matters more.
-        again: ({ value }) => (rejectsSender(value) ? request({}) : undefined),
+        // Discord forbids some usernames. Retry without the name rather than lose the alert.
+        fallback: ({ value }) => (rejectsSender(value) ? request({}) : undefined),
       };
     });
   },
@@ -163,28 +166,31 @@ function rejectsSender(response: unknown): boolean {
   return ["username", "avatar_url"].some((name) => valueAt(fields, name) !== undefined);
 }
 
-/** Characters; with a longer one the whole message is refused. */
+/** Discord rejects the whole message if a button's URL is longer. */
 const BUTTON_URL_MAX = 512;
 
-/** A row with one button that opens a page; this kind of button needs no application that handles clicks. */
+/** A link button, the only kind that needs no application to handle clicks. */
 function buttonOf({ ackUrl }: AlertEvent): readonly object[] | undefined {
   if (ackUrl === undefined || ackUrl.length > BUTTON_URL_MAX) return undefined;
   return [{ type: 1, components: [{ type: 2, style: 5, label: ACK_LABEL, url: ackUrl }] }];
 }
 
-/** Without this word webhooks that no application owns show no buttons. */
+/** Without this parameter, webhooks that no application owns do not show buttons. */
 function withComponents(webhook: string): string {
   return `${webhook}${webhook.includes("?") ? "&" : "?"}with_components=true`;
 }
 
-/** Nobody is notified who is mentioned within an embed, and by a webhook only users, unless it asks for more. */
-function callsOf(event: AlertEvent): object {
+/**
+ * Mentions in an embed notify nobody, so repeat them in `content`. By default, a webhook can
+ * mention only users.
+ */
+function mentionsOf(event: AlertEvent): object {
   const mentions = mentionsIn(event.message, event, MENTION);
   if (mentions.length === 0) return {};
   let content = "";
   for (const mention of mentions) {
     const longer = `${content}${mention} `;
-    if (longer.length <= CONTRACT.longest.content) content = longer;
+    if (longer.length <= CONTRACT.maxLengths.content) content = longer;
   }
   const parse = ["users", "roles", "everyone"];
   return { content: content.trimEnd(), allowed_mentions: { parse } };

@@ -1,9 +1,9 @@
 /**
- * `exec`: a new process per event with the event's JSON on its standard input. What it prints is shown only
- * when it fails.
+ * `exec`: runs a program for each event, with the event's JSON on standard input. Its output is
+ * shown only if it fails.
  *
- * A program that ran is not run again for the same event, because it may have done its work before
- * it failed. Exit code 75 or the `retry` option requests another run.
+ * A failed program is not rerun, because it may have had side effects. Exit code 75 or the `retry`
+ * option requests a retry.
  *
  * A slow program is not interrupted: after a while its event counts as sent. The next program
  * starts when the slow one has exited.
@@ -24,7 +24,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { eventJson } from "../event-json.ts";
 import { EXEC_MS_MAX, EXEC_OUTPUT_MAX, EXEC_WAIT_MS } from "../limits.ts";
 import { defined } from "../options/tick-options.ts";
-import { noteProgram } from "../programs.ts";
+import { trackProgram } from "../programs.ts";
 
 const options = optionsSchema({
   prog: textOption("Path of the program, or its name if it is on the PATH."),
@@ -68,7 +68,7 @@ class Program implements Handler {
   readonly #command: readonly string[];
   readonly #retriesAll: boolean;
   readonly #services: HandlerServices;
-  /** Resolves when the last one has ended, which may be long after its send. */
+  /** Resolves when the previous program exits, which may be long after its `send` returned. */
   #ended: Promise<unknown> = Promise.resolve();
 
   constructor(command: readonly string[], retriesAll: boolean, services: HandlerServices) {
@@ -79,16 +79,16 @@ class Program implements Handler {
 
   async send(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
     const json = eventJson(delivery);
-    const over = Promise.withResolvers<"late" | "aborted">();
-    const cancel = this.#services.clock.after(EXEC_WAIT_MS, () => over.resolve("late"));
-    const abort = (): void => over.resolve("aborted");
+    const interrupted = Promise.withResolvers<"late" | "aborted">();
+    const cancel = this.#services.clock.after(EXEC_WAIT_MS, () => interrupted.resolve("late"));
+    const abort = (): void => interrupted.resolve("aborted");
     signal.addEventListener("abort", abort, { once: true });
     try {
-      const before = await Promise.race([this.#ended, over.promise]);
+      const before = await Promise.race([this.#ended, interrupted.promise]);
       if (signal.aborted) return { kind: "retry", error: errorMessage(signal.reason) };
-      if (before === "late") return { kind: "retry", error: EARLIER_RUNS };
+      if (before === "late") return { kind: "retry", error: STILL_RUNNING };
       const outcome = this.#run(json);
-      const first = await Promise.race([outcome, over.promise]);
+      const first = await Promise.race([outcome, interrupted.promise]);
       if (first === "aborted") return { kind: "retry", error: errorMessage(signal.reason) };
       if (first !== "late") return first;
       void outcome.then((late) => this.#logFailure(late));
@@ -105,19 +105,20 @@ class Program implements Handler {
         stdin: new TextEncoder().encode(input),
         stdout: "pipe",
         stderr: "pipe",
-        // As it is now: left out, it would be that of the start, with what only the daemon's own runtime understands.
+        // Pass the environment explicitly. The default is the startup environment, which still has
+        // the daemon's runtime tuning variables.
         env: process.env,
         detached: true,
         timeout: EXEC_MS_MAX,
         killSignal: "SIGKILL",
       });
       this.#ended = child.exited;
-      noteProgram(child);
-      // Programs that it left in the background may hold its output open for longer than it runs.
-      const said = Promise.allSettled([readStart(child.stdout), readStart(child.stderr)]);
+      trackProgram(child);
+      // Background children may keep the output pipes open after the program exits.
+      const outputs = Promise.allSettled([readStart(child.stdout), readStart(child.stderr)]);
       const code = await child.exited;
       if (code === 0) return SENT;
-      const texts = (await said).map((one) => (one.status === "fulfilled" ? one.value : ""));
+      const texts = (await outputs).map((one) => (one.status === "fulfilled" ? one.value : ""));
       const output = texts.join("").trim();
       const error = `exec command failed: exit status ${code}, output: ${output}`;
       const isRetried = this.#retriesAll || code === EXIT_TEMPORARY_FAILURE;
@@ -133,9 +134,9 @@ class Program implements Handler {
   }
 }
 
-const EARLIER_RUNS = "exec: an earlier program still runs";
+const STILL_RUNNING = "exec: an earlier program still runs";
 
-/** The beginning of a stream; the rest is read and thrown away, so that the program never blocks. */
+/** Keeps the start of a stream and drains the rest, so that the program never blocks. */
 async function readStart(stream: ReadableStream<Uint8Array>): Promise<string> {
   const kept: Uint8Array[] = [];
   let size = 0;

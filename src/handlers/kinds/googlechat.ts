@@ -4,18 +4,20 @@ import type { Level } from "#alert/level.ts";
 import { jsonBody } from "../service-handler.ts";
 import { escapeValues, type Markup } from "../text/markup.ts";
 import { fittingBody, shortKey } from "../text/truncate.ts";
-import { refused, textKind } from "../text-kind.ts";
+import { rejected, textKind } from "../text-kind.ts";
 
-/** Google Chat: a message with everything in it, bytes. */
+/** Google Chat's limit for the whole request body, in bytes. */
 const BODY_MAX = 32_000;
-/** Google Chat: a thread's key, characters. */
+/** Google Chat's limit for a thread key, in characters. */
 const THREAD_KEY_MAX = 4_000;
 
-/** `<users/all>` calls everybody, and nothing escapes it: an invisible space takes it apart. */
+/**
+ * `<users/all>` would mention everyone and cannot be escaped, so a zero-width space breaks it up.
+ */
 const MARKUP: Markup = { special: /</, escape: (text) => text.replaceAll("<", "<\u200b") };
 
-/** There are no colours. */
-const SIGNS: Readonly<Record<Level, string>> = { 0: "✅", 1: "ℹ️", 2: "⚠️", 3: "🚨" };
+/** Google Chat messages have no colours. */
+const LEVEL_EMOJI: Readonly<Record<Level, string>> = { 0: "✅", 1: "ℹ️", 2: "⚠️", 3: "🚨" };
 
 export const googlechat = textKind({
   kind: "googlechat",
@@ -28,19 +30,19 @@ export const googlechat = textKind({
   contract: {
     service: "Google Chat",
     account: ["url"],
-    longest: { body: BODY_MAX, threadKey: THREAD_KEY_MAX },
+    maxLengths: { body: BODY_MAX, threadKey: THREAD_KEY_MAX },
   },
   build(ask, { event }) {
     const url = URL.parse(ask("url"));
-    if (url === null) return refused("Google Chat: invalid url");
-    // Without it the thread's key is ignored.
+    if (url === null) return rejected("Google Chat: invalid url");
+    // Without this parameter, the thread key is ignored.
     url.searchParams.set("messageReplyOption", "REPLY_MESSAGE_FALLBACK_TO_NEW_THREAD");
     const threadKey = shortKey(ask("thread") || event.id, THREAD_KEY_MAX);
     const text = escapeValues(event.message, event, MARKUP);
     return {
       url: url.href,
       body: fittingBody(text, BODY_MAX, (part) =>
-        jsonBody({ text: `${SIGNS[event.level]} ${part}`, thread: { threadKey } }),
+        jsonBody({ text: `${LEVEL_EMOJI[event.level]} ${part}`, thread: { threadKey } }),
       ),
     };
   },

@@ -20,14 +20,14 @@ import {
   sortedJsonBody,
 } from "../service-handler.ts";
 import { ENTITY_MARKUP, escapeValues } from "../text/markup.ts";
-import { cutText } from "../text/truncate.ts";
+import { truncate } from "../text/truncate.ts";
 
 /** HipChat, room notifications: the message is HTML. */
 const CONTRACT = {
   service: "HipChat",
   account: ["url", "token"],
-  place: ["room"],
-  longest: { message: 10_000 },
+  destination: ["room"],
+  maxLengths: { message: 10_000 },
 } as const satisfies Contract;
 
 const options = optionsSchema({
@@ -79,9 +79,9 @@ export const hipchat = defineHandler<Static<typeof options>>({
           body: sortedJsonBody({
             color: colorOf(event.level),
             from: "kapacitor",
-            message: cutText(
+            message: truncate(
               escapeValues(event.message, event, ENTITY_MARKUP),
-              CONTRACT.longest.message,
+              CONTRACT.maxLengths.message,
             ),
             notify: true,
           }),

@@ -1,7 +1,6 @@
 /**
- * The `sasl-*` options of a `[[kafka]]` element. Not an entry of the registry.
- *
- * PLAIN, SCRAM and OAUTHBEARER are understood; Kerberos (GSSAPI) is not, and says so.
+ * Reads the `sasl-*` options of a `[[kafka]]` element. PLAIN, SCRAM and OAUTHBEARER are supported,
+ * but GSSAPI (Kerberos) is not.
  */
 
 import type { KafkaSasl } from "#clients/kafka/options.ts";
@@ -12,7 +11,7 @@ export type SaslChoice =
   | {
       /** `undefined` = no authentication. */
       readonly sasl: KafkaSasl | undefined;
-      /** Texts that must not show in errors. */
+      /** Secrets to redact from errors. */
       readonly secrets: readonly string[];
     }
   | { readonly error: string };

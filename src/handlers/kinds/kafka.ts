@@ -1,8 +1,8 @@
 /**
- * `kafka`: the event's JSON, or what a template makes of it, as a message keyed by the event's ID.
+ * `kafka`: writes the event's JSON, or a rendered template, keyed by the event ID.
  *
- * Messages with equal IDs go to the same partition, by the CRC-32 of the ID unless the handler says otherwise. All
- * handlers of a cluster with one way of partitioning share its connections.
+ * By default, the partition is chosen by the CRC-32 of the ID. Handlers with the same cluster and
+ * partitioner share connections.
  */
 
 import type { Static } from "@sinclair/typebox";
@@ -44,7 +44,7 @@ const options = optionsSchema({
 
 type KafkaOptions = Static<typeof options>;
 
-/** Of connecting and of each request when the section says 0, ms. */
+/** The timeout for connections and requests if the section sets none. */
 const TIMEOUT_DEFAULT_MS = 10_000;
 
 const clients = new SharedClients<KafkaSettings, KafkaClient>(
@@ -169,7 +169,7 @@ function withBody(
   return send(body ?? eventJson(delivery));
 }
 
-/** The element a handler names; without a name the only one, else the one named `default`. */
+/** The named cluster. Without a name, the only one or the one called `default`. */
 function clusterOf(
   services: HandlerServices,
   name: string,

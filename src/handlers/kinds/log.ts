@@ -1,6 +1,6 @@
 /**
- * `log`: one line of JSON per event, appended to a file that is opened for each event, so that log rotation
- * needs no signal. Created with the given mode; the path is absolute.
+ * `log`: appends one line of JSON per event to a file. The file is reopened each time, so log
+ * rotation needs no signal.
  */
 
 import { isAbsolute } from "node:path";
@@ -15,7 +15,6 @@ import { AppendedFile } from "../appended-file.ts";
 import { eventJson } from "../event-json.ts";
 import { defined } from "../options/tick-options.ts";
 
-/** Mode of a new file unless one is given: owner reads and writes. */
 const DEFAULT_MODE = 0o600;
 
 const options = optionsSchema({

@@ -3,12 +3,12 @@
 import type { Level } from "#alert/level.ts";
 import { jsonBody } from "../service-handler.ts";
 import { escapeValues, MARKDOWN } from "../text/markup.ts";
-import { cutText } from "../text/truncate.ts";
+import { truncate } from "../text/truncate.ts";
 import { textKind } from "../text-kind.ts";
 
-/** Mattermost: all attachments together, as JSON, had 7,900 characters in servers that are still about. */
+/** Older Mattermost servers limit the JSON of all attachments to 7,900 characters. */
 const TEXT_MAX = 3_500;
-/** Text beside the attachments. */
+/** The limit for text outside attachments. */
 const MESSAGE_MAX = 16_383;
 
 export const mattermost = textKind({
@@ -24,7 +24,7 @@ export const mattermost = textKind({
   contract: {
     service: "Mattermost",
     account: ["url"],
-    longest: { text: TEXT_MAX, message: MESSAGE_MAX },
+    maxLengths: { text: TEXT_MAX, message: MESSAGE_MAX },
   },
   build(ask, { event }) {
     const text = escapeValues(event.message, event, MARKDOWN);
@@ -36,9 +36,9 @@ export const mattermost = textKind({
         channel: ask("channel") || undefined,
         username: ask("username") || undefined,
         icon_url: ask("icon-url") || undefined,
-        // A long one has more room outside of the attachment, and no colour there.
+        // A long message goes outside the attachment, which allows more text but no colour.
         ...(isLong
-          ? { text: cutText(text, MESSAGE_MAX) }
+          ? { text: truncate(text, MESSAGE_MAX) }
           : { attachments: [{ fallback: event.message, color, text }] }),
       }),
     };

@@ -1,8 +1,8 @@
 /**
- * `mqtt`: the message text, nothing else, published to a topic of a broker.
+ * `mqtt`: publishes the message text to a topic.
  *
- * All handlers that name a broker share one connection to it, because a broker throws out the older of two connections
- * with the same client ID. For the same reason each daemon has an ID of its own unless the configuration names one.
+ * A broker disconnects the older of two connections with the same client ID. So all handlers share
+ * one connection per broker, and each daemon generates its own ID by default.
  */
 
 import { createHash } from "node:crypto";
@@ -29,7 +29,7 @@ import {
 } from "../options/section-reader.ts";
 import { defined } from "../options/tick-options.ts";
 import { tlsFiles } from "../options/tls-file-names.ts";
-import { offSays, sendsEvent } from "../self-test.ts";
+import { sendsEvent, withDisabledMessage } from "../self-test.ts";
 import { SharedClients } from "../shared-clients.ts";
 
 const options = optionsSchema({
@@ -43,7 +43,7 @@ const options = optionsSchema({
 
 type MqttOptions = Static<typeof options>;
 
-/** `exactly-one` is the original's word; the right one is accepted too. */
+/** `exactly-one` is upstream's spelling. */
 const QOS_WORDS: Readonly<Record<string, MqttQos>> = {
   "at-most-once": 0,
   "at-least-once": 1,
@@ -51,7 +51,7 @@ const QOS_WORDS: Readonly<Record<string, MqttQos>> = {
   "exactly-once": 2,
 };
 
-/** Longest topic of the protocol, bytes. */
+/** The protocol's limit for a topic name. */
 const TOPIC_BYTES_MAX = 65_535;
 
 const clients = new SharedClients<MqttSettings, MqttClient>(
@@ -72,7 +72,7 @@ export const mqtt = defineHandler<MqttOptions>({
       qos: "at-most-once",
       retained: false,
     }),
-    run: offSays(
+    run: withDisabledMessage(
       sendsEvent((given) => ({
         options: {
           "broker-name": given.text("broker-name"),
@@ -152,14 +152,14 @@ function inlineOptions(call: PropertyCall): Readonly<Record<string, unknown>> {
   });
 }
 
-/** `undefined` when it is none; absent means at most once. */
+/** Returns `undefined` for an invalid value. The default is at most once. */
 function qosOf(given: unknown): MqttQos | undefined {
   if (given === undefined) return 0;
   if (given === 0 || given === 1 || given === 2) return given;
   return typeof given === "string" ? QOS_WORDS[given.toLowerCase()] : undefined;
 }
 
-/** The broker a handler names, or the default one among those that are on. */
+/** The named broker, or the default among the enabled ones. */
 function brokerOf(
   services: HandlerServices,
   name: string,
@@ -179,8 +179,8 @@ function brokerOf(
 const unknownBroker = (name: string): string => `unknown MQTT broker ${JSON.stringify(name)}`;
 
 /**
- * Names without wildcards and without characters for which a broker may close the connection, and with it lose what other
- * events have sent.
+ * Rejects wildcards, and characters that make a broker close the connection and lose other
+ * messages.
  */
 function isTopic(topic: string): boolean {
   if (topic === "" || /[+#\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]/u.test(topic)) return false;
@@ -188,7 +188,7 @@ function isTopic(topic: string): boolean {
 }
 
 /**
- * The broker's name, for its log, and a digest that distinguishes this daemon from others. Every broker of MQTT 3.1.1 takes 23
+ * The broker's name plus a hash that is unique to this daemon. MQTT 3.1.1 guarantees only 23
  * characters.
  */
 function clientIdOf(element: SectionReader, { server }: HandlerServices): string {

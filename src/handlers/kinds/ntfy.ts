@@ -3,12 +3,15 @@
 import type { Level } from "#alert/level.ts";
 import { basicAuth, jsonBody } from "../service-handler.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
-import { cutText, cutToBytes } from "../text/truncate.ts";
-import { refused, textKind } from "../text-kind.ts";
+import { truncate, truncateToBytes } from "../text/truncate.ts";
+import { rejected, textKind } from "../text-kind.ts";
 
-/** ntfy: a longer message becomes an attachment, or is refused where the server keeps none; bytes. */
+/**
+ * ntfy turns a longer message into an attachment, or rejects it if attachments are disabled. In
+ * bytes.
+ */
 const MESSAGE_MAX = 4_096;
-/** More characters than phones show of a title. */
+/** More than a phone displays. */
 const TITLE_MAX = 250;
 
 export const ntfy = textKind({
@@ -25,13 +28,13 @@ export const ntfy = textKind({
   contract: {
     service: "ntfy",
     account: ["url", "token", "username"],
-    place: ["topic"],
-    longest: { message: MESSAGE_MAX, title: TITLE_MAX },
+    destination: ["topic"],
+    maxLengths: { message: MESSAGE_MAX, title: TITLE_MAX },
   },
   build(ask, { event }, section) {
     const topic = ask("topic");
     if (!/^[-\w]{1,64}$/.test(topic)) {
-      return refused(
+      return rejected(
         `ntfy: invalid topic ${JSON.stringify(topic)}: up to 64 letters, digits, - and _`,
       );
     }
@@ -40,18 +43,18 @@ export const ntfy = textKind({
       token === ""
         ? basicAuth(section.text("username"), section.text("password"))
         : { headers: { Authorization: `Bearer ${token}` }, secrets: [token] };
-    const [emoji, priority] = LOOKS[event.level];
+    const [emoji, priority] = LEVEL_STYLES[event.level];
     const tags = ask("tags")
       .split(",")
       .map((tag) => tag.trim());
     return {
       ...auth,
-      // The topic is in the body, so the address is the server's.
+      // The topic goes in the body, so this is the server's root URL.
       url: section.text("url"),
       body: jsonBody({
         topic,
-        message: cutToBytes(event.message, MESSAGE_MAX),
-        title: cutText(ask("title"), TITLE_MAX) || undefined,
+        message: truncateToBytes(event.message, MESSAGE_MAX),
+        title: truncate(ask("title"), TITLE_MAX) || undefined,
         tags: [emoji, ...tags.filter((tag) => tag !== "")],
         priority,
         click: ask("click") || undefined,
@@ -64,8 +67,8 @@ export const ntfy = textKind({
   },
 });
 
-/** An emoji's name, and from 1 (silent) to 5 (urgent). */
-const LOOKS: Readonly<Record<Level, readonly [emoji: string, priority: number]>> = {
+/** The emoji name and the priority, from 1 (silent) to 5 (urgent). */
+const LEVEL_STYLES: Readonly<Record<Level, readonly [emoji: string, priority: number]>> = {
   0: ["white_check_mark", 3],
   1: ["information_source", 2],
   2: ["warning", 4],

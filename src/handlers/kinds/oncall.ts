@@ -1,4 +1,7 @@
-/** `oncall`: notifies whoever is on call, and then the next; see `oncall/oncall-handlers.ts`. */
+/**
+ * `oncall`: notifies the person on call and escalates to the next one; see
+ * `oncall/oncall-handlers.ts`.
+ */
 
 import { defineHandler } from "#alert/handler.ts";
 import { durationOption, optionsSchema, textOption } from "#alert/options.ts";
@@ -32,6 +35,6 @@ export const oncall = defineHandler<OnCallOptions>({
     otherwise,
     nextMs: next === undefined ? undefined : Number(next) / 1e6,
   }),
-  // Its people are notified by handlers of their own.
+  // Each person is notified by a generated handler, so this one never sends.
   open: () => ({ send: async () => ({ kind: "retry", error: "nobody is on call" }) }),
 });

@@ -1,7 +1,4 @@
-/**
- * The alert API that OpsGenie (version 2) and its successor, Jira Service Management, have in common. Not an entry of the
- * registry.
- */
+/** The alert API shared by OpsGenie (version 2) and its successor, Jira Service Management. */
 
 import { resultData } from "#alert/data.ts";
 import type { AlertEvent } from "#alert/event.ts";
@@ -13,7 +10,7 @@ import { flag, value } from "#engine/properties.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { NOT_ENABLED, type SectionReader } from "../options/section-reader.ts";
 import { defined, handlerProperty } from "../options/tick-options.ts";
-import { offSays, sendsEvent, testLevel } from "../self-test.ts";
+import { sendsEvent, testLevel, withDisabledMessage } from "../self-test.ts";
 import {
   type Contract,
   firstList,
@@ -23,10 +20,10 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
-import { cutText, shortKey } from "../text/truncate.ts";
+import { shortKey, truncate } from "../text/truncate.ts";
 import { OPSGENIE_PROPERTIES, opsgenieOptions, opsgenieTestOptions } from "./opsgenie-options.ts";
 
-/** OpsGenie, alert API: a request with a longer text is refused with 422. */
+/** OpsGenie rejects longer texts with 422. */
 export const ALERT_LIMITS = {
   message: 130,
   alias: 512,
@@ -55,7 +52,7 @@ interface AlertOptions {
   readonly details?: boolean;
 }
 
-/** A kind that speaks this API. */
+/** Defines a handler kind for this API. */
 export function alertApiKind(what: {
   readonly kind: "opsgenie2" | "jsm";
   /** The receiver's name in error texts. */
@@ -67,8 +64,8 @@ export function alertApiKind(what: {
   const contract: Contract = {
     service,
     account: ["url", "api-key"],
-    longest: ALERT_LIMITS,
-    place: ["teams", "recipients"],
+    maxLengths: ALERT_LIMITS,
+    destination: ["teams", "recipients"],
   };
   return defineHandler<AlertOptions>({
     kind,
@@ -78,7 +75,7 @@ export function alertApiKind(what: {
     globalSection: kind,
     test: {
       options: (services) => opsgenieTestOptions(services, kind),
-      run: offSays(
+      run: withDisabledMessage(
         sendsEvent((given) => ({
           options: {
             "teams-list": given.texts("teams"),
@@ -136,7 +133,7 @@ export function alertRequest(
     return {
       ...common,
       url: joinUrl(url, `${alias}/${action}?identifierType=alias`),
-      body: sortedJsonBody({ note: cutText(event.message, ALERT_LIMITS.note) }),
+      body: sortedJsonBody({ note: truncate(event.message, ALERT_LIMITS.note) }),
     };
   }
   const teams = firstList(given["teams-list"], section.texts("teams"));
@@ -154,8 +151,8 @@ export function alertRequest(
       alias,
       description: withMessage(event, description),
       details: detailsOf(event),
-      entity: cutText(event.id, ALERT_LIMITS.entity),
-      message: cutText(event.message, ALERT_LIMITS.message),
+      entity: truncate(event.id, ALERT_LIMITS.entity),
+      message: truncate(event.message, ALERT_LIMITS.message),
       note: "",
       priority: priorityOf(event.level),
       responders: responders.length === 0 ? undefined : responders,
@@ -163,10 +160,10 @@ export function alertRequest(
   };
 }
 
-/** The description, which begins with the whole message where that was cut. */
+/** Prepends the full message to the description if the message was truncated. */
 export function withMessage({ message }: AlertEvent, description: string): string {
   const isCut = message.length > ALERT_LIMITS.message;
-  return cutText(isCut ? `${message}\n\n${description}` : description, ALERT_LIMITS.description);
+  return truncate(isCut ? `${message}\n\n${description}` : description, ALERT_LIMITS.description);
 }
 
 function recoveryAction(...wanted: readonly (string | undefined)[]): string {
@@ -179,7 +176,7 @@ function detailsOf(event: AlertEvent): Readonly<Record<string, string>> {
     ...(event.series ?? []).map((row) => row.tags ?? {}),
   );
   const fixed = {
-    // The receiver's users know this under "task", although it is the measurement.
+    // The label is upstream's, although the value is the measurement.
     "Kapacitor Task Name": event.name,
     Level: levelName(event.level),
     "Monitoring Tool": "Kapacitor",

@@ -1,4 +1,4 @@
-/** The TICKscript properties and the options of the self-test that the kinds of OpsGenie and its successor share. */
+/** The TICKscript properties and test options shared by `opsgenie`, `opsgenie2` and `jsm`. */
 
 import type { HandlerServices } from "#alert/handler.ts";
 import { Calls } from "#engine/calls.ts";

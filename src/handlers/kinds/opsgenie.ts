@@ -15,15 +15,15 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
-import { cutText, shortKey } from "../text/truncate.ts";
+import { shortKey, truncate } from "../text/truncate.ts";
 import { ALERT_LIMITS, alertRequest, withMessage } from "./opsgenie-alert.ts";
 import { OPSGENIE_PROPERTIES, opsgenieOptions, opsgenieTestOptions } from "./opsgenie-options.ts";
 
 const CONTRACT: Contract = {
   service: "OpsGenie",
   account: ["url", "api-key"],
-  place: ["teams", "recipients"],
-  longest: ALERT_LIMITS,
+  destination: ["teams", "recipients"],
+  maxLengths: ALERT_LIMITS,
 };
 
 const options = optionsSchema({
@@ -81,10 +81,10 @@ export const opsgenie = defineHandler<Static<typeof options>>({
               Level: recovers ? "RECOVERY" : levelName(event.level),
               "Monitoring Tool": "Kapacitor",
             },
-            entity: cutText(event.id, ALERT_LIMITS.entity),
-            message: cutText(event.message, ALERT_LIMITS.message),
+            entity: truncate(event.id, ALERT_LIMITS.entity),
+            message: truncate(event.message, ALERT_LIMITS.message),
             monitoring_tool: "kapacitor",
-            note: recovers ? cutText(event.message, ALERT_LIMITS.note) : "",
+            note: recovers ? truncate(event.message, ALERT_LIMITS.note) : "",
             recipients: recipients.length === 0 ? undefined : recipients,
             teams: teams.length === 0 ? undefined : teams,
           }),
@@ -95,8 +95,8 @@ export const opsgenie = defineHandler<Static<typeof options>>({
 });
 
 /**
- * OpsGenie has closed version 1, which the section's default names: its addresses mean version 2 there. Other hosts, which
- * speak version 1 themselves, get that.
+ * OpsGenie has shut down API version 1, which is the section's default, so its URLs are mapped to
+ * version 2. Other hosts still get version 1.
  */
 export function successorOf(url: string): string | undefined {
   const { protocol, hostname, pathname } = URL.parse(url) ?? { hostname: "", pathname: "" };

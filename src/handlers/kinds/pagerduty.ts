@@ -19,17 +19,17 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
-import { cutText, cutToBytes, shortKey } from "../text/truncate.ts";
+import { shortKey, truncate, truncateToBytes } from "../text/truncate.ts";
 
-/** PagerDuty, events API v1: 403 is its way of saying "rate limited". */
+/** PagerDuty's Events API v1 uses 403 for rate limiting. */
 const CONTRACT = {
   service: "PagerDuty",
   slower: [403],
   account: ["url", "service-key"],
-  longest: { description: 1_024, incident_key: 255 },
+  maxLengths: { description: 1_024, incident_key: 255 },
 } as const satisfies Contract;
 
-/** Of an event's 512 KB, with room for what JSON makes of its characters. */
+/** An event may be 512 KB. This leaves room for JSON escaping. */
 const DETAILS_BYTES_MAX = 65_536;
 
 const options = optionsSchema({
@@ -89,10 +89,10 @@ export const pagerduty = defineHandler<Static<typeof options>>({
           body: sortedJsonBody({
             client: "kapacitor",
             client_url: firstText(event.url, clientUrl(services)),
-            description: cutText(event.message, CONTRACT.longest.description),
+            description: truncate(event.message, CONTRACT.maxLengths.description),
             details: detailsOf(event),
             event_type: typeOf(event),
-            incident_key: shortKey(event.id, CONTRACT.longest.incident_key),
+            incident_key: shortKey(event.id, CONTRACT.maxLengths.incident_key),
             service_key: serviceKey,
           }),
           secrets: [serviceKey],
@@ -106,9 +106,9 @@ function typeOf({ level, takenBy }: AlertEvent): "acknowledge" | "resolve" | "tr
   return level === OK ? "resolve" : "trigger";
 }
 
-/** The details begin with the whole message where the description has only a part of it. */
+/** Prepends the full message to the details if the description was truncated. */
 function detailsOf({ message, details }: AlertEvent): string {
   const whole =
-    message.length > CONTRACT.longest.description ? `${message}\n\n${details}` : details;
-  return cutToBytes(whole, DETAILS_BYTES_MAX);
+    message.length > CONTRACT.maxLengths.description ? `${message}\n\n${details}` : details;
+  return truncateToBytes(whole, DETAILS_BYTES_MAX);
 }

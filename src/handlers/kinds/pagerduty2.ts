@@ -21,17 +21,17 @@ import {
   jsonBody,
   serviceHandler,
 } from "../service-handler.ts";
-import { cutText, shortKey } from "../text/truncate.ts";
+import { shortKey, truncate } from "../text/truncate.ts";
 
-/** PagerDuty, events API v2: 429 or 403 when it is asked too often; an event may have 512 KB. */
+/** PagerDuty's Events API v2 uses 429 or 403 for rate limiting. An event may be 512 KB. */
 const CONTRACT = {
   service: "PagerDuty2",
   slower: [403],
   account: ["url", "routing-key"],
-  longest: { summary: 1_024, dedup_key: 255, body: 512_000 },
+  maxLengths: { summary: 1_024, dedup_key: 255, body: 512_000 },
 } as const satisfies Contract;
 
-/** Of a message that the summary does not hold whole, characters. */
+/** The limit for the full message, which is sent when the summary is truncated. */
 const MESSAGE_MAX = 65_536;
 
 const link = Type.Object({
@@ -119,7 +119,7 @@ export const pagerduty2 = defineHandler<Static<typeof options>>({
         const incident = (event_action: "acknowledge" | "resolve" | "trigger") => ({
           routing_key: routingKey,
           event_action,
-          dedup_key: shortKey(event.id, CONTRACT.longest.dedup_key),
+          dedup_key: shortKey(event.id, CONTRACT.maxLengths.dedup_key),
         });
         const request = {
           url: section.text("url"),
@@ -131,7 +131,7 @@ export const pagerduty2 = defineHandler<Static<typeof options>>({
         }
         return {
           ...request,
-          body: fitting(
+          body: bodyWithinLimit(
             (custom) => ({
               ...incident(event.level === OK ? "resolve" : "trigger"),
               payload: payloadOf(event, custom),
@@ -160,19 +160,19 @@ function inlineOptions(call: PropertyCall): Readonly<Record<string, unknown>> {
   });
 }
 
-/** The event with its data, or without where that makes it too long. */
-function fitting(build: (custom: object) => object, event: AlertEvent): string {
+/** Builds the body with the event's data, or without it if that would exceed the size limit. */
+function bodyWithinLimit(build: (custom: object) => object, event: AlertEvent): string {
   const { message } = event;
-  const isCut = message.length > CONTRACT.longest.summary;
+  const isCut = message.length > CONTRACT.maxLengths.summary;
   const whole = isCut ? { message: message.slice(0, MESSAGE_MAX) } : {};
   const body = jsonBody(build({ ...whole, result: resultData(event) }));
-  if (Buffer.byteLength(body) <= CONTRACT.longest.body) return body;
+  if (Buffer.byteLength(body) <= CONTRACT.maxLengths.body) return body;
   return jsonBody(build({ ...whole, result: "left out: too much data for PagerDuty" }));
 }
 
 function payloadOf(event: AlertEvent, custom: object): object {
   return {
-    summary: cutText(event.message, CONTRACT.longest.summary),
+    summary: truncate(event.message, CONTRACT.maxLengths.summary),
     source: firstText(event.tags["host"], "unknown"),
     severity: severityOf(event.level),
     timestamp: nineDecimals(event.time.ms, event.time.ns),
@@ -199,7 +199,7 @@ function renderLinks(
 ): object[] {
   return links.flatMap((link) => {
     const href = renderOption(link.href, delivery);
-    // PagerDuty refuses events with an empty one.
+    // PagerDuty rejects events with an empty href.
     return href === "" ? [] : [{ href, text: renderOption(link.text, delivery, href) }];
   });
 }

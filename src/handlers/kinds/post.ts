@@ -1,8 +1,8 @@
 /**
- * `post`: the event as an HTTP request, to a URL or to an endpoint named in the configuration (`[[httppost]]`).
+ * `post`: sends the event to a URL or to an `[[httppost]]` endpoint.
  *
- * Without a template the body is the event's JSON; with one it is what the template makes of it, and no content
- * type is set. Handler headers override the endpoint's.
+ * The body is the event's JSON, or the endpoint's rendered template, in which case no content type
+ * is set. The handler's headers override the endpoint's.
  */
 
 import { createHmac } from "node:crypto";
@@ -57,7 +57,7 @@ const options = optionsSchema({
 type PostOptions = Static<typeof options>;
 
 /** By `capture-response`. */
-const SHOWN = { true: "all", false: "nothing", undefined: "start" } as const;
+const RESPONSE_CAPTURE = { true: "all", false: "nothing", undefined: "start" } as const;
 
 export const post = defineHandler<PostOptions>({
   kind: "post",
@@ -106,22 +106,22 @@ export const post = defineHandler<PostOptions>({
     if ((url ?? "") === "" && (endpoint ?? "") === "") {
       return "An appropriately formatted url must be specified if an endpoint is not specified";
     }
-    const refused = Object.keys(headers ?? {}).find(
+    const forbidden = Object.keys(headers ?? {}).find(
       (name) => name.toLowerCase() === "authenticate",
     );
-    return refused === undefined ? undefined : "cannot set 'authenticate' header";
+    return forbidden === undefined ? undefined : "cannot set 'authenticate' header";
   },
   flaws: (given, services) => [
     ...templateFlaws(templatesOf(given, endpointOf(given, services))),
     ...Object.keys(given.headers ?? {}).flatMap((name) => headerProblem(name) ?? []),
   ],
-  // Where a script is tried without a daemon there is no configuration to name anything.
+  // Offline commands have no configuration, so they cannot check endpoints.
   checkHere: (given, services) =>
     services.section("httppost") === undefined ? undefined : endpointProblem(given, services),
   open: (given, services) => new PostHandler(given, services),
 });
 
-/** Address and body, as far as they are known; what of the body is in a file is read from there. */
+/** The URL and body templates to lint, including the contents of a template file. */
 function templatesOf({ url }: PostOptions, endpoint: SectionReader | undefined): HandlerTemplates {
   const functions = JSON_FUNCTIONS;
   if (endpoint === undefined) return { url: { text: url, sees: BODY_SAMPLE, functions } };
@@ -135,7 +135,7 @@ function templatesOf({ url }: PostOptions, endpoint: SectionReader | undefined):
   };
 }
 
-/** A file that cannot be read is said where it is needed. */
+/** Returns an empty string for an unreadable file. The error is reported when sending. */
 function textOf(path: string): string {
   try {
     return statSync(path).size > TEMPLATE_FILE_MAX ? "" : readUserText(readFileSync(path), path);
@@ -153,7 +153,7 @@ function endpointOf(
   return all.find((element) => element.text("endpoint") === endpoint);
 }
 
-/** A URL stands in for an endpoint that is not configured. */
+/** If the endpoint is not configured, `url` is used instead. */
 function endpointProblem(given: PostOptions, services: HandlerServices): string | undefined {
   if ((given.url ?? "") !== "" || endpointOf(given, services) !== undefined) return undefined;
   const name = JSON.stringify(given.endpoint ?? "");
@@ -174,8 +174,8 @@ function inlineOptions(call: PropertyCall): Readonly<Record<string, unknown>> {
 
 type Headers = Readonly<Record<string, string>>;
 
-/** A body that an endpoint's template made, and the text of the template. */
-interface OwnBody {
+/** A rendered body, with the source of its template. */
+interface RenderedBody {
   readonly body: string;
   readonly source: string;
 }
@@ -183,7 +183,9 @@ interface OwnBody {
 class PostHandler implements Handler {
   readonly #options: PostOptions;
   readonly #services: HandlerServices;
-  /** Where there is no endpoint, whose configuration may change. */
+  /**
+   * Cached only for handlers without an endpoint, because an endpoint's configuration can change.
+   */
   #ownHeaders: Headers | undefined;
   readonly #ownReceiver: string;
   /** Parsed templates by source, so that a changed configuration is noticed. */
@@ -199,7 +201,7 @@ class PostHandler implements Handler {
     return rejectingTemplateErrors(() => {
       const endpoint = this.#endpoint();
       if (endpoint !== undefined) {
-        return this.#ownBody(endpoint, delivery).then((own) =>
+        return this.#renderBody(endpoint, delivery).then((own) =>
           this.#post(endpoint, delivery, own, signal),
         );
       }
@@ -209,8 +211,11 @@ class PostHandler implements Handler {
     });
   }
 
-  /** Renders the endpoint's template for the event; `undefined` where there is none, or it does not fit. */
-  async #ownBody(endpoint: SectionReader, delivery: Delivery): Promise<OwnBody | undefined> {
+  /** Renders the endpoint's template. Returns `undefined` if there is none or it fails. */
+  async #renderBody(
+    endpoint: SectionReader,
+    delivery: Delivery,
+  ): Promise<RenderedBody | undefined> {
     try {
       const source = await bodyTemplate(endpoint);
       return source === undefined ? undefined : { body: this.#render(source, delivery), source };
@@ -220,7 +225,7 @@ class PostHandler implements Handler {
     }
   }
 
-  /** The whole URL, as its path may hold the credentials. */
+  /** Uses the whole URL, because its path may identify the account. */
   receiver(): string {
     const endpoint = this.#endpoint();
     if (endpoint === undefined) return this.#ownReceiver;
@@ -239,7 +244,7 @@ class PostHandler implements Handler {
   #post(
     endpoint: SectionReader | undefined,
     delivery: Delivery,
-    own: OwnBody | undefined,
+    own: RenderedBody | undefined,
     signal: AbortSignal,
   ): Promise<Outcome> {
     const services = this.#services;
@@ -253,18 +258,18 @@ class PostHandler implements Handler {
       body,
       headers:
         key === "" ? headers : { ...headers, ...signatureOf(body, key, services.clock.now().ms) },
-      shows: SHOWN[`${this.#options["capture-response"]}`],
+      shows: RESPONSE_CAPTURE[`${this.#options["capture-response"]}`],
       secrets: () => [
         ...secretsOfHeaders(headers),
         ...tokensIn(own?.source ?? ""),
         ...configuredSecrets(services),
       ],
     };
-    const skips = this.#options["skip-ssl-verification"] === true;
-    const request = skips ? { ...plain, tls: NO_VERIFICATION } : plain;
+    const skipsVerification = this.#options["skip-ssl-verification"] === true;
+    const request = skipsVerification ? { ...plain, tls: NO_VERIFICATION } : plain;
     const limitMs = Number(this.#options.timeout ?? 0) / 1e6;
     if (limitMs <= 0) return sendHttp(services, request, signal);
-    return withTimeLimit(services, limitMs, signal, (limited) =>
+    return withTimeout(services, limitMs, signal, (limited) =>
       sendHttp(services, request, limited),
     );
   }
@@ -285,7 +290,7 @@ class PostHandler implements Handler {
     let template = this.#templates.get(key);
     if (template === undefined) {
       template = parseTextTemplate(source, { name, functions: JSON_FUNCTIONS });
-      // One body and one URL are in use at a time; older ones belong to an earlier configuration.
+      // Only two templates are in use at a time. The others are from an earlier configuration.
       if (this.#templates.size >= 4) this.#templates.clear();
       this.#templates.set(key, template);
     }
@@ -298,8 +303,8 @@ function receiverName(url: string, user: string): string {
 }
 
 /**
- * Lets the receiver see who sent a body, and when: an old one that comes again is somebody else's. The time stamp is of this
- * request, so a repetition has another one.
+ * Signs the body with a timestamp, so that the receiver can verify the sender and reject replays.
+ * Each retry gets a new timestamp.
  */
 function signatureOf(body: string, key: string, nowMs: number): Readonly<Record<string, string>> {
   const at = Math.floor(nowMs / 1000);
@@ -307,7 +312,7 @@ function signatureOf(body: string, key: string, nowMs: number): Readonly<Record<
   return { "X-Kapacitor-Signature": `t=${at},v1=${digest}` };
 }
 
-/** The endpoint's body template; a file is read anew for each event, so an edit counts at once. */
+/** The endpoint's body template. A file is reread for each event, so edits apply immediately. */
 async function bodyTemplate(endpoint: SectionReader): Promise<string | undefined> {
   const inline = endpoint.text("alert-template");
   if (inline !== "") return inline;
@@ -318,7 +323,7 @@ async function bodyTemplate(endpoint: SectionReader): Promise<string | undefined
   return readUserText(await file.bytes(), path);
 }
 
-/** Of all endpoints: a receiver may know another's. */
+/** The secrets of all endpoints, because a response may echo another endpoint's. */
 function configuredSecrets(services: HandlerServices): readonly string[] {
   return sectionElements(services, "httppost").flatMap((endpoint) => [
     endpoint.text("signing-key"),
@@ -336,7 +341,7 @@ function basicAuth(endpoint: SectionReader): Headers {
 }
 
 /** Runs with a signal that also fires after `limitMs`. */
-async function withTimeLimit(
+async function withTimeout(
   services: HandlerServices,
   limitMs: number,
   signal: AbortSignal,

@@ -1,6 +1,6 @@
 /**
- * `publish`: raises the same event in other topics. It runs on every owner of the topic; equal events from several
- * owners are one event again. A hop count ends cycles.
+ * `publish`: forwards the event to other topics. It runs on every owner of the topic, and the
+ * copies are deduplicated. A hop count breaks cycles.
  */
 
 import type { Static } from "@sinclair/typebox";

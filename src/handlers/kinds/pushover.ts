@@ -14,14 +14,14 @@ import {
 } from "../options/tick-options.ts";
 import { sendsEvent, testLevel } from "../self-test.ts";
 import { type Contract, firstText, serviceHandler } from "../service-handler.ts";
-import { cutText } from "../text/truncate.ts";
+import { truncate } from "../text/truncate.ts";
 
-/** Pushover: what is too long is refused; the answer's `status` is 1 for a message that was taken. */
+/** Pushover rejects texts that are too long. `status` in the response is 1 on success. */
 const CONTRACT = {
   service: "Pushover",
   account: ["url", "token"],
-  longest: { message: 1_024, title: 250, url: 512, url_title: 100 },
-  refusal: ({ status, value }) =>
+  maxLengths: { message: 1_024, title: 250, url: 512, url_title: 100 },
+  parseError: ({ status, value }) =>
     isSuccess(status) && valueAt(value, "status") === 0
       ? { kind: "rejected", reason: String(valueAt(value, "errors")) }
       : undefined,
@@ -87,21 +87,21 @@ export const pushover = defineHandler<Static<typeof options>>({
       services,
       { contract: CONTRACT, section: "pushover", given },
       (section, { event }) => {
-        const { longest } = CONTRACT;
+        const { maxLengths } = CONTRACT;
         const token = section.text("token");
         const user = firstText(given["user-key"], section.text("user-key"));
         const form = new URLSearchParams({
           token,
           user,
-          message: cutText(event.message, longest.message),
+          message: truncate(event.message, maxLengths.message),
           priority: PRIORITIES[event.level],
         });
         const extras = {
           device: given.device,
-          title: cutText(given.title ?? "", longest.title),
-          // Half an address leads nowhere.
-          url: (given.url ?? "").length > longest.url ? "" : given.url,
-          url_title: cutText(given["url-title"] ?? "", longest.url_title),
+          title: truncate(given.title ?? "", maxLengths.title),
+          // Omit an overlong URL, because a truncated one is useless.
+          url: (given.url ?? "").length > maxLengths.url ? "" : given.url,
+          url_title: truncate(given["url-title"] ?? "", maxLengths.url_title),
           sound: given.sound,
         };
         for (const [key, text] of Object.entries(extras)) {

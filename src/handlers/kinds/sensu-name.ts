@@ -1,8 +1,11 @@
-/** Names as Sensu takes them, of letters, digits, dots, dashes and underscores. Not an entry of the registry. */
+/** Sensu names may contain only letters, digits, dots, dashes and underscores. */
 
 import { createHash } from "node:crypto";
 
-/** The ID where it is a name; else one that reads like it and that no other ID has. */
+/**
+ * Returns a valid ID unchanged. Otherwise replaces the invalid characters and appends a hash to
+ * keep it unique.
+ */
 export function sensuName(id: string): string {
   if (/^[\w.-]+$/.test(id)) return id;
   const digest = createHash("sha256").update(id).digest("hex").slice(0, 8);

@@ -1,8 +1,4 @@
-/**
- * `sensu`: a check result over a TCP connection to the Sensu client; the client says `ok`.
- *
- * Sensu only takes names of letters, digits, dots, dashes and underscores; one is made of the alert's ID.
- */
+/** `sensu`: sends a check result over TCP to the Sensu client, which replies `ok`. */
 
 import type { Static } from "@sinclair/typebox";
 import { type Delivery, defineHandler, type HandlerServices } from "#alert/handler.ts";
@@ -129,19 +125,20 @@ async function send(
   const data = sortedJsonBody(result);
   return sendTcp(
     services,
-    { address: section.text("addr"), data, answer: { complete: isOk, judge: judgeAnswer } },
+    { address: section.text("addr"), data, reply: { complete: isOk, toOutcome: outcomeOfReply } },
     signal,
   );
 }
 
 const STATUSES: Readonly<Record<Level, number>> = { 0: 0, 1: 0, 2: 1, 3: 2 };
 
-const isOk = (said: string): boolean => said.trim() === "ok";
+const isOk = (reply: string): boolean => reply.trim() === "ok";
 
-function judgeAnswer(said: string): Outcome {
-  if (isOk(said)) return SENT;
-  // An empty answer is a client that went away; any other is its opinion of this result.
-  return said === ""
+function outcomeOfReply(reply: string): Outcome {
+  if (isOk(reply)) return SENT;
+  // An empty reply means that the connection was lost. Any other reply is an error about this
+  // result.
+  return reply === ""
     ? { kind: "retry", error: "sensu closed the connection without an answer" }
-    : { kind: "rejected", error: `sensu communication error: ${said.slice(0, 256)}` };
+    : { kind: "rejected", error: `sensu communication error: ${reply.slice(0, 256)}` };
 }

@@ -5,7 +5,7 @@ import { joinUrl, jsonBody } from "../service-handler.ts";
 import { textKind } from "../text-kind.ts";
 import { sensuName } from "./sensu-name.ts";
 
-/** Sensu Go refuses a check without a rhythm, though nobody runs this one; seconds. */
+/** Sensu Go requires an interval, although this check is never scheduled. */
 const INTERVAL_S = 60;
 
 export const sensugo = textKind({
@@ -20,7 +20,7 @@ export const sensugo = textKind({
   contract: {
     service: "Sensu Go",
     account: ["url", "api-key"],
-    place: ["namespace", "handlers"],
+    destination: ["namespace", "handlers"],
   },
   build(ask, { event }, section) {
     const apiKey = section.text("api-key");

@@ -22,17 +22,17 @@ import {
 } from "../options/tick-options.ts";
 import { sendsEvent, testLevel } from "../self-test.ts";
 import { basicAuth, type Contract, firstText, serviceHandler } from "../service-handler.ts";
-import { cutToBytes } from "../text/truncate.ts";
+import { truncateToBytes } from "../text/truncate.ts";
 
 /**
- * ServiceNow, event table (em_event): `longest` are the widths of its columns in bytes. A record may be refused in an answer
+ * ServiceNow's `em_event` table. `longest` has its column widths in bytes. A record can be rejected
  * with status 200.
  */
 const CONTRACT = {
   service: "ServiceNow",
   account: ["url", "username"],
-  longest: { column: 100, message_key: 1_024, description: 4_000 },
-  refusal: ({ status, value }) => {
+  maxLengths: { column: 100, message_key: 1_024, description: 4_000 },
+  parseError: ({ status, value }) => {
     if (status >= 300) return undefined;
     const records = valueAt(value, "records");
     const bad = Array.isArray(records)
@@ -137,14 +137,14 @@ export const servicenow = defineHandler<Static<typeof options>>({
       { contract: CONTRACT, section: "servicenow", given },
       (section, delivery) => {
         const { event } = delivery;
-        const { longest } = CONTRACT;
+        const { maxLengths } = CONTRACT;
         const data = templateData(event);
         const render = (
           name: string,
           text: string,
-          bytes: number = longest.column,
+          bytes: number = maxLengths.column,
         ): string | undefined => {
-          const rendered = cutToBytes(
+          const rendered = truncateToBytes(
             renderOr(optionTemplate(name, text), data, delivery, ""),
             bytes,
           );
@@ -152,7 +152,7 @@ export const servicenow = defineHandler<Static<typeof options>>({
         };
         const info = Object.entries(given.additional_info ?? {}).map(([key, v]) => [
           key,
-          // The column takes a JSON object of texts.
+          // The column holds a JSON object of strings.
           typeof v === "string"
             ? renderOr(optionTemplate(key, v), data, delivery, "")
             : encodeJson(v),
@@ -162,7 +162,7 @@ export const servicenow = defineHandler<Static<typeof options>>({
         const password = firstText(given.password, section.text("password"));
         const auth = basicAuth(password === "" ? "" : username, password);
         const record = {
-          source: source === "" ? undefined : cutToBytes(source, longest.column),
+          source: source === "" ? undefined : truncateToBytes(source, maxLengths.column),
           node: render("node", given.node ?? ""),
           type: render("type", given.type ?? ""),
           resource: render("resource", given.resource ?? ""),
@@ -170,12 +170,12 @@ export const servicenow = defineHandler<Static<typeof options>>({
           message_key: render(
             "messagekey",
             firstText(given.messagekey, "{{ .ID }}"),
-            longest.message_key,
+            maxLengths.message_key,
           ),
           severity: SEVERITIES[event.level],
-          // With severity 0 it closes the alert of the same message key.
+          // Together with severity 0, this closes the alert with the same message key.
           resolution_state: event.level === OK ? "Closing" : undefined,
-          description: cutToBytes(event.message, longest.description) || undefined,
+          description: truncateToBytes(event.message, maxLengths.description) || undefined,
           additional_info:
             info.length === 0 ? undefined : encodeJson(sorted(Object.fromEntries(info))),
         };

@@ -1,14 +1,14 @@
 /**
- * `slack`: a coloured message in a channel, through a workspace's webhook or, with a token, through the Web API.
+ * `slack`: posts a coloured message through a webhook or, with a token, through the Web API.
  *
- * The Web API says which message it was: a recovery answers it there and turns it green.
+ * The Web API returns the message's ID, so a recovery is posted in its thread and turns it green.
  */
 
 import type { Static } from "@sinclair/typebox";
 import { defineHandler } from "#alert/handler.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
-import { type Said, textAt, valueAt } from "../http/response.ts";
+import { type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
 import { FIRST_MESSAGES_MAX } from "../limits.ts";
 import { namedElement, sectionElements } from "../options/section-reader.ts";
 import {
@@ -28,33 +28,37 @@ import {
 } from "../service-handler.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
 import { ENTITY_MARKUP, escapeValues, mentionsIn } from "../text/markup.ts";
-import { cutText, pieces } from "../text/truncate.ts";
+import { splitText, truncate } from "../text/truncate.ts";
 
-/** Errors of the Web API that pass, and those that ask for a slower pace. All come with status 200. */
-const PASSING =
+/** The Web API reports these errors with status 200. */
+const TRANSIENT_ERROR =
   /^(internal_error|fatal_error|service_unavailable|request_timeout|team_added_to_org)$/;
-const SLOWER = /^(ratelimited|rate_limited|message_limit_exceeded)$/;
+const RATE_LIMIT_ERROR = /^(ratelimited|rate_limited|message_limit_exceeded)$/;
 
-/** Slack: a section block takes 3,000 characters, all blocks of a message somewhat more than 13,000. */
+/** Slack allows 3,000 characters per section block, and slightly over 13,000 per message. */
 const CONTRACT = {
   service: "Slack",
   account: ["url", "token"],
-  // A webhook posts to its own channel, whatever a message says.
-  place: (section) => (section.text("token") === "" ? [] : ["channel"]),
-  longest: { text: 12_000, block: 3_000 },
-  refusal: ({ value }) => {
+  // A webhook always posts to its own channel.
+  destination: (section) => (section.text("token") === "" ? [] : ["channel"]),
+  maxLengths: { text: 12_000, block: 3_000 },
+  parseError: ({ value }) => {
     if (valueAt(value, "ok") !== false) return undefined;
     const error = textAt(value, "error") || "not ok";
     const more = valueAt(value, "response_metadata", "messages");
-    const kind = SLOWER.test(error) ? "slower" : PASSING.test(error) ? "retry" : "rejected";
+    const kind = RATE_LIMIT_ERROR.test(error)
+      ? "slower"
+      : TRANSIENT_ERROR.test(error)
+        ? "retry"
+        : "rejected";
     return { kind, reason: Array.isArray(more) ? [error, ...more].join("; ") : error };
   },
 } as const satisfies Contract;
 
-/** A user, a group, or all in the channel. Within an attachment they are shown, but nobody is notified. */
+/** Mentions of a user, group or channel. Inside an attachment they notify nobody. */
 const MENTION = /<(?:@[A-Z0-9]+|!(?:here|channel|everyone|subteam\^[A-Z0-9]+))(?:\|[^<>]*)?>/g;
 
-/** Where a token is enough. */
+/** The default URL when a token is configured. */
 const WEB_API = "https://slack.com/api/chat.postMessage";
 
 const options = optionsSchema({
@@ -112,20 +116,20 @@ export const slack = defineHandler<Static<typeof options>>({
   checkHere: ({ workspace }, services) => workspaceProblem(services, "slack", workspace),
   open(given, services) {
     const workspace = given.workspace ?? "";
-    const first = new Map<string, FirstMessage>();
+    const firstMessages = new Map<string, FirstMessage>();
     return serviceHandler(
       services,
       { contract: CONTRACT, section: "slack", workspace, given },
       (section, { event }) => {
         const token = section.text("token");
         const url = firstText(section.text("url"), WEB_API);
-        const text = cutText(
+        const text = truncate(
           escapeValues(event.message, event, ENTITY_MARKUP),
-          CONTRACT.longest.text,
+          CONTRACT.maxLengths.text,
         );
         const color = colorOf(event.level);
         const link = event.ackUrl === undefined ? "" : `<${event.ackUrl}|${ACK_LABEL}>`;
-        const looks = { text, color, link };
+        const style = { text, color, link };
         const message: Message = {
           attachments: [attachment(text, color, isSlack(url), link)],
           channel: firstText(given.channel, section.text("channel")),
@@ -138,22 +142,22 @@ export const slack = defineHandler<Static<typeof options>>({
           secrets: [token],
           ...(token === "" ? {} : { headers: { Authorization: `Bearer ${token}` } }),
         };
-        if (!isWebApi(url)) return plainer(common, message, looks);
-        const before = first.get(event.id);
+        if (!isWebApi(url)) return withFallbacks(common, message, style);
+        const before = firstMessages.get(event.id);
         if (event.level !== OK) {
-          const after = ({ value }: Said): undefined => {
+          const onSuccess = ({ value }: ReceiverResponse): undefined => {
             const [channel, ts] = [textAt(value, "channel"), textAt(value, "ts")];
-            if (before === undefined) remember(first, event.id, { channel, ts, text });
+            if (before === undefined) remember(firstMessages, event.id, { channel, ts, text });
           };
-          return plainer({ ...common, after }, message, looks);
+          return withFallbacks({ ...common, onSuccess }, message, style);
         }
-        if (before === undefined) return plainer(common, message, looks);
-        const after = (): ServiceRequest => {
-          first.delete(event.id);
-          return recoloured(common, before, color);
+        if (before === undefined) return withFallbacks(common, message, style);
+        const onSuccess = (): ServiceRequest => {
+          firstMessages.delete(event.id);
+          return recolourRequest(common, before, color);
         };
-        const answer = { ...message, thread_ts: before.ts };
-        return plainer({ ...common, after }, answer, looks);
+        const reply = { ...message, thread_ts: before.ts };
+        return withFallbacks({ ...common, onSuccess }, reply, style);
       },
     );
   },
@@ -162,24 +166,24 @@ export const slack = defineHandler<Static<typeof options>>({
 type Message = Readonly<Record<string, unknown>>;
 
 /**
- * `link`: leads to the answer page. Slack's buttons show a warning when pressed, unless the app that posts them handles the
- * press.
+ * `link` opens the acknowledgement page. It is not a button, because Slack shows a warning for
+ * buttons that no app handles.
  */
-interface Looks {
+interface MessageStyle {
   readonly text: string;
   readonly color: string;
   readonly link: string;
 }
 
-/** The first notification of a problem. */
+/** The first notification of an incident. */
 interface FirstMessage {
   readonly channel: string;
   readonly ts: string;
   readonly text: string;
 }
 
-/** Turns the first message into one of another colour. */
-function recoloured(
+/** Updates the colour of the first message. */
+function recolourRequest(
   common: Omit<ServiceRequest, "body">,
   { channel, ts, text }: FirstMessage,
   color: string,
@@ -188,29 +192,36 @@ function recoloured(
   return { ...common, url: common.url.replace(/chat\.postMessage$/, "chat.update"), body };
 }
 
-function remember(first: Map<string, FirstMessage>, id: string, message: FirstMessage): void {
-  first.set(id, message);
-  const [oldest] = first.keys();
-  if (first.size > FIRST_MESSAGES_MAX && oldest !== undefined) first.delete(oldest);
+function remember(
+  firstMessages: Map<string, FirstMessage>,
+  id: string,
+  message: FirstMessage,
+): void {
+  firstMessages.set(id, message);
+  const [oldest] = firstMessages.keys();
+  if (firstMessages.size > FIRST_MESSAGES_MAX && oldest !== undefined) firstMessages.delete(oldest);
 }
 
-/** The request, with what is left when Slack refuses its blocks or the thread is gone. */
-function plainer(
+/**
+ * Builds the request, with fallbacks for rejected blocks, a forbidden username and a deleted
+ * thread.
+ */
+function withFallbacks(
   common: Omit<ServiceRequest, "body">,
   message: Message,
-  looks: Looks,
+  style: MessageStyle,
 ): ServiceRequest {
-  const { text, color, link } = looks;
-  const again = ({ value, body }: Said): ServiceRequest | undefined => {
+  const { text, color, link } = style;
+  const fallback = ({ value, body }: ReceiverResponse): ServiceRequest | undefined => {
     const error = textAt(value, "error") || body;
     if (/invalid_blocks|blocks_too_long|invalid_attachments/.test(error)) {
       const plain = { ...message, attachments: [attachment(text, color, false, link)] };
       return { ...common, body: jsonBody(plain) };
     }
     if (message["username"] !== undefined && /missing_scope|invalid_arg/.test(error)) {
-      // Not every token may choose a name.
+      // Not every token has the scope to set a username.
       const own = { ...message, username: undefined, icon_emoji: undefined };
-      return plainer(common, own, looks);
+      return withFallbacks(common, own, style);
     }
     if (
       message["thread_ts"] === undefined ||
@@ -218,16 +229,16 @@ function plainer(
     ) {
       return undefined;
     }
-    return plainer(common, { ...message, thread_ts: undefined }, looks);
+    return withFallbacks(common, { ...message, thread_ts: undefined }, style);
   };
-  return { ...common, body: jsonBody(message), again };
+  return { ...common, body: jsonBody(message), fallback };
 }
 
 function isWebApi(url: string): boolean {
   return url.endsWith("/api/chat.postMessage");
 }
 
-/** Others (Mattermost, Rocket.Chat) take Slack's messages, but not its blocks. */
+/** Mattermost and Rocket.Chat accept Slack's message format, but not its blocks. */
 function isSlack(url: string): boolean {
   return isWebApi(url) || /(^|\.)slack(-gov)?\.com$/.test(URL.parse(url)?.hostname ?? "");
 }
@@ -237,7 +248,7 @@ function attachment(text: string, color: string, withBlocks: boolean, link = "")
     const whole = link === "" ? text : `${text}\n${link}`;
     return { fallback: text, color, text: whole, mrkdwn_in: ["text"] };
   }
-  const parts = [...pieces(text, CONTRACT.longest.block), ...(link === "" ? [] : [link])];
+  const parts = [...splitText(text, CONTRACT.maxLengths.block), ...(link === "" ? [] : [link])];
   const blocks = parts.map((piece) => ({
     type: "section",
     text: { type: "mrkdwn", text: piece },

@@ -1,8 +1,8 @@
 /**
- * Remembers the recipients that already have an event's mail. Not an entry of the registry.
+ * Tracks which recipients have received an event's email.
  *
- * A mail server may take a mail for some recipients and put others off. A repetition must reach those alone, because the
- * others have it. The recipients are remembered between the attempts of one event.
+ * A mail server can accept some recipients and defer others. A retry must go only to the deferred
+ * ones.
  */
 
 import type { Outcome } from "#alert/outcome.ts";
@@ -10,13 +10,13 @@ import { SENT } from "#alert/outcome.ts";
 import type { RejectedRecipient } from "#clients/smtp.ts";
 import { MAILS_REMEMBERED_MAX } from "../limits.ts";
 
-/** RFC 5321: a server takes at least so many recipients at a time, and many take no more. */
+/** RFC 5321 requires servers to accept 100 recipients per message, and many accept no more. */
 const GROUP_MAX = 100;
 
-/** Mail servers that want less say so in words of their own. */
-const SLOWER = /too many|rate limit|limit exceeded|throttl/i;
+/** SMTP has no standard code for rate limiting, so match common wordings. */
+const RATE_LIMIT_ERROR = /too many|rate limit|limit exceeded|throttl/i;
 
-/** Sends one mail to a group, of which only some still need it. */
+/** Sends one email that is addressed to `group` but delivered to `only`. */
 export type SendGroup = (
   group: readonly string[],
   only: readonly string[],
@@ -24,11 +24,13 @@ export type SendGroup = (
   { readonly unreached: readonly RejectedRecipient[] } | Exclude<Outcome, { kind: "sent" }>
 >;
 
-export class MailProgress {
-  /** By event: those who need it no more, with the reason where the server refused them for good. */
+export class RecipientTracker {
+  /**
+   * For each event, the finished recipients: an empty string if accepted, or the permanent error.
+   */
   readonly #done = new Map<string, Map<string, string>>();
 
-  async tell(event: string, to: readonly string[], send: SendGroup): Promise<Outcome> {
+  async deliver(event: string, to: readonly string[], send: SendGroup): Promise<Outcome> {
     const done = this.#of(event);
     let failure: Exclude<Outcome, { kind: "sent" }> | undefined;
     for (let i = 0; i < to.length; i += GROUP_MAX) {
@@ -41,12 +43,12 @@ export class MailProgress {
         failure = failure?.kind === "retry" ? failure : result;
         continue;
       }
-      const later = result.unreached.filter((one) => one.later);
+      const deferred = result.unreached.filter((one) => one.later);
       for (const address of only) {
         const missed = result.unreached.find((one) => one.address === address);
         if (missed?.later !== true) done.set(address, missed?.reason ?? "");
       }
-      if (later.length > 0) failure = { kind: "retry", error: textOf(done, later) };
+      if (deferred.length > 0) failure = { kind: "retry", error: textOf(done, deferred) };
     }
     const outcome = outcomeOf(done, failure);
     if (outcome.kind === "sent" || outcome.kind === "rejected") this.#done.delete(event);
@@ -67,12 +69,14 @@ function outcomeOf(
   failure: Exclude<Outcome, { kind: "sent" }> | undefined,
 ): Outcome {
   if (failure !== undefined && failure.kind !== "rejected") {
-    return SLOWER.test(failure.error) ? { kind: "slower", error: failure.error } : failure;
+    return RATE_LIMIT_ERROR.test(failure.error)
+      ? { kind: "slower", error: failure.error }
+      : failure;
   }
-  const refused = [...done].filter(([, reason]) => reason !== "");
-  if (refused.length === 0) return SENT;
-  if (failure !== undefined && refused.length === done.size) return failure;
-  const missed = refused.map(([address, reason]) => ({ address, reason }));
+  const rejected = [...done].filter(([, reason]) => reason !== "");
+  if (rejected.length === 0) return SENT;
+  if (failure !== undefined && rejected.length === done.size) return failure;
+  const missed = rejected.map(([address, reason]) => ({ address, reason }));
   return { kind: "rejected", error: textOf(done, missed) };
 }
 
@@ -80,8 +84,8 @@ function textOf(
   done: ReadonlyMap<string, string>,
   missed: readonly Pick<RejectedRecipient, "address" | "reason">[],
 ): string {
-  const told = [...done.values()].filter((reason) => reason === "").length;
+  const accepted = [...done.values()].filter((reason) => reason === "").length;
   const names = missed.map(({ address }) => address).join(", ");
   const reasons = [...new Set(missed.map(({ reason }) => reason))].join("; ");
-  return `smtp: accepted for ${told} recipients, refused for ${names}: ${reasons}`;
+  return `smtp: accepted for ${accepted} recipients, refused for ${names}: ${reasons}`;
 }

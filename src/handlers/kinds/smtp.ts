@@ -1,8 +1,9 @@
 /**
- * `smtp` (`.email()` in scripts): the message as subject and the details as HTML body of one mail to all recipients.
+ * `smtp` (`.email()` in scripts): sends an email with the message as the subject and the details as
+ * the HTML body.
  *
- * All handlers share one connection to the mail server; one mail goes over it at a time. A recipient whom the server puts off
- * is tried again alone.
+ * All handlers share one connection, which sends one email at a time. Deferred recipients are
+ * retried separately.
  */
 
 import { createHash } from "node:crypto";
@@ -34,7 +35,7 @@ import { SharedClients } from "../shared-clients.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
 import { mailBody } from "../text/mail-body.ts";
 import { messageOf } from "../text/message.ts";
-import { MailProgress } from "./smtp-progress.ts";
+import { RecipientTracker } from "./smtp-progress.ts";
 
 const options = optionsSchema({
   to: textsOption("Users to notify. Default: from the configuration."),
@@ -43,13 +44,13 @@ const options = optionsSchema({
 
 type SmtpOptions = Static<typeof options>;
 
-/** Recipients of one mail; templates come from users. */
+/** Recipients per email. A limit is needed because templates can produce them. */
 const RECIPIENTS_MAX = 1_000;
 
-/** Port on which TLS is spoken from the first byte. */
+/** The port for implicit TLS. */
 const IMPLICIT_TLS_PORT = 465;
 
-/** A token is not used in its last moments, ms. */
+/** OAuth tokens are refreshed this long before they expire. */
 const TOKEN_MARGIN_MS = 60_000;
 
 const clients = new SharedClients<SmtpSettings, SmtpClient>(
@@ -97,7 +98,7 @@ export const smtp = defineHandler<SmtpOptions>({
   open(given, services) {
     const lease = clients.lease(services);
     const own = { to: given.to ?? [], templates: parseAll(given["to-field"] ?? []) };
-    const told = new MailProgress();
+    const recipientTracker = new RecipientTracker();
     return {
       receiver() {
         const section = enabledSection(services, "smtp");
@@ -118,7 +119,7 @@ export const smtp = defineHandler<SmtpOptions>({
           const settings = settingsOf(section);
           const { clientSecret = "", refreshToken = "" } = settings.oauth ?? {};
           const secrets = [settings.password, clientSecret, refreshToken];
-          return told.tell(eventKey(delivery.event), to, async (group, only) => {
+          return recipientTracker.deliver(eventKey(delivery.event), to, async (group, only) => {
             let unreached: readonly RejectedRecipient[] = [];
             const outcome = await clientOutcome({ service: "smtp", signal, secrets }, async () => {
               const mail = { ...mailOf(delivery, section, group), only };
@@ -156,7 +157,7 @@ interface Recipients {
   readonly templates: readonly Template[];
 }
 
-/** The handler's own recipients; when it has none for this event, the section's. Each once. */
+/** The handler's unique recipients for this event, or the section's if there are none. */
 function recipients(
   own: Recipients,
   section: SectionReader,
@@ -176,7 +177,7 @@ function allOf({ to, templates }: Recipients, delivery: Delivery): readonly stri
   return [...new Set([...to, ...rendered].filter((address) => address !== ""))];
 }
 
-/** The data for templates of recipients: the event's data parts, without its state. */
+/** Recipient templates see the event's data, but not its state. */
 function eventData(event: AlertEvent): GoStruct {
   return new GoStruct("alert.EventData", {
     Name: event.name,
@@ -213,7 +214,10 @@ function settingsOf(section: SectionReader): SmtpSettings {
   };
 }
 
-/** By a refresh token where there is one (Google), else by the client's own credentials (Microsoft 365). */
+/**
+ * Uses the refresh token if there is one (Google), and otherwise client credentials (Microsoft
+ * 365).
+ */
 function oauthOf(oauth: SectionReader): OauthSettings {
   return {
     tokenUrl: oauth.text("token-url"),
@@ -236,17 +240,17 @@ function mailOf({ event }: Delivery, section: SectionReader, to: readonly string
     ...body,
     from: section.text("from"),
     to,
-    // A digest's first line sums up the others, which are in its details.
+    // The subject of a digest is its summary line. The other lines are in the details.
     subject: event.parts === undefined ? message : message.split("\n", 1).join(""),
     html: body.html + buttonOf(event),
     id: id.slice(0, 32),
   };
 }
 
-/** Readers of mail keep little of a page's style, but the link stays. */
+/** An inline style, because mail clients strip most CSS. */
 function buttonOf({ ackUrl }: AlertEvent): string {
   if (ackUrl === undefined) return "";
-  const look =
+  const style =
     "display:inline-block;padding:12px 24px;border-radius:4px;background:#00666f;color:#ffffff";
-  return `\n<p><a href="${ackUrl}" style="${look}">${ACK_LABEL}</a></p>`;
+  return `\n<p><a href="${ackUrl}" style="${style}">${ACK_LABEL}</a></p>`;
 }

@@ -1,8 +1,8 @@
 /**
- * `snmptrap`: an SNMP v2c trap whose values are templates.
+ * `snmptrap`: sends an SNMP v2c trap whose values are templates.
  *
- * The types are those of the original: c Counter64, i Integer32, n Null, s OctetString, t TimeTicks. Scripts are
- * refused when they name another one; topic handlers only when they send.
+ * The types are upstream's: c Counter64, i Integer32, n Null, s OctetString and t TimeTicks.
+ * Another type is rejected when a script is defined, or when a topic handler sends.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -38,10 +38,10 @@ const options = optionsSchema({
   ),
 });
 
-/** `sysUpTime` of every trap, as the original sends it; hundredths of a second. */
+/** The fixed `sysUpTime` that upstream sends, in hundredths of a second. */
 const UP_TIME = 1_000;
 
-/** Repetitions of one datagram, whatever the configuration says. */
+/** Caps the configured number of retries. */
 const RETRIES_MAX = 10;
 
 const TYPES = "cinst";

@@ -1,8 +1,7 @@
 /**
- * `sns`: the message to a topic of Amazon's notification service.
+ * `sns`: publishes the message to an Amazon SNS topic.
  *
- * Requests are signed with what the configuration says. No other place is asked for credentials, neither the environment nor
- * the machine's metadata.
+ * Credentials come only from the configuration, never from the environment or instance metadata.
  */
 
 import { RequestSigner } from "aws4";
@@ -10,20 +9,20 @@ import { eventKey } from "#alert/event.ts";
 import { levelName } from "#alert/level.ts";
 import { awsUrl } from "#clients/cloud/aws-url.ts";
 import { formatTime } from "#lib/time.ts";
-import type { Said } from "../http/response.ts";
-import { cutText, cutToBytes, shortKey } from "../text/truncate.ts";
-import { refused, textKind } from "../text-kind.ts";
+import type { ReceiverResponse } from "../http/response.ts";
+import { shortKey, truncate, truncateToBytes } from "../text/truncate.ts";
+import { rejected, textKind } from "../text-kind.ts";
 
-/** Amazon SNS: bytes of a message; characters of a subject, which must be one line. */
+/** SNS limits: the message in bytes, and the one-line subject in characters. */
 const MESSAGE_MAX = 262_144;
 const SUBJECT_MAX = 99;
-/** Of the IDs that FIFO topics want. */
+/** The limit for the group and deduplication IDs of FIFO topics. */
 const ID_MAX = 128;
 
-const SLOWER = /^(Throttl|RequestLimitExceeded|TooManyRequests)/;
+const RATE_LIMIT_ERROR = /^(Throttl|RequestLimitExceeded|TooManyRequests)/;
 
 /** The code and the message of an error's XML. */
-function errorIn({ body }: Said): readonly [code: string, message: string] {
+function errorIn({ body }: ReceiverResponse): readonly [code: string, message: string] {
   const inside = (tag: string): string => body.split(`<${tag}>`)[1]?.split("<")[0] ?? "";
   return [inside("Code"), inside("Message")];
 }
@@ -39,27 +38,31 @@ export const sns = textKind({
   contract: {
     service: "SNS",
     account: ["url", "access-key-id", "topic-arn"],
-    longest: { message: MESSAGE_MAX, subject: SUBJECT_MAX },
-    refusal(said) {
-      const [code, message] = errorIn(said);
+    maxLengths: { message: MESSAGE_MAX, subject: SUBJECT_MAX },
+    parseError(response) {
+      const [code, message] = errorIn(response);
       if (code === "") return undefined;
-      const kind = SLOWER.test(code) ? "slower" : said.status >= 500 ? "retry" : "rejected";
+      const kind = RATE_LIMIT_ERROR.test(code)
+        ? "slower"
+        : response.status >= 500
+          ? "retry"
+          : "rejected";
       return { kind, reason: `${code}: ${message}` };
     },
   },
   build(ask, { event }, section, nowMs) {
     const topic = ask("topic-arn");
     const region = section.text("region") || topic.split(":")[3] || "";
-    if (region === "") return refused(`SNS: invalid topic-arn ${JSON.stringify(topic)}`);
+    if (region === "") return rejected(`SNS: invalid topic-arn ${JSON.stringify(topic)}`);
     const url = URL.parse(section.text("url") || awsUrl("sns", region));
-    if (url === null) return refused("SNS: invalid url");
+    if (url === null) return rejected("SNS: invalid url");
     const subject = ask("subject") || `${levelName(event.level)}: ${event.id}`;
     const body = new URLSearchParams({
       Action: "Publish",
       Version: "2010-03-31",
       TopicArn: topic,
-      Message: cutToBytes(event.message, MESSAGE_MAX),
-      Subject: cutText(subject.replace(/[\p{Cc}\s]+/gu, " ").trim(), SUBJECT_MAX),
+      Message: truncateToBytes(event.message, MESSAGE_MAX),
+      Subject: truncate(subject.replace(/[\p{Cc}\s]+/gu, " ").trim(), SUBJECT_MAX),
     });
     if (topic.endsWith(".fifo")) {
       body.set("MessageGroupId", fifoId(event.id));
@@ -95,7 +98,7 @@ export const sns = textKind({
   },
 });
 
-/** Letters, digits and punctuation of ASCII. */
+/** Base64, because these IDs may contain only ASCII letters, digits and punctuation. */
 function fifoId(text: string): string {
   return shortKey(Buffer.from(text).toString("base64"), ID_MAX);
 }

@@ -1,6 +1,6 @@
 /**
- * `tcp`: one connection per event, its JSON and an empty line, then close. Nothing is read back, so success is
- * that the receiver's machine took all bytes.
+ * `tcp`: opens a connection per event and writes its JSON and an empty line. There is no reply, so
+ * success means that all bytes were written.
  */
 
 import type { Static } from "@sinclair/typebox";

@@ -16,17 +16,17 @@ import {
 import { sendsEvent, testLevel } from "../self-test.ts";
 import { type Contract, firstText, serviceHandler } from "../service-handler.ts";
 import { escapeValues, MARKDOWN } from "../text/markup.ts";
-import { cutBytes, cutText, fittingBody } from "../text/truncate.ts";
+import { cutBytes, fittingBody, truncate } from "../text/truncate.ts";
 
 /**
- * Microsoft Teams: a message of more than 28 KB is refused. Workflows answer 202. The connectors before them say 200 also when
- * Teams refused the card, with Teams' status in the text.
+ * Teams rejects messages over 28 KB. Workflows respond with 202. Legacy connectors respond with 200
+ * even on failure, with the real status in the body.
  */
 const CONTRACT = {
   service: "Teams",
   account: ["channel-url"],
-  longest: { body: 28_000 },
-  refusal: ({ status, body }) => {
+  maxLengths: { body: 28_000 },
+  parseError: ({ status, body }) => {
     const inner = /returned HTTP error (\d{3})/.exec(body)?.[1];
     if (!isSuccess(status) || (inner === undefined && !/delivery failed/i.test(body)))
       return undefined;
@@ -93,13 +93,13 @@ export const teams = defineHandler<Static<typeof options>>({
         const text = escapeValues(event.message, event, MARKDOWN);
         return {
           url,
-          body: fittingBody(text, CONTRACT.longest.body, (part) => build(event, part)),
+          body: fittingBody(text, CONTRACT.maxLengths.body, (part) => build(event, part)),
         };
       },
     ),
 });
 
-/** A webhook of Power Automate; others are connectors, or what was built for their cards. */
+/** True for a Power Automate webhook. Other URLs get the legacy connector format. */
 function isWorkflow(url: string): boolean {
   return /\/workflows\/|\/triggers\//.test(URL.parse(url)?.pathname ?? "");
 }
@@ -121,7 +121,7 @@ function adaptiveCard(event: AlertEvent, text: string): string {
           msteams: { width: "Full" },
           body: [
             { ...title, text: escapeValues(titleOf(event), event, MARKDOWN) },
-            // One line feed is none in Markdown.
+            // Markdown ignores a single line feed.
             { ...wrapped, text: text.replace(/\r?\n/g, "\n\n") },
           ],
         },
@@ -154,7 +154,7 @@ const STYLES: Readonly<Record<Level, string>> = {
 };
 
 function titleOf({ id, topic, level }: AlertEvent): string {
-  const subject = cutText(firstText(id, topic), SUBJECT_MAX);
+  const subject = truncate(firstText(id, topic), SUBJECT_MAX);
   return subject === "" ? levelName(level) : `${levelName(level)}: [${subject}]`;
 }
 

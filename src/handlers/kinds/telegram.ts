@@ -31,15 +31,15 @@ import {
   TELEGRAM_MARKDOWN,
   TELEGRAM_MARKDOWN_2,
 } from "../text/markup.ts";
-import { cutText } from "../text/truncate.ts";
+import { truncate } from "../text/truncate.ts";
 
-/** Telegram, Bot API: the text's length counts without its marks; how long to wait is said in the body. */
+/** Telegram's length limit excludes markup. The retry delay is in the response body. */
 const CONTRACT = {
   service: "Telegram",
   account: ["url", "token", "chat-id"],
-  place: ["message-thread-id"],
-  longest: { text: 4_096 },
-  refusal: ({ status, value }) => {
+  destination: ["message-thread-id"],
+  maxLengths: { text: 4_096 },
+  parseError: ({ status, value }) => {
     if (valueAt(value, "ok") !== false) return undefined;
     const afterMs = secondsAt(value, "parameters", "retry_after");
     const reason = textAt(value, "description") || "not ok";
@@ -120,7 +120,7 @@ export const telegram = defineHandler<Static<typeof options>>({
   },
   check: (given) => parseModeProblem(given["parse-mode"] ?? ""),
   open(given, services) {
-    /** Groups that have become supergroups since the configuration was written. */
+    /** Maps the IDs of groups that have been migrated to supergroups. */
     const moved = new Map<string, string>();
     return serviceHandler(
       services,
@@ -134,15 +134,16 @@ export const telegram = defineHandler<Static<typeof options>>({
         ): true | undefined => (given[key] === true || section.flag(key) ? true : undefined);
         const chat = firstText(given["chat-id"], section.text("chat-id"));
         const topic = firstText(given["message-thread-id"], section.text("message-thread-id"));
-        const isLong = event.message.length > CONTRACT.longest.text;
+        const isLong = event.message.length > CONTRACT.maxLengths.text;
         const message = {
           chat_id: moved.get(chat) ?? chat,
           disable_notification: either("disable-notification"),
           disable_web_page_preview: either("disable-web-page-preview"),
           reply_markup: buttonOf(event),
           message_thread_id: /^\d{1,15}$/.test(topic) ? Number(topic) : undefined,
-          // A cut may end within a mark, and then nothing would be shown.
-          ...(mode === "" || isLong ? plain(event) : marked(event, mode)),
+          // Send long messages as plain text, because truncating inside markup would make Telegram
+          // reject them.
+          ...(mode === "" || isLong ? plain(event) : formatted(event, mode)),
         };
         return request(section, message, event, (to) => moved.set(chat, to));
       },
@@ -152,7 +153,7 @@ export const telegram = defineHandler<Static<typeof options>>({
 
 type Message = Readonly<Record<string, unknown>>;
 
-/** The message; when it is refused for its form, once more in another one. */
+/** Builds the request, with a fallback in case Telegram rejects its format. */
 function request(
   section: SectionReader,
   message: Message,
@@ -164,8 +165,8 @@ function request(
     url: `${section.text("url")}${token}/sendMessage`,
     body: sortedJsonBody(message),
     secrets: [token],
-    again({ value }) {
-      const other = otherForm(value, message, event);
+    fallback({ value }) {
+      const other = fallbackMessage(value, message, event);
       if (other === undefined) return undefined;
       if (other["chat_id"] !== message["chat_id"]) movedTo(String(other["chat_id"]));
       return request(section, other, event, movedTo);
@@ -173,13 +174,17 @@ function request(
   };
 }
 
-/** Each form takes something away, so there are few of them. */
-function otherForm(answer: unknown, message: Message, event: AlertEvent): Message | undefined {
-  const reason = textAt(answer, "description");
-  const chat = valueAt(answer, "parameters", "migrate_to_chat_id");
+/** Each fallback removes one feature, so the chain is short. */
+function fallbackMessage(
+  response: unknown,
+  message: Message,
+  event: AlertEvent,
+): Message | undefined {
+  const reason = textAt(response, "description");
+  const chat = valueAt(response, "parameters", "migrate_to_chat_id");
   const hasMoved = typeof chat === "number" || typeof chat === "bigint";
   if (hasMoved && message["chat_id"] !== String(chat)) return { ...message, chat_id: String(chat) };
-  // Telegram takes no address whose host has no dot.
+  // Telegram rejects button URLs whose host has no dot.
   if (message["reply_markup"] !== undefined && /button/i.test(reason)) {
     const text = withAckText(event);
     const whole = { ...message, reply_markup: undefined, parse_mode: undefined };
@@ -200,7 +205,7 @@ function buttonOf({ ackUrl }: AlertEvent): object | undefined {
 }
 
 function plain({ message }: Pick<AlertEvent, "message">): Message {
-  return { text: cutText(message, CONTRACT.longest.text) };
+  return { text: truncate(message, CONTRACT.maxLengths.text) };
 }
 
 const MODES: Readonly<Record<string, readonly [name: string, markup: Markup]>> = {
@@ -209,7 +214,7 @@ const MODES: Readonly<Record<string, readonly [name: string, markup: Markup]>> =
   html: ["HTML", ENTITY_MARKUP],
 };
 
-function marked(event: AlertEvent, mode: string): Message {
+function formatted(event: AlertEvent, mode: string): Message {
   const known = MODES[mode.toLowerCase()];
   if (known === undefined) return plain(event);
   const [parse_mode, markup] = known;

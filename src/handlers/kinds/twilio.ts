@@ -1,5 +1,6 @@
 /**
- * `twilio`: a text message, or a call that reads the alert out and takes a key as "I have it".
+ * `twilio`: sends a text message, or makes a call that reads out the alert and lets a key press
+ * acknowledge it.
  *
  * A recovery is always a text message, because it is not worth waking anyone for.
  */
@@ -33,14 +34,14 @@ import {
 } from "../service-handler.ts";
 import { withAckText } from "../text/ack-button.ts";
 import { spokenText } from "../text/speech.ts";
-import { cutText, fittingBody } from "../text/truncate.ts";
+import { fittingBody, truncate } from "../text/truncate.ts";
 
-/** Twilio queues what it accepts. A full queue, of a number or of calls, is a 400 with a code of its own. */
+/** Twilio reports a full message or call queue as a 400 with one of these codes. */
 const CONTRACT = {
   service: "Twilio",
   account: ["account-sid"],
-  longest: { Body: 1_600, Twiml: CALL_LENGTH_MAX },
-  refusal({ value }) {
+  maxLengths: { Body: 1_600, Twiml: CALL_LENGTH_MAX },
+  parseError({ value }) {
     const code = valueAt(value, "code");
     const isFull = code === 21_611 || code === 22_005;
     return isFull ? { kind: "slower", reason: String(valueAt(value, "message")) } : undefined;
@@ -127,7 +128,7 @@ export const twilio = defineHandler<Options>({
       async send(delivery, signal) {
         const outcome = await handler.send(delivery, signal);
         if (delivery.event.level !== OK || outcome.kind !== "rejected") return outcome;
-        // Nobody is called for what is over, and a landline takes no text message.
+        // A landline cannot receive the recovery's text message. That is not a failure.
         return outcome.error.startsWith("Twilio answered with status 400") ? SENT : outcome;
       },
     };
@@ -175,24 +176,29 @@ function senderOf(section: SectionReader): Readonly<Record<string, string>> {
     : { MessagingServiceSid: service };
 }
 
-/** The address is whole, whatever is cut. */
+/** Truncates the message, but never the acknowledgement URL. */
 function messageText({ message, ackUrl }: AlertEvent): string {
-  const { Body: max } = CONTRACT.longest;
-  if (ackUrl === undefined || message.includes(ackUrl)) return cutText(message, max);
-  return withAckText({ message: cutText(message, max - ackUrl.length - 1), ackUrl });
+  const { Body: max } = CONTRACT.maxLengths;
+  if (ackUrl === undefined || message.includes(ackUrl)) return truncate(message, max);
+  return withAckText({ message: truncate(message, max - ackUrl.length - 1), ackUrl });
 }
 
-const KEY = "Press any key, and you have it.";
-/** Without an address that Twilio reaches, or without what proves that it is Twilio. */
-const NO_KEY = "This call takes no key. Answer in the web pages.";
+const PRESS_KEY_PROMPT = "Press any key, and you have it.";
+/** Used when there is no public URL for the callback, or no auth token to verify it. */
+const NO_KEY_PROMPT = "This call takes no key. Answer in the web pages.";
 
 function callText({ ackUrl, id, level, message }: AlertEvent, section: SectionReader): string {
   const [initial = "", ...rest] = levelName(level);
   const word = initial + rest.join("").toLowerCase();
-  const takesKey = ackUrl !== undefined && section.text("auth-token") !== "";
-  const keys = takesKey ? { url: keyAddress(ackUrl), otherwise: "No key was pressed." } : undefined;
-  const said = firstText(spokenText(message, SPOKEN_TEXT_MAX), spokenText(id, SPOKEN_TEXT_MAX));
-  return fittingBody(said, CALL_LENGTH_MAX, (text) =>
-    sayTwice(`${word} alert from kapacitor. ${text} ${keys === undefined ? NO_KEY : KEY}`, keys),
+  const acceptsKey = ackUrl !== undefined && section.text("auth-token") !== "";
+  const keys = acceptsKey
+    ? { url: keyAddress(ackUrl), otherwise: "No key was pressed." }
+    : undefined;
+  const speech = firstText(spokenText(message, SPOKEN_TEXT_MAX), spokenText(id, SPOKEN_TEXT_MAX));
+  return fittingBody(speech, CALL_LENGTH_MAX, (text) =>
+    sayTwice(
+      `${word} alert from kapacitor. ${text} ${keys === undefined ? NO_KEY_PROMPT : PRESS_KEY_PROMPT}`,
+      keys,
+    ),
   );
 }

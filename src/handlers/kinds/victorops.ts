@@ -22,16 +22,16 @@ import {
   serviceHandler,
   sortedJsonBody,
 } from "../service-handler.ts";
-import { cutText } from "../text/truncate.ts";
+import { truncate } from "../text/truncate.ts";
 
-/** Splunk On-Call, REST endpoint: a refusal may come with status 200 as `"result": "failure"`. */
+/** Splunk On-Call can report an error with status 200 and `"result": "failure"`. */
 const CONTRACT = {
   service: "VictorOps",
   account: ["url", "api-key"],
-  place: ["routing-key"],
-  longest: { state_message: 20_480 },
+  destination: ["routing-key"],
+  maxLengths: { state_message: 20_480 },
   texts: { 404: "URL or API key not found: 404" },
-  refusal: ({ value }) =>
+  parseError: ({ value }) =>
     textAt(value, "result") === "failure"
       ? { kind: "rejected", reason: textAt(value, "message") || "failure" }
       : undefined,
@@ -92,7 +92,7 @@ export const victorops = defineHandler<Static<typeof options>>({
             entity_id: event.id,
             message_type: event.level === OK ? "RECOVERY" : levelName(event.level),
             monitoring_tool: "kapacitor",
-            state_message: cutText(event.message, CONTRACT.longest.state_message),
+            state_message: truncate(event.message, CONTRACT.maxLengths.state_message),
             timestamp: Math.floor(event.time.ms / 1000),
           }),
           secrets: [apiKey],

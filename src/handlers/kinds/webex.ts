@@ -2,10 +2,10 @@
 
 import { jsonBody } from "../service-handler.ts";
 import { escapeValues, MARKDOWN } from "../text/markup.ts";
-import { cutToBytes } from "../text/truncate.ts";
-import { refused, textKind } from "../text-kind.ts";
+import { truncateToBytes } from "../text/truncate.ts";
+import { rejected, textKind } from "../text-kind.ts";
 
-/** Webex: each form of the text, bytes. */
+/** Webex's limit in bytes, for both the plain and the Markdown text. */
 const TEXT_MAX = 7_439;
 
 export const webex = textKind({
@@ -19,25 +19,25 @@ export const webex = textKind({
   contract: {
     service: "Webex",
     account: ["url", "token"],
-    place: ["room-id", "to-person-email"],
-    longest: { text: TEXT_MAX },
+    destination: ["room-id", "to-person-email"],
+    maxLengths: { text: TEXT_MAX },
   },
   build(ask, { event }, section) {
     const token = section.text("token");
     const [roomId, toPersonEmail] = [ask("room-id"), ask("to-person-email")];
     if (roomId === "" && toPersonEmail === "") {
-      return refused("Webex: neither room-id nor to-person-email is given");
+      return rejected("Webex: neither room-id nor to-person-email is given");
     }
     const markdown = escapeValues(event.message, event, MARKDOWN);
-    const text = cutToBytes(event.message, TEXT_MAX);
+    const text = truncateToBytes(event.message, TEXT_MAX);
     return {
       url: section.text("url"),
       headers: { Authorization: `Bearer ${token}` },
       body: jsonBody({
         ...(toPersonEmail === "" ? { roomId } : { toPersonEmail }),
         text,
-        // One line feed is none in Markdown.
-        markdown: cutToBytes(markdown.replace(/\r?\n/g, "  \n"), TEXT_MAX),
+        // Markdown ignores a single line feed.
+        markdown: truncateToBytes(markdown.replace(/\r?\n/g, "  \n"), TEXT_MAX),
       }),
       secrets: [token],
     };

@@ -21,14 +21,14 @@ import {
 } from "../options/tick-options.ts";
 import { sendsEvent, testLevel } from "../self-test.ts";
 import { basicAuth, type Contract, firstText, serviceHandler } from "../service-handler.ts";
-import { cutToBytes } from "../text/truncate.ts";
+import { truncateToBytes } from "../text/truncate.ts";
 
-/** Zenoss, events router: `longest` in bytes. What went wrong comes with status 200, as does the login page. */
+/** The limits are in bytes. Zenoss returns errors, and its login page, with status 200. */
 const CONTRACT = {
   service: "Zenoss",
   account: ["url", "username"],
-  longest: { summary: 256, message: 4_096 },
-  refusal: ({ value }) =>
+  maxLengths: { summary: 256, message: 4_096 },
+  parseError: ({ value }) =>
     valueAt(value, "result", "success") === false || valueAt(value, "type") === "exception"
       ? {
           kind: "rejected",
@@ -157,14 +157,14 @@ function eventOf(
 ): Readonly<Record<string, unknown>> {
   const render = (name: string, text: string | undefined, otherwise = ""): string =>
     renderOption(optionTemplate(name, text ?? ""), delivery, otherwise);
-  const { longest } = CONTRACT;
+  const { maxLengths } = CONTRACT;
   const severities = section.table("severity-map");
   const summary = render("summary", given.summary ?? "{{ .Message }}", delivery.event.message);
   const collector = render("collector", firstText(given.collector, section.text("collector")));
-  // Without a text of its own the message holds what the summary has no room for.
-  const isCut = Buffer.byteLength(summary) > longest.summary;
+  // By default, the message holds the full summary if that was truncated.
+  const isCut = Buffer.byteLength(summary) > maxLengths.summary;
   const whole = given.message === undefined && isCut ? summary : render("message", given.message);
-  const message = cutToBytes(whole, longest.message);
+  const message = truncateToBytes(whole, maxLengths.message);
   const key = SEVERITY_KEYS[delivery.event.level];
   return sorted({
     ...customFields(given, delivery),
@@ -177,11 +177,11 @@ function eventOf(
     evclass: render("eventclass", given.eventclass),
     evclasskey: render("eventclasskey", given.eventclasskey),
     severity: severityOf(severities, key),
-    summary: cutToBytes(summary, longest.summary),
+    summary: truncateToBytes(summary, maxLengths.summary),
   });
 }
 
-/** The map may hold words or Zenoss's numbers, which the configuration keeps as texts. */
+/** The map holds severity names or numbers. The configuration stores both as strings. */
 function severityOf(severities: SectionReader, key: string): string | number {
   const text = severities.text(key);
   if (text === "") return severities.number(key);

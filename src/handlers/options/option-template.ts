@@ -1,6 +1,4 @@
-/**
- * Options that are templates: checked when the handler is made, parsed once, rendered per event.
- */
+/** Handler options that are templates. They are parsed once and rendered for each event. */
 
 import { handlerTemplateData } from "#alert/data.ts";
 import type { Delivery } from "#alert/handler.ts";
@@ -10,8 +8,8 @@ import { parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError } from "#template/template-error.ts";
 
 /**
- * A parsed option; a text without actions costs nothing to render. One that does not compile fits no event: it may come from the
- * configuration, or from disk.
+ * Parses an option. A syntax error is thrown at render time, because the text may come from the
+ * configuration or from storage.
  */
 export function optionTemplate(
   name: string,
@@ -31,28 +29,31 @@ export function optionTemplate(
   }
 }
 
-/** Renders against the usual data of handler templates. `otherwise`: the text where the template does not fit. */
-export function renderOption(template: Template, delivery: Delivery, otherwise = ""): string {
-  return renderOr(template, handlerTemplateData(delivery), delivery, otherwise);
+/** Renders a template with the standard handler data. Returns `fallback` if that fails. */
+export function renderOption(template: Template, delivery: Delivery, fallback = ""): string {
+  return renderOr(template, handlerTemplateData(delivery), delivery, fallback);
 }
 
-/** The same against other data. An alert with another text than its author wanted is better than none. */
+/**
+ * Renders a template with the given data. If that fails, reports the error and returns `fallback`,
+ * so that the notification is still sent.
+ */
 export function renderOr<Otherwise>(
   template: Template,
   data: unknown,
   { misfit }: Delivery,
-  otherwise: Otherwise,
+  fallback: Otherwise,
 ): string | Otherwise {
   try {
     return template.render(data);
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
     misfit?.(error.message);
-    return otherwise;
+    return fallback;
   }
 }
 
-/** Runs code that renders; a template that does not fit the event is a rejection. */
+/** Converts a template error thrown by `run` to a rejection. */
 export async function rejectingTemplateErrors(run: () => Promise<Outcome>): Promise<Outcome> {
   try {
     return await run();
@@ -62,14 +63,14 @@ export async function rejectingTemplateErrors(run: () => Promise<Outcome>): Prom
   }
 }
 
-/** The texts of a map of any values: those that are templates. */
+/** The string values of a map, which are the ones that can be templates. */
 export function textsIn(map: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(map).filter((entry): entry is [string, string] => typeof entry[1] === "string"),
   );
 }
 
-/** The map with every text rendered. */
+/** Renders every string value of a map. */
 export function renderTexts(
   map: Readonly<Record<string, unknown>>,
   render: (text: string, name: string) => string,

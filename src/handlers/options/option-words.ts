@@ -1,4 +1,4 @@
-/** The options of a handler's kind in words, as the manual and the web pages show them. */
+/** Describes the options of a handler kind, for the manual and the web UI. */
 
 import type { TSchema } from "@sinclair/typebox";
 import type { HandlerKind } from "#alert/handler.ts";

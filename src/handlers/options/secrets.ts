@@ -1,10 +1,7 @@
-/**
- * Keeps secrets out of error texts: whatever a receiver, a socket or the runtime says passes here before it
- * becomes part of an `Outcome`.
- */
+/** Redacts secrets from error texts before they become part of an `Outcome`. */
 
-/** Replaces every secret, also in its URL-encoded and JSON forms, with `***`. Empty secrets are none. */
-export function withoutSecrets(text: string, secrets: readonly string[]): string {
+/** Replaces each secret with `***`, including its URL-encoded, JSON and HTML forms. */
+export function redactSecrets(text: string, secrets: readonly string[]): string {
   let out = text;
   for (const secret of [...secrets].sort((a, b) => b.length - a.length)) {
     if (secret === "") continue;
@@ -20,8 +17,8 @@ export function withoutSecrets(text: string, secrets: readonly string[]): string
 }
 
 /**
- * The secrets that a URL itself holds: user, password, query values and the path of a webhook. Of the path's words
- * only those that look like tokens count, so that a text about "alerts" stays readable.
+ * The secrets in a URL: credentials, query values and the path. Single path segments count only if
+ * they look like tokens, so that words such as "alerts" stay readable.
  */
 export function secretsOfUrl(url: string): readonly string[] {
   const parsed = URL.parse(url);
@@ -36,7 +33,7 @@ export function secretsOfUrl(url: string): readonly string[] {
   return [username, password, ...plain, path + search, path, search, ...tokens, ...values];
 }
 
-/** Headers hold tokens whole or behind a scheme (`Bearer …`), and receivers repeat them without it. */
+/** Includes tokens without their scheme (`Bearer …`), because receivers echo them that way. */
 export function secretsOfHeaders(headers: Readonly<Record<string, string>>): readonly string[] {
   return Object.entries(headers).flatMap(([name, value]) => {
     if (/^content-type$/i.test(name)) return [];
@@ -47,14 +44,14 @@ export function secretsOfHeaders(headers: Readonly<Record<string, string>>): rea
     ]);
     const [token = ""] = rest;
     const login = /^basic$/i.test(scheme) ? Buffer.from(token, "base64").toString() : "";
-    // Short values elsewhere (a version, a flag) would only garble the text.
+    // Redacting short values such as a version would only garble the text.
     const tokens = isSecretName(name) ? words : words.filter(looksLikeToken);
     const whole = value.length >= 6 || isSecretName(name) ? [value] : [];
     return [...whole, ...tokens, login.slice(login.indexOf(":") + 1)];
   });
 }
 
-/** Words of a text that look like tokens, such as a key within the template of a body. */
+/** The words in a text that look like tokens, such as an API key in a body template. */
 export function tokensIn(text: string): readonly string[] {
   return text.split(/[^\w.~+/-]+/).filter(looksLikeToken);
 }

@@ -1,14 +1,14 @@
 /**
- * Reads a handler's configuration section at the moment of sending, so that overrides count at once.
+ * Reads a handler's configuration section at send time, so that overrides apply immediately.
  *
- * The section arrives as a plain object whose shape the config room guarantees; here each value is asked for by key
- * with its zero value when absent, and no file of this room needs to know the config room.
+ * Missing keys read as zero values. Access by key keeps this module independent of the config
+ * module.
  */
 
 import type { HandlerServices } from "#alert/handler.ts";
 import type { Outcome } from "#alert/outcome.ts";
 
-/** The outcome of a kind whose section is switched off. */
+/** The outcome when a kind's section is disabled. The text is upstream's. */
 export const NOT_ENABLED: Exclude<Outcome, { readonly kind: "sent" }> = {
   kind: "rejected",
   error: "service is not enabled",
@@ -88,15 +88,15 @@ export function sectionElements(
   );
 }
 
-/** The section when it is enabled; else `undefined`, and the kind answers `NOT_ENABLED`. */
+/** Returns `undefined` if the section is disabled. */
 export function enabledSection(services: HandlerServices, name: string): SectionReader | undefined {
   const [section] = sectionElements(services, name);
   return section?.flag("enabled") === true ? section : undefined;
 }
 
 /**
- * The element of a list that a handler names, or the default one: the only one, else the last that is marked as default and
- * has a name, else the nameless one.
+ * The named element of a list. Without a name: the only element, or the last named default, or the
+ * unnamed element.
  */
 export function namedElement(
   elements: readonly SectionReader[],

@@ -1,13 +1,13 @@
 /**
- * Turns the property calls of an inline handler (`.slack().channel('#a')`) into the options object that topic
- * handlers have, so that both end in the same code.
+ * Converts the property calls of an inline handler (`.slack().channel('#a')`) to the options of a
+ * topic handler.
  */
 
 import { Calls } from "#engine/calls.ts";
 import { value } from "#engine/properties.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 
-/** Text properties of a kind: property name → option key and doc. */
+/** Maps each string property of a kind to its option key and documentation. */
 export type TextProperties = Readonly<Record<string, readonly [option: string, doc: string]>>;
 
 export function textProperties(properties: TextProperties): PropertySpec[] {
@@ -27,12 +27,15 @@ export function textOptions(
   );
 }
 
-/** The object without its `undefined` members. */
+/** Removes the properties that are `undefined`. */
 export function defined(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(options).filter(([, v]) => v !== undefined));
 }
 
-/** The property that opens a handler. `goType` is Go's name of the object in error texts: `*pipeline.SlackHandler`. */
+/**
+ * The TICKscript property that creates a handler. `goType` is upstream's type name for error texts,
+ * such as `*pipeline.SlackHandler`.
+ */
 export function handlerProperty(
   name: string,
   goType: string,
@@ -42,14 +45,17 @@ export function handlerProperty(
   return { name, params: [], opens: { goType, properties }, doc };
 }
 
-/** Pairs from repeated two-text calls (`.header('k', 'v')`), later ones winning; `undefined` when none. */
+/**
+ * Collects repeated calls such as `.header('k', 'v')` into a map. Returns `undefined` if there are
+ * none.
+ */
 export function textPairs(call: PropertyCall, name: string): Record<string, unknown> | undefined {
   const all = new Calls(call.calls).all(name);
   if (all.length === 0) return undefined;
   return Object.fromEntries(all.map(([key, item]) => [String(scalar(key)), scalar(item)] as const));
 }
 
-/** The plain value of an argument that is text, number, flag or duration. */
+/** Unwraps a literal argument. */
 export function scalar(argument: PropertyCall["args"][number] | undefined): unknown {
   if (argument === undefined) return undefined;
   switch (argument.kind) {

@@ -1,4 +1,4 @@
-/** The `ssl-*` options of a configuration section as clients want them. Not an entry of the registry. */
+/** Reads the `ssl-*` options of a section for the protocol clients. */
 
 import type { TlsFiles } from "#clients/tls-files.ts";
 import type { SectionReader } from "./section-reader.ts";

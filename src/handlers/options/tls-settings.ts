@@ -1,6 +1,5 @@
 /**
- * TLS options of a handler's configuration section (`ssl-ca`, `ssl-cert`, `ssl-key`, `insecure-skip-verify`) as
- * the runtime wants them. Files are named, not read: the runtime reads them when it connects.
+ * Reads the `ssl-*` options of a section for `fetch`. The runtime reads the files when it connects.
  */
 
 import type { SectionReader } from "./section-reader.ts";
@@ -12,7 +11,7 @@ export interface TlsSettings {
   readonly rejectUnauthorized?: boolean;
 }
 
-/** `undefined` when nothing differs from the runtime's own settings. */
+/** Returns `undefined` if all options have their defaults. */
 export function tlsSettings(section: SectionReader): TlsSettings | undefined {
   const files = {
     ca: section.text("ssl-ca"),

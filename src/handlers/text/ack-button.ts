@@ -1,4 +1,7 @@
-/** The button of a notification that opens the alert's answer page. Where a service refuses it, the message has the address. */
+/**
+ * The button that opens the acknowledgement page. If a service rejects the button, the URL goes
+ * into the message instead.
+ */
 
 import type { AlertEvent } from "#alert/event.ts";
 

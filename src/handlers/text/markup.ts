@@ -1,41 +1,41 @@
 /**
- * Keeps what users' data brings from being read as markup.
+ * Escapes event data in messages, so that it is not interpreted as markup.
  *
- * A message is written by the author of a script, who may want bold words and links, and holds values of the data, which may
- * hold anything: `cpu_usage` opens italics that never end, and the service refuses the whole message. Only the values
- * are escaped.
+ * The script's author may use markup on purpose, so only tag and field values are escaped.
+ * Otherwise a value such as `cpu_usage` could open italics that never close, and the service would
+ * reject the message.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
 
 /** The escaping that keeps one service from reading a text as markup. */
 export interface Markup {
-  /** Every character that may mean something. */
+  /** Matches the characters that have a meaning in the markup. */
   readonly special: RegExp;
   escape(text: string): string;
 }
 
-const behindBackslash = (special: RegExp): Markup => ({
+const backslashEscaped = (special: RegExp): Markup => ({
   special,
   escape: (text) => text.replace(new RegExp(special, `${special.flags}g`), "\\$&"),
 });
 
 const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;" };
 
-/** `&`, `<` and `>` as entities: HTML, and Slack's way of writing. */
+/** Escapes `&`, `<` and `>` as entities, for HTML and Slack. */
 export const ENTITY_MARKUP: Markup = {
   special: /[&<>]/,
   escape: (text) => text.replace(/[&<>]/g, (found) => ENTITIES[found] ?? found),
 };
 
-/** Markdown as chats understand it. An underscore within a word means nothing there. */
-export const MARKDOWN = behindBackslash(/[\\`*~|[\]<>#]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/u);
-/** Telegram: the four characters that its first Markdown knows. */
-export const TELEGRAM_MARKDOWN = behindBackslash(/[_*`[]/);
-/** Telegram: all that its second Markdown wants escaped outside of marks. */
-export const TELEGRAM_MARKDOWN_2 = behindBackslash(/[\\_*[\]()~`>#+\-=|{}.!]/);
+/** Markdown in chat services. An underscore inside a word needs no escaping. */
+export const MARKDOWN = backslashEscaped(/[\\`*~|[\]<>#]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/u);
+/** Telegram's legacy Markdown. */
+export const TELEGRAM_MARKDOWN = backslashEscaped(/[_*`[]/);
+/** Telegram's MarkdownV2. */
+export const TELEGRAM_MARKDOWN_2 = backslashEscaped(/[\\_*[\]()~`>#+\-=|{}.!]/);
 
-/** The text with the event's own values escaped wherever they stand. */
+/** Escapes every occurrence of the event's values in `text`. */
 export function escapeValues(text: string, event: AlertEvent, markup: Markup): string {
   const values = valuesOf(event).filter((value) => markup.special.test(value));
   const found = [...new Set(values)].filter((value) => text.includes(value));
@@ -45,7 +45,7 @@ export function escapeValues(text: string, event: AlertEvent, markup: Markup): s
   return text.replace(new RegExp(any.join("|"), "g"), (value) => markup.escape(value));
 }
 
-/** Calls to people that the author wrote, each once; in values of the data there are none. */
+/** The unique mentions that the script's author wrote. Mentions inside data values are ignored. */
 export function mentionsIn(text: string, event: AlertEvent, mention: RegExp): readonly string[] {
   const own = escapeValues(text, event, { special: /[@<!]/, escape: () => " " });
   return [...new Set(own.match(mention) ?? [])];

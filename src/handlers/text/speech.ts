@@ -1,14 +1,11 @@
-/**
- * A message as a voice reads it out: without addresses, marks and signs that a voice spells out, and short enough for people to
- * listen to its end.
- */
+/** Prepares a message for text-to-speech: removes URLs, markup and symbols, and truncates it. */
 
-import { cutText } from "./truncate.ts";
+import { truncate } from "./truncate.ts";
 
 export function spokenText(message: string, max: number): string {
   const words = message
     .toWellFormed()
-    // Markdown's and Slack's links: the words stay.
+    // Keep the labels of Markdown and Slack links.
     .replace(/\[([^\][]*)\]\([^()\s]*\)/g, "$1")
     .replace(/<https?:\/\/[^<>|\s]*\|([^<>]*)>/g, "$1")
     .replace(/https?:\/\/\S+/g, " ")
@@ -19,5 +16,5 @@ export function spokenText(message: string, max: number): string {
     .map((line) => line.replace(/[\s\p{Cc}\p{Cf}\p{Cs}\p{Cn}]+/gu, " ").trim())
     .filter((line) => /[\p{L}\p{N}]/u.test(line));
   const text = words.map((line) => (/[.!?:;,…]$/.test(line) ? line : `${line}.`)).join(" ");
-  return cutText(text, max);
+  return truncate(text, max);
 }

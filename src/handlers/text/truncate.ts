@@ -1,34 +1,33 @@
 /**
- * Cuts texts to what a service takes. A longer one is refused by most of them, and the alert would be lost.
+ * Truncates texts to the limits of receivers, most of which reject a longer one.
  *
- * Lengths are UTF-16 units where a service counts characters: no other way of counting gives more.
+ * Characters are counted in UTF-16 units, which is the most conservative count.
  */
 
 import { createHash } from "node:crypto";
 
-/** The sign that stands for the part that was cut off. */
-const REST = "…";
+const ELLIPSIS = "…";
 
-/** Characters that belong together are at most this long, as far as people write them. */
+/** The longest grapheme cluster that occurs in practice. */
 const CLUSTER_MAX = 64;
 
-/** Made when a text is too long for the first time: a start is spared what the runtime needs for it. */
-let clusters: Intl.Segmenter | undefined;
+/** Created lazily to keep startup fast. */
+let segmenter: Intl.Segmenter | undefined;
 
-/** At most `max` long; a longer text ends with "…" after a whole character. */
-export function cutText(text: string, max: number): string {
+/** Truncates at a grapheme boundary and appends "…". The result is at most `max` long. */
+export function truncate(text: string, max: number): string {
   if (text.length <= max) return text;
-  return `${wholeStart(text, boundaryBefore(text, max - REST.length))}${REST}`;
+  return `${prefixWithoutPartialUrl(text, boundaryBefore(text, max - ELLIPSIS.length))}${ELLIPSIS}`;
 }
 
-/** The same, counted in bytes of UTF-8. */
-export function cutToBytes(text: string, max: number): string {
+/** Like `truncate`, but counts UTF-8 bytes. */
+export function truncateToBytes(text: string, max: number): string {
   if (text.length * 3 <= max || Buffer.byteLength(text) <= max) return text;
-  const start = cutBytes(text, Math.max(0, max - Buffer.byteLength(REST)));
-  return `${wholeStart(text, boundaryBefore(text, start.length))}${REST}`;
+  const start = cutBytes(text, Math.max(0, max - Buffer.byteLength(ELLIPSIS)));
+  return `${prefixWithoutPartialUrl(text, boundaryBefore(text, start.length))}${ELLIPSIS}`;
 }
 
-/** Cuts to a number of UTF-8 bytes without splitting a character, and without a sign of it. */
+/** Cuts to a number of UTF-8 bytes at a code point boundary, without an ellipsis. */
 export function cutBytes(text: string, bytes: number): string {
   const all = new TextEncoder().encode(text);
   if (all.length <= bytes) return text;
@@ -37,30 +36,32 @@ export function cutBytes(text: string, bytes: number): string {
   return new TextDecoder().decode(all.subarray(0, end));
 }
 
-/** The text up to there, without an address that would be cut: a part of one leads somewhere else. */
-function wholeStart(text: string, end: number): string {
+/**
+ * The text up to `end`, minus a URL that would be cut, because a partial URL points somewhere else.
+ */
+function prefixWithoutPartialUrl(text: string, end: number): string {
   const start = text.slice(0, end);
   if (/\s/.test(text.charAt(end))) return start;
   const last = Math.max(start.lastIndexOf(" "), start.lastIndexOf("\n")) + 1;
   return /^https?:\/\//.test(start.slice(last, last + 8)) ? start.slice(0, last) : start;
 }
 
-/** The last place at or before `at` that is not within a character (a letter with its accents, an emoji of several). */
+/** The last grapheme boundary at or before `at`. */
 function boundaryBefore(text: string, at: number): number {
   const start = Math.max(0, at - CLUSTER_MAX);
   let last = start;
-  clusters ??= new Intl.Segmenter(undefined, { granularity: "grapheme" });
-  for (const { index } of clusters.segment(text.slice(start, at + CLUSTER_MAX))) {
+  segmenter ??= new Intl.Segmenter(undefined, { granularity: "grapheme" });
+  for (const { index } of segmenter.segment(text.slice(start, at + CLUSTER_MAX))) {
     if (start + index > at) break;
     last = start + index;
   }
-  // A longer character may be cut, but not within a code point: half of one is no text.
+  // An overlong grapheme may be split, but never a surrogate pair.
   return /[\udc00-\udfff]/.test(text.charAt(last)) ? last - 1 : last;
 }
 
 /**
- * A key of at most `max` characters. A longer one keeps its beginning and gets a digest of the whole: two long IDs stay two,
- * and a recovery finds its alert.
+ * Shortens a key to `max` characters by replacing its end with a hash, so that long IDs stay
+ * distinct and stable.
  */
 export function shortKey(key: string, max: number): string {
   if (key.length <= max) return key;
@@ -68,7 +69,7 @@ export function shortKey(key: string, max: number): string {
   return `${key.slice(0, boundaryBefore(key, max - digest.length - 1))}-${digest}`;
 }
 
-/** The body with as much of the text as leaves it within `max` bytes. */
+/** Builds a body, truncating the text until the body fits into `max` bytes. */
 export function fittingBody(text: string, max: number, build: (text: string) => string): string {
   let body = build(text);
   let length = text.length;
@@ -78,13 +79,13 @@ export function fittingBody(text: string, max: number, build: (text: string) => 
     size = Buffer.byteLength(body)
   ) {
     length = Math.floor(length * Math.min(0.9, max / size));
-    body = build(cutText(text, Math.max(1, length)));
+    body = build(truncate(text, Math.max(1, length)));
   }
   return body;
 }
 
-/** The text in pieces of at most `max` characters, of whole lines where they fit. */
-export function pieces(text: string, max: number): readonly string[] {
+/** Splits a text into parts of at most `max` characters, at line ends where possible. */
+export function splitText(text: string, max: number): readonly string[] {
   const found: string[] = [];
   let rest = text;
   while (rest.length > max) {

@@ -55,7 +55,7 @@ export function httpCounters(services: object): HttpCounters {
 
 export function httpStatistic(services: object): Statistic {
   const { requests, denied, tooLarge, overloaded, failed, recoded } = httpCounters(services);
-  const { evicted: givenUp, bytes } = unfinishedBodies;
+  const { evicted, bytes } = unfinishedBodies;
   return {
     name: "http",
     tags: {},
@@ -67,7 +67,7 @@ export function httpStatistic(services: object): Statistic {
       requests_failed: failed,
       // Omitted when zero, because it is rarely relevant.
       ...(recoded > 0 ? { lines_recoded: recoded } : {}),
-      bodies_given_up: givenUp,
+      bodies_given_up: evicted,
       bodies_unfinished_bytes: bytes,
     },
   };

@@ -10,7 +10,7 @@
  */
 
 import { readBearer } from "#auth/bearer.ts";
-import { type Offered, readCredentials, SUBSCRIBER } from "#auth/credentials.ts";
+import { type CredentialSources, readCredentials, SUBSCRIBER } from "#auth/credentials.ts";
 import {
   administrator,
   isAllowed,
@@ -37,7 +37,7 @@ export interface Requester {
  */
 export async function authenticate(
   request: Request,
-  offered: Offered,
+  offered: CredentialSources,
   requester: Requester,
   services: HttpServices,
 ): Promise<Principal> {

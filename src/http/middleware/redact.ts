@@ -10,7 +10,7 @@
  * A short secret without a name looks like any other word, and stays readable.
  */
 
-import { type Principal, seesKeys } from "#auth/permissions.ts";
+import { canSeeSecrets, type Principal } from "#auth/permissions.ts";
 import { isSecretName, MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 
@@ -24,12 +24,12 @@ const PRIVATE_OPTIONS: ReadonlyMap<string, readonly string[]> = new Map([
 
 /** Returns the options of a handler or contact method of this kind, as the user may see them. */
 export function optionsFor(user: Principal, kind: string, options: unknown): unknown {
-  return seesKeys(user) ? options : redactValue(options, false, PRIVATE_OPTIONS.get(kind));
+  return canSeeSecrets(user) ? options : redactValue(options, false, PRIVATE_OPTIONS.get(kind));
 }
 
 /** Returns the vars of a script as the user may see them. Each has a `type` and a `value`. */
 export function varsFor(user: Principal, vars: Vars, script: string): Vars {
-  if (seesKeys(user) || Object.keys(vars).length === 0) return vars;
+  if (canSeeSecrets(user) || Object.keys(vars).length === 0) return vars;
   const { secretVars } = redactScript(script);
   const redactVar = (variable: Vars, isSecret: boolean): Vars => {
     const { value } = variable;
@@ -49,7 +49,7 @@ export function varsFor(user: Principal, vars: Vars, script: string): Vars {
 
 /** Returns a script, or an error that quotes one, as the user may see it. */
 export function scriptFor(user: Principal, script: string): string {
-  return seesKeys(user) ? script : redactScript(script).text;
+  return canSeeSecrets(user) ? script : redactScript(script).text;
 }
 
 function redactValue(value: unknown, isSecret: boolean, also: readonly string[] = []): unknown {

@@ -5,7 +5,7 @@
  * `If-None-Match` gets 304. Other clients bypass the cache.
  */
 
-import { seesKeys } from "#auth/permissions.ts";
+import { canSeeSecrets } from "#auth/permissions.ts";
 import type { Clock } from "#lib/clock.ts";
 import { RESPONSE_CACHE_ENTRIES_MAX, RESPONSE_CACHE_MS } from "../limits.ts";
 import { NO_COMPRESSION, textResponse } from "../response.ts";
@@ -76,5 +76,5 @@ async function read(make: () => Response | Promise<Response>): Promise<CachedRes
 }
 
 function keyOf({ uri, query, user }: RouteRequest): string {
-  return `${seesKeys(user) ? "" : "without keys "}${uri}?${query}`;
+  return `${canSeeSecrets(user) ? "" : "without keys "}${uri}?${query}`;
 }

@@ -64,7 +64,7 @@ function writeFailure(error: unknown, services: HttpServices): ApiError {
 export async function handleWrite(
   call: RouteRequest,
   services: HttpServices,
-  { target: aim, read = readLines, formatError: told }: WriteProtocol,
+  { target, read = readLines, formatError }: WriteProtocol,
 ): Promise<Response> {
   // Deliberately one function: each nested async call measurably slows one-line writes.
   const active = activeWrites(services);
@@ -80,7 +80,7 @@ export async function handleWrite(
     const isLines = written instanceof Uint8Array;
     const body = isLines ? written : sent;
     if (body.length === 0) return WRITTEN;
-    const { db, rp, precision } = aim(call, services, body);
+    const { db, rp, precision } = target(call, services, body);
     authorizeWrite(call.user, db);
     const chunk = isLines ? { db, rp, precision, body } : { db, rp, ...written };
     if (services.settings.writeTracing) trace(chunk, services);
@@ -98,7 +98,7 @@ export async function handleWrite(
     if (outcome.refused !== undefined) throw partialWriteError(outcome.refused);
     return WRITTEN;
   } catch (error) {
-    throw told(writeFailure(error, services));
+    throw formatError(writeFailure(error, services));
   } finally {
     if (sent !== undefined) {
       releaseBody(sent);

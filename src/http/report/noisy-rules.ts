@@ -79,7 +79,7 @@ type Suggestion = Pick<NoisyRule, "change" | "why">;
 async function changeFor(
   id: string,
   wakes: readonly Wake[],
-  { canBacktest: isTried, zone }: SuggestionOptions,
+  { canBacktest, zone }: SuggestionOptions,
   services: HttpServices,
   signal: AbortSignal,
 ): Promise<Suggestion> {
@@ -90,7 +90,7 @@ async function changeFor(
   const { before = 0, after = 0 } = readAlertOptions(alert).hold ?? {};
   const delay = patienceFor(wakes, Number(BigInt(before) - BigInt(after)) / 1e6);
   if (delay === undefined) {
-    if (!isTried) return { why: "its alerts last too long for waiting to help" };
+    if (!canBacktest) return { why: "its alerts last too long for waiting to help" };
     const threshold = await thresholdFor(task, wakes, services, signal);
     if (threshold.change !== undefined) return threshold;
     return hoursFor(task, alert, wakes, zone) ?? threshold;

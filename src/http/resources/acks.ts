@@ -149,14 +149,14 @@ function edited(edit: AckEdit): AckEdit & { readonly kind: "done" } {
 
 /** Missing values become `null`. */
 export function ackJson(ack: Acknowledgement): object {
-  const { topic, id, who, isVerified, at, until, comment, level, asked, ended } = ack;
+  const { topic, id, who: user, isVerified, at, until, comment, level, asked, ended } = ack;
   const shown = (time: Time | undefined): string | null =>
     time === undefined ? null : formatTime(time.ms, time.ns);
   return {
     topic,
     event: id,
     level: levelName(level),
-    user: who,
+    user,
     verified: isVerified,
     since: shown(at),
     until: shown(until),

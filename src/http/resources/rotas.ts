@@ -1,6 +1,6 @@
 /** `/rotas`: on-call schedules. An extension. */
 
-import { seesKeys } from "#auth/permissions.ts";
+import { canSeeSecrets } from "#auth/permissions.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
@@ -117,7 +117,7 @@ function rotaOf({ params }: RouteRequest, { oncall }: HttpServices): Rota {
 
 function showCalendar(call: RouteRequest, services: HttpServices): Response {
   const { id } = rotaOf(call, services);
-  if (!seesKeys(call.user)) {
+  if (!canSeeSecrets(call.user)) {
     throw new ApiError(403, 'the calendar link is a secret: it needs the "api" permission');
   }
   return calendarResponse(services, services.oncall.calendars.tokenOf(id));

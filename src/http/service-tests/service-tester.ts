@@ -5,7 +5,7 @@
 
 import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
 import { sectionElements } from "#handlers/options/section-reader.ts";
-import { handlerTests, withinTestTime } from "#handlers/self-test.ts";
+import { handlerTests, withTestTimeout } from "#handlers/self-test.ts";
 import type { ServiceTest } from "../services.ts";
 import { OTHER_SERVICES } from "./service-test-table.ts";
 
@@ -49,7 +49,7 @@ async function testSource(
 ): Promise<string | undefined> {
   if (checkSource === undefined) return `testing ${name} is not available yet`;
   const id = String(options["id"] ?? options["name"] ?? options["cluster"] ?? "");
-  return withinTestTime(services.clock, async (signal) => {
+  return withTestTimeout(services.clock, async (signal) => {
     await checkSource({ name, id }, signal);
     return undefined;
   });
@@ -65,5 +65,5 @@ async function testInflux(
   );
   if (!isEnabled) return `cluster ${JSON.stringify(cluster)} is not enabled or does not exist`;
   if (pingInflux === undefined) return "testing influxdb is not available yet";
-  return withinTestTime(services.clock, (signal) => pingInflux(cluster, signal));
+  return withTestTimeout(services.clock, (signal) => pingInflux(cluster, signal));
 }

@@ -21,14 +21,14 @@ export async function manualResponse(
     const Location = path === ROOT ? "docs/README.md" : "README.md";
     return new Response(null, { status: 302, headers: { Location } });
   }
-  const [{ PAGES }, { FILES, PICTURES }, { htmlPage, searchPage, ASKED_FOR, SEARCH }] =
+  const [{ PAGES }, { FILES, PICTURES }, { htmlPage, searchPage, ASSETS, SEARCH }] =
     await Promise.all([
       import("#manual/pages.ts"),
       import("#manual/files.ts"),
       import("#manual/html-page.ts"),
     ]);
   if (pagePath === SEARCH) return html(searchPage(new URLSearchParams(query).get("q") ?? ""));
-  const part = ASKED_FOR.get(pagePath);
+  const part = ASSETS.get(pagePath);
   if (part !== undefined) return answer(part.text, part.type);
   const picture = PICTURES.get(pagePath);
   if (picture !== undefined) return answer(picture.content, picture.type);

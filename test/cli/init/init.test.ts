@@ -88,7 +88,7 @@ test.each([
   const nothing = { notify: undefined, mailServer: undefined, influxdb: undefined };
   const answers = answersOf({ ...nothing, isShared: undefined, ...given });
   const text = initialConfig({ dataDir: '/a "b"', ...answers });
-  const { config, notes } = loadConfig({ file: { path: "k.conf", text }, judge: startMistakes });
+  const { config, notes } = loadConfig({ file: { path: "k.conf", text }, validate: startMistakes });
   expect([config.data_dir, notes]).toEqual(['/a "b"', []]);
   expect(config.http["bind-address"]).toBe("influxdb" in given ? ":9092" : "127.0.0.1:9092");
   expect(config.alert["global-once"]).toBe(true);

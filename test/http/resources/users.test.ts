@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { SignJWT } from "jose";
 import { PERMISSION_LENGTH_MAX, USER_PERMISSIONS_MAX } from "#auth/limits.ts";
-import { PASSWORD_BYTES_MAX, PASSWORD_MEMORY_MS, UserService } from "#auth/user-service.ts";
+import { PASSWORD_BYTES_MAX, PASSWORD_CACHE_MS, UserService } from "#auth/user-service.ts";
 import { type App, createApp } from "#http/app.ts";
 import { TRACED_BYTES_MAX } from "#http/limits.ts";
 import { fakeServices } from "../support/fake-services.ts";
@@ -180,7 +180,7 @@ test("a right password is remembered for an hour, a wrong one never", async () =
   await users.create("bob", { password: "p" });
   expect(await users.verify("bob", "p")).toBeDefined();
   expect(await users.verify("bob", "q")).toBeUndefined();
-  clock.advance(PASSWORD_MEMORY_MS + 1);
+  clock.advance(PASSWORD_CACHE_MS + 1);
   expect(await users.verify("bob", "p")).toBeDefined();
 });
 
