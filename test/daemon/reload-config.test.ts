@@ -171,7 +171,7 @@ test("no other key of these sections reaches anybody", () => {
 });
 
 test("the manual names them, and no others", () => {
-  const named = configurationTables().matchAll(/\*Restart\*, but for (.*)\.$/gm);
+  const named = configurationTables().matchAll(/require a restart, except for (.*)\.$/gm);
   const keys = [...named].flatMap(([, list = ""]) => list.replaceAll("`", "").split(", "));
   expect(keys.sort()).toEqual(live.map(([, key = ""]) => key).sort());
 });
