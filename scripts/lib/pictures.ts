@@ -41,7 +41,7 @@ export async function takePictures(): Promise<readonly string[]> {
     const first = await save(page, "alerts");
     await page.setViewportSize({ width: WIDTH, height: 680 });
     await page.goto(`${daemon.url}/#editor?id=cpu`);
-    await page.getByText("it would have alerted").first().waitFor();
+    await page.getByText("this rule would have fired").first().waitFor();
     await page.locator(".result [role=status]:empty").waitFor({ state: "attached" });
     return [first, await save(page, "editor")];
   } finally {

@@ -641,6 +641,7 @@ export const RESPONSE_SCHEMAS: Readonly<Record<string, TSchema>> = {
           points: integer,
           alerts: integer,
           errors: integer,
+          partitioned: Type.Optional(boolean),
         }),
       ),
     }),

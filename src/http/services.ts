@@ -182,7 +182,10 @@ export interface HttpServices {
   readonly engine: EngineHost;
   readonly tasks: TaskService;
   readonly templates: TemplateService;
-  readonly clusterTasks: Pick<ClusterTasks, "members" | "showOf" | "endpointOf" | "runsEverywhere">;
+  readonly clusterTasks: Pick<
+    ClusterTasks,
+    "members" | "showOf" | "endpointOf" | "runsEverywhere" | "isDivided"
+  >;
   readonly language: Language;
   readonly topics: Topics;
   /** Reads topics across the cluster. `topics` has only this member's state. */

@@ -40,6 +40,14 @@ test("filter terms become the topic, level, match and text parameters", () => {
   expect(query.getAll("text")).toEqual(["it's full"]);
 });
 
+test("regex and level matchers become conditions, and unsupported matchers are rejected", () => {
+  const match = (filter: string) => new URLSearchParams(buildQuery(night, filter, 0)).get("match");
+  expect(match("tag:path=~/var/.* level!~OK|INFO")).toBe(
+    String.raw`"path" =~ /^(?:\/var\/.*)$/ AND (level() == WARNING OR level() == CRITICAL)`,
+  );
+  expect(() => match("topic=~d.*")).toThrow("the history supports only topic=VALUE");
+});
+
 test("the chart clips an outlier, but not bars of similar height", () => {
   const days = Array.from({ length: 50 }, (_, i) => 3 + (i % 5));
   expect(topOf([...days, 1400])).toBeLessThan(20);

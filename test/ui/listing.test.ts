@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { type Alert, alertOf, failingHandlers, findUnnotified } from "../../src/ui/alerts/alert.ts";
-import { toggleTerm } from "../../src/ui/alerts/filter/filter.ts";
+import { compileFilter, termFor, toggleTerm } from "../../src/ui/alerts/filter/filter.ts";
 import {
   countByLevel,
   formatAnnouncement,
@@ -11,8 +11,10 @@ import {
   type Listing,
   levelsOf,
   listingOf,
+  NO_GROUPING,
 } from "../../src/ui/alerts/listing.ts";
 import type { LevelName, ListedEvent } from "../../src/ui/api/responses.ts";
+import { matchesAll, parseMatchers } from "../../src/ui/silences/matchers.ts";
 
 function alert(id: string, level: LevelName = "CRITICAL", more: Partial<ListedEvent> = {}): Alert {
   return alertOf({
@@ -48,6 +50,12 @@ describe("rows", () => {
     expect(listing.groups.map(({ name }) => name)).toEqual(["eu", "us"]);
     expect(idsOf(listing)).toEqual(["c", "a", "b"]);
     expect(idsOf(listingOf({ ...nothing, firing }, { ...ALL, filter: "dc=us" }))).toEqual(["b"]);
+  });
+
+  test("are not folded when grouping by none", () => {
+    const firing = [alert("w", "WARNING"), ...[..."abcdefg"].map((id) => alert(id))];
+    const listing = listingOf({ ...nothing, firing }, { ...ALL, by: NO_GROUPING });
+    expect(idsOf(listing)).toEqual([..."abcdefgw"]);
   });
 
   test("fold similar alerts until they are expanded", () => {
@@ -132,6 +140,41 @@ test("a failing handler is listed once, with all its topics", () => {
     ["phone", ["disk", "cpu"]],
     ["ops", ["net"]],
   ]);
+});
+
+describe("the filter", () => {
+  const alerts = [
+    alert("web1"),
+    alert("web2", "WARNING"),
+    alert("myweb"),
+    alert("db 1", "INFO", { topic: "cpu" }),
+    alert("~x"),
+  ];
+  const found = (filter: string) =>
+    alerts.filter(compileFilter(filter, alerts)).map(({ id }) => id);
+
+  test.each([
+    ["tag:host=~web.*", ["web1", "web2"]],
+    ["tag:host!~.*web.*", ["db 1", "~x"]],
+    ['"tag:host=db 1"', ["db 1"]],
+    ["topic!=disk", ["db 1"]],
+    ["id=~web1|myweb level=critical", ["web1", "myweb"]],
+    ["level!=CRITICAL", ["web2", "db 1"]],
+    ["level=~WARN.*", ["web2"]],
+    ["id=~(", []],
+  ])("matches the same alerts as the silence %s", (text, ids) => {
+    const { matchers } = parseMatchers(text);
+    expect(found(text)).toEqual(ids);
+    expect(alerts.filter((one) => matchesAll(one, matchers)).map(({ id }) => id)).toEqual(ids);
+  });
+
+  test.each([
+    ["host=~web.*", ["web1", "web2"]],
+    ["host=we", ["web1", "web2"]],
+    ["topic:cpu", ["db 1"]],
+    ['"1 is full" unacknowledged', ["web1", "db 1"]],
+    [termFor("host", "~x"), ["~x"]],
+  ])("also accepts %s", (text, ids) => expect(found(text)).toEqual(ids));
 });
 
 test("toggling a term adds it to the filter or removes it", () => {

@@ -58,6 +58,15 @@ test("counters cover all members, and standby members are not listed as running"
   });
 });
 
+test("an alert is counted once, unless the members receive different points", () => {
+  const total = (more: Partial<Run>) =>
+    summarizeRuns("cpu", [
+      member("a", [run("cpu", { alerts: 5, ...more })]),
+      member("b", [run("cpu", { alerts: 3, ...more })]),
+    ]).alerts;
+  expect([total({}), total({ partitioned: true })]).toEqual([5, 8]);
+});
+
 test("a task is flagged as having no failover only if no other member can have it", () => {
   const own = member("a", [run("cpu", { cluster: false })]);
   expect(summarizeRuns("cpu", [own, member("b", [])]).onlyOn).toBe("a:9092");

@@ -23,7 +23,7 @@ export const taskRuns = defineResource({
       responses: {
         200:
           '{"members": [{"id", "api-address", "answered", "tasks": [{"id", "cluster", "status", "executing", "error", "points", ' +
-          '"alerts", "errors"}]}]}, the asked member first; numbers count since the task was started there',
+          '"alerts", "errors", "partitioned"}]}]}, with partitioned only if the members share a Kafka topic, the asked member first; numbers count since the task was started there',
         ...NOT_MODIFIED,
         400: "error",
       },
@@ -38,19 +38,25 @@ async function showRuns(call: RouteRequest, { clusterTasks }: HttpServices): Pro
   if (ids.length > TASK_RUNS_MAX)
     throw badRequest(`${ids.length} tasks are too many: ask for up to ${TASK_RUNS_MAX}`);
   const members = await clusterTasks.runsEverywhere(ids);
-  return compactJsonResponse({ members: members.map((one) => memberJson(one, call)) });
+  return compactJsonResponse({
+    members: members.map((one) => memberJson(one, call, clusterTasks)),
+  });
 }
 
-function memberJson({ member, runs }: MemberRuns, call: RouteRequest): unknown {
+function memberJson(
+  { member, runs }: MemberRuns,
+  call: RouteRequest,
+  clusterTasks: HttpServices["clusterTasks"],
+): unknown {
   return {
     id: member.id,
     "api-address": member.address,
     answered: runs !== undefined,
-    tasks: (runs ?? []).map((run) => runJson(run, call)),
+    tasks: (runs ?? []).map((run) => runJson(run, call, clusterTasks.isDivided(run.id))),
   };
 }
 
-function runJson(run: TaskRun, { user }: RouteRequest): unknown {
+function runJson(run: TaskRun, { user }: RouteRequest, isPartitioned: boolean): unknown {
   const { id, isShared, status, isExecuting, error, points, alerts, errors } = run;
   return {
     id,
@@ -61,5 +67,6 @@ function runJson(run: TaskRun, { user }: RouteRequest): unknown {
     points,
     alerts,
     errors,
+    ...(isPartitioned ? { partitioned: true } : {}),
   };
 }

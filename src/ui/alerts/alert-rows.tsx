@@ -9,7 +9,7 @@ import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
 import { AlertSilence } from "../silences/alert-silence.tsx";
 import { covers, defaultMatchers } from "../silences/draft.ts";
-import type { Alert, Fold } from "./alert.ts";
+import { type Alert, type Fold, singleRow } from "./alert.ts";
 import { AlertRow, type TimeRange } from "./alert-row.tsx";
 import type { AlertSelection } from "./selection/use-selection.ts";
 
@@ -97,8 +97,6 @@ interface DimmedRowProps extends SharedRowProps {
   readonly alert: Alert;
 }
 
-const alone = (alert: Alert): Fold => ({ key: alert.key, first: alert, all: [alert] });
-
 interface SilencedRowProps extends DimmedRowProps {
   readonly silence: Silence | undefined;
   /** The number of alerts that the silence matches. */
@@ -111,7 +109,7 @@ export function SilencedRow({ alert, silence, covered, end, ...parts }: Silenced
     silence === undefined ? "silenced" : `until ${formatFutureTime(Date.parse(silence.ends))}`;
   return (
     <AlertRow
-      {...{ fold: alone(alert), marks: "", ...parts }}
+      {...{ fold: singleRow(alert), marks: "", ...parts }}
       statusCell={
         <ul class="outcomes">
           <li class="held" title={silence?.comment}>
@@ -138,7 +136,7 @@ export function SilencedRow({ alert, silence, covered, end, ...parts }: Silenced
 export function ResolvedRow({ alert, ...parts }: DimmedRowProps) {
   return (
     <AlertRow
-      {...{ fold: alone(alert), marks: "", ...parts }}
+      {...{ fold: singleRow(alert), marks: "", ...parts }}
       action={
         <span class="ago">
           <Time

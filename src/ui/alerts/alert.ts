@@ -146,7 +146,6 @@ export interface Fold {
 /** This many alerts with the same topic and level are folded until the user expands them. */
 const FOLDED_MIN = 6;
 
-/** Returns rows sorted by level, then by size, then newest first. */
 export function foldSimilar(
   alerts: readonly Alert[],
   unfolded: ReadonlySet<string>,
@@ -156,10 +155,20 @@ export function foldSimilar(
     const [first] = all;
     if (first === undefined) return [];
     const isFolded = all.length >= FOLDED_MIN && !unfolded.has(key);
-    return isFolded
-      ? [{ key, first, all }]
-      : all.map((one) => ({ key: one.key, first: one, all: [one] }));
+    return isFolded ? [{ key, first, all }] : all.map(singleRow);
   });
+  return sortRows(folds);
+}
+
+/** Returns one row per alert. */
+export function withoutFolding(alerts: readonly Alert[]): readonly Fold[] {
+  return sortRows(alerts.map(singleRow));
+}
+
+export const singleRow = (alert: Alert): Fold => ({ key: alert.key, first: alert, all: [alert] });
+
+/** Sorts by level, then by size, then newest first. */
+function sortRows(folds: Fold[]): readonly Fold[] {
   return folds.sort(
     (a, b) =>
       rankOf(b.first) - rankOf(a.first) ||

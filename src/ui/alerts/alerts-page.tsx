@@ -28,7 +28,7 @@ import { AllClear, FirstUse } from "./empty-state.tsx";
 import { toggleTerm } from "./filter/filter.ts";
 import { FilterBar } from "./filter/filter-bar.tsx";
 import { HandlerWarnings } from "./handler-warnings.tsx";
-import { HealthAlerts } from "./health-alerts.tsx";
+import { HealthAlerts, SingleReceiverTip } from "./health-alerts.tsx";
 import { LevelCounts } from "./level-counts.tsx";
 import { allOf, formatAnnouncement, type Group } from "./listing.ts";
 import { type Alerts, useAlerts } from "./load-alerts.ts";
@@ -55,6 +55,7 @@ export function AlertsPage({ route }: { route: Route }) {
       {isNew && <FirstUse />}
       {isQuiet && !isNew && <AllClear alerts={data} now={at} />}
       {!isNew && <AlertList alerts={data} now={at} refresh={refresh} route={route} />}
+      {data.hasOneReceiver && <SingleReceiverTip />}
     </>
   );
 }

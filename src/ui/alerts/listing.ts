@@ -6,7 +6,7 @@
 import type { LevelName } from "../api/responses.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { type Alert, type Fold, foldSimilar, propertyOf, rankOf } from "./alert.ts";
+import { type Alert, type Fold, foldSimilar, propertyOf, rankOf, withoutFolding } from "./alert.ts";
 import { compileFilter } from "./filter/filter.ts";
 import type { Alerts } from "./load-alerts.ts";
 
@@ -23,9 +23,12 @@ export interface Listing {
   readonly resolved: readonly Alert[];
 }
 
+/** The value of `by` that shows every alert in its own row. */
+export const NO_GROUPING = "-";
+
 export interface ListOptions {
   readonly filter: string;
-  /** The tag to group by. Empty for no grouping. */
+  /** The tag to group by, or `NO_GROUPING`. If it is empty, only similar alerts are folded. */
   readonly by: string;
   /** The keys of folded rows that the user has expanded. */
   readonly unfolded: ReadonlySet<string>;
@@ -51,6 +54,7 @@ function groupsOf(
   by: string,
   unfolded: ReadonlySet<string>,
 ): readonly Group[] {
+  if (by === NO_GROUPING) return [{ name: undefined, alerts: shown, folds: withoutFolding(shown) }];
   if (by === "") return [{ name: undefined, alerts: shown, folds: foldSimilar(shown, unfolded) }];
   const groups = [...Map.groupBy(shown, (alert) => propertyOf(alert, by))];
   // When grouping by assignee, unacknowledged alerts come first.

@@ -18,6 +18,7 @@ import { setTitle } from "../components/title.ts";
 import { formatEscalation, formatReceiver } from "./draft.ts";
 import { editLink } from "./edit-link.ts";
 import { HandlerForm } from "./handler-form.tsx";
+import { findPastSenders, handlerKey, withPastSends } from "./past-sends.ts";
 import { mergeRotaHandlers } from "./rota-handlers.ts";
 import { ServiceForm } from "./service-form.tsx";
 
@@ -30,7 +31,7 @@ const SHOWN: Readonly<
   broken: ["refused", "misconfigured"],
   slow: ["waiting", "rate limited"],
   ok: ["told", "healthy"],
-  unused: ["held", "nothing sent"],
+  unused: ["held", "idle"],
 };
 
 const ORDER = Object.keys(SHOWN);
@@ -51,16 +52,29 @@ async function load(signal: AbortSignal): Promise<Loaded> {
     get<{ readonly handlers: readonly Definition[] }>("/alerts/handlers", signal),
   ]);
   const handled = new Set(handlers.flatMap(({ topic, shownIn = topic }) => [topic, shownIn]));
-  const rank = ({ health }: HandlerHealth): number => ORDER.indexOf(health);
+
   return {
-    handlers: mergeRotaHandlers([...handlers].sort((a, b) => rank(a) - rank(b))),
-    defined: new Map(known.handlers.map((one) => [keyOf(one.topic, one.id), one])),
+    handlers,
+    defined: new Map(known.handlers.map((one) => [handlerKey(one.topic, one.id), one])),
     topics: topics.map(({ id }) => id).filter((id) => shortTopic(id) === id),
     unhandled: topics.map(({ id }) => id).filter((id) => !handled.has(id)),
   };
 }
 
-const keyOf = (topic: string, handler: string): string => JSON.stringify([topic, handler]);
+/** The history before a restart does not change, so it is rarely reloaded. */
+const PAST_SENDS_MS = 600_000;
+
+/** Returns the rows of the list, with the worst health first. */
+function useRows(handlers: readonly HandlerHealth[] = []): readonly HandlerHealth[] {
+  const unused = handlers.filter(({ health }) => health === "unused");
+  const { data: senders = new Set<string>() } = usePolled(
+    `past sends ${unused.length > 0}`,
+    (signal) => findPastSenders(unused, (path) => get(path, signal)),
+    PAST_SENDS_MS,
+  );
+  const rank = ({ health }: HandlerHealth): number => ORDER.indexOf(health);
+  return mergeRotaHandlers(withPastSends(handlers, senders).toSorted((a, b) => rank(a) - rank(b)));
+}
 
 /**
  * `?topic=cpu&id=ops` edits a handler, and without `id` creates one. `&rota=storage` prefills an
@@ -69,6 +83,7 @@ const keyOf = (topic: string, handler: string): string => JSON.stringify([topic,
 export function HandlersPage({ route: { query } }: { route: Route }) {
   const polled = usePolled("handlers", load, EVERY_MS);
   const { data, refresh } = polled;
+  const handlers = useRows(data?.handlers);
   const { errorText, runAction } = useActionRunner(refresh);
   /** The key of the handler that was just saved with "Save and test". */
   const [tested, setTested] = useState<string>();
@@ -78,11 +93,11 @@ export function HandlersPage({ route: { query } }: { route: Route }) {
     setTitle("Handlers");
   }, []);
   if (data === undefined) return <Loading what="handlers" loadError={polled.loadError} />;
-  const { handlers, unhandled, defined } = data;
+  const { unhandled, defined } = data;
   const opened =
     topic === null
       ? undefined
-      : (defined.get(keyOf(topic, id)) ?? { topic, id: "", ...proposed(query.get("rota")) });
+      : (defined.get(handlerKey(topic, id)) ?? { topic, id: "", ...proposed(query.get("rota")) });
   const close = (): void => {
     location.hash = linkTo("handlers");
   };
@@ -104,12 +119,12 @@ export function HandlersPage({ route: { query } }: { route: Route }) {
       {service !== "" && <ServiceForm key={service} name={service} onClose={close} />}
       {opened !== undefined && (
         <HandlerForm
-          key={keyOf(opened.topic, opened.id)}
+          key={handlerKey(opened.topic, opened.id)}
           from={opened}
           topics={data.topics}
           onCancel={close}
           onDone={(handler) => {
-            setTested(handler && keyOf(handler.topic, handler.id));
+            setTested(handler && handlerKey(handler.topic, handler.id));
             refresh();
             close();
           }}
@@ -124,10 +139,10 @@ export function HandlersPage({ route: { query } }: { route: Route }) {
       <ol class="lines handlers">
         {handlers.map((one) => (
           <HandlerLine
-            key={keyOf(one.topic, one.handler)}
+            key={handlerKey(one.topic, one.handler)}
             one={one}
-            isTested={tested === keyOf(one.topic, one.handler)}
-            defined={defined.get(keyOf(one.topic, one.handler))}
+            isTested={tested === handlerKey(one.topic, one.handler)}
+            defined={defined.get(handlerKey(one.topic, one.handler))}
             onDelete={() =>
               runAction(`Could not delete ${one.handler}`, () =>
                 remove(pathOf(one.topic, one.handler)),

@@ -44,7 +44,7 @@ export function HistoryFilterBar({ route, span, now }: Props) {
           class="field"
           type="search"
           aria-label="Filter"
-          placeholder="topic=disk host=db1 critical"
+          placeholder="topic=disk host=~db.* critical"
           autoComplete="off"
           spellcheck={false}
           value={typed}

@@ -1,9 +1,15 @@
 /** Converts the time range and filter of the History page to an API query. */
 
-import { tickString } from "#lib/formats/tick-text.ts";
+import { tickReference, tickString } from "#lib/formats/tick-text.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-import { splitTerms } from "../alerts/filter/filter.ts";
-import { encodePart } from "../api/api.ts";
+import {
+  compileMatcher,
+  parseFilterMatcher,
+  splitTerms,
+  unquote,
+} from "../alerts/filter/matcher.ts";
+import { ApiError, encodePart } from "../api/api.ts";
+import type { Matcher } from "../api/responses.ts";
 
 export interface Span {
   /** The value of the `days` parameter. */
@@ -87,26 +93,44 @@ export function stepOf(span: Span, now: number): string {
   return STEPS.find(([, length]) => hours / length <= BARS_MAX)?.[0] ?? "7d";
 }
 
-const LEVELS: ReadonlySet<string> = new Set(["ok", "info", "warning", "critical"]);
+const LEVELS: readonly string[] = ["OK", "INFO", "WARNING", "CRITICAL"];
 
-/** Translates a filter such as `topic:disk host=db1 critical text` to query parameters. */
+/**
+ * Translates a filter such as `topic=disk host=~db.* critical text` to query parameters. Throws an
+ * `ApiError` for a matcher that the history API cannot evaluate.
+ */
 function filterParams(filter: string): string {
   const conditions: string[] = [];
-  const found = splitTerms(filter).map((word) => {
-    const [, name, how, given = ""] = /^([^\s=!:"]+)(!=|=|:)(.*)$/s.exec(word) ?? [];
-    const value = given.replaceAll('"', "");
-    const plain = word.replaceAll('"', "");
-    if (name === undefined) {
-      if (plain === "") return "";
-      return LEVELS.has(plain.toLowerCase()) ? `&level=${plain}` : `&text=${encodePart(plain)}`;
-    }
+  const params = splitTerms(filter).map((term) => {
+    const matcher = parseFilterMatcher(term);
+    if (matcher === undefined) return textParam(unquote(term));
+    const { name, value, isRegex, isEqual } = matcher;
     // Ignore an incomplete term.
     if (value === "") return "";
-    if (how !== "!=" && (name === "topic" || name === "id")) return `&${name}=${encodePart(value)}`;
-    if (how !== "!=" && name === "level") return `&level=${encodePart(value)}`;
-    conditions.push(`"${name}" ${how === "!=" ? "!=" : "=="} ${tickString(value)}`);
+    const isId = name === "topic" || name === "id";
+    if ((isId || name === "level") && isEqual && !isRegex) return `&${name}=${encodePart(value)}`;
+    if (isId)
+      throw new ApiError(400, `Invalid filter ${term}: the history supports only ${name}=VALUE.`);
+    conditions.push(name === "level" ? levelCondition(matcher) : tagCondition(matcher));
     return "";
   });
   const match = conditions.length === 0 ? "" : `&match=${encodePart(conditions.join(" AND "))}`;
-  return found.join("") + match;
+  return params.join("") + match;
+}
+
+function textParam(text: string): string {
+  if (text === "") return "";
+  return LEVELS.includes(text.toUpperCase()) ? `&level=${text}` : `&text=${encodePart(text)}`;
+}
+
+function levelCondition(matcher: Matcher): string {
+  const tests = LEVELS.filter(compileMatcher(matcher)).map((level) => `level() == ${level}`);
+  return `(${tests.join(" OR ") || "FALSE"})`;
+}
+
+function tagCondition({ name, value, isRegex, isEqual }: Matcher): string {
+  const tag = tickReference(name.replace(/^tag:/, ""));
+  if (!isRegex) return `${tag} ${isEqual ? "==" : "!="} ${tickString(value)}`;
+  const regex = value.replace(/\\.|\//gs, (found) => (found === "/" ? "\\/" : found));
+  return `${tag} ${isEqual ? "=~" : "!~"} /^(?:${regex})$/`;
 }

@@ -2,7 +2,7 @@
 
 import { HOUR_MS } from "#lib/time-units.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { type Bar, type Calendar, clockChanges, dayOffset, WEEKS } from "./calendar.ts";
+import { type Bar, type Calendar, clockChanges, dayOffset, endOf, WEEKS } from "./calendar.ts";
 import { nameOf, type Person } from "./responses.ts";
 import { dayName, dayNumber, longTime, monthName, shortDate } from "./zone.ts";
 
@@ -136,8 +136,12 @@ function formatSuffix({ word, instead }: Bar): string {
   return `${word === "" ? "" : ` ${escapeHidden(word)}`}${instead === "" ? "" : ` covering for ${escapeHidden(instead)}`}`;
 }
 
-export function formatSpan({ from, until }: Bar, { zone }: Calendar): string {
-  return `${longTime(zone, from)} to ${Number.isFinite(until) ? longTime(zone, until) : "further notice"}`;
+export function formatSpan({ from, until }: Bar, calendar: Calendar): string {
+  const start = longTime(calendar.zone, from);
+  // The last shift is truncated at the end of the calendar, so its real end is unknown.
+  return until >= endOf(calendar)
+    ? `from ${start}`
+    : `${start} to ${longTime(calendar.zone, until)}`;
 }
 
 /** Returns the week that contains most of a bar, which is where its label goes. */

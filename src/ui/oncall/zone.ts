@@ -59,6 +59,10 @@ export const dayNumber = (zone: string, at: number): string => shown(zone, at, {
 export const longTime = (zone: string, at: number): string =>
   `${dayName(zone, at)} ${dateIn(zone, at)}, ${clockIn(zone, at)}`;
 
+/** "until Mon 22 March, 09:00". */
+export const formatEnd = (zone: string, until: number): string =>
+  `until ${Number.isFinite(until) ? longTime(zone, until) : "further notice"}`;
+
 /** Returns "New York" for America/New_York. */
 export const zoneCity = (zone: string): string =>
   (zone.split("/").at(-1) ?? zone).replaceAll("_", " ");

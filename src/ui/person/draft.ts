@@ -1,6 +1,8 @@
 /** Converts between the person form and a person definition. */
 
+import { DAY_MS } from "#lib/time-units.ts";
 import { durationMs } from "../components/format.ts";
+import { beginOf, type Calendar, endOf } from "../oncall/calendar.ts";
 import type { ContactMethod, Person, Rota, Shift } from "../oncall/responses.ts";
 import { type Days, daysOf, daysText } from "../oncall/time-off.ts";
 import { browserZone } from "../oncall/zone.ts";
@@ -70,12 +72,28 @@ export interface PersonShift extends Shift {
   readonly follower: string;
 }
 
-/** Returns a person's current and upcoming shifts in all rotas. */
-export function shiftsOf(rotas: readonly Rota[], who: string, now: number): readonly PersonShift[] {
+/**
+ * The API truncates the last shift at the end of the requested range. So request as much as it
+ * allows, and list only the shifts that start within the calendar.
+ */
+export const LOADED_MS = 100 * DAY_MS;
+
+/** Returns a person's current and upcoming shifts. An end beyond `LOADED_MS` is Infinity. */
+export function shiftsOf(
+  rotas: readonly Rota[],
+  who: string,
+  calendar: Calendar,
+): readonly PersonShift[] {
   return rotas
     .flatMap(({ id, turns }) =>
       turns.map((shift, at) => ({ ...shift, in: id, follower: turns[at + 1]?.who ?? "" })),
     )
-    .filter((shift) => shift.who === who && shift.until > now && shift.rota === shift.in)
+    .filter((shift) => shift.who === who && shift.rota === shift.in)
+    .filter(({ from, until }) => until > calendar.now && from < endOf(calendar))
+    .map((shift) =>
+      shift.until < beginOf(calendar) + LOADED_MS
+        ? shift
+        : { ...shift, until: Number.POSITIVE_INFINITY },
+    )
     .toSorted((a, b) => a.from - b.from);
 }

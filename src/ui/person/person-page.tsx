@@ -18,11 +18,19 @@ import { FieldError } from "../oncall/forms/field-error.tsx";
 import { useSaving } from "../oncall/forms/use-saving.ts";
 import { Problems } from "../oncall/problems.tsx";
 import { loadOnCall, type OnCall, type Person } from "../oncall/responses.ts";
-import { browserZone, clockIn, longTime, zoneCity } from "../oncall/zone.ts";
+import { browserZone, clockIn, formatEnd, zoneCity } from "../oncall/zone.ts";
 import { optionOf, useOnCallHandlers } from "../rota/referring-handlers.tsx";
 import { ZoneField } from "../rota/rota-form.tsx";
 import { ContactMethods } from "./contact-methods.tsx";
-import { type Draft, definitionOf, draftOf, idFor, type PersonShift, shiftsOf } from "./draft.ts";
+import {
+  type Draft,
+  definitionOf,
+  draftOf,
+  idFor,
+  LOADED_MS,
+  type PersonShift,
+  shiftsOf,
+} from "./draft.ts";
 import { NotificationTimeline } from "./notification-timeline.tsx";
 import { TimeOff } from "./time-off.tsx";
 import { UpcomingShifts } from "./upcoming-shifts.tsx";
@@ -33,10 +41,10 @@ const EVERY_MS = 10_000;
 /** `?id=` selects the person. If it is missing or unknown, the page creates a person. */
 export function PersonPage({ route }: { route: Route }) {
   const id = route.query.get("id") ?? "";
-  const { from, until } = spanNow();
+  const from = beginOf(calendarOf(browserZone(), Date.now()));
   const polled = usePolled(
-    `oncall ${from}`,
-    (signal) => loadOnCall({ from, until }, signal),
+    `shifts ${from}`,
+    (signal) => loadOnCall({ from, until: from + LOADED_MS }, signal),
     EVERY_MS,
   );
   const { data, at, refresh } = polled;
@@ -63,11 +71,6 @@ export function PersonPage({ route }: { route: Route }) {
       )}
     </section>
   );
-}
-
-function spanNow(): { readonly from: number; readonly until: number } {
-  const calendar = calendarOf(browserZone(), Date.now());
-  return { from: beginOf(calendar), until: endOf(calendar) };
 }
 
 interface Props {
@@ -108,7 +111,11 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
   const path = `/people/${encodePart(definition.id)}`;
   const id = base?.id ?? "";
   const tests = useTests(id);
-  const turns = shiftsOf(data.rotas, id, at);
+  const calendar = calendarOf(browserZone(), at);
+  const turns = shiftsOf(data.rotas, id, calendar);
+  const problems = data.problems.filter(
+    ({ who, from }) => who === id && Date.parse(from) < endOf(calendar),
+  );
   const whyNoTest = id === "" || isChanged ? "Save your changes before you send a test" : "";
 
   return (
@@ -161,7 +168,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
           keep={() => saving.save(definition, base, true)}
         />
       )}
-      <Problems problems={data.problems.filter((one) => one.who === id)} zone={browserZone()} />
+      <Problems problems={problems} zone={browserZone()} />
       <NotificationTimeline ways={draft.ways} tests={tests.of} nextMs={useNextMs(data, id)} />
       <fieldset class="whole narrow" disabled={!canEdit}>
         <p class="person-words">
@@ -221,7 +228,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
 function formatStatus({ zone }: Person, shift: PersonShift | undefined, now: number): string {
   const there = `Local time: ${clockIn(zone, now)} (${zoneCity(zone)}).`;
   if (shift === undefined || shift.from > now) return there;
-  return `${there} On call for ${escapeHidden(shift.in)} until ${longTime(browserZone(), shift.until)}.`;
+  return `${there} On call for ${escapeHidden(shift.in)} ${formatEnd(browserZone(), shift.until)}.`;
 }
 
 /** Returns the shortest escalation delay among the person's rotas. */

@@ -3,7 +3,7 @@
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { nameOf, type Person } from "../oncall/responses.ts";
-import { browserZone, longTime } from "../oncall/zone.ts";
+import { browserZone, formatEnd, longTime } from "../oncall/zone.ts";
 import type { PersonShift } from "./draft.ts";
 
 const SHOWN_MAX = 6;
@@ -11,7 +11,6 @@ const SHOWN_MAX = 6;
 interface Props {
   readonly turns: readonly PersonShift[];
   readonly people: readonly Person[];
-
   readonly now: number;
   readonly canEdit: boolean;
 }
@@ -27,8 +26,8 @@ export function UpcomingShifts({ turns, people, now, canEdit }: Props) {
           <li key={`${shift.in} ${shift.from}`}>
             <Name>{shift.in}</Name>
             <span class="when">
-              {shift.from <= now ? "now" : longTime(zone, shift.from)}, until{" "}
-              {longTime(zone, shift.until)}
+              {shift.from <= now ? "now" : longTime(zone, shift.from)},{" "}
+              {formatEnd(zone, shift.until)}
             </span>
             <span class="pale">
               {shift.instead !== "" &&

@@ -13,6 +13,8 @@ export interface Run {
   readonly points: number;
   readonly alerts: number;
   readonly errors: number;
+  /** Each member receives different points, as with Kafka. */
+  readonly partitioned?: boolean;
 }
 
 /** One member's response. In a list, the member that served the request comes first. */
@@ -46,12 +48,16 @@ export function summarizeRuns(id: string, members: readonly MemberRuns[]): Clust
   const sum = (key: "points" | "alerts" | "errors"): number =>
     runs.reduce((all, run) => all + run[key], 0);
   const unresponsive = members.filter(({ answered }) => !answered).map((one) => one["api-address"]);
+  // Members normally evaluate the same points and raise the same alerts.
+  const alerts = runs.some(({ partitioned }) => partitioned)
+    ? sum("alerts")
+    : Math.max(0, ...runs.map((run) => run.alerts));
   const [only] = runs;
   const isAlone = runs.length === 1 && only?.cluster === false;
   return {
     isKnown: members.length > 0,
     points: sum("points"),
-    alerts: sum("alerts"),
+    alerts,
     errors: sum("errors"),
     unresponsive,
     on: runs.filter(({ executing }) => executing).map(({ member }) => member),

@@ -157,6 +157,18 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     await page.close();
   });
 
+  test("advice about the configuration is shown below the alerts, and not as an error", async () => {
+    const options = { url: `http://127.0.0.1:${world?.receiver.port}/takes` };
+    await api("/alerts/topics/kapacitor/handlers", { id: "ops", kind: "post", options });
+    const { page } = await openPage(browser, url);
+    await page.goto(`${url}/`);
+    const tip = await page.getByText("all health alerts go to the same receiver").boundingBox();
+    const row = await page.locator(".event").last().boundingBox();
+    expect(tip?.y).toBeGreaterThan(row?.y ?? Number.NaN);
+    expect(await page.locator(".fault", { hasText: "same receiver" }).count()).toBe(0);
+    await page.close();
+  });
+
   test("an orphaned alert can be resolved from its details", async () => {
     await api("/tasks", {
       id: "tape",

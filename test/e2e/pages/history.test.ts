@@ -113,6 +113,20 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await page.close();
   });
 
+  test("after a restart, only handlers that have never sent anything are idle", async () => {
+    const options = { path: join(directory, "new.log") };
+    await api("POST", "/alerts/topics/disk/handlers", { id: "added", kind: "log", options });
+    expect(await api("GET", "/alerts/health")).not.toContain('"ok"');
+    const { page, faults } = await openPage(browser, daemon.url);
+    await page.goto(`${daemon.url}/#handlers`);
+    const row = (id: string) =>
+      page.locator(".handlers li", { has: page.getByText(id, { exact: true }) });
+    await row("file").getByText("healthy").waitFor();
+    await row("added").getByText("idle").waitFor();
+    expect(faults).toEqual([]);
+    await page.close();
+  });
+
   test("the History page counts alerts, lists the noisiest, and manages marks", async () => {
     const { page, faults } = await openPage(browser, daemon.url, { colorScheme: "dark" });
     await page.goto(`${daemon.url}/`);
@@ -140,7 +154,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await page.getByRole("radio", { name: "day" }).check();
     await page.getByRole("heading", { name: "4 alerts in 1 day" }).waitFor();
 
-    await page.getByLabel("Filter").fill("topic:disk DB2");
+    await page.getByLabel("Filter").fill("topic:disk host=~d.2 level!=INFO DB2");
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "1 alert in 1 day" }).waitFor();
     await until("other alerts are gone", async () => {

@@ -176,6 +176,21 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.close();
   });
 
+  test("a person's last listed shift ends at its handoff, even beyond the four weeks", async () => {
+    for (const id of ["eve", "finn"]) await api("PUT", `/people/${id}`, { zone: "UTC" });
+    const rota = { zone: "UTC", people: ["eve", "finn"] };
+    await api("PUT", "/rotas/long", { ...rota, turn: "every 6 weeks, thursday 09:00" });
+    const { page } = await openPage(browser, url, { timezoneId: "UTC" });
+    await page.goto(`${url}/#person?id=eve`);
+    expect(await page.locator(".own-turns .when").last().textContent()).toMatch(
+      /until Thu .*, 09:00$/,
+    );
+    // The only person of a rota is on call indefinitely.
+    await page.goto(`${url}/#person?id=dana`);
+    await page.locator(".own-turns").getByText("now, until further notice").waitFor();
+    await page.close();
+  });
+
   test("a person cannot be deleted until their rota is", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#person?id=dana`);

@@ -99,6 +99,7 @@ const clusterTasks: HttpServices["clusterTasks"] = {
   members: () => [],
   showOf: async () => undefined,
   endpointOf: async () => undefined,
+  isDivided: () => true,
   runsEverywhere: async () => [{ member: { id: A, address: "a:9092" }, runs: [run] }],
 };
 

@@ -168,6 +168,14 @@ describe("tasks of all members", () => {
     expect(members.flatMap(({ tasks }) => tasks.map(({ id }) => id))).toEqual(["mine"]);
   });
 
+  test("flag a task as partitioned only if the members share its input", async () => {
+    const { other } = await opened();
+    const path = "/cluster/tasks?task=a";
+    expect((await call(other, "GET", path)).text).not.toContain("partitioned");
+    other.clusterTasks.isDivided = () => true;
+    expect((await call(other, "GET", path)).text).toContain('"partitioned":true');
+  });
+
   test("name the member that does not say", async () => {
     const { cluster } = await opened();
     cluster.at(2).member.answerers.set("ask-tasks", () => Promise.reject(new Error("unknown")));

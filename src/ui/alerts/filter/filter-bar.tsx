@@ -3,10 +3,17 @@
 import type { RefObject } from "preact";
 import type { Alert } from "../alert.ts";
 import { groupKeys } from "../alert.ts";
+import { NO_GROUPING } from "../listing.ts";
 import { FilterField } from "./filter-field.tsx";
 
 /** The number of tags that are offered under "Group by". */
 const GROUPS = 2;
+
+const LABELS = new Map([
+  ["", "similarity"],
+  ["who", "assignee"],
+  [NO_GROUPING, "none"],
+]);
 
 interface Props {
   readonly filter: string;
@@ -20,7 +27,7 @@ interface Props {
 }
 
 export function FilterBar({ filter, by, firing, all, found, field, change }: Props) {
-  const names = ["", "topic", ...groupKeys(firing, GROUPS), "who"];
+  const names = ["", "topic", ...groupKeys(firing, GROUPS), "who", NO_GROUPING];
   return (
     <search class="finder">
       <FilterField
@@ -37,7 +44,7 @@ export function FilterBar({ filter, by, firing, all, found, field, change }: Pro
               checked={by === name}
               onChange={() => change({ by: name })}
             />
-            <span>{name === "" ? "none" : name === "who" ? "assignee" : name}</span>
+            <span>{LABELS.get(name) ?? name}</span>
           </label>
         ))}
       </fieldset>

@@ -1,25 +1,23 @@
 /**
- * The filter syntax of the alert list, such as `topic:disk dc=eu critical text`. All terms must
+ * The filter syntax of the alert list, such as `topic=disk host=~web.* critical text`. All terms must
  * match. A value that no alert has exactly is treated as a prefix.
  */
 
 import { isUnacknowledged } from "../../acks/ack-format.ts";
-import type { Alert } from "../alert.ts";
-import { propertyOf } from "../alert.ts";
 
-/** Matches unacknowledged alerts. */
-export const NOBODY = "nobody";
+import { matcherValue } from "../../silences/draft.ts";
+import { type Alert, propertyOf } from "../alert.ts";
+import { compileMatcher, parseFilterMatcher, splitTerms, unquote } from "./matcher.ts";
+
+const UNACKNOWLEDGED = "unacknowledged";
+/** `nobody` is the keyword of earlier releases, and may be in bookmarked URLs. */
+const UNACKNOWLEDGED_KEYWORDS = [UNACKNOWLEDGED, "nobody"];
 
 type Predicate = (alert: Alert) => boolean;
 
 export function compileFilter(text: string, alerts: readonly Alert[]): Predicate {
   const tests = splitTerms(text).map((word) => compileTerm(word, alerts));
   return (alert) => tests.every((test) => test(alert));
-}
-
-/** Splits a filter into terms. Values with spaces are quoted: `host="a b"`. */
-export function splitTerms(text: string): readonly string[] {
-  return text.match(/(?:"[^"]*"|[^\s"])+|"/g) ?? [];
 }
 
 /** Adds the term to the filter, or removes it if it is already there. */
@@ -31,23 +29,31 @@ export function toggleTerm(filter: string, word: string): string {
 
 /** Returns a filter term that matches exactly this value. */
 export function termFor(name: string, value: string): string {
-  return `${name}=${/[\s"]/.test(value) ? `"${value.replaceAll('"', "")}"` : value}`;
+  // After `=`, a leading tilde would start a regex.
+  const operator = value.startsWith("~") ? ":" : "=";
+  return `${name}${operator}${/[\s"]/.test(value) ? `"${value.replaceAll('"', "")}"` : value}`;
 }
 
 function compileTerm(word: string, alerts: readonly Alert[]): Predicate {
-  const [, name, how, given] = /^([^\s=!:"]+)(!=|=|:)(.*)$/s.exec(word) ?? [];
-  if (name === undefined || given === undefined) {
-    const plain = word.replaceAll('"', "").toLowerCase();
+  const matcher = parseFilterMatcher(word);
+  if (matcher === undefined) {
+    const plain = unquote(word).toLowerCase();
     return (alert) =>
       alert.level.toLowerCase() === plain ||
-      (plain === NOBODY && isUnacknowledged(alert)) ||
+      (UNACKNOWLEDGED_KEYWORDS.includes(plain) && isUnacknowledged(alert)) ||
       alert.title.toLowerCase().includes(plain) ||
       alert.id.toLowerCase().includes(plain);
   }
-  const value = given.replaceAll('"', "");
-  const isWhole = alerts.some((alert) => propertyOf(alert, name) === value);
-  const holds = (found: string): boolean => (isWhole ? found === value : found.startsWith(value));
-  return (alert) => holds(propertyOf(alert, name)) === (how !== "!=");
+  const { name, value, isRegex, isEqual } = matcher;
+  const read = (alert: Alert): string =>
+    name === "level" ? alert.level : matcherValue(alert, name);
+  const isExact = compileMatcher({ ...matcher, isEqual: true });
+  if (isRegex || alerts.some((alert) => isExact(read(alert)))) {
+    const matches = compileMatcher(matcher);
+    return (alert) => matches(read(alert));
+  }
+  const prefix = name === "level" ? value.toUpperCase() : value;
+  return (alert) => read(alert).startsWith(prefix) === isEqual;
 }
 
 export interface Suggestion {
@@ -72,7 +78,10 @@ export function suggestionsFor(
     const who = alert.acknowledged === null ? [] : ["who"];
     const names = new Set(["topic", ...who, ...Object.keys(alert.tags ?? {})]);
     const words = [...names].map((name) => termFor(name, propertyOf(alert, name)));
-    const states = [alert.level.toLowerCase(), ...(isUnacknowledged(alert) ? [NOBODY] : [])];
+    const states = [
+      alert.level.toLowerCase(),
+      ...(isUnacknowledged(alert) ? [UNACKNOWLEDGED] : []),
+    ];
     for (const word of [...states, ...words]) {
       counts.set(word, (counts.get(word) ?? 0) + 1);
     }
