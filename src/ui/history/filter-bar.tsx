@@ -44,7 +44,7 @@ export function HistoryFilterBar({ route, span, now }: Props) {
           class="field"
           type="search"
           aria-label="Filter"
-          placeholder="topic=disk host=~db.* critical"
+          placeholder="Filter, such as host=~web.* critical"
           autoComplete="off"
           spellcheck={false}
           value={typed}

@@ -77,8 +77,8 @@ export function NotifySwitch() {
   };
   return (
     <label class="check">
-      <input type="checkbox" checked={isOn} onChange={change} />
-      Show browser notifications for new critical alerts while this tab is in the background
+      <input type="checkbox" checked={isOn} onChange={change} /> Show browser notifications for new
+      critical alerts while this tab is in the background
     </label>
   );
 }

@@ -25,8 +25,7 @@ export function People({ data: { rotas, people, problems }, calendar, canEdit }:
       <h2 class="part">
         People{" "}
         <span class="pale">
-          On-call hours in these four weeks. The dark part is nights and weekends in each person’s
-          time zone.
+          On-call hours in these four weeks. Nights and weekends are dark and in parentheses.
         </span>
       </h2>
       <ul class="lines load">

@@ -122,7 +122,7 @@ function HoursField({ hours, setHours, zone }: HoursProps) {
           spellcheck={false}
           onInput={({ currentTarget }) => setHours(currentTarget.value)}
         />
-        <span class="aside">{zone}</span>
+        <span class="aside">Time zone: {zone}</span>
       </label>
     );
   }
@@ -162,7 +162,7 @@ function HoursField({ hours, setHours, zone }: HoursProps) {
       </fieldset>
       {time("from", simple.from)}
       {time("until", simple.until)}
-      <span class="aside">{zone}</span>
+      <span class="aside">Time zone: {zone}</span>
     </>
   );
 }

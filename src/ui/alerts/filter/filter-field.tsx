@@ -47,7 +47,7 @@ export function FilterField({ value, alerts, found, field, onChange }: Props) {
         id={`${id}-field`}
         ref={field}
         value={value}
-        placeholder="topic=disk host=~web.* critical unacknowledged"
+        placeholder="Filter, such as host=~web.* critical"
         autoComplete="off"
         spellcheck={false}
         role="combobox"
