@@ -172,7 +172,8 @@ export function Facts({ alert, details, past }: FactsProps) {
           <dd>
             <a class="link" href={linkTo("task", { id: past.task })}>
               <Name>{past.task}</Name>
-            </a>{" "}
+            </a>
+            {" · "}
             <a class="link" href={linkTo("editor", { id: past.task })}>
               Edit rule
             </a>
