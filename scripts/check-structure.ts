@@ -39,23 +39,24 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   model: ["lib"],
   template: ["lib"],
   tick: LOWER,
-  alert: [...LOWER, "template", "tick", "delivery", "oncall"],
+  alert: [...LOWER, "template", "tick"],
+  oncall: [...LOWER, "template", "tick", "alert"],
   delivery: [...LOWER, "template", "tick", "alert", "oncall", "storage", "cluster"],
-  oncall: [...LOWER, "template", "tick", "alert", "delivery"],
   engine: [...LOWER, "template", "tick", "alert"],
   ...Object.fromEntries(
     BASE.map((room) => [room, [...LOWER, ...CORE.map((core) => `type:${core}`)]]),
   ),
   ...Object.fromEntries(RIM.map((room) => [room, [...CORE, ...BASE]])),
-  cluster: [...CORE, ...BASE, "health"],
-  tasks: [...CORE, ...BASE, "ingest/alertmanager.ts"],
+  cluster: ["lib", "storage"],
+  tasks: [...CORE, ...BASE, "cluster"],
   ingest: [...CORE, ...BASE, "tasks"],
-  health: [...CORE, ...BASE, "cluster", "tasks", "daemon/process/free-memory.ts"],
+  health: [...CORE, ...BASE, "cluster", "tasks", "auth"],
+  migration: [...CORE, ...BASE, "cluster", "tasks", "auth"],
   // The look of the pages.
   manual: ["ui"],
   http: [...CORE, ...BASE, ...RIM, "lazy:manual", ...LOOK],
   ui: ["lib", ...SHARED_WITH_PAGES],
-  daemon: [...CORE, ...BASE, ...RIM, "http"],
+  daemon: [...CORE, ...BASE, ...RIM, "migration", "http"],
   cli: [
     ...LOWER,
     "config",
@@ -72,6 +73,19 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   main: ["lib", "cli", "lazy:cli", "lazy:daemon"],
 };
 
+/** Folders and single files that may import more than the rest of their module. */
+const MAY_ALSO_IMPORT: Readonly<Record<string, readonly string[]>> = {
+  "alert/replication/": ["storage", "cluster"],
+  // These imports point the wrong way. Do not add to them.
+  "alert/group-policy.ts": ["delivery"],
+  "alert/handler.ts": ["type:oncall"],
+  "alert/history/timeline.ts": ["delivery"],
+  "alert/ports.ts": ["type:delivery"],
+  "alert/synthetic-recovery.ts": ["delivery"],
+  "oncall/notifications/people-handlers.ts": ["delivery"],
+  "oncall/oncall-handlers.ts": ["delivery"],
+};
+
 /** Folders whose `registry.ts` must import every other file. */
 const REGISTRIES = [
   "src/engine/nodes",
@@ -80,7 +94,7 @@ const REGISTRIES = [
   "src/http/resources",
   "src/cli/commands",
   "src/cluster/messages",
-  "src/cluster/calls",
+
   "src/storage/kinds",
 ];
 
@@ -91,7 +105,7 @@ interface Ban {
 }
 
 const inCore = (file: string): boolean =>
-  CORE.some((room) => file.startsWith(`src/${room}/`)) ||
+  (CORE.some((room) => file.startsWith(`src/${room}/`)) && !file.includes("/replication/")) ||
   file.startsWith("src/cluster/swim/") ||
   file.startsWith("src/cluster/messages/");
 const givesTime = (file: string): boolean => file === "src/daemon/process/system.ts";
@@ -176,7 +190,10 @@ const targetOf = (file: string, path: string): string =>
 function checkImports(file: string, imports: readonly Import[]): Set<string> {
   const from = roomOf(file);
   const isShared = SHARED_WITH_PAGES.includes(file.slice("src/".length));
-  const allowed = MAY_IMPORT[isShared ? "ui" : from];
+  const extra = Object.entries(MAY_ALSO_IMPORT).flatMap(([prefix, modules]) =>
+    file.startsWith(`src/${prefix}`) ? modules : [],
+  );
+  const allowed = MAY_IMPORT[isShared ? "ui" : from]?.concat(extra);
   if (allowed === undefined) {
     findings.push(
       `${file}: room "${from}" is not on the map (scripts/check-structure.ts, style rule of rooms)`,
@@ -234,6 +251,17 @@ function checkRegistry(folder: string, imported: ReadonlySet<string>): void {
     const path = join(folder, entry.name);
     if (!entry.isFile() || path === registry || imported.has(path)) continue;
     findings.push(`${path}: missing from ${registry}`);
+  }
+}
+
+/** Every file that defines an RPC call must be imported by the list of all calls. */
+function checkRpcCalls(): void {
+  const list = "src/daemon/cluster/rpc-calls.ts";
+  const imports = importsOf(list, readFileSync(list, "utf8"));
+  const listed = new Set(imports.map(({ path }) => targetOf(list, path)));
+  for (const file of new Bun.Glob("src/**/calls/*.ts").scanSync()) {
+    const isCall = /^\/\*\*[\s*]*`[a-z-]+`:/.test(readFileSync(file, "utf8"));
+    if (isCall && !listed.has(file)) findings.push(`${file}: missing from ${list}`);
   }
 }
 
@@ -305,6 +333,7 @@ export function tidy(write: boolean): { findings: readonly string[]; remarks: re
     checkShape(file, text);
   }
   for (const folder of REGISTRIES) checkRegistry(folder, imported);
+  checkRpcCalls();
   checkMap();
   checkNames();
   redraw(arrows, write);

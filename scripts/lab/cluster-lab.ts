@@ -8,8 +8,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { score } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { score } from "#delivery/ownership/owners/ranking.ts";
 import {
   type CommandResult,
   cli,

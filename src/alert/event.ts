@@ -92,9 +92,6 @@ export interface EventState {
   readonly incident?: Incident;
 }
 
-/** Stamps of the hybrid clock in a millisecond. */
-export const STAMPS_PER_MS = 1024;
-
 /** True for events of an alert node with `.noRecoveries()`. Aggregates have no task. */
 export function hasNoRecoveries({ recoverable, taskName }: AlertEvent): boolean {
   return !recoverable && taskName !== "";

@@ -72,3 +72,6 @@ export const JOIN_TOKENS_MAX = 1_000;
 
 /** Maximum number of task and handler names that a member reports to the doctor. */
 export const INVENTORY_MAX = 2_000;
+
+/** Maximum number of cached rankings. The cache is cleared when it is full. */
+export const RANKINGS_CACHED_MAX = 20_000;

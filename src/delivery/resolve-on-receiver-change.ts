@@ -5,7 +5,7 @@
  * The end goes to the receiver alone, past the topic, where the alert goes on. One member does this, once.
  */
 
-import { type AlertEvent, type EventState, STAMPS_PER_MS } from "#alert/event.ts";
+import type { AlertEvent, EventState } from "#alert/event.ts";
 import type { CheckedHandler } from "#alert/handler-kinds.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import {
@@ -22,6 +22,7 @@ import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { Log } from "#lib/log.ts";
 import { NS_PER_MS, type Time } from "#lib/time.ts";
 import type { ActiveHandler } from "./active-handler.ts";

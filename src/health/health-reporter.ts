@@ -5,11 +5,11 @@
  * owner compares them with what the topic knows, and raises what is new or over. A quiet cluster sends nothing.
  */
 
-import { reportTroubles } from "#cluster/calls/report-troubles.ts";
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
+import { reportTroubles } from "./calls/report-troubles.ts";
 import { type BoardChange, type RaisedTrouble, TroubleBoard } from "./health-aggregator.ts";
 import { TROUBLES_MAX, type Trouble } from "./health-issue.ts";
 

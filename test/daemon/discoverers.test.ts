@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadConfig } from "#config/load.ts";
 import { checkSource } from "#daemon/adapters/check-source.ts";
-import { discovererOf } from "#daemon/discoverers.ts";
+import { discovererOf } from "#daemon/inputs/discoverers.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { DiscoveryMock } from "#test/support/cloud/discovery-mock.ts";
 

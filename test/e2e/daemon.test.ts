@@ -52,7 +52,7 @@ function defineCpu(member: Member, path: string, url: string): void {
 describe("the daemon", () => {
   test("goes on where the original stopped, on its database", async () => {
     const path = directory();
-    const packed = join(import.meta.dir, "../daemon/original/1.5.db.gz");
+    const packed = join(import.meta.dir, "../migration/original/1.5.db.gz");
     writeFileSync(join(path, "kapacitor.db"), Bun.gunzipSync(readFileSync(packed)));
     const member = await open(path);
     const tasks = mustRun("kapacitor", "-url", member.url, "list", "tasks");

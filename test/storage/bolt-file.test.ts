@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { type BoltBucket, BoltError, openBolt } from "#storage/bolt-file.ts";
 import fc from "#test/support/fc.ts";
 
-const packed = await Bun.file(`${import.meta.dir}/../daemon/original/1.7.db.gz`).bytes();
+const packed = await Bun.file(`${import.meta.dir}/../migration/original/1.7.db.gz`).bytes();
 const whole = Bun.gunzipSync(packed);
 
 function pairsOf(bucket: BoltBucket): number {

@@ -3,8 +3,6 @@
  * network, each with its own store and a fake engine.
  */
 
-import { TaskReplication } from "#cluster/replication/task-replication.ts";
-import { TaskRunners } from "#cluster/replication/task-runners.ts";
 import type { HttpServices } from "#http/services.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
@@ -12,6 +10,8 @@ import { SeededRandom } from "#lib/random.ts";
 import { MemoryStore } from "#storage/memory.ts";
 import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
+import { TaskReplication } from "#tasks/cluster/task-replication.ts";
+import { TaskRunners } from "#tasks/cluster/task-runners.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
 import { type FakeMember, FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";

@@ -3,7 +3,7 @@
 import { type Field, type FieldShape, type Fields, valuesOf } from "#config/field.ts";
 import { declaredGlobals, declaredSections } from "#config/load.ts";
 import type { Section } from "#config/section.ts";
-import { DISCOVERY_SECTIONS } from "#daemon/discovery-sections.ts";
+import { DISCOVERY_SECTIONS } from "#daemon/inputs/discovery-sections.ts";
 import { liveKeys } from "#daemon/live-settings.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { formatGoDuration } from "#lib/duration.ts";

@@ -1,28 +1,31 @@
 /** Draws the tables of messages and calls between members, from the registries and the headers of their files. */
 
 import { readFileSync } from "node:fs";
-import { CALLS } from "#cluster/calls/registry.ts";
 import { messages } from "#cluster/messages/registry.ts";
+import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { STORED_KINDS } from "#daemon/start/base.ts";
 import { code, table } from "./markdown.ts";
 
 export function recordTable(): string {
-  return listed(messages.map(({ kind }) => ({ name: kind, folder: "messages" })));
+  return purposeTable(messages.map(({ kind }) => [kind, `src/cluster/messages/${kind}.ts`]));
 }
 
 export function callTable(): string {
-  return listed(CALLS.map(({ name }) => ({ name, folder: "calls" })));
+  // Each feature defines its calls in a folder of its own, in files named after them.
+  const files = [...new Bun.Glob("src/**/calls/*.ts").scanSync()];
+  return purposeTable(
+    CALLS.map(({ name }) => {
+      const file = files.find((path) => path.endsWith(`/${name}.ts`));
+      if (file === undefined) throw new Error(`RPC call ${name}: no file calls/${name}.ts`);
+      return [name, file];
+    }),
+  );
 }
 
-interface Listed {
-  readonly name: string;
-  readonly folder: string;
-}
-
-function listed(entries: readonly Listed[]): string {
+function purposeTable(entries: readonly (readonly [name: string, file: string])[]): string {
   return table(
     ["Name", "Purpose"],
-    entries.map(({ name, folder }) => [code(name), saidBy(`src/cluster/${folder}/${name}.ts`)]),
+    entries.map(([name, file]) => [code(name), saidBy(file)]),
   );
 }
 

@@ -5,13 +5,13 @@
  * handed to whoever replicates. A change of another member takes the same way through `apply`.
  */
 
-import { ClockJumpDetector } from "#delivery/escalation/clock-jump.ts";
 import { type Cancel, type Clock, every, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { compareTime } from "#lib/time.ts";
 import { uuid4 } from "#lib/uuid.ts";
+import { ClockJumpDetector } from "../clock-jump.ts";
 import { SILENCES_CLOCK_MS, SILENCES_MAX, SILENCES_SWEEP_MS } from "../limits.ts";
 import type { RecordStore, SilenceDefinitions, SilenceEdit } from "../ports.ts";
 import { RecordEdits } from "./record-edits.ts";

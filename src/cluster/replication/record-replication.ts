@@ -8,7 +8,6 @@
  * never collide.
  */
 
-import { digestOf } from "#delivery/ownership/owners/ranking.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
@@ -20,6 +19,7 @@ import type {
   WireRecords,
 } from "../calls/payloads/record-payloads.ts";
 import { aheadMs } from "../clock-difference.ts";
+import { digestOf } from "../placement/ranking.ts";
 import type { ClusterView, MemberId, Rpc } from "../ports.ts";
 import type { Call } from "../rpc/define-call.ts";
 import { isUnknownCall } from "../rpc/rpc-error.ts";

@@ -1,28 +1,11 @@
 /** Storage tables for replication: versioned definitions, and the cluster that they belong to. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
 import { jsonCodec, type TableCodec } from "#storage/store.ts";
 import { encodeDefinition, type Fields } from "../calls/payloads/definition-payloads.ts";
-import { encodeHandler, readHandler } from "../calls/payloads/handler-payloads.ts";
 import { readShared } from "../calls/payloads/shared-payloads.ts";
-import { readTask, type TaskFields } from "../calls/payloads/task-payloads.ts";
 import { decodePayload, encodePayload } from "../rpc/codec.ts";
 import { wireCount, wireRecord, wireText } from "../rpc/define-call.ts";
 import type { Definition } from "./definitions/definition-table.ts";
-
-/** Keyed by `handlerKey`. Large integers in options are stored exactly. */
-export const handlerDefinitions: TableCodec<Definition<HandlerSpec>> = definitionKind(
-  "handler_definitions",
-  encodeHandler,
-  readHandler,
-);
-
-/** Keyed by `task/ID` or `template/ID`. Large integers in vars are stored exactly. */
-export const taskDefinitions: TableCodec<Definition<TaskFields>> = definitionKind(
-  "task_definitions",
-  encodeDefinition,
-  readTask,
-);
 
 /** Keyed by `KIND/ID`. Holds every kind declared with `lib/shared-records.ts`. */
 export const sharedRecords: TableCodec<Definition<Fields>> = definitionKind(
@@ -31,7 +14,7 @@ export const sharedRecords: TableCodec<Definition<Fields>> = definitionKind(
   readShared,
 );
 
-function definitionKind<V>(
+export function definitionKind<V>(
   name: string,
   encode: (definition: Definition<V>) => unknown,
   read: (input: unknown) => Definition<V>,
@@ -58,11 +41,9 @@ export interface ReplicationState {
 /** Key of the only row in a replication state table. */
 export const REPLICATION_STATE = "state";
 
-export const handlerState = stateKind("handler_replication");
-export const taskState = stateKind("task_replication");
 export const sharedState = stateKind("shared_replication");
 
-function stateKind(name: string): TableCodec<ReplicationState> {
+export function stateKind(name: string): TableCodec<ReplicationState> {
   return jsonCodec(name, (input) => {
     const raw = wireRecord(input, "replication state");
     return {
@@ -72,12 +53,3 @@ function stateKind(name: string): TableCodec<ReplicationState> {
     };
   });
 }
-
-export const REPLICATION_KINDS = [
-  handlerDefinitions,
-  handlerState,
-  taskDefinitions,
-  taskState,
-  sharedRecords,
-  sharedState,
-] as const;

@@ -1,7 +1,7 @@
 /**
  * Defines an RPC call: its wire number, its name and the validation of its payloads.
  *
- * Each call has a file in `cluster/calls/` and an entry in `cluster/calls/registry.ts`. Payloads
+ * Each call has a file in `cluster/calls/` and an entry in `daemon/cluster/rpc-calls.ts`. Payloads
  * are plain JSON data, so they need no encoder, but incoming payloads must be validated.
  */
 

@@ -3,8 +3,8 @@
 import type { RequestContext } from "#clients/cloud/request.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { discovererOf } from "../discoverers.ts";
-import { DISCOVERY_SECTIONS } from "../discovery-sections.ts";
+import { discovererOf } from "../inputs/discoverers.ts";
+import { DISCOVERY_SECTIONS } from "../inputs/discovery-sections.ts";
 import { kubernetesOf, swarmOf } from "./cloud-access.ts";
 import { prometheusChecks } from "./prometheus-queries.ts";
 

@@ -5,13 +5,10 @@
  * left none: it forgets which cluster it was of, and keeps what it holds.
  */
 
-import {
-  handlerState,
-  REPLICATION_STATE,
-  sharedState,
-  taskState,
-} from "#cluster/replication/tables.ts";
+import { REPLICATION_STATE, sharedState } from "#cluster/replication/tables.ts";
+import { handlerState } from "#delivery/replication/tables.ts";
 import { remove, type Store } from "#storage/store.ts";
+import { taskState } from "#tasks/cluster/tables.ts";
 
 export async function forgetCluster(store: Store): Promise<void> {
   const kinds = [handlerState, taskState, sharedState].filter((kind) =>

@@ -14,12 +14,12 @@ import { kafkaSasl } from "#handlers/kinds/kafka-sasl.ts";
 import { SectionReader } from "#handlers/options/section-reader.ts";
 import { tlsFiles } from "#handlers/options/tls-file-names.ts";
 import type { Statistic } from "#http/services.ts";
+import { type InputProblem, InputProblems } from "#ingest/input-problems.ts";
 import { type PartitionProgress, PartitionReader } from "#ingest/kafka/partition-reader.ts";
+import { messageFormat } from "#ingest/messages/message-format.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { type InputProblem, InputProblems } from "./input-problems.ts";
-import { messageFormat } from "./message-format.ts";
 
 export interface KafkaInputParts {
   readonly clock: Clock;

@@ -4,12 +4,12 @@ import { MqttSubscription } from "#clients/mqtt-subscription.ts";
 import type { MqttInputConfig } from "#config/sections/inputs.ts";
 import type { DividedEngine } from "#engine/ports.ts";
 import { Batches } from "#ingest/batches.ts";
+import { type InputProblem, InputProblems } from "#ingest/input-problems.ts";
 import { MQTT_MESSAGE_BYTES_MAX, MQTT_WRITE_BYTES } from "#ingest/limits.ts";
 import { type Message, messageWriter } from "#ingest/messages/message-chunks.ts";
+import { messageFormat } from "#ingest/messages/message-format.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import { type InputProblem, InputProblems } from "./input-problems.ts";
-import { messageFormat } from "./message-format.ts";
 
 /** Messages of one write, how many writes may wait, and how long a message waits for others, ms. */
 const [MESSAGES, PENDING, WAIT_MS] = [1_000, 10, 100];

@@ -11,12 +11,12 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { DividedEngine } from "#engine/ports.ts";
 import type { Statistic } from "#http/services.ts";
 import { GraphiteTemplates } from "#ingest/graphite/templates.ts";
+import type { InputProblem } from "#ingest/input-problems.ts";
 import { PointBatches } from "#ingest/point-batches.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import type { InputProblem } from "./input-problems.ts";
 
 export interface PointInputParts {
   /** Names this daemon to others. */

@@ -15,13 +15,13 @@ import {
   statSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { taskDefinitions } from "#cluster/replication/tables.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { silentLog } from "#lib/log.ts";
 import { findCorruption } from "#storage/copy/integrity-check.ts";
 import { isOurDatabase } from "#storage/database-file.ts";
 import { syncDirectory } from "#storage/durable-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
+import { taskDefinitions } from "#tasks/cluster/tables.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { forgetCluster } from "../cluster/new-member.ts";
 import { systemClock } from "../process/system.ts";

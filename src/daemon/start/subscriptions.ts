@@ -1,13 +1,13 @@
 /** Subscriptions of the InfluxDBs that are to send their writes here, following the configuration and the members. */
 
 import { SubscriptionTokenStore } from "#auth/subscription-tokens.ts";
+import { onDeparture } from "#cluster/departures.ts";
 import { advertisedApiAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { protocolMismatches, withProtocols } from "#config/subscription-protocol.ts";
 import { dataAddresses } from "#ingest/subscriptions/config.ts";
 import { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import type { Closers } from "#lib/closers.ts";
-import { onDeparture } from "../cluster/departures.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import type { Base } from "./base.ts";
 import type { Engine } from "./engine.ts";

@@ -8,6 +8,7 @@
  */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
+import { ClockJumpDetector } from "#alert/clock-jump.ts";
 import type { EscalationPolicy } from "#alert/escalation-policy.ts";
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
@@ -27,7 +28,6 @@ import type { ActiveHandler } from "../active-handler.ts";
 import { isUnderWay, type Sendable, sendOff } from "../retry/in-flight-deadline.ts";
 import { PersistentEventTable } from "../retry/persistent-event-table.ts";
 import { keyOf } from "../retry/retry-store.ts";
-import { ClockJumpDetector } from "./clock-jump.ts";
 import { PeopleInLine } from "./escalation-order.ts";
 
 export interface StepsHost {

@@ -6,6 +6,7 @@
  * is made.
  */
 
+import { Rankings } from "#cluster/placement/ranking.ts";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
 import type { Random } from "#lib/random.ts";
 import { TimerHeap } from "#lib/timer-heap.ts";
@@ -22,7 +23,6 @@ import { Outputs } from "./outputs.ts";
 import { Runners } from "./owners/inline-topic-members.ts";
 import { InlineTopics } from "./owners/inline-topic-sharing.ts";
 import { Absences } from "./owners/owner-liveness.ts";
-import { Rankings } from "./owners/ranking.ts";
 import { Topology } from "./owners/topology.ts";
 import { Completions } from "./pending/completions.ts";
 import { Journal } from "./pending/journal.ts";

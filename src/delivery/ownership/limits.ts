@@ -139,8 +139,6 @@ export const KEPT_SHARE = 0.8;
 /** A lead that repeats a level is waited for until its usual time between repeats has passed so many times. */
 export const REPEAT_PATIENCE = 1.5;
 
-/** A stamp of another member's hybrid clock is believed up to this far ahead of the wall clock here, ms. */
-export const HLC_AHEAD_MAX_MS = 60_000;
 /** Stamps this far ahead are reserved on disk; a start goes on after them, ms. */
 export const HLC_RESERVE_MS = 5_000;
 /** Stamps that are too far ahead are warned of at most this often, ms. */

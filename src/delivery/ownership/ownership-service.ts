@@ -9,12 +9,9 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { EventPosition, EventSink, Ownership } from "#alert/ports.ts";
-import { announceInline } from "#cluster/calls/announce-inline.ts";
-import { deliverAlerts, encodeBatch } from "#cluster/calls/deliver-alerts.ts";
-import { encodePullAnswer, pullCompletions } from "#cluster/calls/pull-completions.ts";
 import { lacksCapabilities } from "#cluster/capabilities/peer-capabilities.ts";
-import type { EventStamps } from "#cluster/event-stamps.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
+import type { TopicOwners } from "#cluster/placement/ranking.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import { DELAYED_ACK, EncodedPayload } from "#cluster/rpc/codec.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
@@ -25,10 +22,14 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { Time } from "#lib/time.ts";
 import { put, remove, StorageError, type Store, type Write } from "#storage/store.ts";
+import { announceInline } from "./calls/announce-inline.ts";
+import { deliverAlerts, encodeBatch } from "./calls/deliver-alerts.ts";
+import { encodePullAnswer, pullCompletions } from "./calls/pull-completions.ts";
 import type { CoreParts } from "./components.ts";
 import { OwnershipCore } from "./core.ts";
 import type { RaisedOrder } from "./dedup/event-sequencer.ts";
 import { DoubtfulEvents } from "./dedup/out-of-order-events.ts";
+import type { EventStamps } from "./event-stamps.ts";
 import {
   batchTimeoutMs,
   CALL_TIMEOUT_MS,
@@ -37,7 +38,6 @@ import {
   STALL_MIN_MS,
 } from "./limits.ts";
 import type { Output } from "./outputs.ts";
-import type { TopicOwners } from "./owners/ranking.ts";
 import { ClosedTopics } from "./pending/closed-topics.ts";
 import { rowKey } from "./pending/completions.ts";
 import { compareRows, type StoredWrite } from "./pending/journal.ts";

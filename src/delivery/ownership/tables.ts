@@ -7,16 +7,11 @@
 
 import { OK } from "#alert/level.ts";
 import type { DeferredEvent, EventPosition } from "#alert/ports.ts";
-import {
-  encodeAlert,
-  encodeStamp,
-  readAlert,
-  readLevel,
-  readMember,
-  readStamp,
-} from "#cluster/calls/payloads/alert-payloads.ts";
+import { readLevel } from "#alert/replication/calls/wire-level.ts";
 import { wireCount, wireFlag, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
+import { readMember } from "#cluster/rpc/wire-member.ts";
 import { jsonCodec, type TableCodec } from "#storage/store.ts";
+import { encodeAlert, encodeStamp, readAlert, readStamp } from "./calls/alert-payloads.ts";
 import type { Completion, CompletionRow } from "./pending/completions.ts";
 import type { PendingAlert } from "./ports.ts";
 import type { Stamp } from "./stamp.ts";

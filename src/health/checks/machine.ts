@@ -2,7 +2,7 @@
 
 import { statfs } from "node:fs/promises";
 import { CRITICAL } from "#alert/level.ts";
-import { freeMemory } from "#daemon/process/free-memory.ts";
+import { freeMemory } from "../free-memory.ts";
 import type { Trouble } from "../health-issue.ts";
 
 const MIB = 1024 * 1024;

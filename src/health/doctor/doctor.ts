@@ -4,12 +4,12 @@
  * The others also check a member that does not answer. Its own view is then missing, and the report says so.
  */
 
-import { checkMembers } from "#cluster/calls/check-members.ts";
-import { memberFacts } from "#cluster/calls/member-facts.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { PROTOCOL_MAX, PROTOCOL_MIN } from "#cluster/transport/hello.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { checkMembers } from "../calls/check-members.ts";
+import { memberFacts } from "../calls/member-facts.ts";
 import { diagnose, type Gathered } from "./diagnose.ts";
 import type { Holdings } from "./inventory.ts";
 import { CHECK_MS, type CheckParts, checkOthers, type GossipPaths } from "./member-checks.ts";

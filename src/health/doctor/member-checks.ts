@@ -5,7 +5,6 @@
  * about the next one. All checks of all members run at once, and each ends within `CHECK_MS`.
  */
 
-import { memberFacts } from "#cluster/calls/member-facts.ts";
 import { readClock } from "#cluster/clock-difference.ts";
 import { splitHostPort } from "#cluster/messages/ip.ts";
 import type { MemberId, Membership, MemberView, Rpc } from "#cluster/ports.ts";
@@ -16,6 +15,7 @@ import type { PathOutcome } from "#cluster/swim/io.ts";
 import { CHECK_PINGS } from "#cluster/swim/probing/path-checks.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { memberFacts } from "../calls/member-facts.ts";
 import type { ClockOffset, Fault, MemberFacts, MemberReport, PathCheck } from "./report.ts";
 
 /** Bound of one check, milliseconds. */

@@ -1,8 +1,8 @@
 /** Finds clusters whose members all depend on one host or one zone. Pure. */
 
 import { splitHostPort } from "#cluster/messages/ip.ts";
+import { effectiveRedundancy } from "#cluster/placement/ranking.ts";
 import type { ClusterView } from "#cluster/ports.ts";
-import { effectiveRedundancy } from "#delivery/ownership/owners/ranking.ts";
 import type { Problem } from "./report.ts";
 
 /** A problem only where several owners for each topic are wanted, not for everybody who tries a cluster on one machine. */

@@ -9,7 +9,6 @@ import type { HandlerDefinitions } from "#alert/ports.ts";
 import { isOwnTopic, TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayBeCalled } from "#engine/alert-node/alert-texts.ts";
-import type { ReceivedAlerts } from "#ingest/alertmanager.ts";
 import type { Clock } from "#lib/clock.ts";
 import { Pace } from "#lib/yield.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
@@ -23,7 +22,7 @@ import type { OpenAlert } from "./open-alerts.ts";
 export interface StuckAlertsParts {
   readonly tasks: Pick<TaskService, "get" | "isExecuting" | "slices">;
   readonly gone: Pick<GoneRules, "isExpected">;
-  readonly received: Pick<ReceivedAlerts, "silentSender">;
+  readonly received: { silentSender(alert: OpenAlert): string | undefined };
   readonly runners: Pick<SharedTasks["runners"], "owners">;
   readonly handlers: Pick<HandlerDefinitions, "list" | "topics">;
   readonly language: Pick<Language, "evaluate" | "parseVars">;

@@ -4,23 +4,26 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { MarkChange } from "#alert/history/mark.ts";
+import { markRecords } from "#alert/replication/calls/mark-payloads.ts";
+import {
+  encodeHistoryRequest,
+  encodeHistoryResponse,
+} from "#alert/replication/calls/read-history.ts";
+import { silenceRecords } from "#alert/replication/calls/silence-payloads.ts";
 import type { SilenceChange } from "#alert/silences/silence.ts";
-import { encodeTaskResponse } from "#cluster/calls/ask-tasks.ts";
-import { encodeBatch } from "#cluster/calls/deliver-alerts.ts";
 import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
-import { encodeHandler } from "#cluster/calls/payloads/handler-payloads.ts";
-import { markRecords } from "#cluster/calls/payloads/mark-payloads.ts";
 import type {
   RecordSyncResponse as Page,
   RecordPush as Push,
 } from "#cluster/calls/payloads/record-payloads.ts";
-import { silenceRecords } from "#cluster/calls/payloads/silence-payloads.ts";
-import { encodePullAnswer } from "#cluster/calls/pull-completions.ts";
-import { encodeHistoryRequest, encodeHistoryResponse } from "#cluster/calls/read-history.ts";
-import { encodeReadResponse } from "#cluster/calls/read-topics.ts";
-import { CALLS } from "#cluster/calls/registry.ts";
-import { encodeSyncTopicResponse } from "#cluster/calls/sync-topic.ts";
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
+import { CALLS } from "#daemon/cluster/rpc-calls.ts";
+import { encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
+import { encodePullAnswer } from "#delivery/ownership/calls/pull-completions.ts";
+import { encodeHandler } from "#delivery/replication/calls/handler-payloads.ts";
+import { encodeReadResponse } from "#delivery/replication/calls/read-topics.ts";
+import { encodeSyncTopicResponse } from "#delivery/replication/calls/sync-topic.ts";
+import { encodeTaskResponse } from "#tasks/cluster/calls/ask-tasks.ts";
 
 interface Sample {
   readonly call: string;

@@ -1,7 +1,6 @@
 /** New members: few are dialled at once, a storm of them when it is over, one after the other. */
 
 import { describe, expect, test } from "bun:test";
-import { CALLS } from "#cluster/calls/registry.ts";
 import type { ClusterView, MemberView } from "#cluster/ports.ts";
 import {
   DIAL_BURST_MAX,
@@ -11,6 +10,7 @@ import {
   DIAL_QUIET_PER_MEMBER_MS,
 } from "#cluster/rpc/limits.ts";
 import { PeerPool } from "#cluster/rpc/peer-pool.ts";
+import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";

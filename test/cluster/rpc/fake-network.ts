@@ -2,13 +2,13 @@
  * Members connected without sockets: an `Rpc` per member whose calls are encoded, checked and decoded as on the wire.
  */
 
-import { CALLS } from "#cluster/calls/registry.ts";
 import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
 import type { Call } from "#cluster/rpc/define-call.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { memberIdFromBytes } from "#cluster/transport/hello.ts";
+import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { errorMessage } from "#lib/errors.ts";
 
 type Answerer = (from: MemberId, payload: unknown) => unknown | Promise<unknown>;

@@ -1,8 +1,8 @@
 /** `onDeparture` distinguishes removed members from those that died and from a change of cluster. */
 
 import { expect, test } from "bun:test";
+import { onDeparture } from "#cluster/departures.ts";
 import type { ClusterView, MemberId, MemberStatus } from "#cluster/ports.ts";
-import { onDeparture } from "#daemon/cluster/departures.ts";
 
 type Members = Readonly<Record<string, MemberStatus>>;
 

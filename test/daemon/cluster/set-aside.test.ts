@@ -1,7 +1,7 @@
 /** A member that was removed from its cluster sends nothing until an operator wants it to, or it is in a cluster again. */
 
 import { expect, test } from "bun:test";
-import { SetAside } from "#daemon/cluster/suspension.ts";
+import { SetAside } from "#delivery/ownership/suspension.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";

@@ -1,24 +1,24 @@
 import { expect, test } from "bun:test";
-import { announceInline } from "#cluster/calls/announce-inline.ts";
-import { deliverAlerts, encodeBatch } from "#cluster/calls/deliver-alerts.ts";
+import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
+import { WireError } from "#cluster/ports.ts";
+import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import {
   encodeNotice,
   readAlert,
   readNotice,
   readStamp,
-} from "#cluster/calls/payloads/alert-payloads.ts";
-import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
+} from "#delivery/ownership/calls/alert-payloads.ts";
+import { announceInline } from "#delivery/ownership/calls/announce-inline.ts";
+import { deliverAlerts, encodeBatch } from "#delivery/ownership/calls/deliver-alerts.ts";
+import { encodePullAnswer, pullCompletions } from "#delivery/ownership/calls/pull-completions.ts";
+import type { Notice } from "#delivery/ownership/protocol/peer-messages.ts";
+import { alertCompletions, pendingAlerts } from "#delivery/ownership/tables.ts";
 import {
   encodeHandler,
   handlerKey,
   readHandler,
-} from "#cluster/calls/payloads/handler-payloads.ts";
-import { readTask } from "#cluster/calls/payloads/task-payloads.ts";
-import { encodePullAnswer, pullCompletions } from "#cluster/calls/pull-completions.ts";
-import { CALLS } from "#cluster/calls/registry.ts";
-import { WireError } from "#cluster/ports.ts";
-import type { Notice } from "#delivery/ownership/protocol/peer-messages.ts";
-import { alertCompletions, pendingAlerts } from "#delivery/ownership/tables.ts";
+} from "#delivery/replication/calls/handler-payloads.ts";
+import { readTask } from "#tasks/cluster/calls/task-payloads.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import fc from "#test/support/fc.ts";
 import { sampleAlert } from "./sample-alert.ts";

@@ -1,14 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { EventStamps } from "#cluster/event-stamps.ts";
-import { lastOf, millisOf } from "#delivery/ownership/hybrid-clock.ts";
-import {
-  DISK_RETRY_MS,
-  HLC_AHEAD_MAX_MS,
-  HLC_RESERVE_MS,
-  HLC_WARN_EVERY_MS,
-} from "#delivery/ownership/limits.ts";
+import { EventStamps } from "#delivery/ownership/event-stamps.ts";
+import { DISK_RETRY_MS, HLC_RESERVE_MS, HLC_WARN_EVERY_MS } from "#delivery/ownership/limits.ts";
 import { HYBRID_CLOCK_ROW, hybridClock } from "#delivery/ownership/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { HLC_AHEAD_MAX_MS, lastOf, millisOf } from "#lib/hybrid-clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";
 import { StorageError, type Write } from "#storage/store.ts";

@@ -3,9 +3,9 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import type { EventOrder, EventSink } from "#alert/ports.ts";
-import { CALLS } from "#cluster/calls/registry.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { Rpc } from "#cluster/ports.ts";
+import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import {
   DISK_RETRY_MS,

@@ -1,9 +1,9 @@
 /** Owners of a topic share no zone and no host while there is a choice, and all members agree on them. */
 
 import { describe, expect, test } from "bun:test";
+import { Rankings } from "#cluster/placement/ranking.ts";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
 import { splitZoneRole, withZoneRole } from "#cluster/zone-role.ts";
-import { Rankings } from "#delivery/ownership/owners/ranking.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import fc from "#test/support/fc.ts";
 

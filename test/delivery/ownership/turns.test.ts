@@ -1,11 +1,11 @@
 /** The turns of the owners to send, as each of them computes them for the same lane. */
 
 import { describe, expect, test } from "bun:test";
+import { Rankings } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { Turns } from "#delivery/ownership/dispatch/takeover-delay.ts";
 import { GRACE_MS, HOLDS_PER_DELAY } from "#delivery/ownership/limits.ts";
 import { Absences } from "#delivery/ownership/owners/owner-liveness.ts";
-import { Rankings } from "#delivery/ownership/owners/ranking.ts";
 import { type Lane, Lanes, newHeld, type Work } from "#delivery/ownership/pending/pending-event.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import { sampleAlert } from "./sample-alert.ts";

@@ -1,9 +1,9 @@
 /** The payloads of check-ups: what goes in comes out, and anything else is refused whole. */
 
 import { expect, test } from "bun:test";
-import { checkMembers } from "#cluster/calls/check-members.ts";
-import { memberFacts } from "#cluster/calls/member-facts.ts";
 import { WireError } from "#cluster/ports.ts";
+import { checkMembers } from "#health/calls/check-members.ts";
+import { memberFacts } from "#health/calls/member-facts.ts";
 
 const ID = "5d1f0d0a-3c52-4a86-8e5c-9a0f6f2b7c01";
 

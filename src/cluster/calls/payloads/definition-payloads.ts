@@ -16,7 +16,7 @@ import {
   wireRecord,
   wireText,
 } from "../../rpc/define-call.ts";
-import { readMember } from "./alert-payloads.ts";
+import { readMember } from "../../rpc/wire-member.ts";
 
 /** Maximum number of definitions in one call. Larger payloads are rejected. */
 export const DEFINITIONS_MAX = 10_000;

@@ -5,8 +5,8 @@
  * way. A deletion leaves a tombstone. The table performs no I/O and does not interpret values.
  */
 
-import { digestOf } from "#delivery/ownership/owners/ranking.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { digestOf } from "../../placement/ranking.ts";
 import type { MemberId } from "../../ports.ts";
 
 export interface Version {

@@ -7,7 +7,7 @@
  * timestamps, so the later edit wins, and an edit always wins over those that its author had seen.
  */
 
-import { HybridClock } from "#delivery/ownership/hybrid-clock.ts";
+import { HybridClock } from "#lib/hybrid-clock.ts";
 import {
   type Fields,
   type Saved,

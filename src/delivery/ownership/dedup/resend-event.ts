@@ -10,7 +10,7 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import { digestOf } from "../owners/ranking.ts";
+import { digestOf } from "#cluster/placement/ranking.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 
 /** Below a tenth of a millisecond: what is raised next is later. */

@@ -6,12 +6,12 @@
  * and on every new connection, a peer says the digest of what it has; a list that differs is sent anew.
  */
 
+import { digestOf } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { CoreParts } from "../components.ts";
 import { ANNOUNCE_RETRY_MS, INLINE_TOPICS_MAX, PAGE_MAX, WITHDRAWN_KEPT_MAX } from "../limits.ts";
 import { askRegularly } from "../protocol/log-sync-client.ts";
 import type { Runners } from "./inline-topic-members.ts";
-import { digestOf } from "./ranking.ts";
 
 /** One page of a list. */
 export interface Announcement {

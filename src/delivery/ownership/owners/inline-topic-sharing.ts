@@ -5,10 +5,10 @@
  * have not begun, waits for the others, and only then withdraws. A topic that is opened anew in between goes on as before.
  */
 
+import { digestOf } from "#cluster/placement/ranking.ts";
 import type { Host } from "../components.ts";
 import { GRACE_MS, INLINE_DRAIN_LOOK_MS, INLINE_QUIET_MS, LEAVE_MAX_MS } from "../limits.ts";
 import { Announcements } from "./announcements.ts";
-import { digestOf } from "./ranking.ts";
 
 type InlineHost = Host<"dispatch" | "events" | "placement" | "runners">;
 

@@ -7,9 +7,9 @@
  * that tables are equal without listing them.
  */
 
+import { digestOf } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { COMPLETION_IDS_MAX } from "../limits.ts";
-import { digestOf } from "../owners/ranking.ts";
 import type { CompletionEntry } from "../protocol/peer-messages.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 

@@ -3,10 +3,10 @@
  * way here. The asking side is `log-sync-client.ts`.
  */
 
+import { digestOf } from "#cluster/placement/ranking.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Host } from "../components.ts";
 import { BATCH_BYTES_MAX, PAGE_MAX } from "../limits.ts";
-import { digestOf } from "../owners/ranking.ts";
 import type { CompletionEntry, LaneId, PullAnswer, PullRequest } from "./peer-messages.ts";
 
 type PullAnswersHost = Host<"completions" | "dispatch">;

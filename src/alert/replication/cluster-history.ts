@@ -1,0 +1,146 @@
+/**
+ * Merges the alert history of all members for the API. Every owner of a topic keeps its history,
+ * and each may have entries that the others missed.
+ *
+ * The serving member reads its own page and requests the same page from the others. In the usual
+ * case the pages are equal, and peers respond with just a flag. Members that are down, slow or too
+ * old to have a history are skipped.
+ */
+
+import { aheadMs } from "#cluster/clock-difference.ts";
+import { digestOf } from "#cluster/placement/ranking.ts";
+import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
+import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
+import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
+import type { Clock } from "#lib/clock.ts";
+import {
+  comparePlaces,
+  type HistoryEnd,
+  type HistoryEvent,
+  type HistoryHolder,
+  historyKey,
+  joinHolders,
+} from "../history/entry.ts";
+import type { HistoryPage, HistoryQuery, HistoryReads } from "../history/ports.ts";
+import { encodeHistoryRequest, encodeHistoryResponse, readHistory } from "./calls/read-history.ts";
+
+export interface ClusterHistoryDeps {
+  readonly clock: Clock;
+  readonly rpc: Rpc;
+  readonly membership: { view(): ClusterView };
+  /** The history of this member. */
+  readonly history: HistoryReads;
+}
+
+export class ClusterHistory implements HistoryReads {
+  readonly #deps: ClusterHistoryDeps;
+
+  constructor(deps: ClusterHistoryDeps) {
+    this.#deps = deps;
+  }
+
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
+  open(): void {
+    serve(this.#deps.rpc, readHistory, async (_from, { query, digest }) => {
+      const page = await this.#deps.history.read(query);
+      const now = this.#deps.clock.now().ms;
+      return encodeHistoryResponse(digest === digestOfPage(page) ? undefined : { ...page, now });
+    });
+  }
+
+  async read(query: HistoryQuery): Promise<HistoryPage> {
+    const { membership, history } = this.#deps;
+    const own = await history.read(query);
+    const { members, localId } = membership.view();
+    const others = members.filter(
+      ({ id, status }) => id !== localId && status !== "left" && status !== "dead",
+    );
+    if (others.length === 0) return own;
+    const digest = digestOfPage(own);
+    const theirs = await Promise.all(
+      others.map(async ({ id }) => ({ id, page: await this.#fetchPage(id, query, digest) })),
+    );
+    const differing = theirs.filter(({ page }) => page !== undefined);
+    if (differing.length === 0) return own;
+    const merged = new Map<string, Merged>();
+    for (const { id, page } of [{ id: localId, page: own }, ...differing]) {
+      for (const event of page?.events ?? []) {
+        const key = historyKey(event);
+        const known: Merged = merged.get(key) ?? { event, ends: new Map(), holders: [] };
+        merged.set(key, known);
+        known.holders.push(...(event.holders ?? []));
+        for (const end of event.ends) addEnd(known.ends, end, id);
+      }
+    }
+    const events = [...merged.values()].map(({ event, ends, holders }) => ({
+      ...event,
+      ends: [...ends.values()].sort((a, b) => a.atMs - b.atMs),
+      ...(holders.length === 0 ? {} : { holders: joinHolders(holders) }),
+    }));
+    events.sort(comparePlaces);
+    const isWhole =
+      events.length <= query.limit && [own, ...differing.map((one) => one.page)].every(isComplete);
+    return { events: events.slice(0, query.limit), isWhole };
+  }
+
+  /** Returns `undefined` if the member's page equals ours or the call fails. */
+  async #fetchPage(
+    member: MemberId,
+    query: HistoryQuery,
+    digest: string,
+  ): Promise<HistoryPage | undefined> {
+    const { clock, rpc } = this.#deps;
+    const payload = encodeHistoryRequest({ query, digest });
+    const options = { payload, timeoutMs: READ_TIMEOUT_MS };
+    const page = await callPeer(rpc, readHistory, member, options).catch(() => undefined);
+    const ahead = aheadMs(page?.now, clock.now().ms);
+    return page === undefined || ahead === 0 ? page : toLocalClock(page, ahead);
+  }
+}
+
+/** Converts a peer's wall-clock times to the local clock. Data timestamps need no correction. */
+function toLocalClock({ events, isWhole }: HistoryPage, ahead: number): HistoryPage {
+  const ours = <T extends { readonly atMs: number }>(one: T): T => ({
+    ...one,
+    atMs: one.atMs - ahead,
+  });
+  const whole = (event: HistoryEvent): HistoryEvent => {
+    const { holders } = event;
+    const known = holders === undefined ? {} : { holders: holders.map(ours) };
+    return ours({ ...event, ends: event.ends.map(ours), ...known });
+  };
+  return { events: events.map(whole), isWhole };
+}
+
+interface Merged {
+  readonly event: HistoryEvent;
+  readonly ends: Map<string, HistoryEnd>;
+  readonly holders: HistoryHolder[];
+}
+
+function isComplete(page: HistoryPage | undefined): boolean {
+  return page?.isWhole !== false;
+}
+
+/**
+ * Prefers the entry from the member that sent the notification, because its time is the most
+ * accurate.
+ */
+function addEnd(ends: Map<string, HistoryEnd>, end: HistoryEnd, member: MemberId): void {
+  const key = endKey(end);
+  if (!ends.has(key) || end.by === member) ends.set(key, end);
+}
+
+function endKey({ stage, handler, verdict, reason, by }: HistoryEnd): string {
+  return JSON.stringify([stage, handler, verdict, reason, by]);
+}
+
+/** Checksum of a page's content, excluding the times at which each member recorded it. */
+function digestOfPage({ events, isWhole }: HistoryPage): string {
+  let digest = isWhole ? 1n : 0n;
+  for (const event of events) {
+    const holders = event.holders?.map(({ who, comment }) => JSON.stringify([who, comment])) ?? [];
+    digest ^= digestOf(historyKey(event), ...event.ends.map(endKey).sort(), ...holders.sort());
+  }
+  return digest.toString(16);
+}

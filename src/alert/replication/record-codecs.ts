@@ -1,0 +1,33 @@
+/**
+ * Replication settings for silences and history marks, which any member can write even while others
+ * are down.
+ */
+
+import type { RecordCodec } from "#cluster/replication/record-replication.ts";
+import { type MarkChange, markInOurTime } from "../history/mark.ts";
+import { inOurTime, type SilenceChange } from "../silences/silence.ts";
+import { markRecords } from "./calls/mark-payloads.ts";
+import { pushMarks } from "./calls/push-marks.ts";
+import { pushSilences } from "./calls/push-silences.ts";
+import { silenceRecords } from "./calls/silence-payloads.ts";
+import { syncMarks } from "./calls/sync-marks.ts";
+import { syncSilences } from "./calls/sync-silences.ts";
+
+export const SILENCES: RecordCodec<SilenceChange> = {
+  name: "silence",
+  push: pushSilences,
+  sync: syncSilences,
+  records: silenceRecords,
+  toLocalClock: ({ silence, version }, ahead) => ({ silence: inOurTime(silence, ahead), version }),
+  versionOf: ({ version }) => version,
+};
+
+export const MARKS: RecordCodec<MarkChange> = {
+  name: "mark",
+  push: pushMarks,
+  sync: syncMarks,
+  records: markRecords,
+  toLocalClock: ({ mark, isRemoved }, ahead) => ({ mark: markInOurTime(mark, ahead), isRemoved }),
+  // A mark has only two versions: created and removed.
+  versionOf: ({ isRemoved }) => ({ counter: isRemoved ? 1 : 0, member: "" }),
+};

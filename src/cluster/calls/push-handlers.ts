@@ -1,6 +1,0 @@
-/** `push-handlers`: replicates changed handlers. The callee responds once they are on its disk. */
-
-import { pushDefinitions } from "./payloads/definition-payloads.ts";
-import { readHandler } from "./payloads/handler-payloads.ts";
-
-export const pushHandlers = pushDefinitions(3, "push-handlers", readHandler);

@@ -1,6 +1,0 @@
-/** `sync-handlers`: returns one page of handlers sorted by key, unless both tables are equal. */
-
-import { syncDefinitions } from "./payloads/definition-payloads.ts";
-import { readHandler } from "./payloads/handler-payloads.ts";
-
-export const syncHandlers = syncDefinitions(4, "sync-handlers", readHandler);

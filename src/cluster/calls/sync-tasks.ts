@@ -1,6 +1,0 @@
-/** `sync-tasks`: returns one page of cluster tasks and templates, unless both tables are equal. */
-
-import { syncDefinitions } from "./payloads/definition-payloads.ts";
-import { readTask } from "./payloads/task-payloads.ts";
-
-export const syncTasks = syncDefinitions(15, "sync-tasks", readTask);

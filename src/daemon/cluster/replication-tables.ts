@@ -1,0 +1,14 @@
+/** The storage tables of all replicated definitions. */
+
+import { sharedRecords, sharedState } from "#cluster/replication/tables.ts";
+import { handlerDefinitions, handlerState } from "#delivery/replication/tables.ts";
+import { taskDefinitions, taskState } from "#tasks/cluster/tables.ts";
+
+export const REPLICATION_KINDS = [
+  handlerDefinitions,
+  handlerState,
+  taskDefinitions,
+  taskState,
+  sharedRecords,
+  sharedState,
+] as const;

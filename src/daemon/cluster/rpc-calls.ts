@@ -1,0 +1,63 @@
+/**
+ * All RPC calls, ordered by number. Append only: the numbers are part of the wire protocol and must
+ * never be reused.
+ */
+
+import { pushMarks } from "#alert/replication/calls/push-marks.ts";
+import { pushSilences } from "#alert/replication/calls/push-silences.ts";
+import { readHistory } from "#alert/replication/calls/read-history.ts";
+import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
+import { syncSilences } from "#alert/replication/calls/sync-silences.ts";
+import { changeSettings } from "#cluster/calls/change-settings.ts";
+import { joinOffer } from "#cluster/calls/join-offer.ts";
+import { pushShared } from "#cluster/calls/push-shared.ts";
+import { removeMember } from "#cluster/calls/remove-member.ts";
+import { shareTimes } from "#cluster/calls/share-times.ts";
+import { syncShared } from "#cluster/calls/sync-shared.ts";
+import type { Call } from "#cluster/rpc/define-call.ts";
+import { announceInline } from "#delivery/ownership/calls/announce-inline.ts";
+import { deliverAlerts } from "#delivery/ownership/calls/deliver-alerts.ts";
+import { handOver } from "#delivery/ownership/calls/hand-over.ts";
+import { pullCompletions } from "#delivery/ownership/calls/pull-completions.ts";
+import { digestTopics } from "#delivery/replication/calls/digest-topics.ts";
+import { probeOwner } from "#delivery/replication/calls/probe-owner.ts";
+import { pushHandlers } from "#delivery/replication/calls/push-handlers.ts";
+import { readTopics } from "#delivery/replication/calls/read-topics.ts";
+import { syncHandlers } from "#delivery/replication/calls/sync-handlers.ts";
+import { syncTopic } from "#delivery/replication/calls/sync-topic.ts";
+import { checkMembers } from "#health/calls/check-members.ts";
+import { memberFacts } from "#health/calls/member-facts.ts";
+import { reportTroubles } from "#health/calls/report-troubles.ts";
+import { askTasks } from "#tasks/cluster/calls/ask-tasks.ts";
+import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
+import { syncTasks } from "#tasks/cluster/calls/sync-tasks.ts";
+
+export const CALLS: readonly Call[] = [
+  deliverAlerts, // 1
+  pullCompletions, // 2
+  pushHandlers, // 3
+  syncHandlers, // 4
+  probeOwner, // 5
+  digestTopics, // 6
+  syncTopic, // 7
+  readTopics, // 8
+  announceInline, // 9
+  joinOffer, // 10
+  removeMember, // 11
+  handOver, // 12
+  pushSilences, // 13
+  pushTasks, // 14
+  syncTasks, // 15
+  askTasks, // 16
+  syncSilences, // 17
+  checkMembers, // 18
+  memberFacts, // 19
+  pushMarks, // 20
+  syncMarks, // 21
+  readHistory, // 22
+  shareTimes, // 23
+  reportTroubles, // 24
+  pushShared, // 25
+  syncShared, // 26
+  changeSettings, // 27
+];

@@ -1,0 +1,176 @@
+/**
+ * `[[scraper]]`: metrics of Prometheus' targets, found by the section that it names (discoverers.ts).
+ *
+ * At most so many targets are asked at once, of all scrapers together, and each answer is bounded in time and size.
+ */
+
+import { boundedText } from "#clients/bounded-text.ts";
+import { readTlsFiles } from "#clients/tls-files.ts";
+import { milliseconds } from "#config/cluster-settings.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
+import type { ConfigService } from "#config/overrides/overrides.ts";
+import type { Statistic } from "#http/services.ts";
+import { SCRAPE_BYTES_MAX } from "#ingest/limits.ts";
+import { PointBatches } from "#ingest/point-batches.ts";
+import { Scraper, type ScraperOptions, scrapeLimits } from "#ingest/prometheus/scraper.ts";
+import type { Labels } from "#ingest/prometheus/targets.ts";
+import type { Closers } from "#lib/closers.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { DISCOVERY_SECTIONS, type DiscoveryConfig } from "./discovery-sections.ts";
+import type { PointInputParts, PointInputs } from "./point-inputs.ts";
+
+type Section = DaemonConfig["scraper"][number];
+
+/** Where an element names no time. */
+const INTERVAL_MS = 60_000;
+const TIMEOUT_MS = 10_000;
+
+/** Before the name of a parameter that a label holds. */
+const PARAMETER = "__param_";
+
+const ACCEPT =
+  "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1";
+
+/** Opens those of the configuration in force, and anew when that changes. */
+export async function openScrapers(
+  overrides: ConfigService,
+  parts: PointInputParts,
+  closers: Closers,
+): Promise<PointInputs> {
+  const scrapers = new Scrapers(parts);
+  closers.push(() => scrapers.close());
+  // A scraper and the section with its targets can change at the same time.
+  overrides.onCurrent((changed) => {
+    const names: readonly string[] = SECTIONS;
+    if (changed.some((name) => names.includes(name))) void scrapers.reopen(overrides.current());
+  });
+  await scrapers.reopen(overrides.current());
+  return scrapers;
+}
+
+const SECTIONS = ["scraper", ...DISCOVERY_SECTIONS] as const;
+type Sections = Pick<DaemonConfig, "scraper"> & DiscoveryConfig;
+
+class Scrapers implements PointInputs {
+  readonly #parts: PointInputParts;
+  readonly #limits = scrapeLimits();
+  #open: readonly { readonly name: string; readonly scraper: Scraper }[] = [];
+  #turn: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(parts: PointInputParts) {
+    this.#parts = parts;
+  }
+
+  /** One that cannot work is reported and left out. Changes are taken over one after the other. */
+  reopen(config: Sections): Promise<void> {
+    this.#turn = this.#turn.then(async () => {
+      await this.#closeAll();
+      if (this.#isClosed) return;
+      const enabled = config.scraper.filter((section) => section.enabled);
+      const opened = await Promise.all(enabled.map((section) => this.#start(section, config)));
+      this.#open = opened.filter((one) => one !== undefined);
+    });
+    return this.#turn;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#turn;
+    await this.#closeAll();
+  }
+
+  statistics(): readonly Statistic[] {
+    return this.#open.map(({ name, scraper }) => ({
+      name: "scraper",
+      tags: { scraper: name },
+      values: scraper.counters(),
+    }));
+  }
+
+  async #closeAll(): Promise<void> {
+    const open = this.#open;
+    this.#open = [];
+    await Promise.all(open.map(({ scraper }) => scraper.close()));
+  }
+
+  async #start(section: Section, config: Sections) {
+    const { name, db, rp } = section;
+    const { clock, engine } = this.#parts;
+    const log = this.#parts.log.with({ service: "scraper", scraper: name });
+    const batching = { db, rp, size: 5_000, pending: 10, timeoutMs: 1_000 };
+    try {
+      const { discovererOf } = await import("./discoverers.ts");
+      const scraper = new Scraper({
+        job: name,
+        intervalMs: milliseconds(section["scrape-interval"]) || INTERVAL_MS,
+        discoverer: await discovererOf(
+          { service: section["discoverer-service"], id: section["discoverer-id"] },
+          config,
+          clock,
+        ),
+        excluded: new Set(section.blacklist),
+        ask: await asking(section),
+        limits: this.#limits,
+        points: new PointBatches({ ...batching, clock, log, take: (chunk) => engine.take(chunk) }),
+        clock,
+        log,
+      });
+      await scraper.open();
+      return { name, scraper };
+    } catch (error) {
+      log.error("a scraper is left out", { err: errorMessage(error) });
+      return undefined;
+    }
+  }
+}
+
+/** Makes the function that asks a target. The target's labels, such as `__scheme__`, override the section, as in Prometheus. */
+async function asking(section: Section): Promise<ScraperOptions["ask"]> {
+  const { username, password, "bearer-token": bearer, "proxy-url": proxy } = section;
+  const tls = await readTlsFiles({
+    ca: section["ssl-ca"],
+    cert: section["ssl-cert"],
+    key: section["ssl-key"],
+    insecureSkipVerify: section["insecure-skip-verify"],
+  });
+  const serverName = section["ssl-server-name"];
+  const authorization =
+    bearer !== ""
+      ? `Bearer ${bearer}`
+      : username !== ""
+        ? `Basic ${btoa(`${username}:${password}`)}`
+        : "";
+  const timeoutMs = milliseconds(section["scrape-timeout"]) || TIMEOUT_MS;
+  return async (target, labels) => {
+    const answer = await fetch(urlOf(section, target, labels), {
+      headers: {
+        Accept: ACCEPT,
+        // Exporters that ask others themselves answer before we stop waiting.
+        "X-Prometheus-Scrape-Timeout-Seconds": String(timeoutMs / 1_000),
+        ...(authorization === "" ? {} : { Authorization: authorization }),
+      },
+      signal: AbortSignal.timeout(timeoutMs),
+      tls: { ...tls, ...(serverName === "" ? {} : { serverName }) },
+      ...(proxy === "" ? {} : { proxy }),
+    });
+    if (!answer.ok) throw new Error(`answers ${answer.status}`);
+    const type = answer.headers.get("content-type") ?? "";
+    const text = await boundedText(answer, SCRAPE_BYTES_MAX);
+    return { text, isOpenMetrics: type.includes("application/openmetrics-text") };
+  };
+}
+
+function urlOf(section: Section, target: string, labels: Labels): string {
+  const scheme = labels["__scheme__"] || section.scheme || "http";
+  const path = labels["__metrics_path__"] || section["metrics-path"] || "/metrics";
+  const query = new URLSearchParams(
+    Object.entries(section.params).flatMap(([name, values]) =>
+      values.map((value) => [name, value]),
+    ),
+  );
+  for (const [name, value] of Object.entries(labels)) {
+    if (name.startsWith(PARAMETER)) query.set(name.slice(PARAMETER.length), value);
+  }
+  return `${scheme}://${target}${path}${query.size === 0 ? "" : `?${query}`}`;
+}

@@ -1,0 +1,13 @@
+/**
+ * `hand-over`: asks a member that is about to be removed to hand off its pending events. The
+ * response is sent when the handoff is complete.
+ */
+
+import { defineCall, wireNothing } from "#cluster/rpc/define-call.ts";
+
+export const handOver = defineCall<null, null>({
+  number: 12,
+  name: "hand-over",
+  parseRequest: wireNothing,
+  parseAnswer: wireNothing,
+});

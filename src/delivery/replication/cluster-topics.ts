@@ -1,0 +1,249 @@
+/**
+ * Cluster-wide topic reads for the API.
+ *
+ * An owner of a topic responds from local state. Any other member tries the owners in order, for up
+ * to one second in total, and then silently falls back to its own copy. The topic list is the union
+ * over all members, preferring each topic's first owner.
+ */
+
+import type { EventState } from "#alert/event.ts";
+import type { AlertStory } from "#alert/history/timeline.ts";
+import { type Level, OK } from "#alert/level.ts";
+import type {
+  HandlerHealth,
+  OwnerDuties,
+  OwnerReport,
+  TopicInfo,
+  TopicReads,
+  Topics,
+} from "#alert/ports.ts";
+import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
+import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
+import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
+import { shownStatus } from "#cluster/shown-status.ts";
+import type { Clock } from "#lib/clock.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import { compileGlob } from "#lib/glob.ts";
+import { HANDLER_CONDITIONS } from "../active-handler.ts";
+import {
+  encodeReadResponse,
+  type ReadRequest,
+  type ReadResponse,
+  readTopics,
+} from "./calls/read-topics.ts";
+import { InlineTopicReads } from "./inline-topic-reads.ts";
+import { READ_EVENTS_MAX } from "./limits.ts";
+
+export interface ClusterTopicsDeps {
+  readonly clock: Clock;
+  readonly rpc: Rpc;
+  readonly membership: { view(): ClusterView };
+  readonly local: Topics;
+  /** Returns the currently acting owners of a topic, in rank order. */
+  readonly acting: (topic: string) => readonly MemberId[];
+  readonly isShared: (topic: string) => boolean;
+  /**
+   * `ranked` returns the owners of a topic, and `duties` this member's workload for it. Both are
+   * optional.
+   */
+  readonly ranked?: (topic: string) => {
+    readonly ranking: readonly MemberId[];
+    readonly home: readonly MemberId[];
+    readonly acting: readonly MemberId[];
+  };
+  readonly duties?: (topic: string) => OwnerDuties;
+  /** Returns the health of the local handlers. If absent, responses omit it. */
+  readonly health?: () => readonly HandlerHealth[];
+  /** Returns the timelines of a topic's alerts by event ID. If absent, responses omit them. */
+  readonly stories?: (topic: string, id?: string) => ReadonlyMap<string, AlertStory>;
+}
+
+export class ClusterTopics implements TopicReads {
+  readonly #deps: ClusterTopicsDeps;
+  readonly #inline: InlineTopicReads;
+
+  constructor(deps: ClusterTopicsDeps) {
+    this.#deps = deps;
+    this.#inline = new InlineTopicReads({
+      ...deps,
+      others: () => this.#others(),
+      call: (member, request) => this.#call(member, request),
+    });
+  }
+
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
+  open(): void {
+    serve(this.#deps.rpc, readTopics, (_from, request) =>
+      encodeReadResponse(this.#handle(request)),
+    );
+  }
+
+  async list(pattern: string, minLevel: Level): Promise<readonly TopicInfo[]> {
+    const matches = compileGlob(pattern);
+    const { isShared, local } = this.#deps;
+    const own = local.list("", OK).filter(({ id }) => isShared(id));
+    const known = new Map(own.map((topic) => [topic.id, topic]));
+    const [inline, responses] = await Promise.all([
+      this.#inline.list(),
+      Promise.all(
+        this.#others().map(async (id) => ({
+          id,
+          answer: await this.#call(id, { what: "topics" }),
+        })),
+      ),
+    ]);
+    for (const topic of inline) known.set(topic.id, topic);
+    for (const { id, answer: response } of responses) {
+      for (const topic of response?.topics ?? []) {
+        const isFirst = this.#deps.acting(topic.id)[0] === id;
+        if (isFirst || !known.has(topic.id)) known.set(topic.id, topic);
+      }
+    }
+    return [...known.values()]
+      .filter((topic) => matches(topic.id) && topic.level >= minLevel)
+      .sort((a, b) => compareBytes(a.id, b.id));
+  }
+
+  async get(topic: string): Promise<TopicInfo | undefined> {
+    if (!this.#deps.isShared(topic)) {
+      return this.#inline.get(topic);
+    }
+    const response = await this.#fromOwner(topic, { what: "topic", topic });
+    return response?.topics[0] ?? this.#deps.local.get(topic);
+  }
+
+  async events(topic: string, minLevel: Level): Promise<readonly EventState[] | undefined> {
+    if (!this.#deps.isShared(topic)) return this.#inline.events(topic, minLevel);
+    const response = await this.#fromOwner(topic, { what: "events", topic, minLevel });
+    return response?.states ?? this.#deps.local.events(topic, minLevel);
+  }
+
+  async event(topic: string, id: string): Promise<EventState | undefined> {
+    if (!this.#deps.isShared(topic) && !(await this.#inline.isKnown(topic))) return undefined;
+    const response = await this.#fromOwner(topic, { what: "event", topic, id });
+    return response?.states[0] ?? this.#deps.local.event(topic, id);
+  }
+
+  async stories(topic: string, id?: string): Promise<ReadonlyMap<string, AlertStory> | undefined> {
+    const request = { what: "stories", topic, ...(id === undefined ? {} : { id }) } as const;
+    return (await this.#fromOwner(topic, request))?.stories;
+  }
+
+  async owners(topic: string): Promise<readonly OwnerReport[]> {
+    const { membership, ranked, duties } = this.#deps;
+    const { members, localId } = membership.view();
+    const { ranking = [], home = [], acting = [] } = ranked?.(topic) ?? {};
+    // Acting owners come first, followed by the other members in rank order.
+    const order = [...new Set([...acting, ...ranking])];
+    return Promise.all(
+      order.map(async (id) => {
+        const member = members.find((one) => one.id === id);
+        const known = {
+          id,
+          apiAddress: member?.apiAddress ?? "",
+          home: home.includes(id),
+          status: shownStatus(member?.status ?? "removed"),
+          acting: acting.includes(id),
+        };
+        const own = id === localId ? duties?.(topic) : undefined;
+        const reported = own ?? (await this.#call(id, { what: "duties", topic }))?.duties;
+        return reported === undefined ? known : { ...known, duties: reported };
+      }),
+    );
+  }
+
+  async health(): Promise<readonly HandlerHealth[]> {
+    const responses = await Promise.all(
+      this.#others().map((id) => this.#call(id, { what: "health" })),
+    );
+    const worst = new Map<string, HandlerHealth>();
+    for (const one of [
+      this.#deps.health?.(),
+      ...responses.map((response) => response?.health),
+    ].flat()) {
+      if (one === undefined) continue;
+      const key = JSON.stringify([one.topic, one.id]);
+      const known = worst.get(key);
+      if (known === undefined || severityOf(one) > severityOf(known)) worst.set(key, one);
+    }
+    return [...worst.values()];
+  }
+
+  /** Returns the other members that are not dead and have not left. */
+  #others(): readonly MemberId[] {
+    const { members, localId } = this.#deps.membership.view();
+    return members
+      .filter(({ id, status }) => id !== localId && status !== "left" && status !== "dead")
+      .map(({ id }) => id);
+  }
+
+  /**
+   * Reads from an owner. Returns `undefined` if this member is an owner, or if no owner returns
+   * data in time.
+   */
+  async #fromOwner(topic: string, request: ReadRequest): Promise<ReadResponse | undefined> {
+    const { acting, clock, isShared, membership } = this.#deps;
+    if (!isShared(topic)) {
+      const id = request.what === "event" ? request.id : undefined;
+      const source = await this.#inline.memberWithNewest(topic, id);
+      return source === undefined ? undefined : this.#call(source, request);
+    }
+    const owners = acting(topic);
+    if (owners.includes(membership.view().localId)) return undefined;
+    const end = clock.monoMs() + READ_TIMEOUT_MS;
+    for (const owner of owners) {
+      const left = end - clock.monoMs();
+      if (left <= 0) return undefined;
+      const response = await this.#call(owner, request, left);
+      if (response?.known === true) return response;
+    }
+    return undefined;
+  }
+
+  #call(
+    member: MemberId,
+    request: ReadRequest,
+    timeoutMs = READ_TIMEOUT_MS,
+  ): Promise<ReadResponse | undefined> {
+    const options = { payload: request, timeoutMs };
+    return callPeer(this.#deps.rpc, readTopics, member, options).catch(() => undefined);
+  }
+
+  #handle(request: ReadRequest): ReadResponse {
+    const { local, isShared } = this.#deps;
+    const nothing: ReadResponse = { known: false, topics: [], states: [] };
+    if (request.what === "topics") {
+      const topics = local.list("", OK).filter(({ id }) => isShared(id));
+      return { ...nothing, known: true, topics };
+    }
+    if (request.what === "health") {
+      const health = this.#deps.health?.();
+      return health === undefined ? nothing : { ...nothing, known: true, health };
+    }
+    if (request.what === "inline") return { ...nothing, known: true, inline: this.#inline.local() };
+    const { topic } = request;
+    if (request.what === "duties") {
+      const duties = this.#deps.duties?.(topic);
+      return duties === undefined ? nothing : { ...nothing, known: true, duties };
+    }
+    if (request.what === "stories") {
+      const stories = this.#deps.stories?.(topic, request.id);
+      return stories === undefined ? nothing : { ...nothing, known: true, stories };
+    }
+    if (request.what === "topic") {
+      const known = local.get(topic);
+      return known === undefined ? nothing : { ...nothing, known: true, topics: [known] };
+    }
+    if (request.what === "event") {
+      const state = local.event(topic, request.id);
+      return state === undefined ? nothing : { ...nothing, known: true, states: [state] };
+    }
+    const states = local.events(topic, request.minLevel);
+    if (states === undefined) return nothing;
+    return { ...nothing, known: true, states: states.slice(0, READ_EVENTS_MAX) };
+  }
+}
+
+function severityOf({ health }: HandlerHealth): number {
+  return HANDLER_CONDITIONS.indexOf(health);
+}

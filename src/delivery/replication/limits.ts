@@ -1,0 +1,32 @@
+/** Limits and timeouts for replicating and reading the state of topics. */
+
+/**
+ * Maximum topics on a page of checksums, and approximate maximum size of a page of event states.
+ */
+export const DIGEST_PAGE_MAX = 2_000;
+export const STATE_PAGE_BYTES = 256 * 1024;
+
+/** Maximum pages of event states fetched in one sync. The rest follows in the next sync. */
+export const STATE_PAGES_MAX = 1_000;
+
+/**
+ * How long resolved events are included in checksums. It is shorter than their retention by more
+ * than any plausible clock skew.
+ */
+export const COMPARED_FOR_MS = 21 * 60 * 60 * 1000;
+
+/** Timeout for one page of checksums or event states. */
+export const STATE_TIMEOUT_MS = 10_000;
+
+/** Maximum number of events read from another member for one API request. */
+export const READ_EVENTS_MAX = 20_000;
+
+/** How long the inline topics of other members are cached. */
+export const INLINE_FRESH_MS = 500;
+
+/**
+ * Before tasks start, event states are refreshed from at most this many members, and at most once
+ * per `REFRESH_MIN_MS`.
+ */
+export const REFRESH_MEMBERS_MAX = 16;
+export const REFRESH_MIN_MS = 500;

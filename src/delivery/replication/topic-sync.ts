@@ -1,0 +1,306 @@
+/**
+ * Anti-entropy for topic event states: compares checksums, then fetches only the states that
+ * differ.
+ *
+ * It runs after each handler sync, so both members have applied topic deletions first and deleted
+ * states cannot reappear. Owners receive events directly. This sync repairs missed events and
+ * updates members that were offline. A starting member waits briefly for it, so that its tasks
+ * resume with the right alert levels.
+ *
+ * Every member keeps a copy of the states. Reads that must be fresh go to an owner
+ * (`cluster-topics.ts`).
+ */
+
+import type { EventState } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import type { TopicStates } from "#alert/ports.ts";
+import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
+import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
+import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { compareBytes } from "#lib/formats/json.ts";
+import type { Log } from "#lib/log.ts";
+import type { Random } from "#lib/random.ts";
+import type { EventStamps } from "../ownership/event-stamps.ts";
+import { type DigestResponse, digestTopics } from "./calls/digest-topics.ts";
+import {
+  encodeSyncTopicResponse,
+  type SyncTopicRequest,
+  type SyncTopicResponse,
+  syncTopic,
+} from "./calls/sync-topic.ts";
+import {
+  DIGEST_PAGE_MAX,
+  REFRESH_MEMBERS_MAX,
+  REFRESH_MIN_MS,
+  STATE_PAGE_BYTES,
+  STATE_PAGES_MAX,
+  STATE_TIMEOUT_MS,
+} from "./limits.ts";
+import { bucketChecksums, bucketOf, isLongResolved, topicChecksum } from "./topic-checksums.ts";
+
+export interface TopicSyncDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly rpc: Rpc;
+  readonly membership: { view(): ClusterView };
+  readonly states: TopicStates;
+  /** False for inline topics, which are not synced. */
+  readonly isShared: (topic: string) => boolean;
+  /** Clamps timestamps from other members. If absent, they are accepted unchanged. */
+  readonly stamps?: Pick<EventStamps, "observe">;
+}
+
+/** The progress of one sync with a member. */
+interface SyncProgress {
+  /** The number of pages that may still be read. */
+  pages: number;
+  /** The peer has all recoveries that we had before this time, in monotonic ms. */
+  knownUntil: number;
+}
+
+export class TopicSync {
+  readonly #deps: TopicSyncDeps;
+  readonly #syncing = new Map<MemberId, Promise<void>>();
+  readonly #unreachable = new Set<MemberId>();
+  /** For each member, the time before which it has all our recoveries, in monotonic ms. */
+  readonly #knownUntil = new Map<MemberId, number>();
+  readonly #counters = { topic_syncs: 0, topic_syncs_failed: 0, topic_states_merged: 0 };
+  #settled: (() => void)[] = [];
+  #refreshedAt = Number.NEGATIVE_INFINITY;
+  /**
+   * Cached bucket checksums of the topic that a peer is paging through, to avoid recomputing them
+   * for every page.
+   */
+  #paged: { readonly topic: string; readonly own: readonly string[] } | undefined;
+  #closed = false;
+
+  constructor(deps: TopicSyncDeps) {
+    this.#deps = deps;
+  }
+
+  /** Registers the RPC handlers. Call it before RPC accepts connections. */
+  open(): void {
+    const { rpc } = this.#deps;
+    serve(rpc, digestTopics, (_from, { after }) => this.#digests(after));
+    serve(rpc, syncTopic, (_from, request) => encodeSyncTopicResponse(this.#page(request)));
+    rpc.onConnectionChange((member, state) => {
+      if (state === "refused") this.#unreachable.add(member);
+      else this.#unreachable.delete(member);
+      if (this.#isAlone()) this.#wake();
+    });
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#wake();
+  }
+
+  /** Resolves after the first successful sync, when no member is reachable, or after one second. */
+  settled(): Promise<void> {
+    if (this.#closed || this.#counters.topic_syncs > 0 || this.#isAlone()) return Promise.resolve();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const cancel: Cancel = this.#deps.clock.after(READ_TIMEOUT_MS, resolve);
+    this.#settled.push(() => {
+      cancel();
+      resolve();
+    });
+    return promise;
+  }
+
+  /**
+   * Fetches newer states from live members before a task starts, for at most one second. Tasks that
+   * start together share one refresh.
+   */
+  async refresh(): Promise<void> {
+    const { clock, membership, random } = this.#deps;
+    const now = clock.monoMs();
+    if (this.#closed || this.#isAlone() || now - this.#refreshedAt < REFRESH_MIN_MS) return;
+    this.#refreshedAt = now;
+    const { members, localId } = membership.view();
+    const others = members
+      .filter(({ id, status }) => id !== localId && status === "alive")
+      .map(({ id }) => ({ id, place: random.float() }))
+      .sort((a, b) => a.place - b.place)
+      .slice(0, REFRESH_MEMBERS_MAX);
+    const { promise: late, resolve } = Promise.withResolvers<void>();
+    const cancel: Cancel = clock.after(READ_TIMEOUT_MS, resolve);
+    await Promise.race([late, Promise.all(others.map(({ id }) => this.sync(id)))]);
+    cancel();
+    this.#refreshedAt = clock.monoMs();
+  }
+
+  /** Fetches the member's newer states. Never rejects, because the next sync repairs a failure. */
+  sync(member: MemberId): Promise<void> {
+    const running = this.#syncing.get(member);
+    if (this.#closed || running !== undefined) return running ?? Promise.resolve();
+    const sync = this.#sync(member);
+    this.#syncing.set(member, sync);
+    return sync;
+  }
+
+  /** Returns the time before which all members have all our recoveries, in monotonic ms. */
+  knownUntil(): number {
+    const { clock, membership } = this.#deps;
+    const { members, localId } = membership.view();
+    const others = members.filter(({ id }) => id !== localId);
+    for (const id of this.#knownUntil.keys())
+      if (others.every((member) => member.id !== id)) this.#knownUntil.delete(id);
+    const known = others.map(({ id }) => this.#knownUntil.get(id) ?? Number.NEGATIVE_INFINITY);
+    return Math.min(clock.monoMs(), ...known);
+  }
+
+  async #sync(member: MemberId): Promise<void> {
+    const progress: SyncProgress = {
+      pages: STATE_PAGES_MAX,
+      knownUntil: this.#deps.clock.monoMs(),
+    };
+    try {
+      for (const topic of this.#shuffled(await this.#differing(member))) {
+        await this.#fetchTopic(member, topic, progress);
+      }
+      if (!this.#closed && progress.pages > 0) this.#knownUntil.set(member, progress.knownUntil);
+      this.#counters.topic_syncs++;
+      this.#wake();
+    } catch (error) {
+      this.#counters.topic_syncs_failed++;
+      this.#deps.log.debug("topic states not synced", { member, err: errorMessage(error) });
+    } finally {
+      this.#syncing.delete(member);
+    }
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return { ...this.#counters };
+  }
+
+  #wake(): void {
+    for (const wake of this.#settled.splice(0)) wake();
+  }
+
+  #isAlone(): boolean {
+    const { members, localId } = this.#deps.membership.view();
+    return members.every(({ id }) => id === localId || this.#unreachable.has(id));
+  }
+
+  async #differing(member: MemberId): Promise<readonly string[]> {
+    const { rpc, isShared } = this.#deps;
+    const differing: string[] = [];
+    let after = "";
+    do {
+      const options = { payload: { after }, timeoutMs: STATE_TIMEOUT_MS };
+      const { topics, collected, next } = await callPeer(rpc, digestTopics, member, options);
+      for (const [i, [topic, digest]] of topics.entries()) {
+        if (isShared(topic)) this.#deps.states.mergeCollected?.(topic, collected?.[i] ?? 0);
+        if (isShared(topic) && topicChecksum(this.#compared(topic)) !== digest)
+          differing.push(topic);
+      }
+      after = next;
+    } while (after !== "" && !this.#closed);
+    return differing;
+  }
+
+  async #fetchTopic(member: MemberId, topic: string, progress: SyncProgress): Promise<void> {
+    const { rpc } = this.#deps;
+    const buckets = bucketChecksums(this.#compared(topic));
+    let after = "";
+    do {
+      if (this.#closed || progress.pages <= 0) return;
+      progress.pages--;
+      const payload: SyncTopicRequest = { topic, buckets, after };
+      const options = { payload, timeoutMs: STATE_TIMEOUT_MS };
+      const response = await callPeer(rpc, syncTopic, member, options);
+      for (const state of response.states) this.#merge(topic, this.#clamp(state, member), progress);
+      after = response.next;
+    } while (after !== "");
+  }
+
+  #merge(topic: string, state: EventState, progress: SyncProgress): void {
+    const { clock, states } = this.#deps;
+    const isKnown = states.event(topic, state.id) !== undefined;
+    if (!isKnown && isLongResolved(state, clock.now().ms)) return;
+    if (states.mergeState(topic, state)) {
+      this.#counters.topic_states_merged++;
+    } else if (state.level !== OK) {
+      // The peer still considers the alert firing.
+      const since = states.recoveredSince?.(topic, state.id) ?? Number.POSITIVE_INFINITY;
+      progress.knownUntil = Math.min(progress.knownUntil, since);
+    }
+  }
+
+  #clamp(state: EventState, member: MemberId): EventState {
+    const { stamps } = this.#deps;
+    const { raisedAt, raisedBy } = state;
+    if (stamps === undefined || raisedAt === undefined) return state;
+    const clamped = stamps.observe(raisedAt, raisedBy ?? member);
+    return clamped === raisedAt ? state : { ...state, raisedAt: clamped };
+  }
+
+  #digests(after: string): DigestResponse {
+    const { states, isShared } = this.#deps;
+    const all = states.list("", OK).filter(({ id }) => isShared(id) && isAfter(id, after));
+    const chosen = all.slice(0, DIGEST_PAGE_MAX);
+    const nonEmpty = chosen
+      .filter(({ id }) => this.#statesOf(id).length > 0)
+      .map(({ id, collected }) => ({ id, collected, digest: topicChecksum(this.#compared(id)) }));
+    const topics = nonEmpty.map(({ id, digest }) => [id, digest] as const);
+    const collected = nonEmpty.map((one) => one.collected);
+    return {
+      topics,
+      collected,
+      next: all.length > chosen.length ? cursorOf(chosen.at(-1)?.id) : "",
+    };
+  }
+
+  #page({ topic, buckets, after }: SyncTopicRequest): SyncTopicResponse {
+    if (!this.#deps.isShared(topic)) return { states: [], next: "" };
+    if (after === "" || this.#paged?.topic !== topic) {
+      this.#paged = { topic, own: bucketChecksums(this.#compared(topic)) };
+    }
+    const { own } = this.#paged;
+    const wanted = this.#statesOf(topic)
+      .filter(({ id }) => own[bucketOf(id)] !== buckets[bucketOf(id)])
+      .filter(({ id }) => isAfter(id, after))
+      .sort((a, b) => compareBytes(a.id, b.id));
+    let bytes = 0;
+    const fits = wanted.findIndex(({ id, message, details, tags = {} }) => {
+      bytes += 160 + 2 * (id.length + message.length + details.length);
+      for (const key in tags) bytes += 6 + 2 * (key.length + (tags[key]?.length ?? 0));
+      return bytes > STATE_PAGE_BYTES;
+    });
+    if (fits < 0) return { states: wanted, next: "" };
+    // Always send at least one state, even if it exceeds the page size.
+    const states = wanted.slice(0, Math.max(1, fits));
+    return { states, next: states.length < wanted.length ? cursorOf(states.at(-1)?.id) : "" };
+  }
+
+  #statesOf(topic: string) {
+    return this.#deps.states.events(topic, OK) ?? [];
+  }
+
+  #compared(topic: string): readonly EventState[] {
+    const nowMs = this.#deps.clock.now().ms;
+    return this.#statesOf(topic).filter((state) => !isLongResolved(state, nowMs));
+  }
+
+  #shuffled(topics: readonly string[]): readonly string[] {
+    return topics
+      .map((topic) => ({ topic, place: this.#deps.random.float() }))
+      .sort((a, b) => a.place - b.place)
+      .map(({ topic }) => topic);
+  }
+}
+
+/**
+ * Builds a pagination cursor. The prefix distinguishes an empty event ID from the empty cursor of
+ * the first page.
+ */
+function cursorOf(id = ""): string {
+  return `=${id}`;
+}
+
+function isAfter(id: string, cursor: string): boolean {
+  return cursor === "" || compareBytes(id, cursor.slice(1)) > 0;
+}

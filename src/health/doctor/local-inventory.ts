@@ -1,0 +1,138 @@
+/**
+ * Describes this member to the others for a check-up: its own tasks, handlers, services, and settings that wait for a
+ * restart.
+ */
+
+import { createHash } from "node:crypto";
+import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerDefinitions } from "#alert/ports.ts";
+import { handlerWords } from "#alert/required-capabilities.ts";
+import { INVENTORY_MAX } from "#cluster/limits.ts";
+import type { ConfigService } from "#config/overrides/overrides.ts";
+import type { ElementView } from "#config/overrides/redact.ts";
+import { PROMETHEUS_URL } from "#config/sections/prometheus.ts";
+import { protocolMismatches } from "#config/subscription-protocol.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+import type { WayDefinition } from "#oncall/person.ts";
+import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
+import type { TaskService } from "#tasks/task-service.ts";
+import type { Holdings } from "./inventory.ts";
+import type { Defined } from "./missing-capabilities.ts";
+
+export interface HoldingParts {
+  readonly tasks: TaskService;
+  readonly handlers: HandlerDefinitions;
+  readonly overrides: ConfigService;
+  /** Settings of the file that hold after a restart only. */
+  readonly waiting: readonly string[];
+  /** Those for which the file was refused at the last reload. */
+  readonly mistakes: readonly string[];
+  /** InfluxDBs that were to send their writes here, and cannot. */
+  readonly silent: readonly string[];
+  /** Authentication is on, and there is no administrator yet. */
+  readonly lacksAdmin: boolean;
+  /** It was removed from its cluster and sends no alerts. */
+  readonly isAside: boolean;
+  /** InfluxDBs whose one subscription several members point to themselves. */
+  readonly contested: readonly string[];
+  /** The sources that it reads far too late. */
+  readonly behind: readonly string[];
+  /** Of handlers of the topic of alerts about alerting. */
+  readonly receivers: number;
+  /** By which people are notified who are on call. */
+  readonly ways: readonly WayDefinition[];
+}
+
+const ALL = { pattern: "", offset: 0, limit: -1 } as const;
+
+export function holdingsOf({
+  tasks,
+  handlers,
+  overrides,
+  waiting,
+  mistakes,
+  silent,
+  lacksAdmin,
+  isAside,
+  contested,
+  behind,
+  receivers,
+  ways,
+}: HoldingParts): Holdings {
+  // A hundred thousand are not read for nothing.
+  const isLong = tasks.counts().enabled - tasks.sharedIds().length > INVENTORY_MAX;
+  const own = (isLong ? [] : tasks.list(ALL))
+    .filter(({ cluster, status }) => cluster === undefined && status === "enabled")
+    .map(({ id }) => id);
+  const specs = handlers.topics().flatMap((topic) => handlers.list(topic));
+  const { http } = overrides.current();
+  const mismatches = protocolMismatches(overrides.current());
+  const names = specs.map(({ topic, id }) => `${topic}/${id}`);
+  const keyless = [...specs, ...ways].some(isCall) ? missingForKeys(overrides) : undefined;
+  return {
+    ...(isLong || own.length > INVENTORY_MAX ? {} : { tasks: own }),
+    ...(names.length > INVENTORY_MAX ? {} : { handlers: names }),
+    sections: enabledServices(overrides),
+    waiting: waiting.slice(0, INVENTORY_MAX),
+    ...(mistakes.length === 0 ? {} : { mistakes: mistakes.slice(0, INVENTORY_MAX) }),
+    ...(silent.length === 0 ? {} : { silent: silent.slice(0, INVENTORY_MAX) }),
+    ...(mismatches.length === 0 ? {} : { protocolMismatches: mismatches }),
+    ...(lacksAdmin ? { lacksAdmin: true as const } : {}),
+    ...(isAside ? { aside: true as const } : {}),
+    ...(contested.length === 0 ? {} : { contested: contested.slice(0, INVENTORY_MAX) }),
+    ...(receivers === 1 ? { oneReceiver: true as const } : {}),
+    ...(http["public-url"] === "" || http["auth-enabled"] ? {} : { isOpen: true as const }),
+    ...(behind.length === 0 ? {} : { behind: behind.slice(0, INVENTORY_MAX) }),
+    ...(keyless === undefined ? {} : { keyless }),
+  };
+}
+
+const isCall = ({ kind, options }: HandlerSpec | WayDefinition): boolean =>
+  kind === "twilio" && Boolean(options?.["call"]);
+
+/** The setting without which calls take no key. */
+function missingForKeys(overrides: ConfigService): string | undefined {
+  const { http, twilio } = overrides.current();
+  if (http["public-url"] === "") return "[http] public-url";
+  return twilio["auth-token"] === "" ? "[twilio] auth-token" : undefined;
+}
+
+/** Secrets count as set or not set. Of databases the names are compared: each member may reach them in its own way. */
+function enabledServices(overrides: ConfigService): Readonly<Record<string, string>> {
+  const services = [...overrides.views()].flatMap(([name, elements]) => {
+    const enabled = elements.filter(({ element, options }) => options["enabled"] ?? element !== "");
+    const isUnset = name === "prometheus" && enabled.every(isUnsetPrometheus);
+    if (enabled.length === 0 || isUnset) return [];
+    const isDatabase = name === "influxdb" || name === "prometheus";
+    const said = enabled.map(({ element, options }) => (isDatabase ? element : options));
+    const digest = createHash("sha256").update(encodeJson(said)).digest("hex").slice(0, 16);
+    return [[name, digest] as const];
+  });
+  return Object.fromEntries(services);
+}
+
+/** Every member has a Prometheus on its own machine unless its file names another one; members of earlier releases do not. */
+function isUnsetPrometheus({ options }: ElementView): boolean {
+  return options["url"] === PROMETHEUS_URL;
+}
+
+/**
+ * The definitions that all members share, with the words that they use: members of an earlier release may not know these
+ * words.
+ */
+export function* sharedDefinitions(
+  handlers: HandlerDefinitions,
+  shared: SharedTasks,
+): Generator<Defined> {
+  for (const topic of handlers.topics())
+    for (const spec of handlers.list(topic))
+      yield { name: `handler ${topic}/${spec.id}`, words: handlerWords(spec) };
+  const scripts = new Map<string, readonly string[]>();
+  const wordsOf = (script = ""): readonly string[] => {
+    const words = scripts.get(script) ?? shared.wordsOf(script);
+    scripts.set(script, words);
+    return words;
+  };
+  for (const id of shared.taskIds())
+    yield { name: `task ${id}`, words: wordsOf(shared.task(id)?.script) };
+}

@@ -1,0 +1,9 @@
+/**
+ * `push-tasks`: replicates changed cluster tasks and templates. The callee responds once it has
+ * applied them.
+ */
+
+import { pushDefinitions } from "#cluster/calls/payloads/definition-payloads.ts";
+import { readTask } from "./task-payloads.ts";
+
+export const pushTasks = pushDefinitions(14, "push-tasks", readTask);

@@ -1,0 +1,28 @@
+/** Limits and timeouts of cluster tasks. */
+
+/** Maximum number of cluster tasks and templates, including tombstones. */
+export const CLUSTER_TASKS_MAX = 10_000;
+
+/** Maximum encoded length of one cluster task or template, in characters. */
+export const CLUSTER_TASK_LENGTH_MAX = 4 * 1024 * 1024;
+
+/**
+ * A returning member gets its tasks back after it has been alive for this multiple of
+ * `delay-per-member`.
+ */
+export const RETURN_DELAYS = 3;
+
+/** Timeout for a member's task report. At startup, all members are queried within this time. */
+export const RUNNERS_TIMEOUT_MS = 1_000;
+
+/** Timeout for reading the state of a task from another member. */
+export const TASK_READ_TIMEOUT_MS = 2_000;
+
+/** Maximum time for which a removed member keeps running its tasks while others start them. */
+export const TASK_HANDOVER_MS = 3_000;
+
+/** If a removal has not happened within this time, the member takes its tasks back. */
+export const REMOVAL_FORGOTTEN_MS = 20_000;
+
+/** A starting task does not refresh topic states that were fetched within this time. */
+export const FRESH_STATES_MS = 2_000;
