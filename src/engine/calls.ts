@@ -1,8 +1,9 @@
 /**
  * Reads the arguments and property calls that the language recorded for a node.
  *
- * The language has already checked names, counts and types against the node's `PropertySpec`s, so a value of
- * another kind here is a bug. `undefined` means that a property was not called; the caller gives the default.
+ * The language has already checked names, counts and types against the node's `PropertySpec`s, so a
+ * value of another kind here is a bug. `undefined` means that a property was not called; the caller
+ * gives the default.
  */
 
 import { assert } from "#lib/errors.ts";
@@ -74,7 +75,7 @@ export class Calls {
     return this.#value(name, "int");
   }
 
-  /** An int that a program can count with; beyond 2^53 it is the nearest number. */
+  /** Reads an int as a JavaScript number, which is rounded beyond 2^53. */
   count(name: string): number | undefined {
     const value = this.int(name);
     return value === undefined ? undefined : Number(value);

@@ -1,11 +1,10 @@
 /**
- * An edge links exactly two nodes and calls the child at once; it never holds a message.
+ * An edge connects two nodes. It calls the child synchronously and never buffers a message.
  *
- * Idea: one point runs through its whole task before the next one starts, so order needs no care and nothing waits inside a task.
- * Messages wait only where I/O begins, in the bounded queues of the rim, which also decide what to do when they are full.
- * The edge counts what it carries (a point is one, a batch is one, barriers and deletions do not count) and
- * allocates nothing per message. Since nothing waits, `collected` and `emitted` are the same number.
- * Runs of points are not timed: now and then a point comes alone and is (timer.ts).
+ * Each point passes through the whole task before the next one starts, so order is preserved.
+ * Messages are queued only at I/O boundaries. The edge counts points and batches, but not barriers
+ * or deletions, and allocates nothing per message. Without buffering, `collected` and `emitted` are
+ * always equal. Runs of points are not timed; timer.ts samples single points instead.
  */
 
 import type { Group } from "#model/group.ts";
@@ -28,7 +27,7 @@ export interface EdgeOptions {
   readonly timer: MessageTimer;
   /** Counts per group, when a `stats` node watches this edge. */
   readonly groups: GroupCounts | undefined;
-  /** Written into groups that a message touches. */
+  /** The current tick, which is stored in `Group.seen` for each message. */
   readonly ticks: TaskTicks;
 }
 
@@ -39,7 +38,7 @@ export class Edge implements Receiver {
   readonly #timer: MessageTimer;
   readonly #groups: GroupCounts | undefined;
   #ticks: TaskTicks | undefined;
-  /** Points that would have come this way only to fail the task's first condition. */
+  /** Counts the points that the tag index filtered out before they reached this edge. */
   unseen: { readonly unseen: number } | undefined = undefined;
   #collected = 0;
 
@@ -52,7 +51,7 @@ export class Edge implements Receiver {
     this.#ticks = options.ticks;
   }
 
-  /** Stops marking groups as seen: an edge above marks them, or nobody reads the mark. */
+  /** Stops updating `Group.seen`, because an earlier edge does it or nothing reads it. */
   leaveNoMark(): void {
     this.#ticks = undefined;
   }
@@ -177,7 +176,7 @@ export class Edge implements Receiver {
     }
   }
 
-  /** Not where the points of batches are counted per group. */
+  /** Incremental aggregation is off if a `stats` node counts this edge's points per group. */
   fold(): BatchFold | undefined {
     return this.#groups === undefined ? this.#to.fold?.() : undefined;
   }

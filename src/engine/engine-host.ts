@@ -1,10 +1,10 @@
 /**
- * The engine in this process: takes bodies of points, runs them through all tasks, answers when done.
+ * The in-process engine: parses write requests and runs their points through all tasks.
  *
- * Work is done in slices of at most `SLICE_MS` per turn of the event loop, so that gossip, RPC and the API stay prompt under any
- * load; large bodies take turns with others. A body is answered after its points were processed by every task and the events they
- * raised are safe. Waiting writes are bounded; beyond the bound a write is refused as overloaded, with nothing taken:
- * back-pressure, never silent loss.
+ * It yields to the event loop every `SLICE_MS`, so gossip, RPC and the API stay responsive under
+ * load, and large writes are interleaved with others. A write completes when every task has
+ * processed its points and the resulting events are durable. The write queue is bounded. When it is
+ * full, a write is rejected as a whole, so overload causes backpressure instead of data loss.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -65,24 +65,24 @@ export interface EngineOptions extends TaskMasterOptions {
   readonly backlogWritesMax?: number;
 }
 
-/** A write on its way. */
+/** A queued write. */
 interface Job {
   readonly chunk: SentChunk | WriteChunk;
-  /** As it was sent: with points that were processed before. */
+  /** The original chunk, including lines that an earlier attempt already processed. */
   readonly sent: SentChunk | WriteChunk;
   /** Bytes. */
   readonly size: number;
   readonly answer: (outcome: WriteOutcome) => void;
   readonly fail: (error: unknown) => void;
-  /** Also asked for fields of points while these are pushed. */
+  /** Also used to parse deferred fields while the points are pushed. */
   cursor: PointCursor | undefined;
   /** Set when the whole body has been read. */
   points: readonly Point[] | undefined;
   next: number;
-  /** The answer to the write, sent when all points are processed. */
+  /** The outcome to report when all points are processed. */
   outcome: WriteOutcome | undefined;
   rounds: number;
-  /** Turns of the event loop in a row that it took for itself. */
+  /** Number of consecutive time slices that this job has used. */
   turns: number;
   readonly eventsBefore: number;
 }
@@ -100,10 +100,13 @@ export class InProcessEngine implements EngineHost, DividedEngine {
   readonly #writesMax: number;
   readonly #meters = new Map<string, RateMeter>();
   readonly #run = new RunLength();
-  /** From `#head` on; before it stand places of finished jobs, emptied, since a job holds its body and points. */
+  /**
+   * The queue starts at `#head`. Earlier entries are cleared, so that finished jobs can be garbage
+   * collected.
+   */
   readonly #queue: (Job | undefined)[] = [];
   #head = 0;
-  /** Groups expired since the table of series started anew. */
+  /** Groups expired since the series table was last reset. */
   #expired = 0;
   #bytes = 0;
   #events = 0;
@@ -116,7 +119,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
   readonly #unsafe = new UnsafeLines();
   readonly #idleGroups: IdleGroups<Task> | undefined;
   #evictions: Evictions | undefined;
-  /** True when the points in hand were processed before: their alerts have been sent. */
+  /** True while points are being reprocessed whose alerts have already been sent. */
   #isRepeated = false;
 
   constructor(services: EngineServices, table: SeriesTable, options: EngineOptions) {
@@ -160,7 +163,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     return this.#started(task.id, this.#master.start(task));
   }
 
-  /** Starts a task whose script has been read already. */
+  /** Starts a task whose script has already been evaluated. */
   startScript(task: TaskDefinition, script: ScriptResult): StartOutcome {
     this.#services.taskStarting?.();
     if (this.isRunning(task.id)) return this.#master.start(task);
@@ -211,7 +214,10 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     });
   }
 
-  /** Gives a listener (a recording) the points it wants, like a task, until cancelled. It must not throw. */
+  /**
+   * Subscribes a listener, such as a recording, to points until it is cancelled. The listener must
+   * not throw.
+   */
   tap(target: ForkTarget): Cancel {
     this.#master.fork.add(target);
     return () => this.#master.fork.remove(target);
@@ -222,25 +228,30 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     return this.#wants(series);
   }
 
-  /** Pushes one point past the reader (internal statistics, replays, tests). Never throws. */
+  /** Pushes one already parsed point, for internal statistics, replays and tests. Never throws. */
   push(point: Point): void {
     this.#master.push(point);
     this.#work();
   }
 
-  /** Hands in the result of a batch task's query, by its place in the script. Never throws. */
+  /** Pushes a batch into a batch task. `query` is the index of the query node. Never throws. */
   pushBatch(task: string, query: number, batch: TaskBatch): void {
     this.#master.get(task)?.pushBatch(query, batch);
     this.#work();
   }
 
-  /** Reports that the batches handed in for a query are its complete answer for this time. Never throws. */
+  /**
+   * Signals that the batches pushed for a query are its complete result for `time`. Never throws.
+   */
   endAnswer(task: string, query: number, time: Time): void {
     this.#master.get(task)?.endAnswer(query, time);
     this.#work();
   }
 
-  /** Ends a task's stream but leaves it there to be asked; see `Task.drain`. Resolves when all came out. */
+  /**
+   * Ends a task's input but keeps the task available for inspection; see `Task.drain`. Resolves
+   * when all output is emitted.
+   */
   async drain(task: string): Promise<void> {
     const running = this.#master.get(task);
     running?.drain();
@@ -248,7 +259,10 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     await this.#services.alerts.settled();
   }
 
-  /** Resolves when no program outside is far behind; `undefined`: none is. Callers that push many points should wait for it. */
+  /**
+   * Returns a promise that resolves when lagging UDFs have caught up, or `undefined` if none is
+   * lagging. Callers that push many points should await it.
+   */
   caughtUp(): Promise<void> | undefined {
     return this.#services.udfs.caughtUp();
   }
@@ -261,13 +275,13 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     }
   }
 
-  /** Somebody has ended an alert of the task. */
+  /** Clears a task's state for an alert that was resolved manually. */
   forgetAlert(task: string, id: string): void {
     const running = this.#master.get(task);
     running?.betweenMessages(() => running.pipeline.forgetAlert(id));
   }
 
-  /** Do members divide the points of the task among them? */
+  /** True if the task's input is partitioned among the members. */
   isDivided(task: Pick<TaskDefinition, "dbrps">): boolean {
     return this.#master.isDivided(task);
   }
@@ -352,8 +366,8 @@ export class InProcessEngine implements EngineHost, DividedEngine {
   }
 
   /**
-   * Answers what waits as overloaded, saves and stops all tasks, and waits until their events are safe. Tasks whose
-   * state cannot be saved are drained.
+   * Rejects queued writes as overloaded, saves and stops all tasks, and waits until their events
+   * are durable. Tasks whose state cannot be saved are drained.
    */
   async close(): Promise<void> {
     if (this.#closed) return;
@@ -367,14 +381,19 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     await this.#settled();
   }
 
-  /** Waits until alerts are safe. A failure is only logged: other parts keep the alerts and try again. */
+  /**
+   * Waits until alerts are durable. A failure is only logged, because the alert service retries.
+   */
   async #settled(): Promise<void> {
     await this.#services.alerts.settled().catch((error: unknown) => {
       this.#services.log.error("alerts are not safe yet", { err: errorMessage(error) });
     });
   }
 
-  /** Series of groups that are over are mostly over too: the table of series starts anew when many are. */
+  /**
+   * The series of expired groups are usually gone too, so the series table is reset after many
+   * groups have expired.
+   */
   #forgetSeries(groups: number): void {
     this.#expired += groups;
     if (this.#expired < EXPIRED_SERIES_MIN || this.#expired * 2 < this.#table.keys) return;
@@ -382,7 +401,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     this.#renewSeries();
   }
 
-  /** The latest series of evictions under memory pressure; `undefined` when there was none lately. */
+  /** The recent evictions under memory pressure, or `undefined` if there were none. */
   evictions(): Evictions | undefined {
     const ageMs = this.#services.clock.monoMs() - (this.#evictions?.lastMs ?? 0);
     return ageMs < EVICTION_REPORTED_MS ? this.#evictions : undefined;
@@ -413,7 +432,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     return this.#meters.get(id)?.read(received) ?? 0;
   }
 
-  /** Works until nothing waits or this turn's time is used up; then the next turn goes on. */
+  /** Works until the queue is empty or the time slice is used up. The next slice continues. */
   #work(): void {
     if (this.#working) return;
     if (!this.#turnOpen) this.#openTurn();
@@ -445,7 +464,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     });
   }
 
-  /** A body that takes long goes on behind those that wait. */
+  /** Moves a long-running write to the back of the queue. */
   #letOthersPass(): void {
     const job = this.#queue[this.#head];
     if (job === undefined || ++job.turns < JOB_TURNS_MAX) return;

@@ -1,10 +1,10 @@
 /**
- * The outside services that nodes use besides alerts: databases, HTTP posts, files of values, programs of the user, and clusters
- * whose services they scale.
+ * The I/O ports that nodes use besides alerts: databases, HTTP posts, sideload files, UDFs and
+ * autoscalers.
  *
- * The core never opens a socket or a file; `daemon/adapters/engine-adapters.ts` implements these ports out of the
- * configuration and the clients, tests out of plain objects. `open` checks everything that can be checked early (a throw
- * refuses the task); a later failure rejects or is counted.
+ * The engine never opens a socket or a file. `daemon/adapters/engine-adapters.ts` implements these
+ * ports, and tests use fakes. `open` validates as much as possible, and a throw prevents the task
+ * from starting. Later failures reject or are counted.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -51,7 +51,7 @@ export interface FluxSpec {
   readonly orgId: string;
 }
 
-/** A question in PromQL. */
+/** A PromQL query. */
 export interface PromSpec {
   readonly text: string;
   /** Name of a `[[prometheus]]`; "" = the default one. */
@@ -61,24 +61,27 @@ export interface PromSpec {
 export interface PromRange {
   /** The moment that the query is about, or the end of the range. */
   readonly time: Time;
-  /** Of a range: how many points, and their distance; absent: one moment is asked about. */
+  /** The number of steps and the step size of a range query. Absent for an instant query. */
   readonly steps?: { readonly count: number; readonly distance: DurationNs };
 }
 
-/** An error of a query. A database that gave no answer may give one later. */
+/** A query error. It is retryable if the database did not respond. */
 export interface Retryable {
   readonly retryable: boolean;
 }
 
-/** The end of a database's answer to a query. */
+/** The status of a finished query. */
 export interface AnswerEnd {
-  /** True when the answer has all series that exist: alerts of missing ones are over. */
+  /** True if the result is complete, so that alerts of missing series can be resolved. */
   readonly isWhole: boolean;
-  /** Notes and warnings of the database about the answer. */
+  /** Notes and warnings of the database about the result. */
   readonly remarks: readonly string[];
 }
 
-/** All rows of one series that a query gave; they become a batch. Rows without any value are left out. */
+/**
+ * All rows of one series that a query gave; they become a batch. Rows without any value are left
+ * out.
+ */
 export interface ResultSeries {
   readonly name: string;
   readonly tags: Readonly<Record<string, string>>;
@@ -95,13 +98,15 @@ export interface PointCursor {
   next(): Point | undefined;
 }
 
-/** Takes one series after the other; the query waits until it has been taken. */
+/** Receives each series in turn. The query waits for the returned promise. */
 export type TakeSeries = (series: ResultSeries) => Promise<void>;
 
 export interface OpenQuery {
   /** Database and retention policy of every source. */
   readonly sources: readonly Dbrp[];
-  /** Runs it for [start, stop). Rejects when it failed; the series taken until then are complete. */
+  /**
+   * Runs it for [start, stop). Rejects when it failed; the series taken until then are complete.
+   */
   run(range: QueryRange, take: TakeSeries, signal: AbortSignal): Promise<void>;
 }
 
@@ -113,24 +118,32 @@ export interface QueryRange {
 }
 
 export interface OpenFluxQuery {
-  /** Runs it with this as its `now`. */
+  /** Runs the query with the given time as Flux's `now`. */
   run(now: Time, take: TakeSeries, signal: AbortSignal): Promise<void>;
 }
 
 export interface OpenPromQuery {
-  /** Rejects when it failed; the series taken until then are complete. `undefined`: no query was sent. */
+  /**
+   * Rejects when it failed; the series taken until then are complete. `undefined`: no query was
+   * sent.
+   */
   run(range: PromRange, take: TakeSeries, signal: AbortSignal): Promise<AnswerEnd | undefined>;
 }
 
 export interface BatchSource {
-  /** The longest random delay of a node's queries, ms, so that many tasks do not ask at once; 0 = off. */
+  /**
+   * The longest random delay of a node's queries, ms, so that many tasks do not ask immediately; 0
+   * = off.
+   */
   readonly jitterMs: number;
-  /** Throws `Error` with the original's text when the query is not allowed or there is no such InfluxDB. */
+  /**
+   * Throws `Error` with upstream's text when the query is not allowed or there is no such InfluxDB.
+   */
   query(spec: QuerySpec): OpenQuery;
   flux(spec: FluxSpec): OpenFluxQuery;
   /** Throws `Error` when there is no such database. */
   prom(spec: PromSpec): OpenPromQuery;
-  /** Labels of a Prometheus that its series lack, by its name in the configuration. */
+  /** The configured external labels of the named Prometheus. */
   externalLabels?(cluster: string): Readonly<Record<string, string>>;
 }
 
@@ -141,7 +154,9 @@ export interface PointSinkSpec {
   readonly buffer: number;
   /** ms; at least 1. */
   readonly flushIntervalMs: number;
-  /** The database to make before the first write, with its retention policy ("" = InfluxDB's own). */
+  /**
+   * The database to make before the first write, with its retention policy ("" = InfluxDB's own).
+   */
   readonly create: Dbrp | undefined;
   /** Names the node in log lines. */
   readonly task: string;
@@ -155,16 +170,16 @@ export interface PointTarget {
   readonly consistency: string;
 }
 
-/** Figures of a sink, cumulative, under the names that node statistics show. */
+/** A sink's cumulative counters, named as in the node statistics. */
 export interface PointSinkCounters {
   readonly points_written: number;
   /** Failed attempts; an attempt may be repeated. */
   readonly write_errors: number;
-  /** Lost: InfluxDB refused them. */
+  /** Lost: InfluxDB rejected them. */
   readonly points_refused: number;
   /** Lost: the buffer was full. */
   readonly points_overflowed: number;
-  /** Lost: still waiting when the task had stopped long enough. */
+  /** Lost: still buffered when the task's stop timed out. */
   readonly points_abandoned: number;
 }
 
@@ -172,7 +187,7 @@ export interface PointSink {
   readonly counters: PointSinkCounters;
   /** Takes one line without line end; false when it was dropped (counted). Never waits. */
   add(target: PointTarget, line: string): boolean;
-  /** Writes what waits, for a bounded time. */
+  /** Flushes the buffer, with a timeout. */
   close(): Promise<void>;
 }
 
@@ -185,7 +200,7 @@ export interface PointWriter {
 export interface PostEndpoint {
   /** Template of the URL. */
   readonly url: string;
-  /** With the authorization. */
+  /** Includes the `Authorization` header. */
   readonly headers: Readonly<Record<string, string>>;
   /** Template of the body; "" = JSON. */
   readonly rowTemplate: string;
@@ -206,27 +221,35 @@ export interface PostAnswer {
 }
 
 export interface HttpPoster {
-  /** The endpoint as it is configured now; `undefined` when there is none. Throws when its file is unreadable. */
+  /**
+   * The endpoint as it is configured now; `undefined` when there is none. Throws when its file is
+   * unreadable.
+   */
   endpoint(name: string): PostEndpoint | undefined;
-  /** Rejects when there was no answer; any status is an answer. Error texts hold no secrets. */
+  /**
+   * Resolves for any HTTP status, and rejects if there is no response. Errors contain no secrets.
+   */
   post(request: PostRequest, signal: AbortSignal): Promise<PostAnswer>;
 }
 
-/** A value of a sideload file: a scalar, or something that is none. */
+/** A value in a sideload file. It is not necessarily a scalar. */
 export type SideloadValue = unknown;
 
 /** The files of one source, read into memory. */
 export interface SideloadFiles {
-  /** Changes whenever the files were read anew. */
+  /** Changes whenever the files were read again. */
   readonly version: number;
   /** The values of a file by key; `undefined` when there is no such file. */
   file(path: string): Readonly<Record<string, SideloadValue>> | undefined;
-  /** The task does not need them any more. */
+  /** Releases the task's reference to the files. */
   close(): void;
 }
 
 export interface SideloadSource {
-  /** Opens a source, shared with all that have it open. Throws `Error` when it cannot be read, or not so fast. */
+  /**
+   * Opens a source, which all tasks share. Throws if it cannot be read or has not been loaded in
+   * time.
+   */
   open(source: string): SideloadFiles;
 }
 
@@ -268,42 +291,50 @@ export interface UdfBatch {
   readonly points: readonly Point[];
 }
 
-/** Where goes what a UDF gives, in order; never called within a call of `OpenUdf`. */
+/** Receives a UDF's output in order. It is never called synchronously from an `OpenUdf` method. */
 export interface UdfReceiver {
   point(point: Point, dimensions: Dimensions): void;
   batch(batch: UdfBatch): void;
-  /** It has given everything and is gone. Nothing follows. */
+  /** The UDF has sent all output and exited. No more calls follow. */
   ended(): void;
   /** The program has taken its options and state, and reads points. */
   ready(): void;
-  /** It broke, went away early or does not answer. Nothing follows. `refused`: it does not take the options of the script. */
+  /**
+   * The UDF crashed, exited early or timed out. `refused` means that it rejected the script's
+   * options. No more calls follow.
+   */
   failed(error: Error, why: "broken" | "refused"): void;
 }
 
-/** A UDF at work for one node. */
+/** A running UDF instance for one node. */
 export interface OpenUdf {
   /** Bytes that it has not read yet. */
   readonly waiting: number;
-  /** Takes a point; false when too many bytes wait. Throws `Error` for a value that cannot be sent. */
+  /**
+   * Takes a point; false when too many bytes wait. Throws `Error` for a value that cannot be sent.
+   */
   point(group: Group, point: Point): boolean;
-  /** The same for a whole batch. */
+  /** Like `point`, for a whole batch. */
   batch(group: Group, begin: BatchBegin, points: readonly Point[]): boolean;
-  /** The state that the program would need to go on later. Rejects when the program is gone. */
+  /** Requests a snapshot of the UDF's state. Rejects if the UDF has exited. */
   state(): Promise<Uint8Array>;
   /** There will be no more input. */
   finish(): void;
-  /** Ends it, by force if it takes long. Does not reject. */
+  /** Stops the UDF, and kills it after a timeout. Never rejects. */
   close(): Promise<void>;
 }
 
 export interface UdfSource {
   /** Starts the program; the receiver gets its errors. */
   open(spec: UdfSpec, receiver: UdfReceiver): OpenUdf;
-  /** Resolves when no UDF is far behind any more; `undefined`: none is. */
+  /**
+   * Returns a promise that resolves when lagging UDFs have caught up, or `undefined` if none is
+   * lagging.
+   */
   caughtUp(): Promise<void> | undefined;
 }
 
-/** Something that runs in copies, as autoscale nodes name it. Parts that its kind has not are "". */
+/** A resource that an autoscale node scales. Properties that do not apply are "". */
 export interface ScaledResource {
   readonly namespace: string;
   /** `deployments` and the like. */
@@ -317,22 +348,22 @@ export interface ScalerSpec {
   readonly cluster: string;
   readonly task: string;
   readonly node: string;
-  /** True in a replay, which is nobody else's business. */
+  /** True in a replay, which does not coordinate with other members. */
   readonly isReplay: boolean;
 }
 
 export interface Scaler {
   /**
-   * Of the members that run the task one scales. `alone`: no other runs it; `first`: this one does it; `other`: another
-   * does, or it is not known yet.
+   * This member's role. `alone`: no other member runs the task. `first`: this member scales.
+   * `other`: another member scales, or the role is not known yet.
    */
   duty(): "alone" | "first" | "other";
-  /** The number of copies that should run at present. Rejects when it cannot be found out. */
+  /** Fetches the currently configured number of replicas. */
   size(resource: ScaledResource, signal: AbortSignal): Promise<number>;
   resize(resource: ScaledResource, copies: number, signal: AbortSignal): Promise<void>;
-  /** Reports to the other members what was done, and when by the data's time, ms. */
+  /** Reports a scaling action and its data time, in ms, to the other members. */
   done(what: string, atMs: number): void;
-  /** When any member last did what. Does not reject. */
+  /** The time of each action's last execution on any member. Never rejects. */
   times(): Promise<ReadonlyMap<string, number>>;
   close(): void;
 }
@@ -342,7 +373,7 @@ export interface ScalerSource {
   open(spec: ScalerSpec): Scaler;
 }
 
-/** The outside as nodes see it. */
+/** All I/O ports that nodes can use. */
 export interface OutsidePorts {
   readonly queries: BatchSource;
   readonly points: PointWriter;

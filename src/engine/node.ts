@@ -1,11 +1,10 @@
 /**
- * Defines a pipeline node in one place: its TICKscript method, properties, documentation, options and code.
+ * Defines a pipeline node in one place: its TICKscript method, properties, documentation and code.
  *
- * `defineNode` takes one object per node. From it come the method and properties that scripts may call
- * (`engine/tick-environment.ts`), the check of a definition, and the running half. `options` turns the
- * calls recorded by the language into a typed value and refuses wrong ones with the original's texts; it runs
- * when a script is read. `start` builds the receiver when a task starts, and refuses mistakes that show only then (types of
- * edges, dbrps).
+ * `defineNode` takes one spec per node, from which `engine/tick-environment.ts` derives what
+ * scripts may call. `options` runs when a script is evaluated. It converts the recorded calls to
+ * typed options, and rejects invalid ones with upstream's error messages. `start` builds the node
+ * when a task starts, and rejects errors that only show then, such as wrong edge types or dbrps.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -44,13 +43,15 @@ export interface Counter {
 /** Whole numbers by name. */
 export type CountsByName<C> = { [Name in keyof C]: number };
 
-/** The reaction to the end of a group: the node passes it on unchanged, or calls this function. */
+/**
+ * What to do when a group expires: forward `deleteGroup` to the children, or call this function.
+ */
 export type Expiring = "passed on" | ((group: Group) => void);
 
-/** A node to which some groups matter though they are silent. */
+/** A node that can protect idle groups from eviction. */
 export interface GroupKeeper {
   needs(group: Group): boolean;
-  /** Is this the event ID of the group's alert? */
+  /** True if `id` is the event ID of the group's alert. */
   calls?(group: Group, id: string): boolean;
 }
 
@@ -63,7 +64,7 @@ export interface NodeContext {
   readonly services: EngineServices;
   /** Shared by all tasks of the engine. */
   readonly inhibitors: Inhibitors;
-  /** A filter that all tasks of the engine share, given back when the task stops. */
+  /** A filter that all tasks of the engine share, released when the task stops. */
   filter(expression: Expression): PointFilter;
   /** Type of the incoming edges; sources see their own. */
   readonly input: EdgeType;
@@ -74,42 +75,48 @@ export interface NodeContext {
   /** The names of the parents, in link order. */
   readonly parents: readonly string[];
   /**
-   * State per group of this node; the first one taken counts for `working_cardinality`. With a codec it is
-   * part of snapshots; every state that the node's output depends on has one.
+   * Registers per-group state. The first one registered determines `working_cardinality`. State
+   * that affects the node's output must have a codec, so that snapshots include it.
    */
   groupState<S>(codec?: StateCodec<S>): GroupState<S>;
-  /** The same, not counted: for nodes that remember something about a group without working per group. */
+  /** Like `groupState`, for caches. It does not count towards `working_cardinality`. */
   groupMemo<S>(): GroupState<S>;
   /**
-   * A table for groups that this node makes. With `expire` idle groups are removed from it when the task is set so, after the
-   * nodes below were informed as `expire` says.
+   * Creates a table for the groups that this node creates. With `expire`, idle groups can be
+   * evicted from it.
    */
   groupTable(expire?: Expiring): GroupTable;
-  /** Keeps a group from expiring although no message of it goes out yet. */
+  /** Keeps a group from expiring although no message of it is emitted yet. */
   touch(group: Group): void;
-  /** Groups that it needs are not forgotten because they are silent. */
+  /** Registers a keeper, whose needed groups are not evicted when idle. */
   keeps(keeper: GroupKeeper): void;
-  /** Does a node need this group, or did it have a message lately? For keepers that make groups of others. */
+  /**
+   * True if a node needs the group or the group had a recent message. Used by nodes that derive
+   * groups from other groups.
+   */
   isAlive(group: Group): boolean;
-  /** Saves and loads what the node keeps besides the states of groups. */
+  /** Registers state for snapshots that is not per group. */
   saved(part: SavedPart): void;
   /**
-   * A point of a stream with all fields of its line, also those that `needs` left for later (`ALL_LATER`). Only while the
-   * point is being pushed into the node.
+   * Returns the point with all its fields, including deferred ones (`ALL_LATER`). Valid only while
+   * the point is being pushed into the node.
    */
   whole(point: Point): Point;
-  /** Counts points that the node holds back, against the task's limit. */
+  /** Counts points that the node buffers, against the task's limit. */
   readonly held: HeldPoints;
-  /** A slot number for `Series.slots`, given back when the task stops. */
+  /** A slot number for `Series.slots`, released when the task stops. */
   seriesSlot(): number;
   counter(name: string): Counter;
-  /** Counters by name that the node changes itself; gives them back. */
+  /** Registers an object of counters that the node increments directly, and returns it. */
   counts<C extends CountsByName<C>>(counts: C): C;
-  /** A figure shown like a counter that somebody else keeps. */
+  /** Registers a statistic whose value is read on demand. */
   figure(name: string, read: () => number): void;
-  /** A point could not be handled: counts it, and logs it unless the node is quiet. The caller drops it. */
+  /**
+   * A point could not be handled: counts it, and logs it unless the node is quiet. The caller drops
+   * it.
+   */
   error(message: string, error: unknown, fields?: Readonly<Record<string, unknown>>): void;
-  /** The node cannot work for a while: its task counts as failing until this is called without an error. */
+  /** Marks the task as failing until this is called with `undefined`. */
   trouble(error: Error | undefined): void;
   log(
     level: "debug" | "info" | "error",
@@ -119,38 +126,47 @@ export interface NodeContext {
   /** Runs once after `delayMs` unless the task has stopped; a throw fails the task. */
   after(delayMs: number, run: () => void): Cancel;
   /**
-   * Called when the task stops, after the stream was finished and what drains has drained. The stop waits for
-   * what is returned; it must be bounded in time and not reject.
+   * Called when the task stops, after the stream was finished and what drains has drained. The stop
+   * waits for what is returned; it must be bounded in time and not reject.
    */
   onStop(run: () => void | Promise<void>): void;
   /**
-   * Called in `finish` by a node that cannot pass it on yet: the task stays whole until this resolves, but
-   * at most `DRAIN_MS_MAX`.
+   * Call from `finish` if the node still has work in progress. The task waits for `until`, at most
+   * `DRAIN_MS_MAX`.
    */
   drains(until: Promise<void>): void;
   /**
-   * Sends one batch into this source, in slices; resolves when it ran through and programs outside follow, or the task
-   * has stopped.
+   * Sends a batch from this source node. Resolves when the batch is processed and UDFs have caught
+   * up, or when the task stops.
    */
   sendBatch(batch: OutgoingBatch): Promise<void>;
   /**
-   * Runs what some I/O led to, as a message of its own: at once, or after the batch that is under way. Does
-   * nothing when the task has stopped; a throw fails the task.
+   * Runs an I/O callback between messages: immediately, or after the current batch. Does nothing if
+   * the task has stopped. A throw fails the task.
    */
   resume(run: () => void): void;
   /** Called when all nodes of the task are built, before the first message. */
   onStart(run: () => void): void;
-  /** Serves `GET /tasks/<task>/<name>`. Of several with one name the last one in the script is served. */
+  /**
+   * Serves `GET /tasks/<task>/<name>`. Of several with one name the last one in the script is
+   * served.
+   */
   endpoint(name: string, read: () => Result): void;
-  /** Adds the node's rows to the answer of `/api/v1/rules`; see `prometheus/rule-report.ts`. */
+  /** Adds the node's rows to the result of `/api/v1/rules`; see `prometheus/rule-report.ts`. */
   ruleRows(read: () => readonly Row[]): void;
-  /** The counts of the edge that a `stats` node watches; asked for when it starts. Throws when it watches none. */
+  /**
+   * Returns the counts of the edge that a `stats` node watches. Call it during `start`. Throws for
+   * other nodes.
+   */
   watched(): GroupCounts;
   /** Puts a point back into the engine (kapacitorLoopback); false when too many wait already. */
   writeBack(point: Point): boolean;
 }
 
-/** The treatment of a quiet node's errors, as in the original: still counted, or neither logged nor counted. */
+/**
+ * The treatment of a quiet node's errors, as in upstream: still counted, or neither logged nor
+ * counted.
+ */
 export type QuietErrors = "counted" | "uncounted";
 
 export interface NodeSpec<Options> {
@@ -176,36 +192,40 @@ export interface NodeSpec<Options> {
   /** True for nodes that scripts cannot call. */
   readonly hidden?: boolean;
   readonly quietErrors?: QuietErrors;
-  /** True for a node with work under way that no snapshot can hold: its task is always drained. */
+  /**
+   * True for a node with work in progress that no snapshot can hold: its task is always drained.
+   */
   readonly mustDrain?: boolean;
-  /** Form of the node's part in snapshots, 1 when not given; saved parts of another version are ignored. */
+  /** Version of the node's snapshot format, 1 by default. State of another version is ignored. */
   readonly stateVersion?: number;
   /**
-   * Fields that the node needs in what the parent at `input` sends, given those that its children need of
-   * its own output. Absent = all. Fields nobody needs are not even converted from text, so a node that hands
-   * whole points to the outside needs all.
+   * Returns the fields that the node needs from parent `input`, given the fields that its children
+   * need. Defaults to all fields. Unneeded fields are not parsed, so a node that exports whole
+   * points needs all of them.
    */
   needs?(options: Options, below: FieldNeeds, input: number, services: EngineServices): FieldNeeds;
   /**
-   * True when the node sends on, at once, the very points of a stream that it gets, and keeps none: nodes below may then ask
-   * for the whole point. Absent = it does not.
+   * True if the node forwards its input points unchanged and without buffering. Later nodes can
+   * then fetch deferred fields.
    */
   handsOn?(options: Options): boolean;
-  /** The reason why the call itself is wrong, whatever properties follow; reported with its place in the script. */
+  /**
+   * Returns an error if the call itself is invalid, regardless of its properties. The error is
+   * reported with the call's position.
+   */
   refuses?(call: NodeCall): string | undefined;
   /** Reads and checks the definition; throws `Error` with the node's text. */
   options(definition: NodeDefinition): Options;
-  /** Builds the running half: one receiver per incoming edge, or one for all. */
+  /** Builds the running node: one input per incoming edge, or one for all edges. */
   start(options: Options, context: NodeContext): Receiver | readonly Receiver[];
 }
 
-/** A node spec whose options type the registry has forgotten. */
+/** A node spec with its options type erased. */
 export type AnyNodeSpec = NodeSpec<unknown>;
 
 /**
- * Declares a node. The cast is the one spot where the registry forgets the options' type. Options are read once for
- * definitions that say the same (`shareCalls`), and once though a start asks three times: to check the script, to build the
- * node, to know the fields it needs. So nobody may change them.
+ * Declares a node, and erases its options type for the registry. Options are cached per definition
+ * and shared between equal definitions (`shareCalls`), so they must not be modified.
  */
 export function defineNode<Options>(spec: NodeSpec<Options>): AnyNodeSpec {
   const read = new WeakMap<NodeDefinition["calls"], { readonly options: Options }>();
@@ -227,10 +247,16 @@ export const QUIET: PropertySpec = {
   doc: "Stops this node from logging errors.",
 };
 
-/** The output types of nodes that provide what they receive: a chain of them is walked once, not from each of its nodes. */
+/**
+ * Caches the output type of nodes that inherit it from their parent, so that each chain is walked
+ * once.
+ */
 const passedOn = new WeakMap<NodeDefinition, EdgeType>();
 
-/** Finds the type of a node's output (stream or batch), by walking up to the nearest node that decides it. */
+/**
+ * Finds the type of a node's output (stream or batch), by walking up to the nearest node that
+ * decides it.
+ */
 export function outputType(definition: NodeDefinition): EdgeType {
   const passing: NodeDefinition[] = [];
   let type: EdgeType | undefined;

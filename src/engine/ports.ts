@@ -1,8 +1,5 @@
 /**
- * The engine's two borders: the services that it needs, and the calls that it offers.
- *
- * `EngineHost` is the only way in: start, stop, chunk, query endpoint, stats. Its messages are plain data; only points of
- * protocols that the engine does not know bring their reader along. `EngineServices` is the only way out.
+ * The engine's interfaces: `EngineHost` is what it offers, and `EngineServices` is what it needs.
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
@@ -38,34 +35,40 @@ export type Precision = "ns" | "u" | "ms" | "s" | "m" | "h";
 export interface ChunkPlace {
   readonly db: string;
   readonly rp: string;
-  /** The part of a divided source that they come from, for `DividedEngine.forget`; not 0. */
+  /** The source partition, for `PartitionedEngine.forget`. Never 0. */
   readonly part?: number;
-  /** True when these points were processed before, here or by another member: the alerts that they raise have been sent. */
+  /**
+   * True when these points were processed before, here or by another member: the alerts that they
+   * raise have been sent.
+   */
   readonly isRepeated?: boolean;
 }
 
-/** One body of line protocol. The bytes are borrowed until the answer. */
+/** A body of line protocol. The caller must not modify the bytes until the write completes. */
 export interface WriteChunk extends ChunkPlace {
   readonly precision: Precision;
   readonly body: Uint8Array;
   /** For lines without a time; absent: the present time. */
   readonly times?: PartTimes;
-  /** Takes the good lines of a body and names the others: for senders that cannot repeat what was refused. */
+  /** Accepts the valid lines and reports the others, for senders that cannot retry. */
   readonly keepsGood?: boolean;
 }
 
-/** Points that are no line protocol. Bad ones are named, the others are taken. */
+/**
+ * Points in a format other than line protocol. Invalid points are reported, and the rest are
+ * accepted.
+ */
 export interface SentChunk extends ChunkPlace {
-  /** Bytes that it holds until the answer, about. */
+  /** Approximate memory use in bytes. */
   readonly size: number;
   /** Identifies a message that its sender repeats unchanged after an error. */
   readonly mark?: () => string;
-  /** Begins to read it, when its turn comes. */
+  /** Called when the chunk reaches the front of the queue. */
   readonly open: (reading: PointReading) => PointCursor;
 }
 
 export type WriteOutcome =
-  /** `recoded`: lines that were no UTF-8 and were read as Windows-1252; absent for none. */
+  /** `recoded` counts lines that were not valid UTF-8 and were read as Windows-1252. */
   | {
       readonly kind: "written";
       readonly points: number;
@@ -77,10 +80,10 @@ export type WriteOutcome =
   /** The bounded backlog is full; try again later. Nothing was written. */
   | { readonly kind: "overloaded" };
 
-/** The points of a chunk that were refused while its good ones were taken. */
+/** The points of a chunk that were rejected while its good ones were taken. */
 export interface RefusedPoints {
   readonly count: number;
-  /** Where the first one is: its place in the body, or a number of a point. */
+  /** Position of the first rejected point: its offset in the body, or its index. */
   readonly first: number;
   /** One message for each; when there are very many, the last one says how many more there are. */
   readonly errors: readonly string[];
@@ -88,7 +91,7 @@ export interface RefusedPoints {
 
 export interface TaskStats {
   readonly taskStats: Readonly<Record<string, number>>;
-  /** Node name → counters, each with the original's names. */
+  /** Node name → counters, each with upstream's names. */
   readonly nodeStats: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
@@ -96,7 +99,7 @@ export interface TaskStats {
 export interface NodeErrors {
   readonly node: string;
   readonly errors: number;
-  /** The last one, in the words of the log. */
+  /** The last error, as it was logged. */
   readonly message: string;
 }
 
@@ -118,29 +121,38 @@ export type StartOutcome =
   | { readonly kind: "refused"; readonly error: string };
 
 export interface EngineHost {
-  /** Starts a task or says why not. A task that is running is refused. */
+  /** Starts a task or says why not. A task that is running is rejected. */
   start(task: TaskDefinition): StartOutcome;
-  /** Drains and stops; resolves when the task's last message left it. Unknown or stopped tasks are fine. */
+  /**
+   * Drains and stops; resolves when the task's last message left it. Unknown or stopped tasks are
+   * fine.
+   */
   stop(id: string): Promise<void>;
   isRunning(id: string): boolean;
   /**
-   * Answers when every point was processed by every task and the events they raised are safe. Rejects when the disk did not
-   * take an event that nobody else holds: the points were processed, and the writer should write them again. They are processed
-   * once; then the answer says whether their events are safe by now.
+   * Resolves when every task has processed every point and the resulting events are durable.
+   * Rejects if an event could not be stored on disk or on another member. The client should then
+   * retry. A retry does not process the points again, and succeeds once the events are durable.
    */
   write(chunk: WriteChunk): Promise<WriteOutcome>;
-  /** The same for points that are no line protocol. */
+  /** Like `write`, for formats other than line protocol. */
   take(chunk: SentChunk): Promise<WriteOutcome>;
   /** The result of an httpOut endpoint of a running task; `undefined` when there is none. */
   endpoint(task: string, endpoint: string): Result | undefined;
   stats(task: string): TaskStats | undefined;
-  /** Nodes of a running task that had errors, with the last of each; `undefined` when the task does not run here. */
+  /**
+   * Nodes of a running task that had errors, with the last of each; `undefined` when the task does
+   * not run here.
+   */
   nodeErrors(task: string): readonly NodeErrors[] | undefined;
   /** The work of every running task so far. */
   works(): Iterable<TaskWork>;
-  /** The reason why a running task cannot work at present, after the name of its node; "" when it can. */
+  /** The current failure of a running task, prefixed with the node's name, or "". */
   trouble(task: string): string;
-  /** The reason why a running task has got no points so far; "" when it has got some, or no reason is known. */
+  /**
+   * The reason why a running task has got no points so far; "" when it has got some, or no reason
+   * is known.
+   */
   emptiness(task: string): string;
   /** The pipeline in Graphviz form: running tasks with numbers, `labels` or `attributes`. */
   dot(task: string, view: "attributes" | "labels"): string | undefined;
@@ -153,11 +165,14 @@ export interface EngineHost {
   close(): Promise<void>;
 }
 
-/** For sources that members divide among them. */
+/** The engine's interface for sources that are partitioned among members. */
 export interface DividedEngine extends Pick<EngineHost, "take" | "write"> {
-  /** A part of the source is read elsewhere from now on: groups of its series are forgotten. */
+  /** Deletes the groups of a partition that another member has taken over. */
   forget(part: number): void;
-  /** The longest past, ms, that a task on the database needs: a member that takes a part over reads as much again. 0: no task. */
+  /**
+   * The longest history that any task on the database needs, in ms, or 0 without tasks. A member
+   * that takes over a partition rereads this much.
+   */
   memoryMs(dbrp: Dbrp): number;
 }
 
@@ -179,34 +194,34 @@ export interface GlobalHandlers {
 /** The topics, as the engine's alert nodes use them. */
 export interface AlertPort {
   /**
-   * Takes an event for its topic; returns at once. `behind`: topics in which the alert has just ended under the same ID, because
-   * it goes on in this one; their receivers are notified first.
+   * Publishes an event without waiting. `behind` lists topics in which the alert was just resolved
+   * because it moved to this topic. Their receivers are notified first.
    */
   publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
-  /** Takes an event that was sent when its point was processed for the first time: nobody is notified again. */
+  /** Records an event from a reprocessed point. It was already sent, so no handler is notified. */
   repeated?(event: AlertEvent, scope: "cluster" | "local"): void;
-  /** An evaluation that inhibition stopped, so that people can ask why they were not notified. */
+  /** Records an inhibited event, so that users can see why they were not notified. */
   inhibited?(
     event: Pick<AlertEvent, "topic" | "shownIn" | "id" | "time" | "level" | "category">,
   ): void;
-  /** True when the topic remembers no ID at all: nobody has to render one to ask for its state. */
+  /** True if the topic has no events, which lets callers skip rendering an ID for a lookup. */
   isBlank(topic: string): boolean;
   /** The open alerts of a topic; none when absent. */
   openStates?(topic: string): readonly EventState[];
   /** Last state of an ID in a topic, for restoring an alert node. */
   lastState(topic: string, id: string): EventState | undefined;
   /**
-   * Opens a task's anonymous topic with its inline handlers; `named`: the topic that the script names, or "". Throws `Error` when a
-   * handler's options are wrong.
+   * Opens a task's anonymous topic with its inline handlers; `named`: the topic that the script
+   * names, or "". Throws `Error` when a handler's options are wrong.
    */
   openInline(topic: string, handlers: readonly PropertyCall[], named: string): void;
   /** The settings that the configuration adds to an alert node with these handlers. */
   globals(handlers: readonly PropertyCall[]): GlobalHandlers;
-  /** Makes a topic remember a state without calling any handler: the two topics of a node are kept equal. */
+  /** Stores a state without calling any handler. This keeps the two topics of a node in sync. */
   remember(topic: string, state: EventState): void;
   /** Detaches the inline handlers; the state stays. */
   closeInline(topic: string): void;
-  /** Resolves when everything published so far is safe; rejects when the disk did not take it. */
+  /** Resolves when everything published so far is durable. Rejects if the disk write fails. */
   settled(): Promise<void>;
 }
 
@@ -214,7 +229,10 @@ export interface AlertPort {
 export interface SnapshotStore {
   /** The last one saved. Throws when it cannot be read. */
   load(task: string): TaskSnapshot | undefined;
-  /** Replaces the last one; resolves when it is durable. The snapshot is not looked at after the call. */
+  /**
+   * Replaces the last one; resolves when it is durable. The snapshot is not looked at after the
+   * call.
+   */
   save(task: string, snapshot: TaskSnapshot): Promise<void>;
 }
 
@@ -227,17 +245,21 @@ export interface EngineServices extends OutsidePorts {
     readonly hostname: string;
     readonly clusterId: string;
     readonly serverId: string;
-    /** The address at which people reach the web pages; empty or absent when it is not configured. */
+    /**
+     * The address at which people reach the web pages; empty or absent when it is not configured.
+     */
     readonly publicUrl?: string;
   };
   /** Absent: tasks start empty every time. */
   readonly snapshots?: SnapshotStore;
-  /** Milliseconds that local time is ahead of UTC at an instant (ms since 1970); UTC when absent. */
+  /**
+   * Milliseconds that local time is ahead of UTC at an instant (ms since 1970); UTC when absent.
+   */
   zoneOffsetMs?(ms: number): number;
   /** A task died of a node's error; it has already been stopped. */
   taskFailed(task: string, error: string): void;
   /** A task is about to be started. */
   taskStarting?(): void;
-  /** So many bytes of points were written. */
+  /** Called with the size of each accepted write. */
   written?(bytes: number): void;
 }

@@ -1,9 +1,10 @@
 /**
  * The messages between nodes, and the interface of everything that takes them.
  *
- * A message is a method call: the sender calls, the receiver works and calls on, and when the call returns
- * the message has run through everything below. So there is one order, nothing waits inside a task, and a
- * point costs no wrapper object. Calls for one batch are never interleaved with other messages.
+ * A message is a method call: the sender calls, the receiver works and calls on, and when the call
+ * returns the message has run through everything below. So there is one order, nothing waits inside
+ * a task, and a point costs no wrapper object. Calls for one batch are never interleaved with other
+ * messages.
  */
 
 import type { Group } from "#model/group.ts";
@@ -20,7 +21,10 @@ export interface BatchBegin {
   readonly tmaxNs: number;
   /** Expected number of points; a hint, 0 = unknown. */
   readonly sizeHint: number;
-  /** When the query ran that gave it: batches of one answer have it in common. Absent: no query of this task did. */
+  /**
+   * When the query ran. All batches of one result share it. Absent if the batch is not from a query
+   * of this task.
+   */
   readonly askedMs?: number;
 }
 
@@ -28,46 +32,60 @@ export interface Receiver {
   /** One stream point. */
   point(group: Group, point: Point): void;
   /**
-   * A run of stream points, each with its group: the same as `point` for each in order, but what is done per
-   * call is done once. The first `count` entries count; the receiver may overwrite both lists.
+   * Equivalent to calling `point` for each of the first `count` entries, with less overhead. The
+   * callee may overwrite both arrays.
    */
   points(groups: Group[], points: Point[], count: number): void;
   /**
-   * The same for a run of one group. The list belongs to somebody else, who shows it to other tasks too: it may only be
-   * read, and only during the call. See `sendRun`.
+   * Like `points`, for a single group. The array is shared with other tasks, so it must not be
+   * modified or retained. See `sendRun`.
    */
   run?(group: Group, points: readonly Point[], count: number): void;
-  /** True for a way in that is best given runs of one group; only where all points have one measurement. */
+  /**
+   * True if the node prefers `run` to `points`. Applies only when all points have the same
+   * measurement.
+   */
   readonly takesRuns?: boolean;
   beginBatch(group: Group, begin: BatchBegin): void;
   batchPoint(group: Group, point: Point): void;
   endBatch(group: Group): void;
-  /** A whole batch: the same as the three calls above, which it may be replaced by. See `sendBatch`. */
+  /** Equivalent to `beginBatch`, `batchPoint` for each point, and `endBatch`. See `sendBatch`. */
   batch?(group: Group, begin: BatchBegin, points: PointRing): void;
-  /** A way to work on the points of a batch as they come, so that they are not kept; `undefined` = the node needs them all. */
+  /** Returns an incremental aggregator, or `undefined` if the node needs all points of a batch. */
   fold?(): BatchFold | undefined;
-  /** A whole batch that was worked on so. Only where `fold` gave a way. */
+  /** Receives a batch that was aggregated with the result of `fold`. */
   folded?(group: Group, begin: BatchBegin, batch: FoldedBatch): void;
-  /** Does it, or somebody below, wait for time to pass? Said before anything is sent. */
+  /**
+   * True if this node or a later one needs `progress` calls. It is read before any message is sent.
+   */
   readonly wantsProgress?: boolean;
-  /** Time has come so far in this group, though the point that brought it goes no further. Only where it is wanted. */
+  /**
+   * Advances the group's time to that of a point that was filtered out. Called only with
+   * `wantsProgress`.
+   */
   progress?(group: Group, ms: number, ns: number): void;
-  /** `progress` does nothing before this time, ms. Absent: it may always do something. */
+  /** The time before which `progress` has no effect, in ms. If absent, every call may matter. */
   nextTime?(): number;
   /**
-   * An answer that has all series there are has come whole; this is the time that was asked about. Alerts on what it lacks
-   * recover. Only nodes pass it on that have let go of all that came with the answer.
+   * Signals that the query result for this time is complete, so alerts of missing series can
+   * resolve. A node forwards it only after it has emitted all data of that result.
    */
   answered?(ms: number, ns: number): void;
   /** No earlier time will follow in this group. */
   barrier(group: Group, ms: number, ns: number): void;
-  /** The group is over: forget what is kept for it. */
+  /** Drops all state of the group. */
   deleteGroup(group: Group): void;
-  /** End of the stream; nodes that hold messages back for other inputs let them go. Called once per input. */
+  /**
+   * End of the stream; nodes that buffer messages for other inputs flush them. Called once per
+   * input.
+   */
   finish(): void;
 }
 
-/** Sends a batch that is ready, in one call if the receiver takes it so. The ring is not changed meanwhile. */
+/**
+ * Sends a batch that is ready, in one call if the receiver takes it so. The ring is not changed
+ * meanwhile.
+ */
 export function sendBatch(to: Receiver, group: Group, begin: BatchBegin, points: PointRing): void {
   if (to.batch !== undefined) {
     to.batch(group, begin, points);
@@ -84,13 +102,15 @@ export function sendRun(to: Receiver, group: Group, points: readonly Point[], co
   else for (let i = 0; i < count; i++) to.point(group, points[i] as Point);
 }
 
-/** From which time on somebody below cares that time has passed, ms; −∞ where that is not known. */
+/** The earliest time at which a `progress` call matters, in ms, or −∞ if unknown. */
 export function nextTimeOf(to: Receiver): number {
   if (to.wantsProgress !== true) return Number.POSITIVE_INFINITY;
   return to.nextTime?.() ?? Number.NEGATIVE_INFINITY;
 }
 
-/** Takes everything and passes nothing on; nodes that end a chain override what they make use of. */
+/**
+ * Takes everything and passes nothing on; nodes that end a chain override what they make use of.
+ */
 export class Ending implements Receiver {
   point(_group: Group, _point: Point): void {}
 
@@ -160,13 +180,14 @@ export class Forwarding implements Receiver {
 }
 
 /**
- * Passes points on at once, in their group and with their time, or drops them. Nodes below that wait for time to pass also get
- * the time of dropped points: a filter that lets nothing through would hold up a union for ever.
+ * Passes points on immediately, in their group and with their time, or drops them. Nodes below that
+ * wait for time to pass also get the time of dropped points: a filter that lets nothing through
+ * would hold up a union forever.
  */
 export class Immediate extends Forwarding {
   readonly wantsProgress: boolean;
 
-  /** `keepsGroups`: false where the group of a point is known only when it has passed. */
+  /** Set `keepsGroups` to false if the node can change a point's group. */
   constructor(out: Receiver, keepsGroups = true) {
     super(out);
     this.wantsProgress = keepsGroups && out.wantsProgress === true;
@@ -185,7 +206,7 @@ export class Immediate extends Forwarding {
   }
 }
 
-/** Hands batches over when they are complete, for nodes that judge or pass on whole ones. */
+/** Hands batches over when they are complete, for nodes that evaluate or pass on whole ones. */
 export abstract class Collecting extends Forwarding {
   #begin: BatchBegin | undefined;
   #points: Point[] = [];
@@ -211,8 +232,9 @@ export abstract class Collecting extends Forwarding {
 }
 
 /**
- * Gives every message to each of several receivers, in order. A run is taken apart: a node that brings the branches together
- * again (join, union) must see each point on all of them before the next one.
+ * Gives every message to each of several receivers, in order. A run is taken apart: a node that
+ * brings the branches together again (join, union) must see each point on all of them before the
+ * next one.
  */
 export class FanOut implements Receiver {
   readonly #receivers: readonly Receiver[];

@@ -1,7 +1,8 @@
 /**
- * Equal values that thousands of owners hold, kept once: the first one made for a key is given to all.
+ * Interns equal values that thousands of owners hold.
  *
- * Nobody may change them. Beyond `max` the table starts anew; those that were given out stay good.
+ * The values must not be modified. The cache is cleared when it reaches `max`, and values already
+ * returned stay valid.
  */
 export class SharedValues<T> {
   readonly #max: number;

@@ -1,9 +1,9 @@
 /**
  * Builds what scripts may call out of the node registry and the alert handlers.
  *
- * Every node gets `|stats` and `|deadman` by being in the same table. The alert node gets a property per
- * handler kind; each opens an object that inherits all properties of the alert, the handler's own hiding
- * those of the same name. `alert-options.ts` takes the calls apart again.
+ * Every node gets `|stats` and `|deadman` by being in the same table. The alert node gets a
+ * property per handler kind; each opens an object that inherits all properties of the alert, the
+ * handler's own hiding those of the same name. `alert-options.ts` takes the calls apart again.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -15,7 +15,7 @@ import { NODE_SPECS } from "./nodes/registry.ts";
 export interface TickEnvironmentOptions {
   /** The `tick.property` of every handler kind that has one. */
   readonly handlers: readonly PropertySpec[];
-  /** The `[deadman]` section; the original's defaults when not given. */
+  /** The `[deadman]` section; upstream's defaults when not given. */
   readonly deadman?: DeadmanSettings;
   /** Node specs by method; the registry when not given. */
   readonly specs?: ReadonlyMap<string, AnyNodeSpec>;
@@ -81,7 +81,10 @@ export function nodeTypeOf(spec: AnyNodeSpec): NodeType {
   };
 }
 
-/** The alert's type with one property per handler. Objects refer to each other, so lists are filled last. */
+/**
+ * The alert's type with one property per handler. Objects refer to each other, so lists are filled
+ * last.
+ */
 function withHandlers(type: NodeType, handlers: readonly PropertySpec[]): NodeType {
   const properties: PropertySpec[] = [...type.properties];
   for (const handler of handlers) {

@@ -1,4 +1,7 @@
-/** When queries run: intervals, multiples, cron (the tests' local time is UTC), and clocks that are set. */
+/**
+ * When queries run: intervals, multiples, cron (the tests' local time is UTC), and clocks that are
+ * set.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { makeSchedule, type ScheduleSpec } from "#engine/batches/batch-schedule.ts";

@@ -1,4 +1,7 @@
-/** Sources that members divide: a part that is read again raises no alerts, and one that is read elsewhere is forgotten. */
+/**
+ * Sources that members divide: a part that is read again raises no alerts, and one that is read
+ * elsewhere is forgotten.
+ */
 
 import { expect, test } from "bun:test";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";

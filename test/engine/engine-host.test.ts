@@ -34,7 +34,7 @@ class BusyClock implements Clock {
     return () => {};
   }
 
-  /** Runs what was put off until the next turn of the event loop. */
+  /** Runs what was put off until the next event loop iteration. */
   turn(): void {
     for (const run of this.#waiting.splice(0)) run();
   }

@@ -1,6 +1,6 @@
 /**
- * An alert asks for the fields that only its events show when it raises one. The events are the same as those of an engine that
- * reads all fields of every point, because a recording wants them.
+ * An alert asks for the fields that only its events show when it raises one. The events are the
+ * same as those of an engine that reads all fields of every point, because a recording wants them.
  */
 
 import { describe, expect, test } from "bun:test";

@@ -1,5 +1,6 @@
 /**
- * Points go to the tasks in runs, task by task. What a task sees, and what it answers, must not depend on that.
+ * Points go to the tasks in runs, task by task. What a task sees, and what it answers, must not
+ * depend on that.
  */
 
 import { describe, expect, test } from "bun:test";

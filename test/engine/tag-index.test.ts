@@ -1,6 +1,7 @@
 /**
- * Tasks whose first condition is about tags are found by them. What they say and count must be as if each had been asked
- * about every point: the same tasks run in a second engine that cannot find them so.
+ * Tasks whose first condition is about tags are found by them. What they say and count must be as
+ * if each had been asked about every point: the same tasks run in a second engine that cannot find
+ * them so.
  */
 
 import { describe, expect, test } from "bun:test";

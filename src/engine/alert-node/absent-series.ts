@@ -1,8 +1,10 @@
 /**
- * Finds alerts that are over because an answer lacks their series: PromQL with a condition, `… > 0.05`, ends them so.
+ * Finds the alerts whose series is missing from a query result. A PromQL filter such as `… > 0.05`
+ * omits healthy series, so a missing series means that its alert has resolved.
  *
- * Only groups that are not simply OK are remembered here, with their last data, which their recovery repeats. After a start the
- * topics list the alerts that were open, since their series may have gone meanwhile.
+ * Only pending and firing groups are tracked, with their last data point, which the recovery event
+ * repeats. After a restart, firing alerts are loaded from the topics, because their series may have
+ * disappeared in the meantime.
  */
 
 import { type EventState, toldTimeOf } from "#alert/event.ts";
@@ -20,27 +22,27 @@ import type { ActiveAlert } from "../prometheus/rule-report.ts";
 import type { AlertEvents, Occurrence } from "./alert-events.ts";
 import { AlertGroup } from "./alert-history.ts";
 
-/** The earlier notification. */
+/** The alert's previous notification. */
 type Before = Pick<EventState, "message" | "level">;
 
 interface Last {
   readonly name: string;
   readonly series: Series;
   readonly point: Point;
-  /** Where what the data said is not known any more. */
+  /** Set when the field values of the last point are no longer known. */
   readonly before?: Before | undefined;
-  /** In the answer that is under way. */
+  /** True if the current query result contains the series. */
   isThere: boolean;
 }
 
-/** A query whose answers end alerts by leaving out their series. */
+/** The PromQL query that feeds the alert node. */
 interface Question {
   readonly byName: boolean;
-  /** Words of the question, among them the names of its metrics. */
+  /** All identifiers in the query. They include its metric names. */
   readonly names: readonly string[];
 }
 
-/** Of series that have no name. */
+/** The measurement name for series without a metric name. */
 const NAMELESS = "prometheus";
 const NO_FIELDS = internShape([], []);
 
@@ -49,7 +51,7 @@ export class AbsentSeries {
   readonly #events: AlertEvents;
   readonly #task: string;
   readonly #known = new Map<AlertGroup, Last>();
-  /** The topics were asked what is open. */
+  /** True once the firing alerts have been loaded from the topics. */
   #hasAsked = false;
 
   private constructor(question: Question, events: AlertEvents, task: string) {
@@ -58,25 +60,28 @@ export class AbsentSeries {
     this.#events = events;
   }
 
-  /** `undefined` without a `queryProm` above the node: other answers do not show which alerts are over. */
+  /**
+   * Returns `undefined` unless a `queryProm` feeds the node. For other queries, a missing series
+   * does not resolve an alert.
+   */
   static of({ task, definition }: NodeContext, events: AlertEvents): AbsentSeries | undefined {
     const question = task.type === "batch" ? questionAbove(definition) : undefined;
     return question && new AbsentSeries(question, events, task.id);
   }
 
-  /** Data of a group has come. */
+  /** Records that the current result has data for the group. */
   saw(known: AlertGroup, name: string, series: Series, point: Point): void {
     this.#known.set(known, { name, series, point, isThere: true });
   }
 
-  /** Takes up a group from before a start, whose last data is not known any more. */
+  /** Tracks a group restored from a snapshot, which does not contain the group's last point. */
   loaded(known: AlertGroup, before: Before | undefined): void {
     const { name, series } = known.group;
     const point = new Point(series, NO_FIELDS, [], known.lastMs, known.lastNs);
     this.#known.set(known, { name, series, point, before, isThere: false });
   }
 
-  /** It has come, though nothing is left in it. */
+  /** Records that the group is in the current result, although its batch is empty. */
   stays(known: AlertGroup): void {
     const last = this.#known.get(known);
     if (last !== undefined) last.isThere = true;
@@ -86,7 +91,10 @@ export class AbsentSeries {
     this.#known.delete(known);
   }
 
-  /** Alerts that a whole answer lacks. Those that are over by themselves are forgotten. */
+  /**
+   * Call after each complete result. Returns the active groups that the result lacks, and stops
+   * tracking groups that have already resolved.
+   */
   missing(): readonly AlertGroup[] {
     if (!this.#hasAsked) this.#ask();
     const missing: AlertGroup[] = [];
@@ -99,12 +107,12 @@ export class AbsentSeries {
     return missing;
   }
 
-  /** Groups that are not simply OK, and perhaps some that are. */
+  /** All pending and firing groups. May include groups that have just resolved. */
   groups(): readonly AlertGroup[] {
     return [...this.#known.keys()];
   }
 
-  /** Alerts that are open, or wait until their time is up. */
+  /** The firing and pending alerts. */
   active(): readonly ActiveAlert[] {
     return [...this.#known].flatMap(([known, { series, point }]) => {
       const { level, hold, firstMs, firstNs } = known;
@@ -114,7 +122,7 @@ export class AbsentSeries {
     });
   }
 
-  /** The last data of a group, with this time. */
+  /** Returns the group's last data point with the given timestamp. */
   occurrence(known: AlertGroup, ms: number, ns: number): Occurrence | undefined {
     const last = this.#known.get(known);
     if (last === undefined) return undefined;
@@ -133,7 +141,10 @@ export class AbsentSeries {
     for (const state of named) if (!seen.has(state.id)) this.#takeUp(state, false);
   }
 
-  /** Other tasks have alerts in a topic that has a name; earlier releases did not store which task raised them. */
+  /**
+   * Tracks a firing alert found in a topic. Other tasks can publish to a named topic too, and older
+   * releases did not store the task, so the event ID has to match there.
+   */
   #takeUp(state: EventState, isOwn: boolean): void {
     const { tags, task = this.#task } = state;
     if (tags === undefined || task !== this.#task) return;

@@ -1,4 +1,6 @@
-/** Makes the events of an alert node, counts them, and hands them to its topics unless they are inhibited. */
+/**
+ * Creates the events of an alert node, counts them, and publishes them unless they are inhibited.
+ */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
@@ -22,16 +24,16 @@ import type { AlertTopics } from "./alert-topics.ts";
 /** The data for an event, besides the group's state. */
 export interface Occurrence {
   readonly name: string;
-  /** Has the event's tags. */
+  /** The series that provides the event's tags. */
   readonly series: Series;
   /** The point that decided the level. */
   readonly point: Point;
   readonly rows: () => readonly Row[];
-  /** The earlier notification, where the level in the data is not known any more. */
+  /** The previous notification. Set when the field values are no longer known. */
   readonly before?: Pick<EventState, "message" | "level"> | undefined;
 }
 
-/** The template of an alert node's event IDs, and its topics. */
+/** An alert node's event ID template, followed by its topics. */
 export type AlertNames = readonly string[];
 
 /** The data for an event ID. */
@@ -63,11 +65,11 @@ export class AlertEvents {
   readonly #topics: AlertTopics;
   readonly #server: ServerNames;
   readonly #counters: { [Name in CounterName]: number };
-  /** Made when somebody asks for a text. */
+  /** Created on first use. */
   #madeTexts: AlertTexts | undefined = undefined;
   #typesShape: Shape | undefined;
   #types = NO_TYPES;
-  /** The ID that the topics were last asked about. */
+  /** Caches the last ID that `stateOf` rendered. */
   #asked: { readonly group: Group; readonly series: Series; readonly id: string } | undefined;
 
   constructor(options: AlertOptions, context: NodeContext, topics: AlertTopics) {
@@ -99,7 +101,7 @@ export class AlertEvents {
     }
   }
 
-  /** Events that the topics remember as not over. */
+  /** The firing alerts in the node's topics. */
   open(): ReturnType<AlertTopics["open"]> {
     return this.#topics.open();
   }
@@ -113,26 +115,28 @@ export class AlertEvents {
     }
   }
 
-  /** The names under which the node raises its alerts. */
+  /** The ID template and topics with which the node raises its alerts. */
   get names(): AlertNames {
     return [this.#options.templates.id, ...this.#topics.names];
   }
 
-  /** The group's alert, if it is open under these names. */
+  /** Returns the group's alert if it is firing under the given ID template and topics. */
   openAs(names: AlertNames, what: Named): EventState | undefined {
     const id = this.#idAs(names, what);
     const [, ...topics] = names;
     return topics.map((topic) => this.#topics.openIn(topic, id)).find((one) => one !== undefined);
   }
 
-  /** Ends the group's alert under the names of a node that is gone. */
+  /** Resolves the group's alert from an alert node that was removed from the script. */
   endAs(names: AlertNames, at: Time, what: Named): void {
     const id = this.#idAs(names, what);
     const why = `The task ${this.#context.task.id} does not have this alert any more.`;
     for (const topic of names.slice(1)) this.#topics.end(topic, id, { at, why });
   }
 
-  /** Ends the alert of a group that no data can reach any more. */
+  /**
+   * Resolves the alert of a group that cannot receive data any more, because the grouping changed.
+   */
   endGroup({ id, movedFrom = [] }: AlertGroup, at: Time): void {
     if (this.#options.noRecoveries) return;
     const why = `The task ${this.#context.task.id} groups its data by other tags now.`;
@@ -151,22 +155,24 @@ export class AlertEvents {
     return () => this.#topics.goOn(states);
   }
 
-  /** Is any alert of the task open in the topics of these names? */
+  /** True if the task has a firing alert in any of these topics. */
   areOpen([, ...topics]: AlertNames): boolean {
     return topics.some((topic) => this.#topics.hasOpen(topic));
   }
 
   /**
-   * The script names a group's alert in another way than when the alert began. Topics that do not know the new name are owed the
-   * alert, and the old one ends: nobody else would end it.
+   * Migrates a firing alert after the script changed its ID or topics. Topics that do not have the
+   * alert yet will get an event, and the old alert is resolved, because nothing else would resolve
+   * it.
    */
   moved(known: AlertGroup, at: Time, what: Pick<Occurrence, "name" | "series">): void {
     const { id: before, lastMs: ms, lastNs: ns, movedFrom = [] } = known;
     known.movedFrom = undefined;
-    // Members get the new script one after the other. By this time they know that they mean the same.
+    // Members load the new script at different times. Reusing the time of the last event lets them
+    // deduplicate the migration event.
     if (known.told === known.level) known.movedAt = { ms, ns };
     const id = this.idOf(known, what);
-    // Asked first, because `lastState` makes both topics agree, without an event for their handlers.
+    // Check this first, because `lastState` syncs the two topics without notifying their handlers.
     known.isOwnTold = this.#topics.isNewsToNamed(id, known.level);
     known.told = known.isOwnTold ? OK : (this.#topics.lastState(id)?.level ?? OK);
     if (this.#options.noRecoveries) return;
@@ -176,7 +182,7 @@ export class AlertEvents {
     const to = named === "" ? "to the handlers in its script" : `to the topic ${named}`;
     const why =
       named + own === "" ? `${task} notifies nobody any more.` : `${task} ${called} ${to} now.`;
-    // The node's own topic may have the alert since the node has handlers.
+    // Include the inline topic, which may have the alert if handlers were added to the node.
     const topics = [...new Set([...movedFrom, ...this.#topics.names])];
     const ended = topics.filter(
       (topic) =>
@@ -200,10 +206,12 @@ export class AlertEvents {
     return this.#topics.savedState(id);
   }
 
-  /** Raises the event of what the group has come to; `undefined` when it could not be made. */
+  /**
+   * Raises an event for the group's current level. Returns `undefined` if creating the event fails.
+   */
   raise(known: AlertGroup, time: Time, what: Occurrence): Raised | undefined {
     const { level } = known;
-    // A late point may be older than the one that began it.
+    // An out-of-order point can be older than the point that started the alert.
     const sinceNs = timeDifference(time.ms, time.ns, known.firstMs, known.firstNs);
     const duration = sinceNs < 0 ? 0 : sinceNs;
     try {
@@ -249,7 +257,7 @@ export class AlertEvents {
     return known.id;
   }
 
-  /** Counts the event and hands it to the topics; returns its message. */
+  /** Counts and publishes the event, and returns its message. */
   #tell(known: AlertGroup, subject: AlertSubject, what: Occurrence): string {
     const { category, messageField } = this.#options;
     const { inhibitors } = this.#context;
@@ -279,7 +287,7 @@ export class AlertEvents {
     return message;
   }
 
-  /** The data is made when somebody prints it. */
+  /** The rows are built lazily, only if the log line is written. */
   #logTriggered({ id, level }: AlertSubject, message: string, what: Occurrence): void {
     this.#context.log("debug", "alert triggered", {
       level: levelName(level),
@@ -328,7 +336,10 @@ export class AlertEvents {
 /** The text that templates print for a missing field. */
 const NO_VALUE = "<no value>";
 
-/** A message that speaks of data that is not known any more is the earlier one, with the level of now. */
+/**
+ * If the message refers to fields that are no longer known, reuses the previous message with the
+ * current level.
+ */
 function messageOf(message: string, level: Level, before: Occurrence["before"]): string {
   return before !== undefined && message.includes(NO_VALUE) ? retold(before, level) : message;
 }

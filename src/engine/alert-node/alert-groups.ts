@@ -1,8 +1,8 @@
 /**
- * The groups of an alert node: how the memory of each begins, and how it outlives a restart.
+ * Creates, saves and restores the per-group state of an alert node.
  *
- * Groups that were never anything but OK, mostly nearly all, have no memory of their own but share `FRESH`, unless
- * flapping is watched. Others go on from what the topics remember.
+ * Most groups have always been OK. They share the `FRESH` object instead of allocating state,
+ * unless flap detection is on. Other groups resume from the state stored in the topics.
  */
 
 import type { EventState } from "#alert/event.ts";
@@ -30,12 +30,12 @@ import type { InhibitingGroups } from "./inhibiting-groups.ts";
 import { EarlierNames, successors } from "./previous-ids.ts";
 
 const NO_GROUP = new Group("", NO_DIMENSIONS, []);
-/** The memory that all groups share that were never anything but OK; not to be changed. */
+/** The state shared by all groups that have always been OK. Do not modify it. */
 export const FRESH = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
-/** The same after a restart, until the topics were asked about the group. */
+/** Replaces `FRESH` after a restart, until the group has been looked up in the topics. */
 const UNASKED = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
 
-/** Other parts that follow the groups, where the script needs them. */
+/** Optional components that track the groups' levels. */
 export interface GroupWatchers {
   readonly inhibiting: InhibitingGroups | undefined;
   readonly absent: AbsentSeries | undefined;
@@ -43,26 +43,26 @@ export interface GroupWatchers {
 
 export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly isDisposable: boolean;
-  /** Levels that each group keeps, for flapping; 0 = only the last. */
+  /** Number of past levels kept per group for flap detection. 0 keeps only the last level. */
   readonly #history: number;
   readonly #holds: boolean;
   readonly #events: AlertEvents;
   readonly #inhibiting: InhibitingGroups | undefined;
   readonly #absent: AbsentSeries | undefined;
   readonly #states: GroupState<AlertGroup>;
-  /** Groups with an open alert, while a saved state is read. */
+  /** Groups with a firing alert, collected while a snapshot is loaded. */
   readonly #loaded: AlertGroup[] = [];
-  /** Those that were open when the script changed their names. */
+  /** Groups that were firing when the script changed their ID or topics. */
   readonly #moved = new Set<AlertGroup>();
-  /** Earlier names of the node's alerts, and the names of alerts of nodes that are gone. */
+  /** Previous IDs and topics of this node, and those of alert nodes removed from the script. */
   readonly #earlier = new EarlierNames();
   readonly #gone = new EarlierNames();
 
-  /** The measurement that the script takes, if it names one and event IDs contain it. */
+  /** The measurement in the script's `from()`. Set only if the ID template uses `.Name`. */
   readonly #measurement: string | undefined;
-  /** The tags by which the script groups, if it names them and event IDs contain the group … */
+  /** The script's `groupBy` tags. Set only if the ID template uses `.Group`. */
   readonly #groupedBy: readonly string[] | undefined;
-  /** … and open alerts of groups by other tags, from before the script was changed. */
+  /** Firing groups from an older script that grouped by different tags. */
   #unreached: readonly AlertGroup[] = [];
 
   constructor(
@@ -88,7 +88,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     context.saved(this.#names(events.names));
   }
 
-  /** Where the script names alerts in another way than it did, open ones are others now. Last of the saved parts: earlier releases lack it. */
+  /**
+   * Saves the ID template and topics, to detect on the next start that the script has changed them.
+   * This must be the last saved part, because older releases do not write it.
+   */
   #names(names: AlertNames): SavedPart {
     return {
       isBlank: true,
@@ -134,7 +137,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     };
   }
 
-  /** The script has other nodes, so nothing else is known of the groups. The node may have another number, and so its own topic. */
+  /**
+   * Handles a script whose nodes have changed, so that the saved groups are unusable. The node may
+   * have a new number, and therefore a new inline topic.
+   */
   #takeOver(before: readonly AlertNames[], place: number, now: readonly AlertNames[]): () => void {
     const { had, gone } = successors(before, now);
     const names = now[place] ?? [];
@@ -147,7 +153,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return hasMoved ? this.#events.takeFrom(own) : () => {};
   }
 
-  /** `movedFrom`: the topics that know an open alert under other names; none: it is called as before. */
+  /**
+   * `movedFrom` lists the topics that have the alert under an old name. It is empty if the ID
+   * template and topics are unchanged.
+   */
   #renamed(known: AlertGroup, movedFrom: readonly string[]): void {
     if (movedFrom.length > 0) known.movedFrom = [...new Set(movedFrom)];
     else {
@@ -159,7 +168,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.#moved.add(known);
   }
 
-  /** Open alerts that no data came for since the script changed. */
+  /** Firing groups that have received no data since the script changed. */
   #stillMoved(): readonly AlertGroup[] {
     for (const known of this.#moved) {
       const isGone = this.#states.get(known.group) !== known;
@@ -168,13 +177,13 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return [...this.#moved];
   }
 
-  /** `undefined` for one that has to be opened. */
+  /** Returns `undefined` if the group must be initialized with `open` first. */
   get(group: Group): AlertGroup | undefined {
     const known = this.#states.get(group);
     return known === UNASKED ? undefined : known;
   }
 
-  /** A group is seen for the first time: takes up the state that its topic remembers. */
+  /** Initializes a new group from the state that its topic has stored. */
   open(group: Group, name: string, series: Series, at: Time): AlertGroup {
     if (this.#unreached.length > 0 && this.#isGroupedSo(group)) {
       for (const known of this.#unreached) {
@@ -203,7 +212,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return this.#history === 0 ? this.#states.set(group, FRESH) : this.begin(group);
   }
 
-  /** Continues an alert that is firing in a topic. It keeps its ID until the script changes that. */
+  /**
+   * Continues an alert that is firing in a topic. It keeps its ID until the script changes that.
+   */
   #resume(group: Group, state: EventState): AlertGroup {
     const known = this.begin(group);
     known.takeUp(state);
@@ -212,7 +223,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return known;
   }
 
-  /** True while its alert is firing or pending, or its topics are owed a level. */
+  /** True while the group's alert is firing or pending, or its latest level is unpublished. */
   needs(group: Group): boolean {
     const known = this.#states.get(group);
     if (known === undefined) return false;
@@ -224,7 +235,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return this.#states.get(group)?.id === id;
   }
 
-  /** Does the script group by these tags, as far as it says? */
+  /** True if the group has the script's `groupBy` tags, or if those tags are unknown. */
   #isGroupedSo({ dimensions }: Group): boolean {
     const names = this.#groupedBy ?? dimensions.tagNames;
     return (
@@ -233,12 +244,12 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     );
   }
 
-  /** Gives the group a memory of its own. */
+  /** Allocates state for the group. */
   begin(group: Group): AlertGroup {
     return this.#states.set(group, this.#make(group));
   }
 
-  /** False when it was not known. */
+  /** Returns false if the group had no state. */
   delete(group: Group): boolean {
     const known = this.#states.get(group);
     if (known === undefined) return false;
@@ -255,7 +266,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     return hold === undefined ? [id, known.save()] : [id, known.save(), hold.save()];
   }
 
-  /** The saved state, unless the topic knows of a later event. */
+  /** Restores the saved state, unless the topic has a newer event. */
   load(saved: unknown, group: Group): AlertGroup {
     if (saved === 0) return UNASKED;
     const parts = savedList(saved);
@@ -284,7 +295,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   }
 }
 
-/** An event whose times run backwards counts as later than all that were saved, also when it was saved itself. */
+/**
+ * An event with an out-of-order timestamp looks newer than the snapshot even if the snapshot
+ * includes it, so it counts as newer only if its level differs.
+ */
 function isLater({ level, time, toldTime }: EventState, known: AlertGroup): boolean {
   if (compareTime(time.ms, time.ns, known.lastMs, known.lastNs) <= 0) return false;
   return toldTime === undefined || level !== known.level;

@@ -1,9 +1,9 @@
 /**
- * The memory of an alert node for one group: levels, times, flapping.
+ * An alert node's state for one group: levels, timestamps and flapping.
  *
- * Only the last level is kept unless flapping is watched; then a ring of levels is. The weighted sum is
- * computed over the ring exactly as the original does: newest pair first, then oldest against newest, and one
- * pair left out.
+ * Only the last level is kept, unless flap detection needs a ring buffer of levels. The weighted
+ * sum over the ring matches upstream exactly: the newest pair comes first, then the oldest against
+ * the newest, and one pair is omitted.
  */
 
 import { type EventState, toldTimeOf } from "#alert/event.ts";
@@ -17,7 +17,7 @@ import type { LevelHold } from "./for-duration.ts";
 export interface FlappingRule {
   readonly low: number;
   readonly high: number;
-  /** Levels in the ring. */
+  /** Size of the ring buffer of levels. */
   readonly history: number;
 }
 
@@ -34,17 +34,26 @@ export class AlertGroup {
   /** When the level last left OK. */
   firstMs: number;
   firstNs: number;
-  /** The level that the topics know, while inhibition keeps later ones from them; `undefined`: they know the last. */
+  /**
+   * The last level published to the topics, while newer levels are inhibited. `undefined` if the
+   * topics are up to date.
+   */
   told: Level | undefined;
-  /** The topics that knew its alert before the script changed, until its next data; see `AlertEvents.moved`. */
+  /**
+   * The topics that had the alert before the script changed. Cleared by the group's next point; see
+   * `AlertEvents.migrate`.
+   */
   movedFrom: readonly string[] | undefined;
-  /** When its last event was raised under the earlier name, for the first one under the new name. */
+  /** Time of the last event under the old name. The first event under the new name reuses it. */
   movedAt: Time | undefined;
-  /** Topics whose receivers are notified first that the alert has ended under the same ID. */
+  /**
+   * Topics in which the alert has just been resolved under the same ID. Their receivers are
+   * notified first.
+   */
   behind: readonly string[] | undefined;
-  /** True when the node's own topic has the event already, and only the topic that the script names now needs it. */
+  /** True if the inline topic already has the event, and only the newly named topic needs it. */
   isOwnTold = false;
-  /** Only where levels have to hold for a time. */
+  /** Set only with `.for()` or `.keepFiringFor()`. */
   hold: LevelHold | undefined;
   /** The rendered event ID, and the series it was rendered for. */
   id = "";
@@ -71,7 +80,7 @@ export class AlertGroup {
     return [level, previous, flags, ...times, this.#newest, ...(this.#ring ?? [])];
   }
 
-  /** Takes back what `save` gave; a ring of another size starts empty. */
+  /** Restores the output of `save`. If the ring size has changed, the ring starts empty. */
   load(saved: readonly number[]): void {
     const [level = 0, previous = 0, flags = 0, lastMs = 0, lastNs = 0, ...rest] = saved;
     const [firstMs = 0, firstNs = 0, newest = 0, ...ring] = rest;
@@ -88,7 +97,7 @@ export class AlertGroup {
     this.#newest = Math.min(Math.max(0, newest), ring.length - 1);
   }
 
-  /** Takes the next level; true when it differs from the last. */
+  /** Records the next level. Returns true if the level changed. */
   push(level: Level): boolean {
     const changed = level !== this.level;
     this.previous = this.level;
@@ -101,7 +110,7 @@ export class AlertGroup {
     return changed;
   }
 
-  /** An event of the last level is triggered now. */
+  /** Records that an event is raised at this time. */
   triggered(ms: number, ns: number): void {
     if (compareTime(ms, ns, this.lastMs, this.lastNs) > 0) {
       this.lastMs = ms;
@@ -114,7 +123,7 @@ export class AlertGroup {
     }
   }
 
-  /** Goes on from what a topic remembers. */
+  /** Resumes from the state stored in a topic. */
   takeUp(state: Pick<EventState, "level" | "time" | "toldTime">): void {
     const { ms, ns } = toldTimeOf(state);
     this.push(state.level);
@@ -124,7 +133,7 @@ export class AlertGroup {
     this.firstNs = ns;
   }
 
-  /** Judges flapping anew; call after `push`. */
+  /** Updates `isFlapping`. Call after `push`. */
   watchFlapping(rule: FlappingRule): void {
     const share = this.#changeShare();
     if (this.isFlapping) {

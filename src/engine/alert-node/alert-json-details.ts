@@ -1,9 +1,9 @@
 /**
- * An event's details as the default template `{{ json . }}` makes them, without running it.
+ * A fast path that produces the output of the default details template, `{{ json . }}`.
  *
- * Nearly every task has the default, which prints everything that is known of an event: running it would be the largest part of
- * the cost of an event. The text is JSON escaped for HTML, character by character, so escaped pieces may be joined; pieces that
- * are the same for all events of a node or a shape are made once.
+ * Nearly every task uses that template, and running it would dominate the cost of an event. The
+ * output is JSON escaped for HTML one character at a time, so escaped fragments can be
+ * concatenated. Fragments that are constant for a node or a shape are built once.
  */
 
 import { levelName } from "#alert/level.ts";
@@ -15,13 +15,15 @@ import type { FieldValue, Shape } from "#model/shape.ts";
 import { htmlText } from "#template/html/html-escapers.ts";
 import type { AlertSubject } from "./alert-texts.ts";
 
-/** The template that this stands for. */
+/** The template that this fast path replaces. */
 export const JSON_DETAILS = "{{ json . }}";
 
 /** Characters that are escaped in JSON or in HTML. */
 const SPECIAL = /[\u0000-\u001f"\\<>&'+\u2028\u2029\ud800-\udfff]/;
 
-/** The members of an object in ascending byte order of their names, each with the text before its value. */
+/**
+ * An object's properties in byte order of their names, each with its precomputed `"key":` prefix.
+ */
 interface Heads {
   /** In the order of the values. */
   readonly names: readonly string[];
@@ -44,7 +46,7 @@ export interface ServerNames {
 export class JsonDetails {
   readonly #taskId: string;
   readonly #names: ServerNames;
-  /** Written when the first event needs them: most tasks of many have none. */
+  /** Built lazily, because most tasks never raise an event. */
   #task = "";
   #server = "";
 
@@ -62,7 +64,7 @@ export class JsonDetails {
     this.#server = piece("},", key("ServerInfo"), "{", names, "},", key("ID"), QUOTE);
   }
 
-  /** `group` and `message` are the subject's texts. */
+  /** `group` and `message` are the already rendered strings for `subject`. */
   render(subject: AlertSubject, group: string, message: string): string {
     const { id, name, tags, point, level, time, duration } = subject;
     if (this.#task === "") this.#begin();
@@ -75,7 +77,7 @@ export class JsonDetails {
   }
 }
 
-/** Shared by all nodes: many tasks raise alerts of the same points. */
+/** Shared by all nodes, because many tasks alert on the same points. */
 const fieldHeads = new WeakMap<Shape, Heads>();
 let lastTagHeads: Heads = { names: [], members: [] };
 
@@ -111,7 +113,10 @@ function key(name: string): string {
   return `${quoted(name)}:`;
 }
 
-/** Makes one string of the parts. The runtime keeps the parts of `a + b`, and would join them again for every event. */
+/**
+ * Builds a flat string. `a + b` would create a rope, which the runtime flattens again for every
+ * event.
+ */
 function piece(...parts: readonly string[]): string {
   return parts.join("");
 }
@@ -131,7 +136,7 @@ function quoted(text: string): string {
   return `${QUOTE}${escaped(text)}${QUOTE}`;
 }
 
-/** The same without its quotes. */
+/** Like `quoted`, without the quotes. */
 function escaped(text: string): string {
   return SPECIAL.test(text) ? htmlText(encodeJsonString(text).slice(1, -1)) : text;
 }
@@ -146,7 +151,7 @@ function headsOf(names: readonly string[]): Heads {
   return { names, members };
 }
 
-/** From here on numbers are written with an exponent: `1e+21`. */
+/** Numbers of this size and above are printed with an exponent: `1e+21`. */
 const PLUS_FROM = 1e21;
 
 function numberText(value: number): string {

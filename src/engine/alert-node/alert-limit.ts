@@ -1,7 +1,8 @@
 /**
- * `.limit()`: an answer that would raise more alerts than that raises none and resolves none.
+ * Implements `.limit()`: a query result with too many alerts neither raises nor resolves any.
  *
- * So batches wait until their answer is whole. Those of an answer that never was are let go by the next one.
+ * Batches are therefore buffered until their result is complete. If a result never completes, its
+ * batches are released when the next result starts.
  */
 
 import type { Level } from "#alert/level.ts";
@@ -9,13 +10,13 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { BatchBegin } from "../receiver.ts";
 
-/** A batch, and what its points say. */
+/** A batch with its evaluated level. */
 export interface JudgedBatch {
   readonly group: Group;
   readonly begin: BatchBegin;
   readonly points: readonly Point[];
   readonly level: Level;
-  /** The one that decided the level. */
+  /** The point that decided the level. */
   readonly point: Point;
 }
 
@@ -27,7 +28,7 @@ export class AnswerLimit {
     this.count = count;
   }
 
-  /** Keeps a batch; gives those that wait no longer. */
+  /** Buffers a batch. Returns the batches of an earlier, incomplete result, if any. */
   hold(batch: JudgedBatch): readonly JudgedBatch[] {
     const [first] = this.#held;
     const { tmaxMs, tmaxNs } = batch.begin;
@@ -38,7 +39,7 @@ export class AnswerLimit {
     return earlier;
   }
 
-  /** The answer is whole: all that came with it. */
+  /** Returns and clears the buffered batches when the result is complete. */
   end(): readonly JudgedBatch[] {
     const held = this.#held;
     this.#held = [];

@@ -1,9 +1,9 @@
 /**
  * Reads an alert node's definition: levels, suppression, outputs, and its inline handlers.
  *
- * Handlers open objects that inherit the alert's properties, so a call such as `.post('u').crit(…)` is recorded
- * inside the handler. Calls of inherited properties are lifted out here: a property belongs to the handler
- * only when it is the handler's own.
+ * Handlers open objects that inherit the alert's properties, so a call such as `.post('u').crit(…)`
+ * is recorded inside the handler. Calls of inherited properties are lifted out here: a property
+ * belongs to the handler only when it is the handler's own.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -29,12 +29,15 @@ export interface AlertOptions {
   readonly inhibits: readonly InhibitRule[];
   readonly all: boolean;
   readonly noRecoveries: boolean;
-  /** `undefined` = every non-OK point; 0 = only changes; else also repeats after this time. */
+  /**
+   * `undefined` sends every non-OK point, and 0 sends only level changes. A duration also repeats
+   * the event at that interval.
+   */
   readonly stateChangesOnly: DurationNs | undefined;
   readonly flapping: FlappingRule | undefined;
-  /** `undefined` = levels count at once. */
+  /** `undefined` means that level changes apply immediately. */
   readonly hold: HoldRule | undefined;
-  /** Alerts that an answer in PromQL may have; 0 = any number. */
+  /** Maximum number of alerts per PromQL result. 0 means no limit. */
   readonly limit: number;
   readonly levelTag: string;
   readonly levelField: string;
@@ -48,7 +51,7 @@ export interface AlertOptions {
 
 const HISTORY_DEFAULT = 21;
 const HISTORY_MIN = 2;
-/** Levels kept for judging flapping, per group. */
+/** Maximum number of levels kept per group for flap detection. */
 const HISTORY_MAX = 10_000;
 
 /** The alert's own properties; handlers are added by `makeTickEnvironment`. */
@@ -138,7 +141,7 @@ export function readAlertOptions(definition: NodeDefinition): AlertOptions {
       id: calls.string("id") ?? DEFAULT_TEMPLATES.id,
       message: calls.string("message") ?? DEFAULT_TEMPLATES.message,
       details: calls.string("details") ?? DEFAULT_TEMPLATES.details,
-      // Only `deadman` gives an ID of its own, before that of the script.
+      // Only `deadman` sets an ID before the script does. That first ID is the fallback.
       ...(first === undefined || others.length === 0
         ? {}
         : { idOfNobody: argument(first, 0, "string").value }),
@@ -210,7 +213,10 @@ interface Split {
   readonly handlers: readonly PropertyCall[];
 }
 
-/** Sorts calls into the alert's own and handlers, lifting inherited ones out of handlers. */
+/**
+ * Separates the alert's own calls from its handlers, and moves inherited properties out of the
+ * handlers.
+ */
 function split(definition: NodeDefinition): Split {
   const own: PropertyCall[] = [];
   const handlers: PropertyCall[] = [];
@@ -228,7 +234,7 @@ function split(definition: NodeDefinition): Split {
   return { own, handlers };
 }
 
-/** By the alert's properties, then by handler: an environment has one list of properties for all its tasks. */
+/** Cache keyed by the alert's property list, which all tasks share, and then by handler name. */
 const inherited = new WeakMap<readonly PropertySpec[], Map<string, ReadonlySet<string>>>();
 
 function inheritedNames(definition: NodeDefinition, handler: string): ReadonlySet<string> {
@@ -246,7 +252,7 @@ function inheritedNames(definition: NodeDefinition, handler: string): ReadonlySe
   return names;
 }
 
-/** Properties that a handler's object has from the alert: the very same specs. */
+/** A handler's property is inherited if its spec is the same object as the alert's. */
 function findInherited(properties: readonly PropertySpec[], handler: string): ReadonlySet<string> {
   const opened = properties.find(({ name }) => name === handler)?.opens?.properties ?? [];
   const alert = new Set(properties);

@@ -1,4 +1,7 @@
-/** Makes the points that an alert node passes on: those of its events, with the tags and fields that the script asked for. */
+/**
+ * Makes the points that an alert node passes on: those of its events, with the tags and fields that
+ * the script asked for.
+ */
 
 import { type Level, levelName } from "#alert/level.ts";
 import { compareBytes } from "#lib/formats/json.ts";
@@ -26,7 +29,7 @@ export class AlertOutput {
   }[];
   readonly #groups: GroupTable;
 
-  /** `groups`: those that the added tags make. */
+  /** `groups` holds the new groups that result from the added tags. */
   constructor(options: AlertOptions, groups: GroupTable) {
     this.#options = options;
     this.#groups = groups;

@@ -1,9 +1,10 @@
 /**
  * The texts of an alert node's events: ID, message and details, from their templates.
  *
- * Templates are parsed when the task starts. The ID is rendered once per series of a group; message and details only for an event
- * that is sent. The default templates are not run, because their texts are known. A default text also replaces one whose template
- * fails on an event's values, so that the event is still sent.
+ * Templates are parsed when the task starts. The ID is rendered once per series of a group; message
+ * and details only for an event that is sent. The default templates are not run, because their
+ * texts are known. A default text also replaces one whose template fails on an event's values, so
+ * that the event is still sent.
  */
 
 import { ackPlace } from "#alert/acks/ack-url.ts";
@@ -31,7 +32,10 @@ export interface AlertTemplates {
   readonly id: string;
   readonly message: string;
   readonly details: string;
-  /** The ID where `id` gives none, as for a `deadman` that knows no group yet; absent: it stays empty. */
+  /**
+   * The fallback ID template, used when `id` renders empty, as for a `deadman` that has seen no
+   * group yet.
+   */
   readonly idOfNobody?: string;
 }
 
@@ -52,25 +56,30 @@ type TextName = "id" | "message" | "details";
 
 type SeenByTexts = Readonly<Record<string, unknown>>;
 
-/** The templates of a node that has no properties for them. */
+/** The templates used when the script sets none. */
 export const DEFAULT_TEMPLATES: AlertTemplates = {
   id: "{{ .Name }}:{{ .Group }}",
   message: "{{ .ID }} is {{ .Level }}",
   details: JSON_DETAILS,
 };
 
-/** Go's names of what templates see, for error texts. */
+/** Upstream's Go type names for the template data, used in error messages. */
 const ID_TYPE = "kapacitor.idInfo";
 const MESSAGE_TYPE = "kapacitor.messageInfo";
 const DETAILS_TYPE = "kapacitor.detailsInfo";
 
-/** Parsed templates by name and source. Most tasks have the default ones; parsing them was half of their start. */
+/**
+ * Cache of parsed templates by name and source. Parsing used to take half of a task's startup time.
+ */
 let parsed = new Map<string, Template>();
 
-/** Templates that were found good. */
+/** Templates that have passed validation. */
 const checked = new WeakSet<AlertTemplates>();
 
-/** Throws the `TemplateError` that a task with these cannot run with; those of one script are looked at once. */
+/**
+ * Throws `TemplateError` if a task cannot run with these templates. Each set of templates is
+ * checked once.
+ */
 export function checkTemplates(templates: AlertTemplates): void {
   if (checked.has(templates)) return;
   const { id, message, details } = templates;
@@ -96,7 +105,7 @@ function advised<T>(source: string, run: () => T): T {
   }
 }
 
-/** Finds mistakes in a template that show with any event; such events get the default text. */
+/** Finds template errors that would occur for every event. Such events get the default text. */
 export function textFlaws(name: TextName, source: string): readonly string[] {
   return mistakesIn(name, source).map((error) => withTemplateHint(error, source));
 }
@@ -125,10 +134,13 @@ function mistakesIn(name: TextName, source: string): readonly TemplateError[] {
   );
 }
 
-/** Takes the place of a group that is not known. */
+/** A placeholder for an unknown group. */
 const ANY_GROUP = "\u0000";
 
-/** Might an alert node with this template call an alert so? Its group is not known; where that leaves a doubt, it might. */
+/**
+ * True if an alert node with this template could have produced the ID. The group is unknown, so
+ * ambiguous cases return true.
+ */
 export function mayBeCalled(
   { id: template, idOfNobody }: AlertTemplates,
   {
@@ -154,7 +166,7 @@ export function mayBeCalled(
 
 let lastNames: ServerNames = { hostname: "", clusterId: "", serverId: "" };
 
-/** The names of this server; the same object as long as they stay the same. */
+/** Returns a shared object for the server's names, which is replaced only when they change. */
 export function serverNames({ hostname, clusterId, serverId }: ServerNames): ServerNames {
   const isSame =
     lastNames.hostname === hostname &&
@@ -182,7 +194,7 @@ function sharedTemplate(name: "id" | "message" | "details", source: string): Tem
 export class AlertTexts {
   readonly #context: NodeContext;
   readonly #task: string;
-  /** As it was when the task started. */
+  /** The server's names when the task started. */
   readonly #names: ServerNames;
   #server: GoStruct | undefined;
   readonly #id: Template;
@@ -192,15 +204,15 @@ export class AlertTexts {
   readonly #hasDefaultId: boolean;
   readonly #hasDefaultMessage: boolean;
   readonly #hasDefaultDetails: boolean;
-  /** In place of the default details. */
+  /** The fast path for the default details template. */
   readonly #jsonDetails: JsonDetails;
   readonly #addressOf: (id: string) => string;
-  /** The fields that templates see of the last event. */
+  /** Caches the template data of the last event. */
   #seen: { readonly of: AlertSubject; readonly fields: SeenByTexts } | undefined;
 
   /**
-   * `server`: its names when the task started. `addressOf`: gives the address of an event's page by ID; empty where people cannot
-   * reach it. Throws `TemplateError` for templates that `checkTemplates` refuses.
+   * `server` has the server's names when the task started. `addressOf` returns the URL of an
+   * event's page, or "" without a public URL. Throws `TemplateError` for invalid templates.
    */
   constructor(
     templates: AlertTemplates,
@@ -240,7 +252,7 @@ export class AlertTexts {
     return this.#render(this.#message, seen, plain);
   }
 
-  /** `message` is the subject's. */
+  /** `message` is the rendered message of `subject`. */
   details(subject: AlertSubject, message: string): string {
     const plain = (): string =>
       this.#jsonDetails.render(subject, groupText(subject.group), message);
@@ -250,7 +262,10 @@ export class AlertTexts {
     return this.#render(this.#details, seen, plain);
   }
 
-  /** Renders a text of an event. When the template fails, the error is logged and the plain text is sent. */
+  /**
+   * Renders a text of an event. When the template fails, the error is logged and the plain text is
+   * sent.
+   */
   #render(template: Template, seen: GoStruct, plain: () => string): string {
     try {
       return template.render(seen);
@@ -260,7 +275,7 @@ export class AlertTexts {
     }
   }
 
-  /** Worked out once for both. */
+  /** Builds the template data once for both the message and the details. */
   #seenOf(subject: AlertSubject): SeenByTexts {
     if (this.#seen?.of === subject) return this.#seen.fields;
     const fields = {
@@ -285,7 +300,9 @@ export class AlertTexts {
   }
 }
 
-/** The event's address is no part of its JSON, which the default details are. It is made for templates that ask for it. */
+/**
+ * `URL` and `AckURL` are lazy getters instead of fields, so they do not appear in `{{ json . }}`.
+ */
 function seenAs(type: string, fields: SeenByTexts, address: () => string): GoStruct {
   const methods = {
     get URL() {
@@ -323,12 +340,12 @@ function serverInfo({ hostname, clusterId, serverId }: ServerNames): GoStruct {
 
 const NO_GROUP = new Group("", NO_DIMENSIONS, []);
 
-/** Words after which a template may go another way for other data. */
+/** Template actions that make the output depend on the data. */
 const BRANCHES = /\{\{-?\s*(if|with|range|template|block)\b/;
 
 /**
- * Throws what an ID's template throws for whatever data: it names something that does not exist. No event of such a task
- * would ever have the ID that was meant; the original ends it at its first point.
+ * Throws if the ID template refers to a field that does not exist, because no event would ever get
+ * the intended ID. Upstream fails such a task at its first point.
  */
 function refuseHopeless(source: string, render: () => string): void {
   if (BRANCHES.test(source)) return;

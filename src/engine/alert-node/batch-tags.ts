@@ -1,8 +1,8 @@
 /**
- * The tags of an event that a batch raises: those of its group, and those that `eval` gave its points on the way.
+ * Computes the tags of an event raised by a batch: the group's tags plus those added by `eval`.
  *
- * Such a tag is no part of the group, but a script with `.tags('x')` needs it in the event's ID and texts, as on a stream. The
- * point that decided the level has it.
+ * A tag from `eval().tags('x')` is not part of the group, but the event's ID and message can use
+ * it, as they can on a stream. Its value comes from the point that decided the level.
  */
 
 import type { Group } from "#model/group.ts";
@@ -23,7 +23,7 @@ export class BatchTags {
     this.#known = this.#names.length === 0 ? undefined : new SeriesMemo(context.seriesSlot());
   }
 
-  /** A series with the tags of an event that this point of a batch decides. */
+  /** Returns the group's series, extended with the `eval` tags of this point. */
   seriesOf(group: Group, { series }: Point): Series {
     if (this.#known === undefined) return group.series;
     const known = this.#known.get(series);
@@ -34,7 +34,7 @@ export class BatchTags {
   }
 }
 
-/** Of all nodes that the batches have come through. */
+/** The tags added by all `eval` nodes that the batches pass through. */
 function evaluatedTags({ parents }: NodeDefinition): readonly string[] {
   return parents.flatMap((parent) => {
     const { method, provides } = parent.type;

@@ -1,8 +1,8 @@
 /**
- * `.for()` and `.keepFiringFor()`: a level counts when it was reached for some time, and stays for some time after it was left.
+ * Implements `.for()` and `.keepFiringFor()`, which delay entering and leaving a level.
  *
- * Each level has times of its own: with `.for(5m)`, WARNING counts five minutes after it was reached, though the data has been
- * CRITICAL for the last two. Times are those of the data.
+ * Each level has its own timers. With `.for(5m)`, WARNING fires five minutes after it was reached,
+ * even if the data has been CRITICAL for the last two. Timers use the timestamps of the data.
  */
 
 import { type Level, OK } from "#alert/level.ts";
@@ -10,38 +10,38 @@ import type { DurationNs } from "#lib/int64.ts";
 import { type Time, timeDifference } from "#lib/time.ts";
 
 export interface HoldRule {
-  /** The time for which a level must be reached before it counts. */
+  /** The `.for()` duration. */
   readonly before: DurationNs;
-  /** The time for which a level still counts after it was left. */
+  /** The `.keepFiringFor()` duration. */
   readonly after: DurationNs;
 }
 
 const RAISED: readonly Exclude<Level, 0>[] = [1, 2, 3];
 
 export class LevelHold {
-  /** The level that the last data reached. */
+  /** The level of the latest data, before any delay. */
   judged: Level;
-  /** The level that counts. */
+  /** The effective level, after the delays. */
   level: Level;
-  /** By level: since when it has been reached, while it does not count yet; … */
+  /** For each pending level, the time when its condition became true. */
   readonly #reached: (Time | undefined)[] = [];
-  /** … or since when it has been left, while it still counts. */
+  /** For each firing level, the time when its condition became false. */
   readonly #left: (Time | undefined)[] = [];
-  /** Since when any level has been reached: an alert lasts since then. */
+  /** When the alert became pending. The alert's duration is measured from here. */
   since: Time | undefined;
 
-  /** `level` counts already. */
+  /** `level` is effective immediately. */
   constructor(level: Level) {
     this.judged = level;
     this.level = level;
   }
 
-  /** Nothing is reached, and nothing counts. */
+  /** True if the alert is neither pending nor firing. */
   get isIdle(): boolean {
     return this.level === OK && this.judged === OK;
   }
 
-  /** Takes what the data of a time says; gives the level that counts then. */
+  /** Records the evaluated level at `time`, and returns the effective level. */
   step(judged: Level, time: Time, { before, after }: HoldRule): Level {
     if (judged !== OK && this.isIdle) this.since = time;
     let { level } = this;
@@ -68,7 +68,7 @@ export class LevelHold {
     return level;
   }
 
-  /** Would a level still count if the data of this time reached none? */
+  /** True if `.keepFiringFor()` would keep the alert firing when the data at `time` is OK. */
   lasts(time: Time, { after }: HoldRule): boolean {
     return RAISED.some((raised) => {
       const left = this.#left[raised] ?? time;
@@ -76,7 +76,7 @@ export class LevelHold {
     });
   }
 
-  /** Plain numbers. */
+  /** Serializes the state for snapshots. */
   save(): readonly (number | null)[] {
     const times = [
       this.since,
@@ -89,7 +89,7 @@ export class LevelHold {
     ];
   }
 
-  /** Takes back what `save` gave. */
+  /** Restores the output of `save`. */
   load(saved: readonly (number | null)[]): void {
     const [judged, level, ...times] = saved;
     const timeAt = (place: number): Time | undefined => {

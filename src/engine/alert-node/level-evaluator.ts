@@ -1,11 +1,13 @@
 /**
- * Decides which level a point has, given the group's current level.
+ * Decides the level of a point, given the group's current level.
  *
- * Levels are tried from CRITICAL down to the current one; if none holds, a reset expression of the current
- * level that is false keeps it; else the levels from the current one down are tried. An expression that
- * fails is logged and counts as not holding (a failing reset as passed). While the level is OK, a start expression that is false
- * keeps it; one that fails does not. State of the expressions is shared by
- * all groups.
+ * 1. The conditions from CRITICAL down to the current level are tried, and the first true one wins.
+ * 2. Otherwise, the current level stays if its reset expression is false.
+ * 3. Otherwise, the lower levels are tried.
+ *
+ * An OK group stays OK while `startWhen` is false. An expression that fails is logged, and counts
+ * as false for a level and as true for a reset or `startWhen`. All groups share the expressions'
+ * state.
  */
 
 import type { Level } from "#alert/level.ts";
@@ -26,7 +28,7 @@ export interface JudgedBy {
   readonly startWhen: Expression | undefined;
 }
 
-/** Shared conditions remember nothing: one part does for all of them. */
+/** Shared filters are stateless, so they all use this empty snapshot part. */
 const NOTHING_SAVED: SavedPart = { save: () => null, load: () => {}, isBlank: true };
 
 function savedFilter(filter: PointFilter): SavedPart {
@@ -41,7 +43,7 @@ export class AlertJudge {
   readonly #resets: readonly (PointFilter | undefined)[];
   readonly #start: PointFilter | undefined;
   readonly #context: NodeContext;
-  /** The only level there is, if its answers are shared. */
+  /** Set if the node has exactly one condition and that condition is a shared filter. */
   readonly #sole: PointFilter | undefined;
 
   constructor({ levels, resets, startWhen }: JudgedBy, context: NodeContext) {
@@ -62,7 +64,7 @@ export class AlertJudge {
   }
 
   /**
-   * Counts the leading points, of the first `count`, that certainly stay OK in groups that are OK. 0 also when that is not known.
+   * Counts the leading points, among the first `count`, that match no level. Returns 0 if unknown.
    */
   calm(points: readonly Point[], count: number): number {
     let calm = count;
@@ -74,8 +76,8 @@ export class AlertJudge {
   }
 
   /**
-   * Shows by seat (filter-cache.ts) whether the points of a run reach the node's only level, valid until the run ends.
-   * `undefined` when there are several levels, or the points have no seats.
+   * Returns the cached results of the node's only condition by `runIndex`, valid until the run
+   * ends. Returns `undefined` if there are several conditions or the points are not part of a run.
    */
   answers(points: readonly Point[], count: number): Uint8Array | undefined {
     return this.#sole?.answers(points, count);

@@ -1,13 +1,14 @@
 /**
- * Remembers the names of an alert node's alerts from before its script was changed.
+ * Remembers the ID templates and topics that an alert node had before its script changed.
  *
- * Saved states show which open alerts have earlier names. An alert that began after the last save, before the process was killed,
- * is known to its topic alone: it is looked up there by these names when data of its group comes.
+ * Snapshots record which firing alerts have old names. But an alert that started after the last
+ * snapshot and before a crash exists only in its topic, so it is looked up under these old names
+ * when its group gets data.
  */
 
 import type { AlertNames } from "./alert-events.ts";
 
-/** Changes of a script that an open alert may outlast without data. */
+/** Number of script changes that a firing alert can survive without receiving data. */
 const EARLIER_MAX = 4;
 
 export class EarlierNames {
@@ -17,14 +18,14 @@ export class EarlierNames {
     return this.#all[Symbol.iterator]();
   }
 
-  /** `now`: those of the script that runs. */
+  /** `now` has the names in the running script, which are left out. */
   take(earlier: readonly AlertNames[], now: AlertNames): void {
     this.#all = earlier
       .filter((names) => names.some((name, i) => name !== now[i]))
       .slice(-EARLIER_MAX);
   }
 
-  /** Forgets names under which nothing is open. */
+  /** Drops the names that no firing alert uses. */
   keep(isUsed: (names: AlertNames) => boolean): readonly AlertNames[] {
     this.#all = this.#all.filter(isUsed);
     return this.#all;
@@ -32,8 +33,8 @@ export class EarlierNames {
 }
 
 /**
- * Finds for each alert node of a changed script the earlier one that it continues: the one with the same ID and topic, else, when
- * the number of nodes is the same, the first one that is left.
+ * Matches each alert node of a changed script to its predecessor, by ID template and topic. If the
+ * number of nodes is unchanged, the remaining nodes are matched in order.
  */
 export function successors(
   before: readonly AlertNames[],

@@ -1,10 +1,13 @@
 /**
- * The running half of autoscale nodes: each point says how many copies of something there should be.
+ * The runtime of the autoscale nodes: each point determines the desired number of replicas.
  *
- * The number of copies is read per resource, then remembered for a while, because others may change it, too. While it is known
- * and no change is under way, points are judged at once. Other points wait for the answer beside the task, in order, as posts do.
- * Of the members that run a task one scales, and informs the others of each change; a member that takes over reads the number and
- * the changes anew. A replay changes nothing, and only reports the changes.
+ * The current number is fetched per resource and cached briefly, because others may change it too.
+ * While it is cached and no change is in progress, points are evaluated immediately. Otherwise they
+ * are queued in order, without blocking the task.
+ *
+ * Only one of the members that run the task scales, and it reports each change to the others. A
+ * member that takes over reloads the replica count and the change times. A replay only reports
+ * changes.
  */
 
 import type { Group } from "#model/group.ts";
@@ -31,14 +34,14 @@ export interface Named {
 
 interface Copies {
   readonly resource: ScaledResource;
-  /** `undefined` = to be asked for. */
+  /** The cached replica count, or `undefined` if it must be fetched. */
   current: number | undefined;
-  /** Until then it is believed; monotonic ms. */
+  /** Expiry of the cached count, in monotonic ms. */
   knownUntil: number;
   /** Data time, ms. */
   increasedAt: number;
   decreasedAt: number;
-  /** After a failure nobody is asked before this; monotonic ms. */
+  /** End of the backoff after a failure, in monotonic ms. */
   retryAt: number;
   waitMs: number;
 }
@@ -67,13 +70,13 @@ export class Autoscaler extends Forwarding {
   readonly #increases: Counter;
   readonly #decreases: Counter;
   readonly #dropped: Counter;
-  /** Another member scaled until now. */
+  /** True if another member was responsible for scaling until now. */
   #followed = true;
-  /** When members last changed what, learnt at a takeover; data time, ms. */
+  /** The time of each resource's last change, fetched on takeover, in ms of data time. */
   #changes: Promise<ReadonlyMap<string, number>> | undefined;
   #batchName = "";
 
-  /** `name` throws `Error` for tags that name nothing. */
+  /** `name` throws if the tags do not identify a resource. */
   constructor(
     target: ScalerSpec["target"],
     options: ScalingOptions,
@@ -161,7 +164,7 @@ export class Autoscaler extends Forwarding {
     }
   }
 
-  /** Judges at once if possible; true when the rest follows beside the task. */
+  /** Evaluates the point immediately if possible. Returns true if work was queued. */
   #mayChange(group: Group, point: Point, name: string, named: Named): boolean {
     const copies = this.#copiesOf(named.resource);
     if (this.#isResting(copies)) return false;
@@ -196,7 +199,7 @@ export class Autoscaler extends Forwarding {
     else this.#context.error("failed to scale", new Error("too many points are waiting"));
   }
 
-  /** Is it this member that scales? */
+  /** True if this member is responsible for scaling. */
   #leads(): boolean {
     const duty = this.#scaler.duty();
     if (duty === "other") {
@@ -254,7 +257,10 @@ export class Autoscaler extends Forwarding {
     this.#copies.set(keyOf(resource), { ...freshCopies(resource), ...times });
   }
 
-  /** Forgets the number of copies after a while: an operator or a manifest may have changed it. A replay keeps its own. */
+  /**
+   * Expires the cached replica count, which an operator or a manifest may have changed. A replay
+   * keeps its simulated count.
+   */
   #doubt(copies: Copies): void {
     if (this.#isReplay || this.#context.services.clock.monoMs() < copies.knownUntil) return;
     copies.current = undefined;
@@ -264,7 +270,7 @@ export class Autoscaler extends Forwarding {
     return this.#context.services.clock.monoMs() < retryAt;
   }
 
-  /** The change that the point asks for; `undefined` = none, or not now. */
+  /** Returns the desired change, or `undefined` if there is none or a cooldown applies. */
   #judge(group: Group, point: Point, copies: Copies): Change | undefined {
     const { current: old } = copies;
     if (old === undefined) return undefined;
@@ -299,7 +305,10 @@ export class Autoscaler extends Forwarding {
     return Number(value);
   }
 
-  /** Asks for the number if need be, and changes it. `undefined` = nothing was changed. Never rejects. */
+  /**
+   * Fetches the replica count if necessary, and applies the change. Returns `undefined` if nothing
+   * changed. Never rejects.
+   */
   async #scale(
     group: Group,
     point: Point,
@@ -351,7 +360,9 @@ export class Autoscaler extends Forwarding {
     this.#context.log("info", "scaled", { resource: name, old, new: wanted });
   }
 
-  /** It may have changed nevertheless: the number is asked for anew, after a while. */
+  /**
+   * A failed request may still have taken effect, so the count is fetched again after a backoff.
+   */
   #failed(copies: Copies, error: unknown): void {
     copies.current = undefined;
     copies.waitMs = Math.min(SCALE_RETRY_MAX_MS, 2 * copies.waitMs || SCALE_RETRY_FIRST_MS);
@@ -371,7 +382,7 @@ const keyOf = ({ namespace, kind, name }: ScaledResource): string =>
 const nameOf = ({ namespace, kind, name }: ScaledResource): string =>
   [namespace, kind, name].filter((part) => part !== "").join("/");
 
-/** Only what cool-downs depend on; how many copies there are is asked for after a start. */
+/** Saves only the cooldown times. The replica count is fetched again after a restart. */
 function saveCopies([, { resource, increasedAt, decreasedAt }]: [string, Copies]): unknown[] {
   if (increasedAt === LONG_AGO && decreasedAt === LONG_AGO) return [];
   const { namespace, kind, name } = resource;

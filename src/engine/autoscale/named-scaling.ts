@@ -1,4 +1,4 @@
-/** Autoscale nodes whose resources have a name and nothing else. */
+/** Defines autoscale nodes whose resources are identified by a name alone. */
 
 import { Calls } from "../calls.ts";
 import type { ScalerSpec } from "../io-ports.ts";
@@ -20,11 +20,13 @@ export interface NamedScaling {
   readonly desc: string;
   readonly goType: string;
   readonly doc: string;
-  /** Property that holds the name; with `Tag` behind it the one that names a tag. */
+  /**
+   * The property that sets the resource name. With the suffix `Tag`, it reads the name from a tag.
+   */
   readonly property: string;
-  /** Property that names the tag of results. */
+  /** The property that sets the name of the output tag. */
   readonly output: string;
-  /** That tag where nothing names one. */
+  /** The default name of the output tag. */
   readonly usually: string;
 }
 

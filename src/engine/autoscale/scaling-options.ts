@@ -5,7 +5,10 @@ import { type Calls, timerMs } from "../calls.ts";
 import { QUIET } from "../node.ts";
 import { value } from "../properties.ts";
 
-/** A part of a resource's name: given, or read from a tag. `shownAs` = the tag of emitted points that has it. */
+/**
+ * A resource name that is either fixed or read from a tag. `shownAs` is the output tag that stores
+ * it.
+ */
 export interface NamePart {
   readonly given: string;
   readonly tag: string;
@@ -15,7 +18,7 @@ export interface NamePart {
 export interface ScalingOptions {
   readonly cluster: string;
   readonly replicas: Expression;
-  /** Name by which the expression knows the present number; "" = none. */
+  /** The field that exposes the current replica count to the expression, or "". */
   readonly currentField: string;
   readonly min: number;
   readonly max: number;
@@ -84,7 +87,7 @@ export function readName(calls: Calls, property: string): Omit<NamePart, "shownA
   return { given, tag };
 }
 
-/** The name that a point's tags give. Throws `Error` when they do not. */
+/** Returns the resource name for a point's tags. Throws if the tag is missing. */
 export function nameIn(tags: Readonly<Record<string, string>>, { given, tag }: NamePart): string {
   const name = given === "" ? tags[tag] : given;
   if (name === undefined || name === "") {

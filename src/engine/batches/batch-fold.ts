@@ -1,9 +1,9 @@
 /**
- * A batch that is worked on while its points come, instead of when it is complete.
+ * Aggregates a batch incrementally as its points arrive.
  *
- * A window whose points go out once needs not keep them when all that becomes of them is a sum: the node below
- * takes each point as it comes, and what it has so far lies in the window's own state of the group. So a group costs
- * one small object instead of a list of points, and a point visits no memory but that.
+ * A tumbling window that only feeds a sum does not need to keep its points. The child node adds
+ * each point to a running total in the window's group state, so a group costs one small object
+ * instead of a list of points.
  */
 
 import type { Int64 } from "#lib/int64.ts";
@@ -11,10 +11,12 @@ import type { Point } from "#model/point.ts";
 import type { FieldType } from "#model/shape.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 
-/** A point that could not be used; its node counts it when the batch is complete. */
+/**
+ * A point that could not be aggregated. The node counts it as an error when the batch is complete.
+ */
 export interface Misfit {
   readonly point: Point;
-  /** Type of the batch at that time. */
+  /** The batch's field type when the point arrived. */
   readonly expected: FieldType | undefined;
 }
 
@@ -22,17 +24,17 @@ export interface Misfit {
 export class FoldedBatch {
   /** Set by the first good point. */
   type: FieldType | undefined = undefined;
-  /** Of floats or int64s. */
+  /** A float or an int64, depending on `type`. */
   sum: Int64 = 0;
-  /** Good points. */
+  /** Number of valid points. */
   points = 0;
   /** Time of the first good point. */
   firstMs = 0;
   firstNs = 0;
-  /** Held points: the owner of the batch counts them as such. */
+  /** The window counts these as buffered points. */
   misfits: Misfit[] | undefined = undefined;
 
-  /** Points kept until the batch is complete. */
+  /** Number of points buffered until the batch is complete. */
   get held(): number {
     return this.misfits?.length ?? 0;
   }
@@ -45,12 +47,15 @@ export class FoldedBatch {
   }
 }
 
-/** The node that works on them. */
+/** Implemented by a node that can aggregate incrementally. */
 export interface BatchFold {
-  /** False when the point cannot be used: the batch now holds it as a misfit. */
+  /** Returns false if the point is invalid. It is then added to `batch.misfits`. */
   addFolded(batch: FoldedBatch, point: Point): boolean;
   /** Plain data for snapshots. */
   saveFolded(batch: FoldedBatch, out: SnapshotWriter): unknown;
-  /** Takes back what `saveFolded` gave; data that another function saved is left out. Throws `SnapshotError`. */
+  /**
+   * Restores the output of `saveFolded`, and ignores data saved by a different function. Throws
+   * `SnapshotError`.
+   */
   loadFolded(batch: FoldedBatch, saved: unknown, from: SnapshotReader): void;
 }

@@ -1,10 +1,10 @@
 /**
- * Lets batches into a task, one after the other, in slices of the event loop.
+ * Feeds batches into a task one at a time, yielding to the event loop in between.
  *
- * A batch may have millions of points, so pushing it through takes turns of at most `SLICE_MS`. Nodes rely on batches not being
- * interleaved with other messages; therefore only one is under way in a task, and messages of timers or finished I/O are put off
- * until it has ended. A sender gets its answer when its batch ran through, so nothing piles up here: each source has one batch
- * waiting at most.
+ * A batch can have millions of points, so it is pushed in slices of at most `SLICE_MS`. Nodes rely
+ * on batches not being interleaved with other messages, so timer and I/O callbacks are deferred
+ * until the batch ends. `send` resolves only after the batch is processed, so each source has at
+ * most one batch queued.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -16,7 +16,7 @@ import type { MessageTimer } from "../runtime/timer.ts";
 
 export interface OutgoingBatch {
   readonly begin: BatchBegin;
-  /** Asked when the batch begins: a group found earlier may be over by then. */
+  /** Called when the batch begins, because a group looked up earlier may have expired by then. */
   group(): Group;
   points(group: Group): PointCursor;
 }
@@ -27,7 +27,7 @@ interface Sending {
   readonly answer: () => void;
 }
 
-/** The batch under way. */
+/** The batch in progress. */
 interface Open {
   readonly to: Receiver;
   readonly group: Group;
@@ -56,12 +56,14 @@ export class BatchGate {
     this.#options = options;
   }
 
-  /** True while a batch is under way; the task is then not between two messages. */
+  /** True while a batch is being pushed. No other message may enter the task then. */
   get isOpen(): boolean {
     return this.#open !== undefined;
   }
 
-  /** Sends a batch after those before it. Resolves when it ran through, or when the gate was closed. */
+  /**
+   * Sends a batch after those before it. Resolves when it ran through, or when the gate was closed.
+   */
   send(to: Receiver, batch: OutgoingBatch): Promise<void> {
     if (this.#closed) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -70,13 +72,13 @@ export class BatchGate {
     return promise;
   }
 
-  /** Runs at once, or when the batch under way has ended. */
+  /** Runs immediately, or when the batch in progress has ended. */
   defer(run: () => void): void {
     if (this.#open === undefined) run();
     else this.#deferred.push(run);
   }
 
-  /** Pushes through what was accepted, without slices; takes nothing afterwards. */
+  /** Pushes all queued batches without yielding, then closes the gate. */
   drain(): void {
     if (this.#closed) return;
     this.#stepsLeft = Number.POSITIVE_INFINITY;
@@ -86,7 +88,7 @@ export class BatchGate {
     this.close();
   }
 
-  /** Drops what is under way. */
+  /** Drops what is in progress. */
   close(): void {
     this.#closed = true;
     const left = this.#open === undefined ? this.#waiting : [this.#open, ...this.#waiting];
@@ -96,7 +98,7 @@ export class BatchGate {
     this.#waiting.length = 0;
   }
 
-  /** Works until nothing is left or this turn is over; the next turn then goes on. */
+  /** Works until the queue is empty or the time slice is used up. The next slice continues. */
   #work(): void {
     try {
       while (!this.#closed && this.#hasTime()) {

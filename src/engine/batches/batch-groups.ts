@@ -1,6 +1,7 @@
 /**
- * The groups of a source of batches: one per set of tags, the same object every time, since nodes keep their
- * state in it. Dimensions are the sorted keys of the tags; a tag without value keeps its place in the ID.
+ * The groups of a source of batches: one per set of tags, the same object every time, since nodes
+ * keep their state in it. Dimensions are the sorted keys of the tags; a tag without value keeps its
+ * place in the ID.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -9,10 +10,13 @@ import { GroupTable } from "../groups/group-table.ts";
 
 export class BatchGroups {
   readonly #table: GroupTable;
-  /** By keys; series of one query mostly have the same. */
+  /** Cached by tag keys, which are usually the same for all series of a query. */
   readonly #dimensions = new Map<string, Dimensions>();
 
-  /** `table` is where the groups are kept; a node gives its own, so that they can be saved and expire. */
+  /**
+   * `table` is where the groups are kept; a node gives its own, so that they can be saved and
+   * expire.
+   */
   constructor(table: GroupTable = new GroupTable()) {
     this.#table = table;
   }

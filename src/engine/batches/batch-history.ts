@@ -1,8 +1,9 @@
 /**
- * Lists the queries that a batch task would have sent in a stretch of time, for recordings and live replays.
+ * Lists the queries that a batch task would have sent in a stretch of time, for recordings and live
+ * replays.
  *
- * There is one entry per query node, in creation order, which is the order of the entries in a recording. The caller sends the
- * queries, one after the other.
+ * There is one entry per query node, in creation order, which is the order of the entries in a
+ * recording. The caller sends the queries, one at a time.
  */
 
 import { neg } from "#lib/int64.ts";
@@ -17,9 +18,9 @@ import type { BatchAsk } from "./batch-runner.ts";
 import { dueBetween } from "./batch-schedule.ts";
 
 export interface QueryHistory {
-  /** Its batches are grouped by name too. */
+  /** True if the batches are also grouped by measurement. */
   readonly byName: boolean;
-  /** Every query in order of time; ends before what lies in the future. */
+  /** Yields the queries in time order, and stops before any query about the future. */
   asks(): Generator<BatchAsk>;
 }
 

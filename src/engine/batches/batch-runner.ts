@@ -1,11 +1,12 @@
 /**
- * Runs the queries of one source node: when its schedule says so, one at a time, results into the task.
+ * Runs the queries of one source node on its schedule, one at a time, and feeds the results into
+ * the task.
  *
- * A tick that comes while a query runs waits for it; further ones are left out and counted, so a slow database
- * is never asked twice at once by one node. A failed query is logged and counted. When the database did not
- * answer, the same is asked again until the next tick, so that a check of once a day survives a restart of the
- * database. The series it gave before it failed were complete and stay. Each series becomes one batch as soon
- * as it is complete, so a result is never held as a whole.
+ * One tick can wait for a running query. Further ticks are skipped and counted, so a node never
+ * sends concurrent queries to a slow database. A failed query is logged and counted. If the
+ * database did not respond, the query is retried until the next tick, so a daily check survives a
+ * database restart. Each series becomes a batch as soon as it is complete, so the whole result is
+ * never buffered, and series received before a failure still count.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -20,12 +21,12 @@ import { Forwarding, type Receiver } from "../receiver.ts";
 import { BatchGroups } from "./batch-groups.ts";
 import { makeSchedule, type Schedule, type ScheduleSpec } from "./batch-schedule.ts";
 
-/** One query at one time. */
+/** One execution of a query. */
 export interface BatchAsk {
   run(take: TakeSeries, signal: AbortSignal): Promise<void>;
   /** Upper time bound of the batch that a series becomes. */
   tmax(series: ResultSeries): Time;
-  /** The end of the answer, and the time that the query was about; absent where databases do not report them. */
+  /** The result's status and evaluation time. Absent for databases that do not report them. */
   end?(): (AnswerEnd & Time) | undefined;
 }
 
@@ -48,13 +49,16 @@ export class BatchRunner extends Forwarding {
   readonly #skipped: Counter;
   #busy = false;
   #last: Evaluation | undefined;
-  /** The database's remarks on the last answer, so that the same ones are logged once. */
+  /** The warnings of the last result, kept so that repeated warnings are logged once. */
   #remarks = "";
   #pending: Time | undefined;
-  /** Ends the pause before the same is asked again. */
+  /** Interrupts the backoff before a retry. */
   #wake: (() => void) | undefined;
 
-  /** `out`: where batches go, the node's output when not given. Throws `Error` when the schedule is wrong. */
+  /**
+   * `out`: where batches go, the node's output when not given. Throws `Error` when the schedule is
+   * wrong.
+   */
   constructor(plan: BatchPlan, context: NodeContext, out: Receiver = context.out) {
     super(out);
     this.#context = context;
@@ -73,7 +77,7 @@ export class BatchRunner extends Forwarding {
     this.out.finish();
   }
 
-  /** The delay is drawn once, so that the queries of a node keep their distance. */
+  /** The jitter is chosen once, so that the node's queries stay evenly spaced. */
   #start(): void {
     const { clock, random, queries } = this.#context.services;
     const after = (ms: number, run: () => void): Cancel => this.#context.after(ms, run);
@@ -109,7 +113,7 @@ export class BatchRunner extends Forwarding {
     }
   }
 
-  /** Ends sooner with the next tick. After the task's stop it never ends. */
+  /** Sleeps for `ms` or until the next tick. Never resolves after the task has stopped. */
   async #pause(ms: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = this.#context.after(ms, resolve);
@@ -125,7 +129,7 @@ export class BatchRunner extends Forwarding {
     return tick;
   }
 
-  /** True when the same question may be answered later. */
+  /** Runs the query. Returns true if it failed and can be retried. */
   async #ask(tick: Time, isFirst: boolean): Promise<boolean> {
     const { signal } = this.#stop;
     const { clock } = this.#context.services;
@@ -142,7 +146,7 @@ export class BatchRunner extends Forwarding {
     } catch (error) {
       if (signal.aborted) return false;
       failure = errorMessage(error);
-      // Batches that the task already has would count twice.
+      // Do not retry after a partial result, because its batches would be processed twice.
       isUnanswered = isRetryable(error) && this.#batches.value === before;
       if (isFirst) this.#context.error("error executing query", failure);
       this.#context.trouble(new Error(`error executing query: ${failure}`));

@@ -1,10 +1,10 @@
 /**
- * When a batch query runs: at an interval, at multiples of it, or by a cron expression in local time.
+ * Schedules batch queries: at an interval, aligned to the interval, or by cron in local time.
  *
- * An interval counts on the monotonic clock and its ticks carry the wall time at which they happened. Aligned
- * and cron ticks carry the exact time they were due; they wait for the wall clock, which may be set, so the
- * wait is checked again at least every `SCHEDULE_WAIT_MS_MAX`. Ticks that were missed (a sleeping machine, a
- * clock set forward) are left out, not made up for.
+ * An interval uses the monotonic clock, and its ticks carry the current wall time. Aligned and cron
+ * ticks carry the exact time they were due. They follow the wall clock, which can jump, so it is
+ * checked at least every `SCHEDULE_WAIT_MS_MAX`. Ticks missed during a suspend or a clock jump are
+ * skipped.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -44,7 +44,7 @@ export interface Schedule {
 /** Shortest interval; a smaller one counts as this. */
 const EVERY_MS_MIN = 1;
 
-/** Throws `Error` with the original's text where there is one. */
+/** Throws `Error` with upstream's text where there is one. */
 export function makeSchedule({ every, cron, align }: ScheduleSpec): Schedule {
   if (every !== 0 && cron !== "") {
     throw new Error("must not set both 'every' and 'cron' properties");
@@ -83,7 +83,8 @@ function dueSchedule(next: NextDue): Schedule {
       const wake = (due: Time): void => {
         const now = clock.now();
         if (compareTime(now.ms, now.ns, due.ms, due.ns) < 0) {
-          // Woken early, or the clock was set back: then what is due next may have come nearer.
+          // The timer fired early or the clock was set back, in which case an earlier tick may be
+          // next.
           const first = next(now);
           arm(first !== undefined && isBefore(first, due) ? first : due);
           return;
@@ -98,8 +99,8 @@ function dueSchedule(next: NextDue): Schedule {
 }
 
 /**
- * The times in (start, stop] at which it would have been due, for recordings: an interval counts from `start`,
- * aligned ones are rounded to its multiples. Throws `Error` as `makeSchedule` does.
+ * Yields the tick times in (start, stop], for recordings. An interval counts from `start`, and
+ * aligned ticks are rounded to its multiples. Throws like `makeSchedule`.
  */
 export function* dueBetween(spec: ScheduleSpec, start: Time, stop: Time): Generator<Time> {
   makeSchedule(spec);
@@ -107,7 +108,7 @@ export function* dueBetween(spec: ScheduleSpec, start: Time, stop: Time): Genera
   for (let due = next(start); due !== undefined && !isBefore(stop, due); ) {
     yield due;
     const following = next(due);
-    // A schedule that stands still would never end.
+    // Prevent an endless loop if the schedule does not advance.
     if (following === undefined || !isBefore(due, following)) return;
     due = following;
   }

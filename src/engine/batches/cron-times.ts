@@ -1,8 +1,9 @@
 /**
  * Computes when a cron expression is due, in local time. Clock changes count as in Debian's cron.
  *
- * A job at a fixed time of day runs once a day: when an hour comes twice, the job runs in the first one, and when its hour is
- * skipped, it runs right afterwards. Expressions with `*` as minute or hour follow the clock on the wall.
+ * A job at a fixed time of day runs once a day: when an hour comes twice, the job runs in the first
+ * one, and when its hour is skipped, it runs right afterwards. Expressions with `*` as minute or
+ * hour follow the clock on the wall.
  */
 
 import { Cron } from "croner";
@@ -12,14 +13,14 @@ import type { Time } from "#lib/time.ts";
 /** The first due time after a given one; `undefined` when there is none any more. */
 export type NextDue = (after: Time) => Time | undefined;
 
-/** The time by which local time is ahead of UTC at an instant, ms. */
+/** Returns the local UTC offset at an instant, in ms. */
 export type Ahead = (ms: number) => number;
 
 const localAhead: Ahead = (ms) => -new Date(ms).getTimezoneOffset() * 60_000;
 
 /**
- * 5 fields are minute, hour, day of month, month, day of week; a sixth is the year; with seven the first is the
- * second. Throws `Error` when it is none.
+ * Five fields are minute, hour, day of month, month and day of week. A sixth field is the year.
+ * With seven fields, the first is the second. Throws if the expression is invalid.
  */
 export function cronTimes(text: string, ahead = localAhead): NextDue {
   const fields = text.trim().split(/\s+/);
@@ -51,7 +52,7 @@ function parseCron(pattern: string, text: string, timezone?: string): Cron {
   }
 }
 
-/** `cron` gives the times that clocks on the wall show, as if they were UTC. */
+/** `cron` runs in UTC, and its times are interpreted as local wall-clock times. */
 function onceADay(cron: Cron, ahead: Ahead): NextDue {
   return ({ ms }) => {
     let shown = new Date(ms + ahead(ms));
@@ -59,17 +60,20 @@ function onceADay(cron: Cron, ahead: Ahead): NextDue {
       const next = cron.nextRun(shown);
       if (next === null) return undefined;
       const due = firstShowing(next.getTime(), ahead);
-      // Later in an hour that comes again it is done already.
+      // In the repeated hour at the end of daylight saving time, the job has already run.
       if (due > ms) return { ms: due, ns: 0 };
       shown = next;
     }
   };
 }
 
-/** Clocks are changed by less than this. */
+/** Upper bound for a daylight saving time change. */
 const CHANGE_MS_MAX = 3 * 3_600_000;
 
-/** When clocks first show this; when they are put forward over it, the moment of that. */
+/**
+ * Returns the first instant with this local time. If the local time is skipped, returns the instant
+ * of the clock change.
+ */
 function firstShowing(shown: number, ahead: Ahead): number {
   const near = shown - ahead(shown);
   const [before, after] = [ahead(near - CHANGE_MS_MAX), ahead(near + CHANGE_MS_MAX)];

@@ -1,4 +1,4 @@
-/** When to ask: the properties that all queries of a batch task have in common. */
+/** The scheduling properties shared by all query nodes. */
 
 import type { PropertySpec } from "#tick/environment.ts";
 import type { Calls } from "../calls.ts";

@@ -1,11 +1,11 @@
 /**
- * A time window whose points go out once, above a node that works on them as they come (batch-fold.ts).
+ * A tumbling time window that aggregates incrementally (see batch-fold.ts).
  *
- * It is the window of `nodes/window.ts` for `every` = `period` without `fillPeriod`: it holds the points since it last went out,
- * because all earlier ones are older than its start. Only a late point that comes first after a barrier can be too old, and is
- * left out at once.
+ * It replaces the window of `nodes/window.ts` when `every` equals `period` and `fillPeriod` is off.
+ * Such a window contains exactly the points since it was last emitted. The exception is a late
+ * point that arrives first after a barrier, which is dropped.
  *
- * Points that the node cannot use are kept until the window goes out, and count as points held back.
+ * Points that cannot be aggregated are buffered until the window is emitted.
  */
 
 import { type DurationNs, neg } from "#lib/int64.ts";
@@ -26,10 +26,10 @@ export interface TumblingOptions {
   readonly align: boolean;
 }
 
-/** Values of a saved window of this sort; one with points has fewer. */
+/** Length of a saved tumbling window. A window saved with its points has fewer values. */
 export const FOLDED_VALUES = 5;
 
-/** One group's window: when it goes out, and what its points have come to. */
+/** One group's window: its next emit time and its running aggregate. */
 class Span extends FoldedBatch {
   readonly name: string;
   nextMs: number;
@@ -82,7 +82,7 @@ export class TumblingWindow extends Forwarding {
 
   readonly wantsProgress = true;
 
-  /** The next point opens the window anew, at the time at which it would have begun by itself. */
+  /** Emits a window that is due and deletes it. The group's next point opens a new window. */
   progress(group: Group, ms: number, ns: number): void {
     const span = this.#spans.get(group);
     if (span === undefined || span.size === 0 || !isDue(span, ms, ns)) return;
@@ -90,7 +90,7 @@ export class TumblingWindow extends Forwarding {
     this.#spans.delete(group);
   }
 
-  /** Known where there is one group: of several, the next point may be of any. */
+  /** Known only with a single group. With several, the next point could belong to any of them. */
   nextTime(): number {
     if (this.#spans.size === 0) return Number.POSITIVE_INFINITY;
     const { only } = this.#spans;
@@ -139,7 +139,7 @@ export class TumblingWindow extends Forwarding {
     span.nextNs = next.ns;
   }
 
-  /** Never so for the point that has opened the window. */
+  /** Always false for the point that opened the window. */
   #isTooOld(span: Span, ms: number, ns: number): boolean {
     const oldest = addDuration(span.nextMs, span.nextNs, this.#minusEvery);
     return ms < oldest.ms || (ms === oldest.ms && ns < oldest.ns);

@@ -1,10 +1,11 @@
 /**
- * The answers of a shared condition for the points of a run: one byte per seat. `Lambda.testRun` uses the first three.
+ * The cached results of a shared condition, one byte per point of a run. `Lambda.testRun` uses the
+ * first three values.
  */
 
-/** Nobody has asked yet. */
+/** Not evaluated yet. */
 export const ASK = 0;
 export const HOLDS = 1;
 export const HOLDS_NOT = 2;
-/** The point cannot be judged. */
+/** Evaluating the condition threw an error. */
 export const FAILS = 3;

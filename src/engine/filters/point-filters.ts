@@ -1,9 +1,9 @@
 /**
  * Conditions on points (`where`, alert levels), shared by all tasks of an engine.
  *
- * Tasks with the same condition ask one after the other about the points of a run; only the first one evaluates it, the others
- * find the answer at the point's seat. A condition that depends on more than the point (state, clock, chance) is not shared: each
- * node has its own. Results that depend on tags alone are remembered per series by the lambda itself.
+ * When several tasks have the same condition, only the first evaluates it for a run of points. The
+ * others read the cached result by the point's `runIndex`. A condition that depends on state, the
+ * clock or random numbers is not shared. The lambda itself caches results that depend only on tags.
  */
 
 import type { Point } from "#model/point.ts";
@@ -18,34 +18,34 @@ import { ASK, FAILS, HOLDS, HOLDS_NOT } from "./filter-cache.ts";
 
 /** Points of a run for which a condition holds. */
 export interface KeptPoints {
-  /** The first `count` of them; only to be read. */
+  /** Only the first `count` entries are valid. Do not modify the array. */
   readonly points: readonly Point[];
   readonly count: number;
-  /** The errors of the points that could not be judged. */
+  /** The errors of the points that could not be evaluated. */
   readonly failures: readonly unknown[];
 }
 
 export interface PointFilter {
-  /** Throws `LambdaError` when the point cannot be judged. */
+  /** Throws `LambdaError` when the point cannot be evaluated. */
   test(point: Point): boolean;
   /**
-   * Asks about the first `count` points of a run; answers by seat (filter-cache.ts), valid until the run ends.
-   * `undefined` when it keeps none, or the points have no seats: then `test` each.
+   * Evaluates the first `count` points of a run, and returns the results by `runIndex`, valid until
+   * the run ends. If it returns `undefined`, call `test` for each point instead.
    */
   answers(points: readonly Point[], count: number): Uint8Array | undefined;
   /**
-   * Those of the first `count` points for which it holds; chosen once for all tasks that ask about the same list in one
-   * run. Good until the next call. Absent when it is not shared.
+   * Returns the matching points among the first `count`. The result is computed once per list and
+   * run for all tasks, and is valid until the next call. Only shared filters have this method.
    */
   kept?(points: readonly Point[], count: number): KeptPoints;
   /**
-   * Counts the leading points, of the first `count`, for which the condition is false; counted once for all tasks that ask about
-   * the same list in one run. 0 when the points have no seats. Absent when the filter is not shared.
+   * Counts the leading points that do not match, once per list and run for all tasks. Returns 0 for
+   * points outside a run. Only shared filters have this method.
    */
   misses?(points: readonly Point[], count: number): number;
-  /** Its memory as plain data; `null` for a filter without one. */
+  /** Serializes the filter's state. Returns `null` for a stateless filter. */
   save(): unknown;
-  /** Takes back what `save` gave. Throws `SnapshotError`. */
+  /** Restores the output of `save`. Throws `SnapshotError`. */
   load(saved: unknown): void;
 }
 
@@ -58,7 +58,7 @@ export class PointFilters {
     this.#services = lambdaServices(services);
   }
 
-  /** Another run of points begins: answers kept by seat are those of other points. */
+  /** Starts a new run of points, which invalidates the cached results. */
   nextRun(): void {
     this.#run.number++;
   }
@@ -110,14 +110,17 @@ class OwnFilter implements PointFilter {
   }
 }
 
-/** The number of the run at hand. */
+/** Identifies the current run. */
 interface RunCount {
   number: number;
-  /** Grows when a filter chooses from a second list in the same run: choices from its first list are lost then. */
+  /**
+   * Incremented when a filter reuses its output list within a run, which invalidates results cached
+   * for that list.
+   */
   choices: number;
 }
 
-/** The last choice of a filter, and the list that it was made from. */
+/** A filter's last output, and the input list that produced it. */
 interface Chosen extends KeptPoints {
   readonly points: Point[];
   count: number;
@@ -135,7 +138,7 @@ interface Missed {
 }
 
 const NO_POINTS: readonly Point[] = [];
-/** Of a condition that no point has come to: thousands of tasks may wait for theirs. */
+/** A shared empty array, so that thousands of idle tasks allocate nothing. */
 const NO_ANSWERS = new Uint8Array(0);
 
 class SharedFilter implements PointFilter {
@@ -143,10 +146,10 @@ class SharedFilter implements PointFilter {
   holders = 0;
   readonly #state: LambdaState;
   readonly #now: RunCount;
-  /** Of the run `#run`. */
+  /** The cached results for run number `#run`. */
   #answers = NO_ANSWERS;
   #run = -1;
-  /** The errors of the run's points that could not be judged, by seat. */
+  /** The evaluation errors of the current run, by `runIndex`. */
   readonly #errors: unknown[] = [];
   readonly #kept: Chosen = {
     points: [],
@@ -157,7 +160,7 @@ class SharedFilter implements PointFilter {
     from: NO_POINTS,
     of: 0,
   };
-  /** By list; good for the run and the choices made in it so far. */
+  /** Cached by input list. Valid for `#missedRun` and `#missedChoices`. */
   readonly #missed = new Map<readonly Point[], Missed>();
   #missedRun = -1;
   #missedChoices = 0;
@@ -198,7 +201,7 @@ class SharedFilter implements PointFilter {
     if (kept.run === now.number && kept.from === points && kept.of === count) {
       if (kept.choices === now.choices) return kept;
     } else if (kept.run === now.number) {
-      // The filter's list is filled again in the same run, so choices that others made from it are no longer good.
+      // The output list is about to be overwritten, so invalidate what other filters cached for it.
       now.choices++;
     }
     kept.run = now.number;
@@ -244,7 +247,10 @@ class SharedFilter implements PointFilter {
     kept.count = size;
   }
 
-  /** For a point of no run, whose list may hold others the next time. */
+  /**
+   * Evaluates a point that is not part of a run. Its list may be reused, so the result is not
+   * cached.
+   */
   #holdsLoose(point: Point): boolean {
     this.#kept.from = NO_POINTS;
     try {
@@ -255,7 +261,7 @@ class SharedFilter implements PointFilter {
     }
   }
 
-  /** Forgets the answers of an earlier run. */
+  /** Clears the cached results of an earlier run. */
   #attend(): void {
     if (this.#run === this.#now.number) return;
     this.#run = this.#now.number;
@@ -267,7 +273,7 @@ class SharedFilter implements PointFilter {
     try {
       this.#judge(point, seat);
     } catch {
-      // `#judge` keeps the error for tasks that test this point.
+      // `#evaluate` caches the error for tasks that test this point.
     }
   }
 

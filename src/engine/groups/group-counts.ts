@@ -18,7 +18,7 @@ export class GroupCounts {
   readonly #state: GroupState<Count>;
   readonly #counts = new Set<Count>();
 
-  /** `take` gives a state of the pipeline's that is saved by this codec. */
+  /** `take` registers the codec with the pipeline and returns the per-group state. */
   constructor(take: (codec: StateCodec<Count>) => GroupState<Count>) {
     this.#state = take({
       save: ({ points }) => points,

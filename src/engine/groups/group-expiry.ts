@@ -1,33 +1,32 @@
 /**
- * Forgets groups that have been silent for long, in a whole task.
+ * Deletes a task's groups after a configured idle time.
  *
- * Time is counted in coarse ticks, a quarter of the idle time each, so that a message costs one assignment
- * (`Group.seen`, written by edges). After each tick the tables of nodes that make groups are walked; a group
- * that no message has touched for four ticks is deleted: its node sends `deleteGroup`, every node below drops its
- * state, and the table forgets the group. So a group lives between one and one and a quarter idle times
- * after its last message. Barriers do not keep a group alive.
- * Walking is done in slices, so that a million groups do not hold up the event loop.
+ * Time is counted in ticks of a quarter of the idle time, so a message costs only one assignment to
+ * `Group.seen`. After each tick, the group tables are scanned in slices. A group without a message
+ * for four ticks is removed from its table, and `deleteGroup` makes all later nodes drop its state.
+ * A group therefore lives for 1 to 1.25 idle times after its last message. Barriers do not keep it
+ * alive.
  */
 
 import type { Group } from "#model/group.ts";
 import { EXPIRY_SLICE_GROUPS } from "../limits.ts";
 import type { GroupTable } from "./group-table.ts";
 
-/** The tick in which the task is. */
+/** The task's current tick number. */
 export interface TaskTicks {
   now: number;
 }
 
 export interface ExpiringTable {
   readonly table: GroupTable;
-  /** Informs the nodes below that the group is over. */
+  /** Notifies later nodes that the group has expired. */
   expire(group: Group): void;
 }
 
 export interface ExpiryOptions {
   /** Runs once later, between messages, unless the task has stopped. */
   after(delayMs: number, run: () => void): void;
-  /** Takes the state of all nodes out of the group. */
+  /** Removes the group's state in all nodes. */
   forget(group: Group): void;
   /** Called after a walk with the number of groups that expired. */
   walked(expired: number): void;

@@ -1,9 +1,9 @@
 /**
  * The lambdas of one node with their state.
  *
- * Stateful functions (`sigma`, `count`, `spread`) keep state per expression and group; it is made when a
- * group is first seen and dropped with the group, never per batch. Lambdas without state share one. Taking
- * states for a group also counts it for `working_cardinality`.
+ * Stateful functions (`sigma`, `count`, `spread`) keep state per expression and group; it is made
+ * when a group is first seen and dropped with the group, never per batch. Lambdas without state
+ * share one. Taking states for a group also counts it for `working_cardinality`.
  */
 
 import type { Group } from "#model/group.ts";
@@ -23,10 +23,12 @@ import type { GroupState } from "./group-state.ts";
 export class GroupLambdas {
   readonly lambdas: readonly Lambda[];
   readonly #states: GroupState<readonly LambdaState[]>;
-  /** Shared by all groups, or where the states of groups come from. */
+  /**
+   * The states shared by all groups, or the templates for per-group states if a lambda is stateful.
+   */
   readonly #roots: readonly LambdaState[];
   readonly #isStateful: boolean;
-  /** The group asked for last: usually the next one's too when a stream is not grouped. */
+  /** Caches the last group, which is always the same in an ungrouped stream. */
   #lastGroup: Group | undefined;
   #lastStates: readonly LambdaState[];
 
@@ -57,7 +59,7 @@ export class GroupLambdas {
     return states;
   }
 
-  /** True when the group was known. */
+  /** Returns true if the group had state. */
   delete(group: Group): boolean {
     if (group === this.#lastGroup) this.#lastGroup = undefined;
     return this.#states.delete(group);
@@ -127,20 +129,20 @@ export class GroupLambda {
     this.#lastState = this.#root;
   }
 
-  /** Throws `LambdaError` when the point cannot be judged. */
+  /** Throws `LambdaError` when the point cannot be evaluated. */
   test(group: Group, point: Point): boolean {
     const state = group === this.#lastGroup ? this.#lastState : this.#of(group);
     return this.#shared === undefined ? this.lambda.test(point, state) : this.#shared.test(point);
   }
 
-  /** Judges the points of a run in one loop, before `test` is asked about each. */
+  /** Evaluates a whole run in one loop, so that the following `test` calls hit the cache. */
   prepare(points: readonly Point[], count: number): void {
     this.#shared?.answers(points, count);
   }
 
   /**
-   * Moves the points of a run for which the condition holds to the front of both lists; returns their number. `failed` gets the
-   * error of each point that cannot be judged.
+   * Moves the points of a run for which the condition holds to the front of both lists; returns
+   * their number. `failed` gets the error of each point that cannot be evaluated.
    */
   keep(groups: Group[], points: Point[], count: number, failed: (error: unknown) => void): number {
     const answers = this.#shared?.answers(points, count);
@@ -149,7 +151,7 @@ export class GroupLambda {
     for (let i = 0; i < count; i++) {
       const group = groups[i] as Group;
       const point = points[i] as Point;
-      // Where all groups share one state, it is enough that the group has it.
+      // A shared filter has no per-group state, so the group only needs to be registered once.
       if (group !== this.#lastGroup && !(shared && this.#states.get(group) !== undefined)) {
         this.#of(group);
       }
@@ -163,7 +165,7 @@ export class GroupLambda {
   }
 
   /**
-   * Those of a run of one group for which it holds. The list is only good until the next point is asked about.
+   * Returns the matching points of a single-group run. The list is valid until the next evaluation.
    */
   kept(
     group: Group,
@@ -194,7 +196,7 @@ export class GroupLambda {
     }
   }
 
-  /** True when the group was known. */
+  /** Returns true if the group had state. */
   delete(group: Group): boolean {
     if (group === this.#lastGroup) this.#lastGroup = undefined;
     return this.#states.delete(group);

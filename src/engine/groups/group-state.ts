@@ -1,8 +1,8 @@
 /**
- * One node's state per group, kept in the group itself: a look-up is one array read, no key is hashed.
+ * One node's per-group state. It is stored in the group object, so a lookup is one array read.
  *
- * Slot numbers are dealt out per task, so two nodes never meet. This is the one spot where the type of a
- * slot's content is put back.
+ * Each task assigns its own slot numbers, so nodes never collide. This is the only place that casts
+ * the content of a slot.
  */
 
 import type { Group } from "#model/group.ts";
@@ -26,7 +26,7 @@ export class GroupState<S> {
     return this.#size;
   }
 
-  /** The state of the only group; `undefined` where there is none, or several, or others were forgotten since. */
+  /** The state of the only group. `undefined` if there is not exactly one, or after a deletion. */
   get only(): S | undefined {
     return this.#size === 1 ? this.#newest : undefined;
   }

@@ -1,9 +1,8 @@
 /**
- * All groups made by one node, found by their tag values.
+ * All groups created by one node, indexed by their tag values.
  *
- * A hash table of numbers beside a list of groups: a group costs some 30 bytes here, where a `Map` from the text
- * of its ID cost 200, and with a hundred thousand series per task that is a large part of all memory. The ID is
- * only spelled out when somebody wants to see it.
+ * This custom hash table costs about 30 bytes per group, where a `Map` keyed by group ID cost 200.
+ * That matters with 100,000 series per task. The ID string is built only on demand.
  */
 
 import { type Dimensions, Group } from "#model/group.ts";
@@ -12,14 +11,16 @@ import type { Expiring } from "../node.ts";
 
 /** Limits the number of groups of a task. */
 export interface GroupBudget {
-  /** One more; throws `Error` when there are too many. */
+  /** Counts one more group. Throws if the limit is exceeded. */
   take(): void;
   giveBack(): void;
 }
 
 /** Bounded by the budget given. */
 export class GroupTable {
-  /** Made when needed: most tables have groups of one sort, many have none. */
+  /**
+   * Created lazily, because most tables need only one of the two indexes, and many need neither.
+   */
   #named: GroupIndex | undefined;
   #unnamed: GroupIndex | undefined;
   readonly #budget: GroupBudget | undefined;
@@ -35,7 +36,9 @@ export class GroupTable {
     return (this.#named?.size ?? 0) + (this.#unnamed?.size ?? 0);
   }
 
-  /** In order of creation; those grouped by name last. Groups may be added and removed meanwhile. */
+  /**
+   * In order of creation; those grouped by name last. Groups may be added and removed meanwhile.
+   */
   *groups(): Generator<Group> {
     if (this.#unnamed !== undefined) yield* this.#unnamed.groups();
     if (this.#named !== undefined) yield* this.#named.groups();
@@ -61,7 +64,7 @@ export class GroupTable {
     return group;
   }
 
-  /** The same, if there is one. */
+  /** Like `find`, but does not create the group. */
   known(name: string, dimensions: Dimensions, tagValues: readonly string[]): Group | undefined {
     const hash = hashOf(dimensions.byName ? name : "", tagValues);
     return this.#index(dimensions).find(hash, name, dimensions, tagValues);
@@ -89,7 +92,7 @@ const FREE = 0;
 const REMOVED = -1;
 const FIRST_PLACES = 4;
 
-/** Open addressing with linear probing, at most half full, removed places included. */
+/** Open addressing with linear probing. The load factor is at most 0.5, including tombstones. */
 class GroupIndex {
   /** In order of creation, with gaps where groups were removed. */
   #groups: (Group | undefined)[] = [];
@@ -100,7 +103,8 @@ class GroupIndex {
   size = 0;
 
   *groups(): Generator<Group> {
-    // By index: the list may grow meanwhile, and closing its gaps may make this skip groups, which does no harm.
+    // By index: the list may grow meanwhile, and closing its gaps may make this skip groups, which
+    // does no harm.
     for (let i = 0; i < this.#groups.length; i++) {
       const group = this.#groups[i];
       if (group !== undefined) yield group;
@@ -152,7 +156,7 @@ class GroupIndex {
     this.#used++;
   }
 
-  /** Closes gaps, and makes room when it is really full. */
+  /** Removes tombstones, and grows the table if necessary. */
   #rebuild(): void {
     const groups = this.#groups;
     const hashes = this.#hashesByGroup();

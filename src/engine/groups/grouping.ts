@@ -1,7 +1,8 @@
 /**
  * Groups of one grouping node: which group a series belongs to, found once per series.
  *
- * The group is looked up when the first point of a series is seen; later points find it in the series. Two series with the same key share one `Group`. Grouping with `*` takes all tags of each
+ * The group is looked up when the first point of a series is seen; later points find it in the
+ * series. Two series with the same key share one `Group`. Grouping with `*` takes all tags of each
  * series, in key order.
  */
 
@@ -24,7 +25,7 @@ export interface GroupingRule {
   readonly exclude: readonly string[];
 }
 
-/** Reads the arguments of a `groupBy`. Throws with the original's texts. */
+/** Reads the arguments of a `groupBy`. Throws with upstream's texts. */
 export function readDimensions(args: readonly TickValue[]): readonly string[] | "*" {
   const names: string[] = [];
   let star = false;
@@ -61,21 +62,21 @@ export class Grouping {
   readonly #rule: GroupingRule;
   readonly #table: GroupTable;
   readonly #slot: number;
-  /** Made with the first group that is remembered in its series. */
+  /** Created lazily. Caches each series' group in the series. */
   #memo: OwnedMemo<Group> | undefined = undefined;
-  /** By the list of tag keys, which series of one sort share. */
+  /** Cached by the array of tag keys, which series with the same keys share. */
   #named: WeakMap<readonly string[], Dimensions> | undefined;
   #unnamed: WeakMap<readonly string[], Dimensions> | undefined;
   #only: Group | undefined;
 
-  /** `slot` from `takeSlot`; −1 for those who call `find` alone. */
+  /** `slot` comes from `takeSlot`. Pass −1 if only `find` is used. */
   constructor(rule: GroupingRule, slot: number, table: GroupTable) {
     this.#rule = rule;
     this.#table = table;
     this.#slot = slot;
   }
 
-  /** The group of a point's series; `byName` as the incoming group has it (it sticks). */
+  /** Returns the group of a series. `byName` comes from the incoming group and is inherited. */
   groupOf(series: Series, byName: boolean): Group {
     const wanted = byName || this.#rule.byName;
     if (this.#rule.tagNames.length === 0 && !wanted) return this.#single(series);
@@ -85,7 +86,7 @@ export class Grouping {
     return this.#memo.set(series, this.find(series, byName));
   }
 
-  /** The same without remembering it in the series, for callers that remember more. */
+  /** Like `groupOf`, without caching, for callers that have their own cache. */
   find(series: Series, byName: boolean): Group {
     const wanted = byName || this.#rule.byName;
     if (this.#rule.tagNames.length === 0 && !wanted) return this.#single(series);
@@ -123,7 +124,9 @@ export class Grouping {
   }
 }
 
-/** The tags by which the script groups what a node gets; `undefined`: it does not name them, or several nodes send there. */
+/**
+ * Returns the tags by which a node's input is grouped, or `undefined` for `*` or multiple parents.
+ */
 export function groupedBy(node: NodeDefinition): readonly string[] | undefined {
   const above = sourceOf(node, ["from", "groupBy"]);
   if (above === undefined) return undefined;
@@ -140,7 +143,7 @@ export function measurementOf(node: NodeDefinition): string | undefined {
   return (from && new Calls(from.calls).string("measurement")) || undefined;
 }
 
-/** The nearest such node above, where everything comes from it. */
+/** Returns the nearest ancestor with one of these methods, if all input comes from it. */
 function sourceOf(
   { parents }: NodeDefinition,
   methods: readonly string[],

@@ -25,18 +25,18 @@ import type { TaskTicks } from "./group-expiry.ts";
 
 export interface AgingTask {
   readonly ticks: TaskTicks;
-  /** The longest silence that its script provides for, ms. */
+  /** The longest gap in the data that the script's durations allow for, in ms. */
   readonly patienceMs: number;
   /** Number of its groups. */
   readonly groups: number;
-  /** Points and batches that it was given. */
+  /** Number of points and batches that the task has received. */
   readonly given: number;
   /** True when evicting a group that no node needs cannot change a result. */
   readonly isEvictionLossless: boolean;
   /** Groups that may be evicted. */
   mortal(): Iterable<Group>;
   isNeeded(group: Group): boolean;
-  /** Evicts those that are still idle after the current message, and that no node needs. */
+  /** After the current message, evicts the groups that are still idle and that no node needs. */
   forget(groups: readonly Group[], isOver: (group: Group) => boolean): void;
 }
 
@@ -135,7 +135,7 @@ export class IdleGroups<T extends AgingTask> {
     });
   }
 
-  /** Returns the number of groups for which `isOver` held. */
+  /** Returns the number of groups for which `isResolved` held. */
   *#evict(
     task: T,
     isOver: (group: Group) => boolean,
@@ -166,7 +166,7 @@ export class IdleGroups<T extends AgingTask> {
   }
 }
 
-/** Sweeps without a message, beyond those that the script provides for. */
+/** Number of sweeps without a message, minus the gap that the script allows for. */
 function idleOf({ ticks, patienceMs }: AgingTask, group: Group): number {
   return ticks.now - group.seen - Math.ceil(patienceMs / LOOK_MS);
 }

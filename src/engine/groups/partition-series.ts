@@ -1,6 +1,6 @@
 /**
- * Remembers which part of a divided source each series comes from. When another member takes a part over, the groups of its
- * series are forgotten here: their state would grow old, and their silence would raise alerts.
+ * Tracks which partition each series comes from. When another member takes over a partition, its
+ * groups are deleted here. Otherwise their state would go stale and trigger no-data alerts.
  */
 
 import type { Group } from "#model/group.ts";
@@ -8,10 +8,10 @@ import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 
 export class PartSeries {
-  /** By part. */
+  /** Keyed by partition. */
   readonly #series = new Map<number, Set<Series>>();
 
-  /** These points come from the part, which is not 0. */
+  /** Records that the points come from partition `part`, which must not be 0. */
   note(points: readonly Point[], part: number): void {
     for (const { series } of points) {
       if (series.part === part) continue;
@@ -26,11 +26,11 @@ export class PartSeries {
     }
   }
 
-  /** Forgets a part; returns a test for the groups that its series are in. */
+  /** Removes a partition, and returns a predicate that matches the groups of its series. */
   take(part: number): (group: Group) => boolean {
     const series = this.#series.get(part) ?? new Set<Series>();
     this.#series.delete(part);
-    // Groups of few nodes are alike, so what is worked out for one sort serves all of it.
+    // A task has few distinct groupings, so the set of keys is computed once per grouping.
     const sorts = new Map<string, ReadonlySet<string>>();
     return ({ name, dimensions, tagValues }) => {
       const { byName, tagNames } = dimensions;
@@ -49,7 +49,7 @@ export class PartSeries {
     };
   }
 
-  /** All series are made anew. */
+  /** Call when the series table is reset. */
   clear(): void {
     this.#series.clear();
   }

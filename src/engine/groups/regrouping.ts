@@ -1,9 +1,8 @@
 /**
- * Follows groups through nodes that change tags: which group a group becomes.
+ * Maps input groups to output groups for nodes that change tags.
  *
- * Within a group all points have the same values of its tags, so a node that sets or deletes tags turns each
- * group into exactly one other; it is found once and remembered in the group. Barriers and deletions
- * follow the points.
+ * All points of a group have the same group tags, so each input group maps to exactly one output
+ * group, which is cached. Barriers and deletions use the same mapping.
  */
 
 import type { Dimensions, Group } from "#model/group.ts";
@@ -23,7 +22,7 @@ export abstract class Regrouping extends Forwarding implements GroupKeeper {
   readonly #context: NodeContext;
   readonly #mapped: GroupState<Group>;
   readonly #table: GroupTable;
-  /** The number of groups that turned into each new one, which ends with the last of them. */
+  /** Reference count of each output group. It is deleted together with its last input group. */
   readonly #origins = new Map<Group, number>();
 
   constructor(context: NodeContext) {
@@ -34,7 +33,7 @@ export abstract class Regrouping extends Forwarding implements GroupKeeper {
     context.keeps(this);
   }
 
-  /** The last group of several that became one goes with that one. */
+  /** Keeps the last input group of an output group for as long as the output group is alive. */
   needs(group: Group): boolean {
     const mapped = this.#mapped.get(group);
     if (mapped === undefined || mapped === group || (this.#origins.get(mapped) ?? 1) > 1)
@@ -43,8 +42,8 @@ export abstract class Regrouping extends Forwarding implements GroupKeeper {
   }
 
   /**
-   * The new dimensions and values; `undefined` when all groups stay as they are. A group that stays while others change
-   * must be given too: another may become the same.
+   * Returns the new dimensions and values, or `undefined` if the node never changes a group. If it
+   * changes some groups, it must also return unchanged ones, because another group may map to them.
    */
   protected abstract regroup(group: Group): Regrouped | undefined;
 

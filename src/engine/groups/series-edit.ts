@@ -1,8 +1,8 @@
 /**
  * Series with changed tags, and series of group-level output.
  *
- * A changed tag set is a new series; nodes remember it per input series (`SeriesMemo`), so points of one
- * series keep sharing one object also below nodes that change tags.
+ * A changed tag set is a new series; nodes remember it per input series (`SeriesMemo`), so points
+ * of one series keep sharing one object also below nodes that change tags.
  */
 
 import type { Group } from "#model/group.ts";
@@ -26,7 +26,9 @@ export function withoutTags(series: Series, keys: readonly string[]): Series {
   );
 }
 
-/** The series of a group's own output under a measurement name. Shared when it is the group's name. */
+/**
+ * The series of a group's own output under a measurement name. Shared when it is the group's name.
+ */
 export function groupSeries(group: Group, name: string): Series {
   if (group.name === name) return group.series;
   const { tagKeys, tagValues } = group.series;

@@ -1,16 +1,16 @@
 /**
- * Remembers values that a node has computed from a series' tags alone, in the series itself.
+ * Caches values computed from a series' tags in the series object itself.
  *
- * Series are interned, so the second point of a series finds its group, its filter answer or its changed tag
- * set with one array read. Slot numbers are reused when tasks stop; every entry names its owner and
- * is ignored by others. This is the one spot where the type of an entry is put back.
+ * Series are interned, so later points find their group, filter result or modified tags with one
+ * array read. Slots are reused when tasks stop, so each entry records its owner and other owners
+ * ignore it. This is the only place that casts an entry.
  */
 
 import type { Series } from "#model/series.ts";
 
 /**
- * The same for values that name their owner themselves and are shared or needed anyway: no entry per series. A
- * value is forgotten when its owner changes.
+ * A `SeriesMemo` for values that have their own `owner` property, which saves a wrapper object per
+ * series. Changing a value's owner invalidates it.
  */
 export class OwnedMemo<T extends { readonly owner: unknown }> {
   readonly #slot: number;

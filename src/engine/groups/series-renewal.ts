@@ -1,9 +1,9 @@
 /**
- * Drops series that are gone: the table of series starts anew when most of its series are gone. Those that live come again at
- * once, and no point pays for distinguishing them.
+ * Decides when to reset the series table, to free series that no longer receive points.
  *
- * In the first minutes after such a start, the series that live have come again, and so have some of those that come and go: as
- * many as in each minute since.
+ * Live series are added again right after a reset, so nothing has to be tracked per point. Their
+ * number is estimated from the table's size a few sweeps after a reset, minus the steady churn of
+ * short-lived series.
  */
 
 import type { SeriesTable } from "#model/series-table.ts";
@@ -13,9 +13,12 @@ export class SeriesRenewal {
   readonly #table: SeriesTable;
   #restarts = 0;
   #looks = 0;
-  /** Spellings that came in the first looks. */
+  /** Number of series keys after the first sweeps. */
   #first = 0;
-  /** Spellings at the last look, and how many have come between two looks at least: a burst may have come to stay. */
+  /**
+   * Number of keys at the last sweep, and the smallest growth between two sweeps. Using the minimum
+   * keeps a burst from counting as churn.
+   */
   #last = 0;
   #fresh = Number.POSITIVE_INFINITY;
 
@@ -23,7 +26,10 @@ export class SeriesRenewal {
     this.#table = table;
   }
 
-  /** True when the table is to start anew; `isShort`: memory is, so that fewer may be gone. */
+  /**
+   * True if the table should be reset. `isShort` signals memory pressure, which lowers the
+   * threshold.
+   */
   isDue(isShort = false): boolean {
     const { keys, restarts } = this.#table;
     if (restarts !== this.#restarts) {
@@ -35,7 +41,7 @@ export class SeriesRenewal {
     if (this.#looks <= SERIES_LOOKS) this.#first = keys;
     else this.#fresh = Math.min(this.#fresh, keys - this.#last);
     this.#last = keys;
-    // One look alone may have seen a burst.
+    // A single sample could be a burst, so wait for two.
     const gone = this.#looks < SERIES_LOOKS + 2 ? 0 : this.#fresh * SERIES_LOOKS;
     return keys > (isShort ? 1 : 2) * Math.max(0, this.#first - gone) + SERIES_SPARE;
   }

@@ -1,4 +1,6 @@
-/** The difference to the previous point's value. Points of the same time as the last are skipped. */
+/**
+ * The difference to the previous point's value. Points of the same time as the last are skipped.
+ */
 
 import { type Int64, sub } from "#lib/int64.ts";
 import type { FieldValue } from "#model/shape.ts";

@@ -1,6 +1,6 @@
 /**
- * The time since the latest point, in whole units; exact also where nanoseconds go beyond 2^53 (104 days). For a late
- * point it is 0: time does not go backwards.
+ * The time since the latest point, in whole units; exact also where nanoseconds go beyond 2^53 (104
+ * days). For a late point it is 0: time does not go backwards.
  */
 
 import { div } from "#lib/int64.ts";
@@ -17,7 +17,7 @@ export const elapsed: Transform = {
   doc: "Computes the time since the previous point.",
   resultType: () => "int",
   make(_input, args) {
-    // Without a length the unit is the smallest there is.
+    // A zero unit means nanoseconds.
     const unitNs = argument(args, 1, "duration").value || 1;
     let previous: { readonly ms: number; readonly ns: number } | undefined;
     return {

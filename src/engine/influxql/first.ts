@@ -1,4 +1,6 @@
-/** The earliest point; among several of one time the one with the larger value (false for booleans). */
+/**
+ * The earliest point; among several of one time the one with the larger value (false for booleans).
+ */
 
 import { compareTime } from "#lib/time.ts";
 import { ANY, compareValues } from "./function.ts";

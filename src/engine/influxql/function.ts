@@ -1,9 +1,11 @@
 /**
- * Describes an InfluxQL function, which turns the values of one field of a bucket of points into a result.
+ * Describes an InfluxQL function, which turns the values of one field of a bucket of points into a
+ * result.
  *
- * Four kinds. *Aggregates* reduce to one value. *Selectors* choose one point. *Multi* functions give a batch.
- * *Transforms* give a value per point and remember across points. The nodes in `reducing/` do the rest: buckets,
- * names, tags, times, types, errors. A bucket is a batch, or consecutive points of a stream with one time.
+ * Four kinds. *Aggregates* reduce to one value. *Selectors* choose one point. *Multi* functions
+ * give a batch. *Transforms* give a value per point and remember across points. The nodes in
+ * `reduce/` do the rest: buckets, names, tags, times, types, errors. A bucket is a batch, or
+ * consecutive points of a stream with one time.
  */
 
 import type { Int64 } from "#lib/int64.ts";
@@ -20,7 +22,7 @@ interface Common {
   readonly params: readonly ParamType[];
   readonly rest?: ParamType;
   readonly fieldAt: number;
-  /** Field types it takes. */
+  /** The supported field types. */
   readonly accepts: readonly FieldType[];
   readonly doc: string;
 }
@@ -30,7 +32,7 @@ export interface Reduction {
   add(value: FieldValue, point: Point): void;
 }
 
-/** A function of buckets: `make` begins one whose values are of type `input`. */
+/** A function over buckets. `make` starts a bucket whose values have type `input`. */
 export interface Reducer<R extends Reduction> extends Common {
   make(input: FieldType, args: readonly TickValue[]): R;
 }
@@ -40,11 +42,11 @@ export interface Aggregate extends Reducer<Aggregator> {
   /** The result of a bucket without values; absent when there is none. */
   readonly empty?: { readonly type: FieldType; readonly value: FieldValue };
   resultType(input: FieldType): FieldType;
-  /** The result of a single point may take that point's time. */
+  /** With `usePointTimes`, a bucket with a single point keeps that point's time. */
   readonly singleKeepsTime?: boolean;
   /**
-   * The result from the number of values (> 0) and their sum, where it depends on no more: windows above need not keep
-   * their points then. The sum is that of floats or int64s; of other types there is none, and 0 is given.
+   * Computes the result from the sum and the count (> 0) alone, so that windows need not buffer
+   * points. `sum` is 0 for non-numeric types.
    */
   ofSum?(sum: Int64, points: number): FieldValue;
 }
@@ -81,7 +83,7 @@ export interface Item {
   readonly value: FieldValue;
   readonly ms: number;
   readonly ns: number;
-  /** The point it comes from, when it is one. */
+  /** The source point, if the value was selected from one. */
   readonly point?: Point;
 }
 
@@ -94,14 +96,17 @@ export interface Transform extends Common {
 export interface Transformer {
   /** The value for this point, or `undefined` when there is none yet. */
   add(value: FieldValue, ms: number, ns: number): FieldValue | undefined;
-  /** The values that it remembers between points; `load` takes them back. */
+  /** Serializes the state kept between points. `load` restores it. */
   save(): readonly FieldValue[];
   load(saved: readonly FieldValue[]): void;
 }
 
 export type InfluxqlFunction = Aggregate | Selector | Multi | Transform;
 
-/** The name of the function in node names and results: both forecasts are `holtWinters`, as in the original. */
+/**
+ * The name of the function in node names and results: both forecasts are `holtWinters`, as in
+ * upstream.
+ */
 export function methodOf({ desc, name }: InfluxqlFunction): string {
   return desc ?? name;
 }

@@ -1,11 +1,12 @@
 /**
  * Forecasts with the damped, optionally seasonal method of Holt and Winters.
  *
- * Values are put on a grid of `interval`; holes are NaN and do not count. The curve begins at the first value and then
- * feeds on itself, not on the data: it is fitted to them as a whole. Its parameters start from a small grid of guesses and
- * are improved by Nelder and Mead's simplex method, minimising the squared error. Seasons (m ≥ 2) multiply. All of this,
- * first guesses included, is as in the original, because forecasts differ much with it.
- * Source: Holt (1957), Winters (1960), Gardner and McKenzie (1985) for damping.
+ * Values are put on a grid of `interval`; holes are NaN and do not count. The curve begins at the
+ * first value and then feeds on itself, not on the data: it is fitted to them as a whole. Its
+ * parameters start from a small grid of guesses and are improved by Nelder and Mead's simplex
+ * method, minimising the squared error. Seasons (m ≥ 2) multiply. All of this, first guesses
+ * included, is as in upstream, because forecasts differ much with it. Source: Holt (1957), Winters
+ * (1960), Gardner and McKenzie (1985) for damping.
  */
 
 import { type Int64, toFloat } from "#lib/int64.ts";
@@ -152,7 +153,7 @@ function firstGuess(grid: readonly number[], season: number): readonly number[] 
   return [level, trend, ...Array.from({ length: season }, (_, i) => known(i) / level)];
 }
 
-/** The squared error of a curve; its parameters are left as drawing it leaves them. */
+/** Returns the squared error of a curve, with the parameters as `draw` has adjusted them. */
 function judge(p: Parameters, grid: readonly number[]): Vertex {
   const { curve, left } = draw(p, grid[0] as number, grid.length);
   let value = 0;
@@ -164,7 +165,7 @@ function judge(p: Parameters, grid: readonly number[]): Vertex {
   return { at: left, value };
 }
 
-/** The curve from its first value on, and the parameters with bounds kept and the season's factors moved on. */
+/** Returns the curve, and the parameters after clamping and after updating the seasonal factors. */
 function draw(
   p: Parameters,
   first: number,

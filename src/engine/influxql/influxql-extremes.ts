@@ -1,6 +1,7 @@
 /**
- * Makes `top` and `bottom`, which give the n points with the most extreme values: the most extreme first, and the earliest first
- * among equal ones. Extra names are accepted and have no effect, as in the original since 1.6.5.
+ * Makes `top` and `bottom`, which give the n points with the most extreme values: the most extreme
+ * first, and the earliest first among equal ones. Extra names are accepted and have no effect, as
+ * in upstream since 1.6.5.
  */
 
 import { compareTime } from "#lib/time.ts";

@@ -1,4 +1,6 @@
-/** The latest point; among several of one time the one with the larger value (true for booleans). */
+/**
+ * The latest point; among several of one time the one with the larger value (true for booleans).
+ */
 
 import { compareTime } from "#lib/time.ts";
 import { ANY, compareValues } from "./function.ts";

@@ -1,6 +1,6 @@
 /**
- * The most frequent value. Between equally frequent ones the one seen earliest; when all are different, the
- * smallest.
+ * The most frequent value. Between equally frequent ones the one seen earliest; when all are
+ * different, the smallest.
  */
 
 import { compareTime } from "#lib/time.ts";

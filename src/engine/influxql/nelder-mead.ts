@@ -1,19 +1,20 @@
 /**
- * Finds a minimum of a function of several variables without derivatives.
+ * Minimizes a function of several variables without derivatives.
  *
- * A simplex of n + 1 points crawls downhill by reflecting, stretching and shrinking. Judging a place may move it (back
- * into bounds, say); the simplex goes on from where it was moved to. Where a forecast ends up depends on every step, so
- * these are the steps of the original, down to a shrunk simplex of which only the two worst points are judged anew.
- * Source: Nelder and Mead, "A simplex method for function minimization" (1965), usual coefficients.
+ * A simplex of n + 1 points moves downhill by reflection, expansion and contraction. The objective
+ * function may move a point, for example back into bounds. Forecasts depend on every step, so the
+ * steps match upstream exactly, including that only the two worst points are evaluated again after
+ * a shrink. Source: Nelder and Mead, "A simplex method for function minimization" (1965), with the
+ * usual coefficients.
  */
 
-/** A place and how high it is there. */
+/** A point of the simplex and its function value. */
 export interface Vertex {
   readonly at: readonly number[];
   readonly value: number;
 }
 
-/** Steps at most; the best place so far is returned then. */
+/** Maximum number of iterations, after which the best point so far is returned. */
 const STEPS_MAX = 1_000;
 const REFLECT = 1;
 const EXPAND = 2;
@@ -34,7 +35,7 @@ export function minimize(
   return { at, value: judge(at).value };
 }
 
-/** The start and a place in each direction, all one unit from each other. */
+/** Returns `start` and one point per dimension, all at distance 1 from each other. */
 function regularSimplex(start: readonly number[]): readonly (readonly number[])[] {
   const n = start.length;
   const near = (Math.sqrt(n + 1) - 1) / (n * Math.SQRT2);

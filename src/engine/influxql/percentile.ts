@@ -1,4 +1,7 @@
-/** The point at a percentile: rank ⌊n·p/100 + 0.5⌋ of the values in order; none when that is out of range. */
+/**
+ * The point at a percentile: rank ⌊n·p/100 + 0.5⌋ of the values in order; none when that is out of
+ * range.
+ */
 
 import type { Point } from "#model/point.ts";
 import type { FieldValue } from "#model/shape.ts";

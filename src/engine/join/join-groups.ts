@@ -1,9 +1,9 @@
 /**
- * The state of a join: per group, the sets that wait for inputs.
+ * The state of a join: for each group, the incomplete sets that wait for more inputs.
  *
- * Group objects differ per input; they meet here by key, found once per incoming group. With `on`, all
- * specific groups of one set of on-tags share the inputs' times, and matching points are kept until every
- * input has passed them.
+ * Each input has its own group objects, so they are matched by key. With `on`, all groups with the
+ * same `on` tags share one timestamp per input, and the less specific points are buffered until
+ * every input has passed their time.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -47,7 +47,7 @@ interface Head {
   ns: number;
 }
 
-/** Sets of one time, in order. */
+/** The join sets for one timestamp, in arrival order. */
 interface Moment {
   readonly ms: number;
   readonly ns: number;
@@ -60,9 +60,9 @@ interface Scope {
   /** Number of its groups. */
   groups: number;
   readonly heads: (Head | undefined)[];
-  /** Groups with sets waiting; without `on` the only group, always. */
+  /** The groups that have pending sets. Without `on`, this is always the scope's only group. */
   readonly members: Set<JoinGroup>;
-  /** Matching points per input that still may meet a specific one (`on` only), in order of arrival. */
+  /** With `on`, the less specific points that may still match a point, in arrival order. */
   readonly matches: Match[];
 }
 
@@ -78,11 +78,11 @@ interface JoinGroup {
   readonly scope: Scope;
   /** In order of time. */
   readonly moments: Moment[];
-  /** Deleted: another input may still know it. */
+  /** True after deletion. Another input may still refer to the group. */
   isGone: boolean;
 }
 
-/** Points that wait in an item. */
+/** Number of points in an item. */
 function sizeOf(item: Point | JoinBatch | undefined): number {
   return item === undefined ? 0 : item instanceof Point ? 1 : item.points.length;
 }
@@ -127,14 +127,14 @@ export class JoinGroups implements GroupKeeper {
     return known !== undefined && known.out !== group && this.#context.isAlive(known.out);
   }
 
-  /** The group under which results of this incoming group go out. */
+  /** Returns the output group for an input group. */
   outputOf(group: Group): Group {
     return this.#isMatch(group)
       ? this.#outputs.find(group.name, group.dimensions, group.tagValues)
       : this.#groupOf(group).out;
   }
 
-  /** An input has sent something of this (rounded) time. */
+  /** Adds a point or batch from an input. The time is already rounded. */
   add(source: number, group: Group, ms: number, ns: number, item: Point | JoinBatch): void {
     if (this.#isMatch(group)) {
       const scope = this.#scopeOf(group);
@@ -156,7 +156,7 @@ export class JoinGroups implements GroupKeeper {
     this.#dropPassed(scope);
   }
 
-  /** An input has passed a time without sending (barrier). */
+  /** Advances an input's time for a barrier. */
   advance(source: number, group: Group, ms: number, ns: number): void {
     const scope = this.#isMatch(group) ? this.#scopeOf(group) : this.#groupOf(group).scope;
     this.#reach(scope, source, ms, ns);
@@ -164,7 +164,7 @@ export class JoinGroups implements GroupKeeper {
     this.#dropPassed(scope);
   }
 
-  /** The same of a point that a filter has dropped: a group of which nothing is known waits for nobody. */
+  /** Advances an input's time for a point that a filter dropped. Unknown groups are ignored. */
   reach(source: number, group: Group, ms: number, ns: number): void {
     const isKnown = this.#isMatch(group)
       ? this.#scopes.has(this.#scopeKey(group))
@@ -192,12 +192,12 @@ export class JoinGroups implements GroupKeeper {
     this.#forgetHeads(scope, source);
   }
 
-  /** The group has been deleted below; see `delete`. */
+  /** Removes an output group after later nodes have deleted it; see `delete`. */
   forget(out: Group): void {
     this.#outputs.remove(out);
   }
 
-  /** One input has ended; after the last everything left goes out. */
+  /** One input has ended; after the last everything left is emitted. */
   finish(): void {
     if (--this.#unfinished > 0) return;
     for (const group of this.#groups.values()) {
@@ -219,7 +219,7 @@ export class JoinGroups implements GroupKeeper {
     for (const match of scope.matches) if (match.source === source) this.#letGoOf(match.item);
     scope.matches.splice(0, scope.matches.length, ...kept);
     if (scope.groups > 0 || kept.length > 0) return;
-    // With `on` the times of the other inputs go on to count.
+    // With `on`, the times of the other inputs are still needed.
     const isOver = this.#options.on.length === 0 || scope.heads.every((head) => head === undefined);
     if (isOver) this.#scopes.delete(scope.key);
   }
@@ -278,7 +278,10 @@ export class JoinGroups implements GroupKeeper {
     }
   }
 
-  /** Puts an item into the first set of its time that lacks it; a specific one meets its matches at once. */
+  /**
+   * Puts an item into the first set of its time that has none from this input. A new set also gets
+   * the buffered `on` matches.
+   */
   #put(group: JoinGroup, source: number, ms: number, ns: number, item: Point | JoinBatch): void {
     const { sets } = this.#momentOf(group, ms, ns);
     let place = 0;
@@ -296,7 +299,7 @@ export class JoinGroups implements GroupKeeper {
     if (!this.#isAlone) group.scope.members.add(group);
   }
 
-  /** A matching item meets every waiting set of its time, and those that come later. */
+  /** Adds an `on` match to every pending set of its time, and buffers it for later sets. */
   #addMatch(scope: Scope, match: Match): void {
     this.#count();
     this.#context.held.add(sizeOf(match.item));
@@ -318,7 +321,7 @@ export class JoinGroups implements GroupKeeper {
     set.count++;
   }
 
-  /** A set leaves. */
+  /** Subtracts a set from the buffer counts. */
   #letGo(set: Joined): void {
     this.#held--;
     for (const item of set.items) this.#context.held.release(sizeOf(item));
@@ -345,7 +348,7 @@ export class JoinGroups implements GroupKeeper {
     return moment;
   }
 
-  /** Lets go of what is decided, oldest first. */
+  /** Emits the sets that are complete or that all inputs have passed, oldest first. */
   #emit(group: JoinGroup): void {
     const { moments, scope, out } = group;
     for (;;) {

@@ -1,10 +1,11 @@
 /**
  * Builds the results of a join out of its sets.
  *
- * A point's result has every input's fields under its prefix; a missing input is filled with the field names
- * of the first input present, or the set is dropped. Batches are joined point by point, by time; where nothing is left,
- * an empty batch goes out, so that a count of it is 0. The output's shape is remembered with the input shapes of the last set,
- * because the next set usually has the same.
+ * A point's result has every input's fields under its prefix; a missing input is filled with the
+ * field names of the first input present, or the set is dropped. Batches are joined point by point,
+ * by time; where nothing is left, an empty batch is emitted, so that a count of it is 0. The
+ * output's shape is remembered with the input shapes of the last set, because the next set usually
+ * has the same.
  */
 
 import { compareTime, roundTime, type Time } from "#lib/time.ts";

@@ -1,10 +1,11 @@
 /**
- * Says "no earlier time will follow" for groups that have fallen silent, so that nodes below can go on.
+ * Says "no earlier time will follow" for groups that have fallen silent, so that nodes below can go
+ * on.
  *
- * Driven by the wall clock, per group from its first message. `idle`: when nothing came for that long, the
- * barrier is the time of the last point plus `idle` (and again after every further `idle`). `period`: the
- * wall-clock time, every period. Messages before the last barrier are dropped. With `delete` the group is
- * forgotten after each barrier, here and in all nodes below.
+ * Driven by the wall clock, per group from its first message. `idle`: when nothing came for that
+ * long, the barrier is the time of the last point plus `idle` (and again after every further
+ * `idle`). `period`: the wall-clock time, every period. Messages before the last barrier are
+ * dropped. With `delete` the group is forgotten after each barrier, here and in all nodes below.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -58,7 +59,7 @@ export const barrier = defineNode<Options>({
 });
 
 class Watch {
-  /** Time of the last point; the group's birth on the wall clock before any. */
+  /** Time of the last point. Initially, the wall time when the group was created. */
   lastMs: number;
   lastNs: number;
   /** Time of the last barrier. */
@@ -175,7 +176,10 @@ class Barrier extends Forwarding {
     return watch;
   }
 
-  /** An idle timer is not moved by every message; when it fires too early it waits for the rest. */
+  /**
+   * Messages do not reset the idle timer. If it fires too early, it is restarted for the remaining
+   * time.
+   */
   #due(group: Group, watch: Watch): void {
     const { clock } = this.#context.services;
     const waitMs = timerMs(this.#waitNs());

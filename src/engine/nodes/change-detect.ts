@@ -1,8 +1,9 @@
 /**
- * Passes a point on only when a watched field differs from the last point passed on, in value or type.
+ * Passes a point on only when a watched field differs from the last point passed on, in value or
+ * type.
  *
- * A watched field that the point lacks is an error, counted, and that field is ignored. The first point of a
- * group passes; each batch starts anew.
+ * A watched field that the point lacks is an error, counted, and that field is ignored. The first
+ * point of a group passes; each batch starts over.
  */
 
 import type { Group } from "#model/group.ts";
@@ -27,7 +28,7 @@ export const changeDetect = defineNode<readonly string[]>({
   start: (fields, context) => new ChangeDetect(fields, context),
 });
 
-/** The point passed on last, and what nearly all comparisons need of it without a way through its list of values. */
+/** The last forwarded point, with its shape and first watched value cached for fast comparison. */
 class Kept {
   readonly shape: Shape;
   /** Value of the first watched field, where the point has it. */
@@ -45,9 +46,9 @@ class ChangeDetect extends Immediate {
   readonly #fields: readonly string[];
   readonly #context: NodeContext;
   readonly #kept: GroupState<Kept>;
-  /** Of the point before, nearly always that of all points: then its fields need no look-up. */
+  /** The previous point's shape. It rarely changes, so the field slots are cached. */
   #shape: Shape | undefined;
-  /** Where `#shape` has the fields; below 0 where it lacks one. */
+  /** The slots of the watched fields in `#shape`, negative for missing fields. */
   #slots: readonly number[] = [];
 
   constructor(fields: readonly string[], context: NodeContext) {
@@ -114,7 +115,10 @@ class ChangeDetect extends Immediate {
   }
 }
 
-/** True when the field of `point` at `slot` is another one in a point of another shape, or not there. */
+/**
+ * Compares the field at `slot` with a point of a different shape. A missing field counts as a
+ * change.
+ */
 function differs(kept: Point, { shape, values }: Point, slot: number): boolean {
   const at = kept.shape.slot(shape.names[slot] as string);
   return at < 0 || kept.values[at] !== values[slot] || kept.shape.types[at] !== shape.types[slot];

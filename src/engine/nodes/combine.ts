@@ -1,9 +1,11 @@
 /**
- * Combines points of one time with each other: one output point per combination that the lambdas accept.
+ * Combines points of one time with each other: one output point per combination that the lambdas
+ * accept.
  *
- * Points of a group whose time rounds to the same value are held; when the time changes (or a batch ends)
- * every choice of k of them (k lambdas), in order of arrival, is tried: each lambda in turn takes the first
- * point of the choice that it accepts and that is not taken yet. Too many combinations end the task.
+ * Points of a group whose time rounds to the same value are held; when the time changes (or a batch
+ * ends) every choice of k of them (k lambdas), in order of arrival, is tried: each lambda in turn
+ * takes the first point of the choice that it accepts and that is not taken yet. Too many
+ * combinations end the task.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -228,7 +230,9 @@ class Combine extends Forwarding {
   }
 }
 
-/** For each lambda in turn, the first point of the choice that it accepts and that is still free. */
+/**
+ * For each lambda in turn, the first point of the choice that it accepts and that is still free.
+ */
 function pick(choice: readonly Candidate[]): readonly Point[] | undefined {
   const free = [...choice];
   const points: Point[] = [];

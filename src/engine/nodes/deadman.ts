@@ -1,8 +1,8 @@
 /**
  * Raises an alert when a node emits too little: `stats`, `derivative` and `alert` in one method.
  *
- * The alert's ID and message come from the `[deadman]` section; `NODE_NAME` and `INTERVAL` in them are
- * replaced. `"emitted"` is a float in the extra expressions.
+ * The alert's ID and message come from the `[deadman]` section; `NODE_NAME` and `INTERVAL` in them
+ * are replaced. `"emitted"` is a float in the extra expressions.
  */
 
 import { formatGoDuration } from "#lib/duration.ts";

@@ -1,5 +1,6 @@
 /**
- * Fills in fields and tags that points lack: a field when it is absent or null, a tag when it is absent.
+ * Fills in fields and tags that points lack: a field when it is absent or null, a tag when it is
+ * absent.
  *
  * On batches the tags become group tags too, which regroups the batch (`h=a` becomes `h=a,zz=1`).
  */
@@ -71,7 +72,10 @@ export const defaultNode = defineNode<Options>({
   start: (options, context) => new Default(options, context),
 });
 
-/** The changes to points of one shape: the new shape, fields to replace where they are null, and fields to add. */
+/**
+ * The changes to points of one shape: the new shape, fields to replace where they are null, and
+ * fields to add.
+ */
 interface Plan {
   readonly shape: Shape;
   readonly nullable: readonly (readonly [slot: number, value: FieldValue])[];

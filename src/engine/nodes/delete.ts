@@ -1,5 +1,6 @@
 /**
- * Removes fields and tags. A deleted tag is no longer grouped by. A point may end without any field.
+ * Removes fields and tags. A deleted tag is no longer grouped by. A point may end without any
+ * field.
  */
 
 import type { Group } from "#model/group.ts";

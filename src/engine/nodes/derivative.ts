@@ -1,9 +1,10 @@
 /**
  * The rate of change of a field against the previous point of the group, per `unit`.
  *
- * The first point gives nothing. A point that cannot be used because of its type leaves the previous one in
- * place; one with the same time, or with a negative rate under `nonNegative`, becomes the previous one but is
- * dropped. A late point has its rate to the latest one, which stays the previous one. Each batch starts anew.
+ * The first point gives nothing. A point that cannot be used because of its type leaves the
+ * previous one in place; one with the same time, or with a negative rate under `nonNegative`,
+ * becomes the previous one but is dropped. A late point has its rate to the latest one, which stays
+ * the previous one. Each batch starts over.
  */
 
 import { type DurationNs, toFloat } from "#lib/int64.ts";

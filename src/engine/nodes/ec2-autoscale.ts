@@ -1,4 +1,6 @@
-/** Scales Auto Scaling groups of Amazon EC2 by the points' values; gives a point for each change. */
+/**
+ * Scales Auto Scaling groups of Amazon EC2 by the points' values; gives a point for each change.
+ */
 
 import { defineNamedScaling } from "../autoscale/named-scaling.ts";
 

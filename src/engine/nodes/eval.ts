@@ -1,8 +1,8 @@
 /**
  * Computes new fields (or tags) from each point.
  *
- * Later expressions see earlier results by name, but a field or tag of the point with that name wins there; the output
- * has the result. An expression that fails drops the point.
+ * Later expressions see earlier results by name, but a field or tag of the point with that name
+ * wins there; the output has the result. An expression that fails drops the point.
  */
 
 import type { Group } from "#model/group.ts";

@@ -1,9 +1,9 @@
 /**
  * Turns points of one time into one wide point: field names are built from tag values.
  *
- * Points of a group whose time rounds to the same value are collected; when the time changes (or a barrier
- * passes it, or a batch ends) one point goes out with the group's tags. The end of the stream lets nothing
- * go, as in the original.
+ * Points of a group whose time rounds to the same value are collected; when the time changes (or a
+ * barrier passes it, or a batch ends) one point is emitted with the group's tags. The end of the
+ * stream lets nothing go, as in upstream.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -84,7 +84,7 @@ interface Renamed {
 
 class Pending {
   readonly series: Series;
-  /** At most two for each shape, and the shapes. */
+  /** The collected fields, at most two entries per shape, and the set of their shapes. */
   parts: Fields[] = [];
   readonly shapes = new Set<Shape>();
   ms: number;
@@ -168,7 +168,10 @@ class Flatten extends Forwarding {
     if (this.#pending.delete(group)) this.out.deleteGroup(group);
   }
 
-  /** Collects the point; returns the point of the time before when this one has another time. */
+  /**
+   * Collects the point. If its time differs from the previous one, returns the finished point for
+   * the previous time.
+   */
   #add(group: Group, point: Point, name: string): Point | undefined {
     const time = roundTime(point.timeMs, point.timeNs, this.#options.tolerance);
     let pending = this.#pending.get(group);

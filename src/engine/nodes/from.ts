@@ -1,10 +1,9 @@
 /**
- * Chooses the points of a stream that a branch works on, and groups them.
+ * Selects and groups the points of a stream for one branch.
  *
- * Everything that depends on the series alone (database, retention policy, measurement, the group) is
- * decided when its first point arrives and remembered by the series' place in its measurement. A `where` that reads only tags is
- * remembered too; the others are shared between tasks with the same text, so a point is tested once.
- * Order: names, `where` (original time and tags), truncate, round, groups.
+ * Everything that depends only on the series (database, retention policy, measurement and group) is
+ * computed once and cached by series index. `where` conditions are shared between tasks, so each
+ * point is tested once. The steps run in this order: names, `where`, truncate, round, grouping.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -94,15 +93,18 @@ export const from = defineNode<Options>({
   start: (options, context) => new From(options, context),
 });
 
-/** The choice for a series of another database, retention policy or measurement: its points are dropped. */
+/**
+ * The choice for a series of another database, retention policy or measurement: its points are
+ * dropped.
+ */
 interface Misfit {
   readonly owner: GroupTable;
 }
 
 const NOWHERE_YET: SeriesOwner = { slots: [] };
-/** Of tasks that had no points; a list of its own comes with the first home. */
+/** A shared empty array for tasks that have received no points. */
 const NO_PLACES: never[] = [];
-/** A list of places is at least so full when it grows, one in … */
+/** `#places` grows only while at least one in this many entries is used. */
 const PLACES_PER_SERIES = 16;
 
 class From extends Forwarding {
@@ -112,10 +114,16 @@ class From extends Forwarding {
   readonly #table: GroupTable;
   /** True when all points that fit are of one measurement of one database. */
   readonly #hasOneHome: boolean;
-  /** Groups of the series of `#home` by place: dense, where a slot in each series is a cache miss per point. */
+  /**
+   * The groups of the series in `#home`, by series index. A dense array avoids a cache miss per
+   * point.
+   */
   #home: SeriesOwner = NOWHERE_YET;
   #places: (Group | Misfit | undefined)[] = NO_PLACES;
-  /** Of series that stand far behind: a task that few of them reach needs no list of all. */
+  /**
+   * Series whose index is far beyond the end of `#places`, so that a task with few series does not
+   * need a large array.
+   */
   #few: Map<Series, Group | Misfit> | undefined;
   #known = 0;
   /** For all other series. */
@@ -124,7 +132,7 @@ class From extends Forwarding {
   readonly #filters: readonly PointFilter[];
   readonly #changesTime: boolean;
   readonly #isGrouped: boolean;
-  /** Somebody below waits for time to pass, and a filter may hold it up. */
+  /** True if a later node needs the timestamps of filtered points. */
   readonly #tells: boolean;
   #last: Series | undefined;
   #lastChoice: Group | Misfit;
@@ -195,7 +203,10 @@ class From extends Forwarding {
     if (size > 0) sendRun(this.out, choice as Group, left, size);
   }
 
-  /** Without groups the names alone decide, and they are mostly those of the point before. */
+  /**
+   * Without grouping, the result depends only on the names, which usually equal the previous
+   * point's.
+   */
   #choiceOf(series: Series): Group | Misfit {
     if (this.#isGrouped) {
       if (series.home === this.#home) {

@@ -1,10 +1,10 @@
 /**
- * Groups points anew.
+ * Regroups points.
  *
- * On a stream each point goes to its new group at once. On batches, the points of all batches of one answer,
- * or one of each group with the same end time where no query is known, are collected per new group; when a batch of another (or a barrier)
- * arrives, one batch per group goes out, its points in time order. Grouping by measurement sticks once set
- * upstream. Nothing is let go at the end of the stream.
+ * On a stream, each point moves to its new group immediately. On batches, the points of one query
+ * result are collected per new group. When the next result or a barrier arrives, one batch per
+ * group is emitted, sorted by time. Grouping by measurement is inherited from earlier nodes.
+ * Nothing is flushed at the end of the stream.
  */
 
 import { compareBytes } from "#lib/formats/json.ts";
@@ -63,7 +63,7 @@ class GroupBy extends Forwarding {
   /** New group → what was collected for the current end time, in first-seen order. */
   readonly #collected = new Map<Group, Collected>();
   #begin: BatchBegin | undefined;
-  /** Groups that have had their batch of the current answer, where it is not known when the query ran. */
+  /** Input groups seen in the current result. Used only when the query time is unknown. */
   readonly #seen = new Set<Group>();
   #points = 0;
   readonly #held: HeldPoints;
@@ -94,8 +94,8 @@ class GroupBy extends Forwarding {
   }
 
   /**
-   * Answers grouped by time end at their last time group, so several in a row may have one end time. Where it is not known
-   * when they were asked for, as in a recording, the next one begins with a group that comes again.
+   * Consecutive results grouped by time can have the same end time, so the query time is compared.
+   * If that is unknown, as in a recording, a repeated group marks the next result.
    */
   #isSameAnswer(last: BatchBegin, group: Group, next: BatchBegin): boolean {
     if (last.askedMs !== next.askedMs) return false;
@@ -143,7 +143,7 @@ class GroupBy extends Forwarding {
     }
   }
 
-  /** Drops the points collected for a group that is over, as all nodes drop their state of it. */
+  /** Drops the points collected for an expired group. */
   #expire(group: Group): void {
     const points = this.#collected.get(group)?.points.length ?? 0;
     this.#collected.delete(group);

@@ -32,7 +32,7 @@ export const httpOut = defineNode<string>({
   start: (endpoint, context) => new HttpOut(endpoint, context),
 });
 
-/** The latest of one group: a point, or a batch. */
+/** A group's latest point or batch. */
 class Latest {
   readonly group: Group;
   point: Point | undefined;

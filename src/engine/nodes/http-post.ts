@@ -1,10 +1,10 @@
 /**
- * Posts every point or batch to a URL and passes it on when the answer is there.
+ * Posts every point or batch to a URL, and forwards it after the response.
  *
- * The task does not wait: posts are made beside it, those of one group one after the other, and data goes on in its
- * order once it was posted, also when the post failed (counted; `codeField` is 0 without an answer). When too
- * many messages wait (limits.ts) further ones are dropped and counted as `posts_dropped`. A stop waits for what
- * is under way, for a bounded time.
+ * Requests do not block the task, and are sequential within a group. Data is forwarded in order
+ * even if the request fails; `codeField` is 0 if there was no response. When the queue is full
+ * (limits.ts), messages are dropped and counted as `posts_dropped`. Stopping the task waits for
+ * pending requests, with a timeout.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -31,7 +31,7 @@ interface Options {
   readonly headers: Readonly<Record<string, string>>;
   readonly codeField: string;
   readonly captureResponse: boolean;
-  /** 0 = none of its own. */
+  /** 0 uses the default timeout. */
   readonly timeoutMs: number;
 }
 
@@ -162,7 +162,7 @@ class HttpPost extends Collecting {
     if (!taken) this.#dropped.value++;
   }
 
-  /** Never dropped: the nodes below would keep their state of the group for ever. */
+  /** Never dropped: the nodes below would keep their state of the group forever. */
   override deleteGroup(group: Group): void {
     this.#queue.follow(() => this.out.deleteGroup(group), { always: true });
   }
@@ -199,7 +199,7 @@ class HttpPost extends Collecting {
     this.#context.error("failed to POST data", new Error("too many posts are waiting"));
   }
 
-  /** The status, or 0 without an answer. Never rejects. */
+  /** The status, or 0 without a result. Never rejects. */
   async #send(content: () => Content): Promise<number> {
     try {
       const { services } = this.#context;
@@ -271,7 +271,7 @@ class HttpPost extends Collecting {
   }
 }
 
-/** Finds mistakes in an endpoint's `row-template` that show with any data. */
+/** Finds errors in an endpoint's `row-template` that show with any data. */
 export function rowTemplateFlaws(name: string, source: string): readonly string[] {
   const sample = templateData({ row: {}, name: "", tags: {}, points: [] });
   return staticTemplateErrors(source, sample, { name, functions: JSON_FUNCTIONS }).map(
@@ -279,7 +279,10 @@ export function rowTemplateFlaws(name: string, source: string): readonly string[
   );
 }
 
-/** `.Name`, `.Tags` and `.Values`: one map per point, with `time`, fields, and tags that are not the group's. */
+/**
+ * `.Name`, `.Tags` and `.Values`: one map per point, with `time`, fields, and tags that are not the
+ * group's.
+ */
 function templateData({ name, tags, points }: Content): GoStruct {
   const values = points.map((point) => {
     const { names, types } = point.shape;

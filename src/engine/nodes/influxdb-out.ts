@@ -1,10 +1,10 @@
 /**
  * Writes points to InfluxDB.
  *
- * A point is turned into a line and put into the sink's buffer, which writes in the background, repeats what
- * failed and counts what it had to drop; the task never waits. Database and retention policy are the point's own
- * unless given. Batches have none, so they need them given. The stop of the task waits, for a bounded time, until
- * everything is written.
+ * A point is turned into a line and put into the sink's buffer, which writes in the background,
+ * repeats what failed and counts what it had to drop; the task never waits. Database and retention
+ * policy are the point's own unless given. Batches have none, so they need them given. The stop of
+ * the task waits, for a bounded time, until everything is written.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -90,8 +90,8 @@ export const influxDBOut = defineNode<Options>({
 });
 
 /**
- * The unit a precision means; `undefined` for unknown ones. Difference: microseconds work (`us` and `u`), which
- * the original does not divide or rejects.
+ * Returns `undefined` for an unknown precision. Unlike in upstream, microseconds (`us` and `u`)
+ * work.
  */
 export function outputPrecision(text: string): LinePrecision | undefined {
   switch (text) {
@@ -175,7 +175,7 @@ class InfluxOut extends Ending {
     this.#write(point, known);
   }
 
-  /** `own` is the series whose database and retention policy count where none are given. */
+  /** `own` provides the default database and retention policy. */
   #destination(series: Series, name: string, own: Series | undefined): Destination {
     const { database, retentionPolicy, tags } = this.#options;
     const db = database === "" ? (own?.db ?? "") : database;

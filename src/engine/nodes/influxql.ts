@@ -1,4 +1,4 @@
-/** Makes a node of each InfluxQL function; the code of these nodes is in `engine/reducing/`. */
+/** Makes a node of each InfluxQL function; the code of these nodes is in `engine/reduce/`. */
 
 import { type InfluxqlFunction, methodOf } from "../influxql/function.ts";
 import { INFLUXQL_FUNCTIONS } from "../influxql/registry.ts";

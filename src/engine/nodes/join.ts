@@ -1,12 +1,13 @@
 /**
  * Joins points (or batches) of the same time and group from several inputs into one.
  *
- * Times are rounded to the tolerance first. A message of an input is put into the first incomplete set of its time, so points of
- * one time pair first with first. A complete set goes out at once; an incomplete one is decided (filled or dropped) only when
- * every input has moved past its time in that group. An input that never sends a group holds it up until a barrier comes.
+ * Times are rounded to the tolerance first. A message of an input is put into the first incomplete
+ * set of its time, so points of one time pair first with first. A complete set is emitted
+ * immediately; an incomplete one is decided (filled or dropped) only when every input has moved
+ * past its time in that group. An input that never sends a group holds it up until a barrier comes.
  *
- * With `on`, points grouped by exactly those tags match every more specific point with the same values;
- * the result has the specific group.
+ * With `on`, points grouped by exactly those tags match every more specific point with the same
+ * values; the result has the specific group.
  */
 
 import type { DurationNs } from "#lib/int64.ts";

@@ -1,4 +1,6 @@
-/** Scales what runs in a Kubernetes cluster by the points' values; gives a point for each change. */
+/**
+ * Scales what runs in a Kubernetes cluster by the points' values; gives a point for each change.
+ */
 
 import { Autoscaler } from "../autoscale/autoscaler.ts";
 import {

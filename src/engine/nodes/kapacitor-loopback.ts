@@ -1,9 +1,9 @@
 /**
  * Writes points back into the engine, as if a client had written them.
  *
- * They take effect after the point in hand has run through all tasks. A target that the task itself reads is
- * refused when the task is enabled. Batches keep their own measurement, as in the original. Barriers and
- * deletions end here.
+ * They take effect after the point being processed has run through all tasks. A target that the
+ * task itself reads is rejected when the task is enabled. Batches keep their own measurement, as in
+ * upstream. Barriers and deletions end here.
  */
 
 import { formatDbrp } from "#model/dbrp.ts";

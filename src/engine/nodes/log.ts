@@ -92,7 +92,7 @@ class LogNode extends Immediate {
   }
 }
 
-/** Grouped, because Chronograf shows the members of `tag` and `field` of a session in JSON. */
+/** Nested, because Chronograf expects `tag` and `field` objects in a JSON log session. */
 function contentOf(point: Point): Fields {
   const names = point.shape.sortedNames;
   return {

@@ -1,8 +1,8 @@
 /**
  * A hidden node that passes everything on and does nothing.
  *
- * The original puts one under a childless node that is watched by `stats`, where it takes a node number.
- * Scripts cannot call it.
+ * Upstream puts one under a childless node that is watched by `stats`, where it takes a node
+ * number. Scripts cannot call it.
  */
 
 import { defineNode } from "../node.ts";

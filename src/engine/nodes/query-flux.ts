@@ -1,8 +1,8 @@
 /**
- * Runs a Flux script on a schedule. Every table of the answer becomes a batch.
+ * Runs a Flux script on a schedule. Every table of the result becomes a batch.
  *
- * The text is sent as it is, with T − offset as its `now`; its `range` says what is read, so `period` has no
- * effect. A batch's upper time bound is its latest point, or T without any.
+ * The text is sent as it is, with T − offset as its `now`; its `range` says what is read, so
+ * `period` has no effect. A batch's upper time bound is its latest point, or T without any.
  */
 
 import { type DurationNs, neg } from "#lib/int64.ts";
@@ -62,7 +62,10 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
   };
 }
 
-/** The queries that a node would send, for recordings. Throws `Error` as the start of the task would. */
+/**
+ * The queries that a node would send, for recordings. Throws `Error` as the start of the task
+ * would.
+ */
 export function fluxRecordingPlan(
   definition: NodeDefinition,
   queries: BatchSource,

@@ -1,9 +1,9 @@
 /**
- * Asks a database in PromQL on a schedule; every series of the answer becomes a batch.
- * Labels and annotations of Prometheus' rules are set on them (`prometheus/labelled-batches.ts`).
+ * Runs a PromQL query on a schedule. Each series of the result becomes a batch, with the rule's
+ * labels and annotations added (`prometheus/labelled-batches.ts`).
  *
- * At a tick T the time asked about is T − offset. With `period` it is a range that ends there, whose last point is at that time.
- * A whole answer ends alerts on series that it lacks (`Receiver.answered`).
+ * A tick at T evaluates the query at T − offset. With `period`, it is a range query that ends at
+ * that time. A complete result resolves the alerts of missing series (`NodeInput.endResult`).
  */
 
 import { type DurationNs, neg, toFloat } from "#lib/int64.ts";
@@ -143,7 +143,10 @@ function readSteps(
 
 const MS = 1_000_000;
 
-/** The questions that a node would ask until `last`, for recordings. Throws `Error` as the start of the task would. */
+/**
+ * The queries that a node would send until `last`, for recordings. Throws the same errors as
+ * starting the task.
+ */
 export function promRecordingPlan(
   definition: NodeDefinition,
   queries: BatchSource,
@@ -158,7 +161,7 @@ export function promRecordingPlan(
   return { ...planOf(options, queries, { open: past }), offset };
 }
 
-/** `texts`: asks what they need, too. */
+/** With `texts`, the plan also runs the queries in label and annotation templates. */
 function planOf(
   options: Options,
   queries: BatchSource,
@@ -186,7 +189,10 @@ function planOf(
   };
 }
 
-/** The series come when what their texts ask is answered: not earlier, since a question waits for a place that this one has. */
+/**
+ * Runs the queries in templates before passing each series on. The main query must finish first,
+ * because it holds a concurrency slot that they may need.
+ */
 function asking(texts: SeriesTexts, spec: PromSpec, queries: BatchSource): OpenPromQuery {
   return {
     async run(range, take, signal) {
@@ -219,7 +225,10 @@ function lastOf(series: ResultSeries): PromSample {
   return sampleOf(name, tags, last);
 }
 
-/** Series that differ in their metric's name alone would be one group, with an alert that changes back and forth. */
+/**
+ * Rejects series that differ only in their metric name. They would share a group, and its alert
+ * would flap.
+ */
 function distinct(take: TakeSeries): TakeSeries {
   const names = new Map<string, string>();
   return async (series) => {

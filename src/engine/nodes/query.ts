@@ -1,9 +1,10 @@
 /**
- * Queries InfluxDB on a schedule. Every series of the answer becomes a batch.
+ * Queries InfluxDB on a schedule. Every series of the result becomes a batch.
  *
- * At a tick T the range is [T − offset − period, T − offset). The query's own GROUP BY is replaced by
- * `groupBy`. With `alignGroup` the time groups begin at the start of the range. All numbers are floats, nulls
- * are left out. A batch's upper time bound is the end of the range, or the latest point when grouped by time.
+ * At a tick T the range is [T − offset − period, T − offset). The query's own GROUP BY is replaced
+ * by `groupBy`. With `alignGroup` the time groups begin at the start of the range. All numbers are
+ * floats, nulls are left out. A batch's upper time bound is the end of the range, or the latest
+ * point when grouped by time.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -85,8 +86,8 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
 }
 
 /**
- * The queries that a query node would send for a task on these databases, for recordings; `alignGroup` has no effect on them.
- * Throws `Error` as the start of the task would.
+ * The queries that a query node would send for a task on these databases, for recordings;
+ * `alignGroup` has no effect on them. Throws `Error` as the start of the task would.
  */
 export function recordingPlan(
   definition: NodeDefinition,

@@ -1,8 +1,8 @@
 /**
  * Keeps one of N points of a group, or the points whose time is a multiple of a duration.
  *
- * Counting starts with the first point, which is kept; in batches it starts anew with each batch and counts
- * the points within (the original's documentation says batches).
+ * Counting starts with the first point, which is kept; in batches it starts over with each batch
+ * and counts the points within (upstream's documentation says batches).
  */
 
 import type { DurationNs, Int64 } from "#lib/int64.ts";

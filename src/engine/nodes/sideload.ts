@@ -1,9 +1,9 @@
 /**
  * Adds fields and tags from files, which it finds by the tags of a point.
  *
- * `order` gives templates of file names, the most specific first; the first file that has a key wins, else the
- * default counts. Only tags decide, so a series' values are looked up once and again after the files were read
- * anew.
+ * `order` gives templates of file names, the most specific first; the first file that has a key
+ * wins, else the default counts. Only tags decide, so a series' values are looked up once and again
+ * after the files were read again.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -102,7 +102,7 @@ interface Loaded {
   readonly series: Series;
 }
 
-/** The group that points of a series have afterwards, given the one they came in. */
+/** Caches a series' output group for the given input group. */
 interface Regrouped {
   readonly from: Group;
   readonly to: Group;

@@ -1,6 +1,6 @@
 /**
- * For how long a lambda has held, in units, measured on data time: 0.0 at first, and for points from before that; −1.0 while
- * it does not hold.
+ * For how long a lambda has held, in units, measured on data time: 0.0 at first, and for points
+ * from before that; −1.0 while it does not hold.
  */
 
 import { type DurationNs, toFloat } from "#lib/int64.ts";

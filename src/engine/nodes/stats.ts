@@ -1,10 +1,10 @@
 /**
  * Emits at an interval how many points its parent has emitted, per group, as points of their own.
  *
- * Driven by the wall clock. It watches the parent's first outgoing edge and takes nothing from it. Counts
- * start at 0 with the task. Before any group is known it emits one ungrouped 0.
- * Kept from the original: the first aligned point carries the rounded time at which waiting began, so the
- * first gap may be one to two intervals.
+ * Driven by the wall clock. It watches the parent's first outgoing edge and takes nothing from it.
+ * Counts start at 0 with the task. Before any group is known it emits one ungrouped 0. Kept from
+ * upstream: the first aligned point carries the rounded time at which waiting began, so the first
+ * gap may be one to two intervals.
  */
 
 import type { DurationNs } from "#lib/int64.ts";
@@ -27,8 +27,9 @@ interface Options {
   readonly interval: DurationNs;
   readonly align: boolean;
   /**
-   * For `deadman`: an alert from the time when no group was known ends when more new points than this come between two ticks.
-   * Absent: the count of all points is sent only while no group is known.
+   * For `deadman`: the ungrouped alert, raised before any group was known, resolves when an
+   * interval has more points than this. If absent, the ungrouped count is sent only while no group
+   * is known.
    */
   readonly nobodyAbove: number | undefined;
 }
@@ -58,13 +59,13 @@ export const stats = defineNode<Options>({
     const ticker = new Stats(options, context);
     context.onStart(() => ticker.start());
     context.saved({ save: () => ticker.save(), load: (saved) => ticker.load(saved) });
-    // A part of its own: earlier releases leave it out, and read the other one.
+    // Saved as a separate part, which older releases ignore.
     context.saved({ save: () => ticker.saveNobody(), load: (saved) => ticker.loadNobody(saved) });
     return NOWHERE;
   },
 });
 
-/** Not for scripts. */
+/** An internal property that scripts cannot call. */
 export const NOBODY_ABOVE = "nobodyAbove";
 
 function nobodyAboveOf(args: readonly TickValue[] | undefined): number | undefined {
@@ -77,7 +78,9 @@ class Stats {
   readonly #watched: GroupCounts;
   readonly #series: GroupState<Series>;
   readonly #nobody: Group;
-  /** The count of all points at the last tick; `undefined`: it is sent only while no group is known. */
+  /**
+   * The count of all points at the last tick; `undefined`: it is sent only while no group is known.
+   */
   #nobodyHad: number | undefined;
   #dueMs = 0;
   /** Set while an aligned node waits for its first tick. */
@@ -93,7 +96,9 @@ class Stats {
     this.#nobody = context.groupTable().find(NAME, NO_DIMENSIONS, []);
   }
 
-  /** Saves the time left until the next tick, and the time that an aligned first point will carry. */
+  /**
+   * Saves the time left until the next tick, and the time that an aligned first point will carry.
+   */
   save(): unknown {
     const leftMs = this.#dueMs - this.#context.services.clock.monoMs();
     return [Math.max(0, leftMs), this.#waitedFrom ?? null];
@@ -108,7 +113,7 @@ class Stats {
     };
   }
 
-  /** Saves the count of all points while the alert from the time without groups may be open. */
+  /** Saves the total count while the ungrouped alert may be firing. */
   saveNobody(): unknown {
     return this.#nobodyHad ?? null;
   }
@@ -129,7 +134,8 @@ class Stats {
     const down = truncateTime(now.ms, now.ns, interval);
     const next = addDuration(down.ms, down.ns, interval);
     const waitMs = timerMs(timeDifference(next.ms, next.ns, now.ms, now.ns));
-    // Members that were down for different times go on with equal ticks, so that their alerts have equal times.
+    // Align again after a restart, so that all members tick at the same times and raise identical
+    // events.
     this.#wait(waitMs, restored === undefined ? now : restored.from);
   }
 

@@ -1,4 +1,7 @@
-/** The source of a stream task: everything the fork gives to the task. Its children are `from` nodes. */
+/**
+ * The source of a stream task: everything the fork gives to the task. Its children are `from`
+ * nodes.
+ */
 
 import { defineNode } from "../node.ts";
 

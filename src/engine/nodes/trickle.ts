@@ -1,8 +1,8 @@
 /**
  * Turns batches back into a stream: each point of a batch becomes a point of its own.
  *
- * Points take the batch's measurement and group, keep their tags and time, and lose database and retention
- * policy. Only the first child gets them, as in the original.
+ * Points take the batch's measurement and group, keep their tags and time, and lose database and
+ * retention policy. Only the first child gets them, as in upstream.
  */
 
 import type { Group } from "#model/group.ts";

@@ -1,11 +1,11 @@
 /**
- * Merges streams (or batches) into one in order of time.
+ * Merges streams or batches into one, ordered by time.
  *
- * A message goes out when no other input can still bring an earlier one: the mark is the least, over all
- * inputs, of the time of what waits there or else of what came last. So every input must have spoken once,
- * and a silent one holds up all others; barriers help, they are queued like points, and so does the time of points that a
- * filter above has dropped. At equal times the joined
- * inputs come first, in order, then the one that was chained to. At the end everything is let go.
+ * A message is emitted when no other input can still deliver an earlier one. The watermark is the
+ * minimum, over all inputs, of the oldest buffered time or else the last seen time. A silent input
+ * therefore blocks all others, until a barrier or the timestamp of a filtered point advances it. At
+ * equal times, the argument inputs come first, in order, and the chained input last. Everything is
+ * flushed at the end of the stream.
  */
 
 import { compareTime } from "#lib/time.ts";
@@ -68,7 +68,7 @@ type Message =
     })
   | (Timed & { readonly kind: "barrier" });
 
-/** Points that a message holds back. */
+/** Points that a message buffers. */
 function sizeOf(message: Message): number {
   return message.kind === "batch" ? message.points.length : 1;
 }
@@ -131,7 +131,7 @@ class Union {
     while (this.#emitReady());
   }
 
-  /** The input has come so far without sending anything. */
+  /** Advances an input's time without a message. */
   reach(source: Source, ms: number, ns: number): void {
     const { lastMs, lastNs } = source;
     if (lastMs !== undefined && compareTime(ms, ns, lastMs, lastNs) <= 0) return;
@@ -160,7 +160,7 @@ class Union {
     if (this.#held === 0) this.#groups.remove(own);
   }
 
-  /** Drops the messages that wait for a silent input when their group is over; all groups of one walk at once. */
+  /** Deletes an expired group. Its buffered messages are dropped in one pass after the sweep. */
   #expire(group: Group): void {
     this.#out.deleteGroup(group);
     if (this.#held === 0 || this.#hasExpired) return;
@@ -211,7 +211,7 @@ class Union {
     return this.#rename === "" ? name : this.#rename;
   }
 
-  /** Lets go of everything up to the mark; true when something went. */
+  /** Emits all messages up to the watermark. Returns true if there were any. */
   #emitReady(): boolean {
     const mark = this.#mark();
     if (mark === undefined) return false;

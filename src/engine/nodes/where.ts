@@ -1,6 +1,6 @@
 /**
- * Passes on points for which a lambda holds. A point that the lambda cannot judge is dropped and counted.
- * Batches pass also when nothing is left in them.
+ * Passes on points for which a lambda holds. A point that the lambda cannot evaluate is dropped and
+ * counted. Batches pass also when nothing is left in them.
  */
 
 import type { Group } from "#model/group.ts";

@@ -1,11 +1,11 @@
 /**
  * Collects the points of each group into batches by time or by number.
  *
- * Data drives it: a batch goes out when a point (or barrier) reaches the next emit time, so a gap gives one
- * batch, not many, and it may be empty. With `every` > 0 a window is closed on the left and goes out before
- * the point is added; with `every` 0 it goes out after each point and is closed on the right. Late points are
- * kept in order of arrival; only a leading run of old ones is dropped.
- * Time windows swallow barriers (a batch comes out, or nothing).
+ * Data drives it: a batch is emitted when a point (or barrier) reaches the next emit time, so a gap
+ * gives one batch, not many, and it may be empty. With `every` > 0 a window is closed on the left
+ * and is emitted before the point is added; with `every` 0 it is emitted after each point and is
+ * closed on the right. Late points are kept in order of arrival; only a leading run of old ones is
+ * dropped. Time windows swallow barriers (a batch comes out, or nothing).
  */
 
 import { type DurationNs, neg } from "#lib/int64.ts";
@@ -80,7 +80,7 @@ export const window = defineNode<Options>({
   start(options, context): Receiver {
     if (options.periodCount > 0) return new CountWindow(options, context);
     if (options.period > 0) {
-      // Where each point goes out once, nobody may have to keep it.
+      // A tumbling window may be able to aggregate incrementally instead of buffering points.
       const { period, every, fillPeriod } = options;
       const fold = every === period && !fillPeriod ? context.out.fold?.() : undefined;
       if (fold !== undefined) return new TumblingWindow(options, fold, context);
@@ -90,7 +90,10 @@ export const window = defineNode<Options>({
   },
 });
 
-/** One group's time window: its points, and when it goes out. One object, since there are many of them. */
+/**
+ * One group's time window: its points, and when it is emitted. One object, since there are many of
+ * them.
+ */
 class Span extends PointRing {
   readonly name: string;
   nextMs: number;
@@ -120,7 +123,8 @@ class TimeWindow extends Forwarding {
       load: (saved, _group, from) => {
         const [name, ms, ns, points] = savedList(saved);
         const span = new Span(savedText(name), { ms: savedNumber(ms), ns: savedNumber(ns) });
-        // Points of a window that kept none are gone; it goes on from when it goes out next.
+        // A snapshot of an incremental window has no points, so only its next emit time is
+        // restored.
         if (savedList(saved).length === FOLDED_VALUES) return span;
         loadRing(span, from.points(points), context.held);
         return span;
@@ -143,12 +147,14 @@ class TimeWindow extends Forwarding {
     }
   }
 
-  /** Where a window goes out with each point, or must first be full, only points count. */
+  /**
+   * Windows that emit on every point or use `fillPeriod` ignore the timestamps of filtered points.
+   */
   get wantsProgress(): boolean {
     return this.#options.every > 0 && !this.#options.fillPeriod;
   }
 
-  /** Emits a window whose time has come; the next point opens an emptied one anew. */
+  /** Emits a window that is due. An empty window is deleted, and the next point opens a new one. */
   progress(group: Group, ms: number, ns: number): void {
     const span = this.#spans.get(group);
     if (span === undefined || compareTime(ms, ns, span.nextMs, span.nextNs) < 0) return;
@@ -156,7 +162,7 @@ class TimeWindow extends Forwarding {
     if (this.#drop(span) === 0) this.#spans.delete(group);
   }
 
-  /** Known where there is one group: of several, the next point may be of any. */
+  /** Known only with a single group. With several, the next point could belong to any of them. */
   nextTime(): number {
     if (this.#spans.size === 0) return Number.POSITIVE_INFINITY;
     return this.#spans.only?.nextMs ?? Number.NEGATIVE_INFINITY;
@@ -204,7 +210,9 @@ class TimeWindow extends Forwarding {
     span.nextNs = next.ns;
   }
 
-  /** Forgets what is too old for the window that goes out next; gives the number of points left. */
+  /**
+   * Forgets what is too old for the window that is emitted next; gives the number of points left.
+   */
   #drop(span: Span): number {
     const oldest = addDuration(span.nextMs, span.nextNs, this.#minusPeriod);
     this.#held.release(span.dropBefore(oldest.ms, oldest.ns, false));

@@ -1,9 +1,9 @@
 /**
- * The names and values that the expressions of one `eval` make, point by point.
+ * The variables that the expressions of one `eval` node produce for each point.
  *
- * Entries are the results by name, and names that the output keeps although only a tag has them. Arrays are
- * reused for every point. Where the point has a field or tag of a result's name, later expressions see that, as scripts
- * rely on; the output has the result.
+ * The entries are the named results, plus kept names that may exist only as tags. The arrays are
+ * reused for every point. If the point has a field or tag with a result's name, later expressions
+ * see the point's value, which scripts rely on, while the output has the result.
  */
 
 import type { Group } from "#model/group.ts";
@@ -20,7 +20,7 @@ export class EvalScope {
   /** `undefined` = not set for this point. Parallel to `names`. */
   readonly types: (FieldType | undefined)[];
   readonly values: FieldValue[];
-  /** The same as later expressions see it; the values are shared. */
+  /** The scope passed to later expressions. It shares the `values` array. */
   readonly #extra: ExtraScope & { readonly types: (LambdaType | undefined)[] };
   readonly #lambdas: GroupLambdas;
   /** For each expression, the index of its result. */
@@ -56,7 +56,7 @@ export class EvalScope {
     return this.names.indexOf(name);
   }
 
-  /** True when the group was known. */
+  /** Returns true if the group had state. */
   delete(group: Group): boolean {
     return this.#lambdas.delete(group);
   }
@@ -65,7 +65,7 @@ export class EvalScope {
   evaluate(group: Group, point: Point): void {
     const { types, values } = this;
     const extraTypes = this.#extra.types;
-    // They are short: the runtime's `fill` takes longer.
+    // A loop is faster than `fill` for such short arrays.
     for (let i = 0; i < types.length; i++) {
       types[i] = undefined;
       extraTypes[i] = undefined;

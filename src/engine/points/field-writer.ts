@@ -1,8 +1,9 @@
 /**
- * Sets one field of points: a new values array, the series shared, the new shape found once per old shape.
+ * Sets one field of points: a new values array, the series shared, the new shape found once per old
+ * shape.
  *
- * A node that adds the same field to every point sees the same few shapes again and again; the last one
- * is remembered, so the usual point costs one array copy and no look-up.
+ * A node that adds the same field to every point sees the same few shapes again and again; the last
+ * one is remembered, so the usual point costs one array copy and no look-up.
  */
 
 import { Point } from "#model/point.ts";

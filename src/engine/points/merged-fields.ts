@@ -1,7 +1,9 @@
 /**
- * The fields of several points as those of one: of equal names the last one counts, at the place of the first.
+ * Merges the fields of several points. For duplicate names, the last value wins and keeps the first
+ * position.
  *
- * Points come in the same order again and again, so where each value goes is worked out once for a sequence of shapes.
+ * Points usually arrive in the same order, so the mapping is cached for the last sequence of
+ * shapes.
  */
 
 import { type FieldType, type FieldValue, internShape, type Shape } from "#model/shape.ts";

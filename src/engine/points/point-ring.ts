@@ -1,8 +1,8 @@
 /**
  * A queue of points in order of arrival: push at the end, drop at the start, read by index.
  *
- * A plain ring of references that doubles when full. It lets go of dropped points at once, so a window
- * holds exactly its points. Not bounded by itself: its owner drops.
+ * A plain ring of references that doubles when full. It lets go of dropped points immediately, so a
+ * window holds exactly its points. Not bounded by itself: its owner drops.
  */
 
 import type { Point } from "#model/point.ts";
@@ -41,7 +41,9 @@ export class PointRing {
     return Array.from({ length: this.#size }, (_, i) => this.at(i));
   }
 
-  /** Drops the leading run of points before a time (`orAt`: also those at it); returns their number. */
+  /**
+   * Drops the leading run of points before a time (`orAt`: also those at it); returns their number.
+   */
   dropBefore(ms: number, ns: number, orAt: boolean): number {
     const before = this.#size;
     while (this.#size > 0) {

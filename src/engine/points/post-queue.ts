@@ -1,15 +1,15 @@
 /**
- * Work that takes time, done beside the task and handed back to it in order.
+ * Runs asynchronous jobs without blocking the task, and delivers their results in order.
  *
- * Jobs of one lane run one after the other, of different lanes up to `POSTS_UNDER_WAY_MAX` at once. Results leave
- * in the order in which the jobs came, whatever finished first. The number of waiting jobs and points is bounded;
- * beyond, a job is refused, because one slow receiver must not stop the other tasks.
+ * Jobs in one lane run sequentially, and up to `POSTS_IN_FLIGHT_MAX` lanes run concurrently. The
+ * queue is bounded by jobs and points. When it is full, new jobs are rejected, because one slow
+ * server must not stall other tasks.
  */
 
 import { POST_POINTS_WAITING_MAX, POSTS_UNDER_WAY_MAX, POSTS_WAITING_MAX } from "../limits.ts";
 
 export interface PostJob {
-  /** Whom it is for: usually a group. */
+  /** Jobs with the same lane run sequentially. It is usually a group. */
   readonly lane: object;
   /** Number of points held. */
   readonly points: number;
@@ -32,7 +32,7 @@ interface Lane {
 }
 
 export interface PostQueueOptions {
-  /** Runs what lets results go as a message of the task. */
+  /** Runs the delivery of results between the task's messages. */
   resume(run: () => void): void;
 }
 
@@ -56,7 +56,7 @@ export class PostQueue {
     return this.#jobs;
   }
 
-  /** Takes a job; false when too many wait. A job alone is taken whatever its size. */
+  /** Queues a job. Returns false if the queue is full. An empty queue accepts a job of any size. */
   add(job: PostJob): boolean {
     const full =
       this.#jobs >= POSTS_WAITING_MAX || this.#points + job.points > POST_POINTS_WAITING_MAX;
@@ -76,7 +76,10 @@ export class PostQueue {
     return true;
   }
 
-  /** Delivers behind everything that waits; at once when nothing does. False when too many wait. */
+  /**
+   * Calls `deliver` after all queued jobs, or immediately if there are none. Returns false if the
+   * queue is full.
+   */
   follow(deliver: () => void, options: { readonly always: boolean }): boolean {
     if (this.#order.size === 0) {
       deliver();

@@ -1,8 +1,9 @@
 /**
- * The common part of `stateCount` and `stateDuration`: a predicate per group, and a field that says for how long it has held.
+ * The common part of `stateCount` and `stateDuration`: a predicate per group, and a field that says
+ * for how long it has held.
  *
- * A point that the predicate cannot judge is dropped, counted, and leaves the state alone. Each batch
- * starts anew; the predicate's own state does not.
+ * A point that the predicate cannot evaluate is dropped, counted, and leaves the state alone. Each
+ * batch starts over; the predicate's own state does not.
  */
 
 import type { Group } from "#model/group.ts";

@@ -1,11 +1,11 @@
 /**
- * `@name()`: a node whose work is done by a program of the user.
+ * `@name()`: a node implemented by a user-defined function (UDF).
  *
- * The program gets points or batches and gives others back, at any time and in any groups. It gets no barriers and no ends of
- * groups. The task does not wait for it; its unread input is bounded, and writers are slowed down long before
- * (`UdfSource.caughtUp`). A program that ends or hangs is started again after a pause, with the state it last gave; one that
- * refuses the options of the script fails its task. Its state is asked for with each snapshot of the task, which has the one
- * before, and once more when the task ends.
+ * The UDF receives points or batches, but no barriers or group deletions, and may emit data at any
+ * time. The task does not wait for it. Its input buffer is bounded, and writers are throttled long
+ * before it fills (`UdfSource.caughtUp`). A UDF that exits or hangs is restarted with backoff and
+ * its last state. One that rejects the script's options fails the task. Each task snapshot stores
+ * the last known UDF state and requests a new one.
  */
 
 import type { Group } from "#model/group.ts";
@@ -23,13 +23,16 @@ import type {
 import { type AnyNodeSpec, type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { type BatchBegin, Collecting } from "../receiver.ts";
 
-/** The first pause before a program is started again, ms; it doubles up to the longest while the program keeps failing. */
+/**
+ * The first pause before a program is started again, ms; it doubles up to the longest while the
+ * program keeps failing.
+ */
 const PAUSE_MS = 1_000;
 const PAUSE_MAX_MS = 60_000;
-/** A program that worked for so long, ms, begins with the first pause again. */
+/** The backoff is reset after a UDF has run for this long, in ms. */
 const WELL_MS = 60_000;
 
-/** The node of a UDF that says this of itself. */
+/** Defines the node for a UDF from the info that the UDF reports. */
 export function defineUdf(name: string, info: UdfInfo): AnyNodeSpec {
   const options = [...info.options.keys()].map(
     (option): PropertySpec => ({
@@ -171,7 +174,7 @@ class Udf extends Collecting {
     );
   }
 
-  /** Starts it again after a pause, and says so; throws when that would not help. */
+  /** Reports the failure and restarts the UDF with backoff. Throws if a restart cannot help. */
   #failed(error: Error, why: "broken" | "refused", open: (delayMs: number) => void): void {
     if (why === "refused" && !this.#hasWorked) throw error;
     const nowMs = this.#context.services.clock.monoMs();

@@ -1,4 +1,7 @@
-/** Numbers as people read them, with four significant digits: the results of Prometheus' `humanize…` functions. */
+/**
+ * Numbers as people read them, with four significant digits: the results of Prometheus' `humanize…`
+ * functions.
+ */
 
 import { formatTimeGo } from "#lib/time.ts";
 import { sprintf } from "#template/format.ts";
@@ -14,18 +17,18 @@ const DAY = 24 * HOUR;
 
 const digits = (value: number): string => sprintf("%.4g", [new GoFloat(value)]);
 
-/** By thousands, up and down. */
+/** Formats with SI prefixes, such as k and m. */
 export function humanize(value: number): string {
   if (value === 0 || !Number.isFinite(value)) return digits(value);
   return Math.abs(value) >= 1 ? reduced(value, 1000, LARGE) : enlarged(value);
 }
 
-/** By 1024, up alone. */
+/** Formats with binary prefixes, such as ki and Mi. */
 export function humanize1024(value: number): string {
   return Number.isFinite(value) ? reduced(value, 1024, BINARY) : digits(value);
 }
 
-/** Of seconds. */
+/** `value` is in seconds. */
 export function humanizeDuration(value: number): string {
   if (!Number.isFinite(value)) return digits(value);
   const size = Math.abs(value);
@@ -43,12 +46,12 @@ export function humanizeDuration(value: number): string {
   return `${value < 0 ? "-" : ""}${text.join(" ")}`;
 }
 
-/** Of a ratio. */
+/** `value` is a ratio, where 1 is 100%. */
 export function humanizePercentage(value: number): string {
   return `${digits(value * 100)}%`;
 }
 
-/** Of seconds since 1970. */
+/** `value` is in Unix seconds. */
 export function humanizeTimestamp(value: number): string {
   if (!Number.isFinite(value)) return digits(value);
   const { ms, ns } = timeOfSeconds(value);

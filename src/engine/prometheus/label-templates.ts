@@ -1,8 +1,9 @@
 /**
- * Labels and annotations that a rule gives to series: texts in Prometheus' template language, which knows its functions alone.
+ * Renders a rule's labels and annotations, which use Prometheus's template language.
  *
- * A text that cannot be rendered is replaced by its error, as in Prometheus, so that the alert is still sent. Queries inside of
- * texts are sent before (`prepare`): a text is rendered until no answer is missing.
+ * As in Prometheus, a template that fails is replaced by its error, so that the alert is still
+ * sent. `prepare` runs the queries inside templates beforehand, by rendering repeatedly until no
+ * query result is missing.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -31,14 +32,14 @@ export interface TextsAround extends Pick<TemplateWorld, "externalUrl" | "now"> 
   failed(name: string, error: unknown): void;
 }
 
-/** Asks the database. */
+/** Runs an instant query. */
 export type AskSamples = (query: string) => Promise<readonly PromSample[]>;
 
 const VARIABLES = ["$labels", "$externalLabels", "$externalURL", "$value"];
 
 const NOWHERE: TemplateWorld = { externalUrl: "", now: () => 0, query: () => [] };
 
-/** Finds the mistake that makes a text unusable for every series; `undefined` when there is none. */
+/** Finds the error that makes a text unusable for every series; `undefined` when there is none. */
 export function textMistake(text: string): string | undefined {
   try {
     parsed("text", text, NOWHERE);
@@ -63,16 +64,16 @@ function parsed(name: string, text: string, world: TemplateWorld): Template | st
 
 type Compiled = readonly [name: string, template: Template | string];
 
-/** Of one node. */
+/** The label and annotation templates of one node. */
 export class SeriesTexts {
   readonly #around: TextsAround;
   readonly #labels: readonly Compiled[];
   readonly #annotations: readonly Compiled[];
   readonly #externalLabels: ReturnType<typeof labelMap>;
-  /** The answers to queries in texts. */
+  /** Cached results of the queries in the templates. */
   readonly #answers = new Map<string, readonly PromSample[] | Error>();
   readonly #missing = new Set<string>();
-  /** A text asks the database, perhaps. */
+  /** True if a template may call `query`. */
   readonly asks: boolean;
 
   /** Throws `TemplateError` for texts that are no templates. */
@@ -90,12 +91,15 @@ export class SeriesTexts {
     this.asks = [...labels, ...annotations].some(([, text]) => /\{\{.*\bquery\b/s.test(text));
   }
 
-  /** Another time is asked about from now on. */
+  /** Clears the cached query results. Call it before each evaluation. */
   forget(): void {
     this.#answers.clear();
   }
 
-  /** Asks what the texts of a series need. Never rejects: a text says what went wrong. */
+  /**
+   * Runs the queries that the templates need for a series. Never rejects; errors appear in the
+   * rendered text.
+   */
   async prepare(sample: PromSample, ask: AskSamples): Promise<void> {
     for (let round = 0; round < TEXT_QUERY_ROUNDS_MAX; round++) {
       this.#missing.clear();
@@ -113,7 +117,7 @@ export class SeriesTexts {
     }
   }
 
-  /** The labels of a series, with those of the rule; an empty text takes one away. */
+  /** Returns the series' labels merged with the rule's. A label that renders empty is removed. */
   labelsOf(
     tags: Readonly<Record<string, string>>,
     sample: PromSample,
@@ -128,7 +132,7 @@ export class SeriesTexts {
     return labels;
   }
 
-  /** In the order in which they were given. */
+  /** Returns the rendered annotations in definition order. */
   annotationsOf(sample: PromSample): readonly string[] {
     const seen = this.#seen(sample);
     return this.#annotations.map(([name, template]) => this.#rendered(name, template, seen));
@@ -179,6 +183,6 @@ function attempt(template: Template, { data, variables }: Seen): void {
   try {
     template.render(data, variables);
   } catch {
-    // The queries are known now; other mistakes show when the text is rendered for good.
+    // This pass only collects queries. Other errors are reported by the final rendering.
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Gives batches the labels and annotations of a rule: labels are tags, annotations are fields beside `value`.
+ * Gives batches the labels and annotations of a rule: labels are tags, annotations are fields
+ * beside `value`.
  *
  * A label whose text depends on the value makes another series of each value, as in Prometheus.
  */
@@ -15,7 +16,7 @@ import { type BatchBegin, Collecting } from "../receiver.ts";
 import type { SeriesTexts } from "./label-templates.ts";
 import type { PromSample } from "./template-functions.ts";
 
-/** Of series that have no name. */
+/** The measurement name for series without a metric name. */
 const NAMELESS = "prometheus";
 
 /** A series as the texts of a rule see it. */
@@ -34,12 +35,12 @@ export class LabelledBatches extends Collecting {
   readonly #texts: SeriesTexts;
   readonly #names: readonly string[];
   readonly #groups: BatchGroups;
-  /** Groups of the answer at hand, by where they came from. */
+  /** Maps each output group of the current result to its input group. */
   readonly #seen = new Map<Group, Group>();
   #time = "";
   #shapes: { readonly from: Shape; readonly to: Shape } | undefined;
 
-  /** `names`: of the annotations. */
+  /** `names` are the annotation names. */
   constructor(context: NodeContext, texts: SeriesTexts, names: readonly string[]) {
     super(context.out);
     this.#context = context;
@@ -66,7 +67,7 @@ export class LabelledBatches extends Collecting {
     this.out.endBatch(to);
   }
 
-  /** Series whose labels have become equal would be one alert that changes back and forth. */
+  /** Drops a series whose labels now equal another's, because their shared alert would flap. */
   #isFirst(time: string, from: Group, to: Group): boolean {
     if (time !== this.#time) this.#seen.clear();
     this.#time = time;
@@ -97,7 +98,10 @@ export class LabelledBatches extends Collecting {
   }
 }
 
-/** The names of annotations among the fields that there are. */
+/**
+ * Returns the field names for annotations. A name that collides with a field gets the prefix
+ * `exported_`.
+ */
 export function fieldsOf(
   annotations: readonly string[],
   fields: readonly string[] = ["value"],

@@ -1,8 +1,8 @@
 /**
- * Answers to one question at many past moments, which are equally far apart.
+ * Serves evenly spaced instant queries about the past from a few range queries.
  *
- * A database gives them all at once when it is asked for a time range, because it works out each step of a range like a moment.
- * Where no range can be asked for, each moment is asked about alone.
+ * Prometheus evaluates each step of a range query like an instant query, so the results are the
+ * same. If a range query fails, the instant queries are sent one by one.
  */
 
 import type { Time } from "#lib/time.ts";
@@ -11,20 +11,20 @@ import { makeSeries, type Series } from "#model/series.ts";
 import type { AnswerEnd, OpenPromQuery, PromRange, ResultSeries, TakeSeries } from "../io-ports.ts";
 import { PAST_MOMENTS_MAX, PAST_SAMPLES_MAX } from "../limits.ts";
 
-/** Moments of the first range, whose answer shows how many series there are. */
+/** Number of steps in the first range query, whose result shows how many series there are. */
 const FIRST_MOMENTS = 10;
 
 export class PastAnswers implements OpenPromQuery {
   readonly #query: OpenPromQuery;
   readonly #everyMs: number;
   readonly #last: Time;
-  /** By the moment, in ms. */
+  /** Cached results by evaluation time, in ms. */
   #known = new Map<number, readonly ResultSeries[]>();
   #end: AnswerEnd | undefined;
   #count = FIRST_MOMENTS;
   #hasRanges = true;
 
-  /** `everyMs`: how far the moments are apart; none is later than `last`. */
+  /** `everyMs` is the step size, and `last` is the latest evaluation time. */
   constructor(query: OpenPromQuery, everyMs: number, last: Time) {
     this.#query = query;
     this.#everyMs = everyMs;
@@ -72,7 +72,8 @@ export class PastAnswers implements OpenPromQuery {
       this.#end = undefined;
     }
     if (this.#end?.isWhole !== true || hasMoved) {
-      // The moments by themselves say which of them is to blame. Caches before a database may answer for other times.
+      // Fall back to instant queries. They show which time fails, and avoid caching proxies that
+      // shift the steps of a range.
       this.#hasRanges = false;
       return;
     }

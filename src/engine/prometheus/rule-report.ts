@@ -1,7 +1,9 @@
 /**
- * The report of a rule's nodes: when the rule was evaluated, how that went, and which alerts it has.
+ * The report of a rule's nodes: when the rule was evaluated, how that went, and which alerts it
+ * has.
  *
- * The report travels as an endpoint's rows, since another member may run the task (`/api/v1/rules` asks it there).
+ * The report travels as an endpoint's rows, since another member may run the task (`/api/v1/rules`
+ * asks it there).
  */
 
 import { type Level, OK } from "#alert/level.ts";
@@ -9,7 +11,7 @@ import { formatTime, parseTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import type { Result, Row } from "#model/result.ts";
 import type { FieldValue } from "#model/shape.ts";
 
-/** The endpoint of a task that has it; no script can name one so. */
+/** The internal endpoint that serves the report. A script cannot use this name. */
 export const RULE_REPORT = "\0rules";
 
 export interface Evaluation {
@@ -19,7 +21,7 @@ export interface Evaluation {
   readonly error: string;
 }
 
-/** An alert that is open, or waits until its time is up: OK while it does. */
+/** A firing or pending alert. A pending alert has level OK. */
 export interface ActiveAlert {
   readonly tags: Readonly<Record<string, string>>;
   readonly fields: Readonly<Record<string, FieldValue>>;
@@ -27,7 +29,7 @@ export interface ActiveAlert {
   readonly since: Time;
 }
 
-/** By the names of nodes. */
+/** Both maps are keyed by node name. */
 export interface RuleReport {
   readonly evaluations: ReadonlyMap<string, Evaluation>;
   readonly alerts: ReadonlyMap<string, readonly ActiveAlert[]>;
@@ -50,7 +52,7 @@ export function alertRow(node: string, { tags, fields, level, since }: ActiveAle
   };
 }
 
-/** JSON has no names for these. */
+/** JSON cannot represent NaN or Infinity, so they become strings. */
 const plain = (value: FieldValue | undefined): FieldValue =>
   typeof value === "number" && !Number.isFinite(value) ? String(value) : (value ?? null);
 

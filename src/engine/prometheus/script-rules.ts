@@ -1,4 +1,4 @@
-/** The rules of a script as Prometheus would call them: each alert that judges what queryProm was answered. */
+/** Describes a script as Prometheus rules: one for each alert node that a `queryProm` feeds. */
 
 import type { DurationNs } from "#lib/int64.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
@@ -9,7 +9,7 @@ export interface ScriptRule {
   /** Name of the `queryProm` node; `alert` is the alert node's. */
   readonly asks: string;
   readonly alert: string;
-  /** Empty where the script says none. */
+  /** Empty if the script sets no `alertname` label. */
   readonly name: string;
   readonly group: string;
   readonly file: string;

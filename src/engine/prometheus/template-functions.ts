@@ -1,7 +1,9 @@
 /**
- * The functions that Prometheus adds to Go's templates, for the labels and annotations of its rules.
+ * The functions that Prometheus adds to Go's templates, for the labels and annotations of its
+ * rules.
  *
- * `query` must answer at once, so the database is asked before a template is rendered (`label-templates.ts`).
+ * `query` must answer immediately, so the database is asked before a template is rendered
+ * (`label-templates.ts`).
  */
 
 import { parsePrometheusDuration, SECOND } from "#lib/duration.ts";
@@ -29,15 +31,15 @@ import {
   timeOfSeconds,
 } from "./humanize.ts";
 
-/** A series of an answer, at one time. */
+/** A series of a result, at one time. */
 export interface PromSample {
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;
 }
 
-/** The surroundings that functions need. */
+/** The dependencies of the template functions. */
 export interface TemplateWorld {
-  /** Where people reach the pages; may be empty. */
+  /** The public URL of the web UI. May be empty. */
   readonly externalUrl: string;
   /** Seconds since 1970. */
   now(): number;
@@ -109,7 +111,7 @@ export function prometheusFunctions(world: TemplateWorld): TemplateFunctions {
   };
 }
 
-/** A letter at the start, or behind what is part of no word. */
+/** Matches the first letter of a word. */
 const WORD = /(^|(?![0-9A-Za-z_])[\0-\x7f]|\s)(\p{L})/gu;
 
 const of = (count: number, call: TemplateFunction["call"]): TemplateFunction => ({
@@ -135,7 +137,7 @@ function textOf(value: unknown): string {
   throw new ValueError(`wrong type for value; expected string; got ${typeName(value)}`);
 }
 
-/** Texts that are numbers are taken for them. */
+/** Also accepts numeric strings. */
 function numberOf(value: unknown): number {
   const v = kindOf(value);
   switch (v.kind) {
@@ -187,7 +189,7 @@ function hostAndPort(text: string): HostPortText | undefined {
   return parts?.isWellFormed ? parts : undefined;
 }
 
-/** Addresses stay. */
+/** IP addresses are returned unchanged. */
 function withoutDomain(text: string): string {
   const { host, port } = hostAndPort(text) ?? { host: text, port: "" };
   if (host.includes(":") || /^\d+(\.\d+){3}$/.test(host)) return text;

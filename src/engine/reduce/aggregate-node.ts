@@ -27,7 +27,7 @@ export class AggregateNode extends BucketNode<Aggregator> {
   readonly #fn: Aggregate;
   readonly #call: FunctionCall;
   readonly #shapes: ResultShapes;
-  /** The result of a single point takes its time. */
+  /** True if a bucket with a single point keeps that point's time. */
   readonly #singleKeepsTime: boolean;
 
   constructor(fn: Aggregate, call: FunctionCall, context: NodeContext) {

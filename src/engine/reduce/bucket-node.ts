@@ -1,8 +1,8 @@
 /**
  * Collects points in buckets, for functions that need a whole one.
  *
- * A bucket is a batch, or consecutive points of a group with one time; a stream's bucket goes out when a point with
- * another time arrives, so the last one of a stream stays.
+ * A bucket is a batch, or consecutive points of a group with one time; a stream's bucket is emitted
+ * when a point with another time arrives, so the last one of a stream stays.
  */
 
 import type { Group } from "#model/group.ts";
@@ -28,7 +28,7 @@ import { FunctionInput } from "./function-input.ts";
 /** The values collected for one bucket. `type` and `reduction` are set by the first good point. */
 export class Bucket<R extends Reduction> {
   name: string;
-  /** Of the group. */
+  /** The group's series. */
   series: Series;
   ms: number;
   ns: number;
@@ -36,7 +36,7 @@ export class Bucket<R extends Reduction> {
   reduction: R | undefined;
   /** As in `BatchBegin`. */
   askedMs: number | undefined;
-  /** Good points. */
+  /** Number of valid points. */
   points = 0;
   /** Time of the last good point. */
   lastMs = 0;
@@ -70,7 +70,7 @@ export abstract class BucketNode<R extends Reduction> extends Forwarding {
   readonly #buckets: GroupState<Bucket<R>>;
   /** On a stream a bucket is open between messages; its points are kept so that it can be saved. */
   readonly #keepsPoints: boolean;
-  /** Batches come one after the other and leave nothing behind: all groups have this one. */
+  /** Batches are processed one at a time and leave no state, so all groups share this bucket. */
   readonly #forBatches = new Bucket<R>("", NO_SERIES, 0, 0);
   #current: Bucket<R> | undefined;
 
@@ -99,7 +99,7 @@ export abstract class BucketNode<R extends Reduction> extends Forwarding {
       bucket = new Bucket(name, groupSeries(group, name), timeMs, timeNs);
       this.#buckets.set(group, bucket);
     } else if (bucket.ms !== timeMs || bucket.ns !== timeNs) {
-      // Only a batch can be empty: on a stream, points without the field are as if they had not come.
+      // Only a batch can be empty. On a stream, points without the field are ignored.
       if (bucket.type !== undefined) this.emit(group, bucket);
       bucket.restart(timeMs, timeNs);
     }
@@ -129,7 +129,7 @@ export abstract class BucketNode<R extends Reduction> extends Forwarding {
     bucket.restart(0, 0);
   }
 
-  /** Points of windows go out again and again: one call per batch is half the cost of three per point. */
+  /** Sliding windows emit their points repeatedly, and one call per batch halves the cost. */
   batch(group: Group, begin: BatchBegin, points: PointRing): void {
     this.beginBatch(group, begin);
     const bucket = this.#forBatches;
@@ -137,7 +137,7 @@ export abstract class BucketNode<R extends Reduction> extends Forwarding {
     this.endBatch(group);
   }
 
-  /** A stream's last bucket is still open. */
+  /** Not forwarded on a stream, where the last bucket is still open. */
   answered(ms: number, ns: number): void {
     if (!this.#keepsPoints) this.out.answered?.(ms, ns);
   }
@@ -146,7 +146,7 @@ export abstract class BucketNode<R extends Reduction> extends Forwarding {
     if (this.#buckets.delete(group)) this.out.deleteGroup(group);
   }
 
-  /** The group counts as one that the node works on. */
+  /** Counts the group in `working_cardinality`. */
   protected sawBatch(group: Group): void {
     if (this.#buckets.get(group) === undefined) this.#buckets.set(group, this.#forBatches);
   }

@@ -1,4 +1,7 @@
-/** Reads a script's call of an InfluxQL function: its field and arguments, and the name and time of its results. */
+/**
+ * Reads a script's call of an InfluxQL function: its field and arguments, and the name and time of
+ * its results.
+ */
 
 import type { NodeDefinition, TickValue } from "#tick/environment.ts";
 import { argument, Calls } from "../calls.ts";

@@ -1,8 +1,8 @@
 /**
- * Reads the field that an InfluxQL function works on, and refuses values that it cannot use.
+ * Reads the field that an InfluxQL function works on, and rejects values that it cannot use.
  *
- * The first value of a bucket decides its type. Points of another type, or without the field, are errors of their own
- * and skipped.
+ * The first value of a bucket decides its type. Points of another type, or without the field, are
+ * errors of their own and skipped.
  */
 
 import type { Point } from "#model/point.ts";
@@ -36,7 +36,10 @@ export class FunctionInput {
     this.#reader = new FieldReader(field);
   }
 
-  /** The value, or `undefined` when `read` would skip the point. `expected`: the type of the values before. */
+  /**
+   * The value, or `undefined` when `read` would skip the point. `expected`: the type of the values
+   * before.
+   */
   find(point: Point, expected: FieldType | undefined): FieldValue | undefined {
     const held = this.#reader.read(point);
     const { type } = this.#reader;

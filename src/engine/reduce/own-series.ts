@@ -1,5 +1,6 @@
 /**
- * Series of results that keep the tags of the point they come from: they have the name of its bucket, and no database.
+ * Creates the series of results that keep their source point's tags. They have the bucket's name
+ * and no database.
  */
 
 import { makeSeries, Series } from "#model/series.ts";
@@ -13,7 +14,7 @@ export class OwnSeries {
     this.#known = new SeriesMemo(slot);
   }
 
-  /** Tags of `group` that the point lacks are there, empty. */
+  /** Tags of `group` that the point lacks are added with empty values. */
   of(series: Series, name: string, group?: Series): Series {
     const isWhole = group?.tagKeys.every((key) => series.tagKeys.includes(key)) ?? true;
     if (isWhole && series.db === "" && series.rp === "" && series.name === name) return series;

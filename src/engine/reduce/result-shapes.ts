@@ -1,10 +1,13 @@
-/** Shapes of results: one field with the name that the script gives it, of whatever type the function gives. */
+/**
+ * Shapes of results: one field with the name that the script gives it, of whatever type the
+ * function gives.
+ */
 
 import { type FieldType, internShape, type Shape } from "#model/shape.ts";
 
 export class ResultShapes {
   readonly #name: string;
-  /** The last one: a node's results are nearly always of one type. */
+  /** Caches the last type, which rarely changes. */
   #type: FieldType | undefined = undefined;
   #shape: Shape | undefined = undefined;
 

@@ -1,4 +1,7 @@
-/** Sums up the points of a window as they come, for functions whose result depends on sum and number alone. */
+/**
+ * Sums up the points of a window as they come, for functions whose result depends on sum and number
+ * alone.
+ */
 
 import { add, type Int64 } from "#lib/int64.ts";
 import type { Point } from "#model/point.ts";

@@ -1,4 +1,6 @@
-/** Sends a value per point, from a function that remembers the points before; a batch begins anew. */
+/**
+ * Sends a value per point, from a function that remembers the points before; a batch starts over.
+ */
 
 import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";

@@ -1,8 +1,9 @@
 /**
- * A pipeline in Graphviz form. Texts are exactly the original's.
+ * A pipeline in Graphviz form. Texts are exactly upstream's.
  *
- * Three forms: edges only (for tasks that do not run), and two with numbers for running ones: `attributes`
- * (machine-readable) and `labels` (for drawing). The batch source is left out of the edges.
+ * Three forms: edges only (for tasks that do not run), and two with numbers for running ones:
+ * `attributes` (machine-readable) and `labels` (for drawing). The batch source is left out of the
+ * edges.
  */
 
 import { formatGoDuration } from "#lib/duration.ts";
@@ -63,8 +64,8 @@ function edgeLine(edge: Edge, labels: boolean): string {
 const AVERAGE = "avg_exec_time_ns";
 
 /**
- * The counters that graphs of the original have; those of our own stand in the statistics alone. Messages are shown on the
- * edges.
+ * The counters that upstream shows in its graphs. Our additional counters appear only in the
+ * statistics.
  */
 const SHOWN: ReadonlySet<string> = new Set([
   AVERAGE,

@@ -1,14 +1,12 @@
 /**
- * Finds the tasks that want a point: an index by database, retention policy and measurement.
+ * Routes points to tasks by database, retention policy and measurement.
  *
- * The route of a measurement is looked up once and remembered with it; it is valid until a task starts or
- * stops. All series of one measurement share one route, so a thousand tasks cost a thousand entries per
- * measurement, not per series.
+ * A measurement's route is cached until a task starts or stops, and all its series share it.
  *
- * Points come in runs. A run is dealt out by route, and each task takes its part at once, so that a task's code
- * and data stay in the processor's caches: with a hundred tasks this halves the cost of a point. Each task
- * sees its points in order; between tasks there is no order, as in the original. Tasks that begin with a condition on tags
- * get only the points of their series (tag-index.ts).
+ * Points arrive in runs. A run is split by route, and each task processes its share in one call,
+ * which keeps its code and data in the CPU caches and halves the cost with 100 tasks. Each task
+ * sees its points in order, but as in upstream there is no order between tasks. Tasks that start
+ * with a tag condition get only the matching series (tag-index.ts).
  */
 
 import type { Dbrp } from "#model/dbrp.ts";
@@ -28,16 +26,21 @@ export interface ForkTarget {
   /** The fields of a measurement that the task looks at. */
   fieldsOf(measurement: string): FieldNeeds;
   push(point: Point): void;
-  /** Takes the first `count` points, in order; the list may be overwritten. Absent: `push` for each. */
+  /**
+   * Takes the first `count` points, in order; the list may be overwritten. Absent: `push` for each.
+   */
   pushRun?(points: Point[], count: number): void;
   /** True when `pushRun` leaves the list as it is: then all such targets see the same one. */
   readonly keepsRuns?: boolean;
-  /** Points for which this does not hold may stay away. Only of targets with one route (`hasOneRoute`). */
+  /** Points that fail this condition may be skipped. Applies only to targets with `hasOneRoute`. */
   readonly condition?: TagCondition | undefined;
-  /** It has a condition, and its nodes also wait for the time that other points bring: from `nextTime` on, ms. */
+  /** True if the target also needs the timestamps of skipped points, from `nextTime` on. */
   readonly waitsForTime?: boolean;
   nextTime?(): number;
-  /** Gets the place where all points are counted, those that stayed away included; `undefined` when no more points come. */
+  /**
+   * Receives the counter of all points, including skipped ones, or `undefined` when the target is
+   * removed.
+   */
   follow?(tally: PointTally | undefined): void;
 }
 
@@ -53,15 +56,15 @@ interface Route {
   readonly version: number;
   readonly targets: readonly ForkTarget[];
   /**
-   * One lane for all targets that this route alone feeds, and the lanes of those that others feed too: these
-   * must see the points of all in order.
+   * One lane for all targets that only this route feeds, plus one for each target with several
+   * routes, which must see all its points in order.
    */
   readonly lanes: readonly Lane[];
-  /** Targets that get some of the points only. */
+  /** The index of targets that have a tag condition. */
   readonly tagged: TagIndex | undefined;
   /** Nothing, everything, or the fields that some task looks at. */
   readonly wants: boolean | readonly string[];
-  /** The same where the others can be asked for while the points are pushed (`DEFER_OTHERS`). */
+  /** Like `wants`, for readers that can parse other fields on demand (`DEFER_OTHERS`). */
   readonly wantsFirst: boolean | readonly string[];
 }
 
@@ -76,7 +79,7 @@ export class Fork {
   readonly #memo = new OwnedMemo<Route>(this.#slot, this);
   /** Lanes of targets that several routes feed. */
   #mixed = new Map<ForkTarget, Lane>();
-  /** Lanes that got points of the run at hand. */
+  /** Lanes that got points of the run being processed. */
   readonly #busy: Lane[] = [];
   readonly #busyTagged: TagLane[] = [];
   readonly #scratch: Point[] = [];
@@ -109,7 +112,10 @@ export class Fork {
     this.#forgetRoutes();
   }
 
-  /** Other routes stay good unless somebody looks at fields that nobody did before: tasks may come by the thousand. */
+  /**
+   * Keeps the cached routes unless the target needs new fields, because thousands of tasks may
+   * start immediately.
+   */
   #addTagged(target: ForkTarget, condition: TagCondition): void {
     const key = routeKey(target);
     let index = this.#tagged.get(key);
@@ -132,7 +138,10 @@ export class Fork {
     this.#forgetRoutes();
   }
 
-  /** Gives the point to every task that wants it; those without a condition on tags in the order in which they were started. */
+  /**
+   * Gives the point to every task that wants it; those without a condition on tags in the order in
+   * which they were started.
+   */
   push(point: Point): void {
     const { targets, tagged } = this.#routeOf(point.series);
     for (let i = 0; i < targets.length; i++) targets[i]?.push(point);
@@ -190,12 +199,18 @@ export class Fork {
     }
   }
 
-  /** The fields of a series that tasks read: none, all or these. The array stays the same object while the answer does. */
+  /**
+   * The fields of a series that tasks read: none, all or these. The array stays the same object
+   * while the result does.
+   */
   wants(series: Series): boolean | readonly string[] {
     return this.#routeOf(series).wants;
   }
 
-  /** The same of points whose other fields `PointRun` can get later; then `DEFER_OTHERS` may be among the names. */
+  /**
+   * Like `wants`, for points whose other fields `PointRun` can parse later. The names may include
+   * `DEFER_OTHERS`.
+   */
   wantsFirst(series: Series): boolean | readonly string[] {
     return this.#routeOf(series).wantsFirst;
   }
@@ -272,8 +287,8 @@ export class Fork {
 
   #targetsOf(db: string, rp: string, measurement: string): readonly ForkTarget[] {
     const targets: ForkTarget[] = [];
-    // Most measurements are of few tasks, and a thousand tasks may each have their own. Beside tasks that want all
-    // measurements the order of starting decides, and only the list of all has it.
+    // Use the index by measurement if possible. If some tasks want all measurements, scan the full
+    // list, because only it has the start order.
     const candidates = this.#wanting.has("") ? this.#targets : this.#wanting.get(measurement);
     for (const target of candidates ?? []) {
       if (!target.dbrps.some((dbrp) => dbrp.db === db && dbrp.rp === rp)) continue;
@@ -295,7 +310,7 @@ function keyOf(db: string, rp: string, measurement: string): string {
   return `${db}\0${rp}\0${measurement}`;
 }
 
-/** Of a target with one route. */
+/** The target must have a single route. */
 function routeKey({ dbrps, measurements }: ForkTarget): string {
   const [only] = dbrps;
   const [measurement = ""] = measurements;

@@ -1,10 +1,13 @@
-/** Finds the reason why a running task gets no points: they come to another database, or there are none. */
+/**
+ * Finds the reason why a running task gets no points: they come to another database, or there are
+ * none.
+ */
 
 import { nearestName } from "#lib/did-you-mean.ts";
 import { type Dbrp, formatDbrp } from "#model/dbrp.ts";
 import type { IngressCount, TaskWork } from "../ports.ts";
 
-/** Where points of each measurement come to. */
+/** The databases and retention policies that receive each measurement. */
 export type Arrivals = ReadonlyMap<string, readonly Dbrp[]>;
 
 export function arrivalsOf(ingress: readonly IngressCount[]): Arrivals {
@@ -19,7 +22,10 @@ export function arrivalsOf(ingress: readonly IngressCount[]): Arrivals {
 
 type Waiting = Pick<TaskWork, "measurements" | "dbrps" | "received">;
 
-/** `points of "cpu" come to …, and the task reads …`; "" for a task that gets some, or could. */
+/**
+ * Explains that the task's measurement is written to a different database or retention policy.
+ * Returns "" otherwise.
+ */
 export function comeElsewhere({ measurements, dbrps, received }: Waiting, arrivals: Arrivals) {
   if (received > 0) return "";
   const own = new Set(dbrps.map(formatDbrp));
@@ -37,7 +43,7 @@ export function comeElsewhere({ measurements, dbrps, received }: Waiting, arriva
 const NAMELESS =
   'Their sender names no retention policy: set default-retention-policy = "autogen" in the configuration';
 
-/** The same, also where no such points have come at all. */
+/** Like `diagnoseWrongDbrp`, but also reports a measurement that has not been written at all. */
 export function waitsInVain(work: Waiting, arrivals: Arrivals): string {
   const elsewhere = comeElsewhere(work, arrivals);
   if (elsewhere !== "" || work.received > 0) return elsewhere;

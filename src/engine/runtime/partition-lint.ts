@@ -1,9 +1,9 @@
 /**
- * Finds the nodes of a task that do not fit a source that members divide, and explains the reasons to the task's author.
+ * Warns about nodes that do not work well with a source that is partitioned among members.
  *
- * Each member sees only the points of its partitions. A member that takes a partition over reads some of its past again, and goes
- * on from there. So a node with memory must group by tags that keep a group in one partition, remember no longer than the past
- * that can be read again, and give the same results wherever reading begins.
+ * Each member sees only its own partitions, and rereads some history when it takes one over. A
+ * stateful node must therefore group by the partitioning tags, depend only on that much history,
+ * and give the same results wherever reading starts.
  */
 
 import type { NodeDefinition, TickValue } from "#tick/environment.ts";
@@ -42,7 +42,10 @@ export function dividedAdvice(
   tags: readonly string[],
 ): readonly string[] {
   const grouped = new Map<NodeDefinition, Dimensions>();
-  /** Nodes whose groups span partitions, and the nodes below them: only the first one of a chain gets advice. */
+  /**
+   * Nodes whose groups span partitions, and the nodes below them: only the first one of a chain
+   * gets advice.
+   */
   const spanning = new Set<NodeDefinition>();
   const advice: string[] = [];
   for (const node of nodes) {
@@ -74,7 +77,10 @@ const AFTER = "after another member has taken over";
 const ENDLESS = `remembers without end, and begins anew ${AFTER}`;
 const COUNTS = `counts points, and begins elsewhere ${AFTER}`;
 
-/** The reason why reading some of the past again does not restore the node's state; `undefined` when it does. */
+/**
+ * The reason why reading some of the past again does not restore the node's state; `undefined` when
+ * it does.
+ */
 function endlessOf({ type, args, calls: made }: NodeDefinition): string | undefined {
   const calls = new Calls(made);
   switch (type.method) {

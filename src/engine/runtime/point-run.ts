@@ -1,4 +1,7 @@
-/** The points that are being pushed into the tasks, and whom to ask for fields that were left out when they were read. */
+/**
+ * Tracks the points that are being pushed into the tasks, so that their deferred fields can be
+ * parsed on demand.
+ */
 
 import type { PointCursor } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
@@ -7,7 +10,10 @@ export class PointRun {
   #cursor: PointCursor | undefined;
   #first = 0;
 
-  /** Those of the cursor from this place on come next; without a cursor, points that have all their fields. */
+  /**
+   * Starts a run at index `first` of the cursor. Without a cursor, the points have all their
+   * fields.
+   */
   begin(cursor: PointCursor | undefined, first: number): void {
     this.#cursor = cursor?.whole === undefined ? undefined : cursor;
     this.#first = first;
@@ -17,7 +23,8 @@ export class PointRun {
   whole(point: Point): Point {
     const cursor = this.#cursor;
     if (cursor === undefined) return point;
-    // One that goes alone has no seat; nor has one that a node made, which is not in the list.
+    // A point pushed alone has no `runIndex`. Neither has a point created by a node, which is not
+    // in the list.
     const index = this.#first + Math.max(0, point.runIndex);
     return cursor.points[index] === point ? (cursor.whole?.(index) ?? point) : point;
   }

@@ -1,9 +1,10 @@
 /**
  * Finds the fields that a task reads, by walking its nodes from the ends to the source.
  *
- * Most tasks read one or two fields of ten. Fields that no task reads are checked but not converted when a line is parsed, which
- * saves a large part of the cost of a point. A node that shows whole points to the outside (events, endpoints, logs) needs all
- * fields; so does every node that does not say otherwise. An alert shows few of the points that it judges: where it gets the very
+ * Most tasks read one or two fields of ten. Fields that no task reads are checked but not converted
+ * when a line is parsed, which saves a large part of the cost of a point. A node that shows whole
+ * points to the outside (events, endpoints, logs) needs all fields; so does every node that does
+ * not say otherwise. An alert shows few of the points that it evaluates: where it gets the very
  * points that were read, it asks for their other fields when it raises an event.
  */
 
@@ -21,7 +22,7 @@ import { SharedValues } from "../shared-values.ts";
 export type FieldNeeds = "all" | ReadonlySet<string>;
 
 export const NO_FIELDS: FieldNeeds = new Set<string>();
-/** Of a node that asks its context for the whole point when it needs it. */
+/** The needs of a node that fetches the remaining fields on demand with `NodeContext.whole`. */
 export const ALL_LATER: FieldNeeds = new Set([DEFER_OTHERS]);
 
 /** The fields that one `from` directly below the source needs. */
@@ -44,7 +45,7 @@ function isWithin(names: Iterable<string>, all: ReadonlySet<string>): boolean {
   return true;
 }
 
-/** The needs, and what the expressions refer to. */
+/** Adds the fields that the expressions refer to. */
 export function withReferences(
   below: FieldNeeds,
   expressions: readonly (Expression | undefined)[],
@@ -78,7 +79,7 @@ export function sourceNeeds(
   return found;
 }
 
-/** The same where nobody can ask later. */
+/** Turns deferred needs into "all", for points whose fields cannot be parsed later. */
 export function atOnce(needs: FieldNeeds): FieldNeeds {
   return needs !== "all" && needs.has(DEFER_OTHERS) ? "all" : needs;
 }

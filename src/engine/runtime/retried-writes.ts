@@ -1,9 +1,10 @@
 /**
- * Lines of writes that were answered with an error after their points were processed: the alerts they raised are sent, but not
- * safe yet.
+ * Deduplicates retries of writes that failed after their points were processed, because the
+ * resulting alerts could not be stored.
  *
- * Senders repeat such a write, alone or together with newer lines. The points must not count twice, and nobody must be notified
- * twice: known lines are left out, and the answer is that of their alerts. Senders of other protocols repeat a message unchanged.
+ * Clients retry such a write, possibly together with newer lines. Known lines are removed, so
+ * points are not counted twice and no notification is duplicated. The retry succeeds once the
+ * alerts are durable. Clients of other protocols resend the whole message unchanged.
  */
 
 import { UNSAFE_LINES_LENGTH_MAX } from "../limits.ts";
@@ -14,7 +15,7 @@ export class UnsafeLines {
   readonly #lines = new Set<string>();
   #length = 0;
 
-  /** The write without what was processed; the same object when it has none. */
+  /** Removes the lines that were already processed. Returns the same object if there are none. */
   without<T extends SentChunk | WriteChunk>(chunk: T): SentChunk | WriteChunk {
     if (this.#lines.size === 0 || isRead(chunk)) return chunk;
     if ("open" in chunk) return this.#lines.has(messageKeyOf(chunk)) ? unwanted(chunk) : chunk;
@@ -24,7 +25,7 @@ export class UnsafeLines {
     return { ...chunk, body: Buffer.from(fresh.join("\n"), "latin1") };
   }
 
-  /** The write was answered with an error. */
+  /** Remembers the lines of a failed write. */
   add(chunk: SentChunk | WriteChunk): void {
     if (isRead(chunk)) return;
     for (const key of keysOf(chunk)) {
@@ -38,7 +39,7 @@ export class UnsafeLines {
     }
   }
 
-  /** The write was repeated, and its alerts are safe. */
+  /** Call when a retry has succeeded. */
   forget(chunk: SentChunk | WriteChunk): void {
     for (const key of keysOf(chunk)) this.#delete(key);
   }
@@ -48,13 +49,16 @@ export class UnsafeLines {
   }
 }
 
-/** True for points that a member reads from a source itself, and for messages that their sender does not repeat. */
+/**
+ * True for points that a member reads from a source itself, and for messages that their sender does
+ * not repeat.
+ */
 function isRead(chunk: SentChunk | WriteChunk): boolean {
   if (chunk.part !== undefined) return true;
   return "open" in chunk ? chunk.mark === undefined : chunk.times !== undefined;
 }
 
-/** The same points, which are counted and go to no task. */
+/** Returns a chunk whose points are counted but not sent to any task. */
 function unwanted(chunk: SentChunk): SentChunk {
   return { ...chunk, open: (reading) => chunk.open({ ...reading, wants: () => false }) };
 }
@@ -64,7 +68,7 @@ function keysOf(chunk: SentChunk | WriteChunk): readonly string[] {
   return linesOf(chunk).map((line) => keyOf(chunk, line));
 }
 
-/** No line has a precision like this. */
+/** The empty precision keeps this key distinct from those of lines. */
 function messageKeyOf({ db, rp, mark }: SentChunk): string {
   return `${db}\0${rp}\0\0${mark?.()}`;
 }
@@ -73,7 +77,7 @@ function keyOf({ db, rp, precision }: WriteChunk, line: string): string {
   return `${db}\0${rp}\0${precision}\0${line}`;
 }
 
-/** Byte for byte. Texts between quotes may hold line feeds. */
+/** Splits the body into lines without decoding it. Quoted strings may contain newlines. */
 function linesOf({ body }: WriteChunk): readonly string[] {
   const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString("latin1");
   const lines: string[] = [];

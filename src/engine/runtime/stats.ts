@@ -1,5 +1,5 @@
 /**
- * The statistics of a running task, under the original's names.
+ * The statistics of a running task, under upstream's names.
  * Every node has five counters; kinds add
  * their own. Throughput is points per second that entered the task, over the time since it was last
  * asked for (at least one second).
@@ -37,7 +37,9 @@ export function nodeErrorsOf(task: Task): readonly NodeErrors[] {
   );
 }
 
-/** The number of messages (points or batches) that one edge between two nodes of a task has carried. */
+/**
+ * The number of messages (points or batches) that one edge between two nodes of a task has carried.
+ */
 export interface EdgeCount {
   readonly task: string;
   readonly parent: string;

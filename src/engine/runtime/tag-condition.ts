@@ -1,9 +1,11 @@
 /**
- * Reads from a task's first condition the tags that a series must have, so that the task gets only points that may pass.
+ * Reads from a task's first condition the tags that a series must have, so that the task gets only
+ * points that may pass.
  *
- * Of thousands of tasks on one stream most ask for a host of their own: `"host" == 'a' AND "usage" > 90.0`. A point of another
- * host fails there without an error, and changes nothing but counters; so tag-index.ts finds such tasks by the tags, and the
- * others are not asked. Only comparisons at the front of the condition are used, before anything that might fail.
+ * Of thousands of tasks on one stream most ask for a host of their own: `"host" == 'a' AND "usage"
+ * > 90.0`. A point of another host fails there without an error, and changes nothing but counters;
+ * so tag-index.ts finds such tasks by the tags, and the others are not asked. Only comparisons at
+ * the front of the condition are used, before anything that might fail.
  */
 
 import type { NodeDefinition } from "#tick/environment.ts";
@@ -14,11 +16,14 @@ import { argument, Calls } from "../calls.ts";
 import { readDimensions } from "../groups/grouping.ts";
 
 export interface TagCondition {
-  /** Tags in ascending order; … */
+  /** Tag keys in ascending order. */
   readonly tags: readonly string[];
-  /** … and the value that each must have. */
+  /** The required value for each of `tags`. */
   readonly values: readonly string[];
-  /** Fields that are compared with numbers before the last of these tags: without one the point is an error. */
+  /**
+   * Fields that the condition compares with numbers before its last tag. A point that lacks one
+   * causes an error.
+   */
   readonly numbers: readonly string[];
 }
 
@@ -35,7 +40,8 @@ export function tagConditionOf(expressions: readonly Expression[]): TagCondition
       continue;
     }
     const { tag, value } = compared;
-    // A second value for the same tag is left out: points with the first one reach the task, and fail its condition there.
+    // A second value for the same tag is left out: points with the first one reach the task, and
+    // fail its condition there.
     if (!tags.has(tag)) tags.set(tag, value);
     before = numbers.length;
   }
@@ -48,15 +54,18 @@ export function tagConditionOf(expressions: readonly Expression[]): TagCondition
   };
 }
 
-/** Where a task decides by tags, and which nodes see no other points. */
+/** A task's tag condition, and where in the pipeline it applies. */
 export interface TaskCondition extends TagCondition {
-  /** True when the points that fail are counted behind `from` nodes, too: a `where` node decides. */
+  /**
+   * True if the condition is in a `where` node, so skipped points also count on the edge after
+   * `from`.
+   */
   readonly isBehindFrom: boolean;
 }
 
 /**
- * The condition of a whole stream task: that of every `from` below its source. `undefined` when points that fail it matter
- * to somebody: a node that watches the edges before it, or time that passes in groups of other series.
+ * Returns the tag condition that all `from` branches of a stream task share. Returns `undefined` if
+ * there is none, or if a `stats` node counts the points before the condition.
  */
 export function taskConditionOf(
   nodes: readonly NodeDefinition[],
@@ -74,7 +83,10 @@ export function taskConditionOf(
   return found;
 }
 
-/** True when every group that a `from` makes has one value of these tags: others' groups are no concern of the task's. */
+/**
+ * True if `from` groups by all tags of the condition, so that skipped series cannot affect the
+ * task's groups.
+ */
 export function groupsByTags(from: NodeDefinition, { tags }: TagCondition): boolean {
   const dimensions = readDimensions(new Calls(from.calls).last("groupBy") ?? []);
   return dimensions === "*" || tags.every((tag) => dimensions.includes(tag));
@@ -91,7 +103,8 @@ function branchCondition(
   isWatching: (node: NodeDefinition) => boolean,
 ): TaskCondition | undefined {
   const calls = new Calls(from.calls);
-  // Names that do not fit are looked at before the condition.
+  // Database and retention policy are checked before the condition, so such a branch is not
+  // indexed.
   if (from.type.method !== "from" || calls.string("database") || calls.string("retentionPolicy")) {
     return undefined;
   }
@@ -124,7 +137,10 @@ function conjunctsOf(node: Expression): readonly Expression[] {
   return [...conjunctsOf(node.left), ...conjunctsOf(node.right)];
 }
 
-/** A tag with its value, the name of a field that is compared with a number, or `undefined` for all else. */
+/**
+ * A tag with its value, the name of a field that is compared with a number, or `undefined` for all
+ * else.
+ */
 function comparisonOf(
   node: Expression,
 ): { readonly tag: string; readonly value: string } | string | undefined {

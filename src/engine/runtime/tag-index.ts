@@ -1,10 +1,10 @@
 /**
- * The tasks of one measurement that choose their points by tags, found by the tags of a point's series.
+ * Indexes the tasks of one measurement by their tag conditions.
  *
- * Tasks that ask for the same tags and values share a lane; the lane of a series is looked up once and remembered by the series'
- * place. So a point costs only the tasks that get it, however many others there are. Points that a task does not get still count
- * as received: `points` counts all of them, and each task subtracts those that it got. A point that the conditions cannot judge
- * (a tag or number is missing, a field is named like a tag) goes to all, since each of them counts an error.
+ * Tasks that require the same tags and values share a lane, which is cached per series. The cost of
+ * a point therefore depends only on the tasks that match. Skipped points still count as received,
+ * through `points`. A point that would make the conditions fail, such as one with a missing tag,
+ * goes to all tasks, because each must count the error.
  */
 
 import type { Point } from "#model/point.ts";
@@ -33,10 +33,10 @@ const NO_HOME: SeriesOwner = { slots: [] };
 export class TagIndex implements PointTally {
   readonly measurement: string;
   points = 0;
-  /** By tags and numbers: conditions of one form. */
+  /** Keyed by the tag keys and numeric fields of the condition. */
   readonly #forms = new Map<string, TagForm>();
   #list: readonly TagForm[] = [];
-  /** Of all targets together; grows only, until the last one leaves. */
+  /** The union of the fields that the targets need. It never shrinks. */
   #needs: FieldNeeds = NO_FIELDS;
   readonly #timed = new TimedLanes();
 
@@ -48,7 +48,7 @@ export class TagIndex implements PointTally {
     return this.#list.length === 0;
   }
 
-  /** The fields that they look at, and some that others did. */
+  /** May include fields that only removed targets needed. */
   get needs(): FieldNeeds {
     return this.#needs;
   }
@@ -77,7 +77,7 @@ export class TagIndex implements PointTally {
     this.#list = [...this.#forms.values()];
   }
 
-  /** Puts a point into the lanes of those that want it; lanes that had none before go to `busy`. */
+  /** Adds a point to the matching lanes. Lanes that were empty are appended to `busy`. */
   deal(point: Point, busy: TagLane[]): void {
     this.points++;
     const forms = this.#list;
@@ -116,15 +116,16 @@ class TagForm {
   readonly #isTimed: boolean;
   readonly #lanes = new Map<string, TagLane>();
   /**
-   * Lanes of the series of `#home` by place, good where `#rounds` has the number of `#found`, or of `#missed` for those that
-   * nobody wants: of these alone a new lane may change something.
+   * Caches the lane for each series of `#home`, by series index. An entry is valid if its
+   * generation in `#rounds` equals `#found`, or `#missed` for a series without a lane. Adding a
+   * lane invalidates only the latter.
    */
   #home: SeriesOwner = NO_HOME;
   #places: (TagLane | undefined)[] = [];
   #rounds: number[] = [];
   #found = 1;
   #missed = 2;
-  /** The fields and tags of the last point, and whether conditions can judge such points. */
+  /** The fields and tags of the last point, and whether conditions can evaluate such points. */
   #shape: Shape | undefined;
   #tagKeys: readonly string[] = [];
   #isPlain = false;
@@ -151,7 +152,7 @@ class TagForm {
     return lane;
   }
 
-  /** True when nobody is left. */
+  /** Returns true if no targets are left. */
   remove(target: ForkTarget, values: readonly string[]): boolean {
     const key = keyOf(values);
     const lane = this.#lanes.get(key);

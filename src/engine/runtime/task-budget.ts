@@ -1,9 +1,9 @@
 /**
- * Limits the memory of one task: groups, and points held back, counted over all its nodes.
+ * Limits the memory of one task: groups, and points buffered, counted over all its nodes.
  *
- * A script that groups by a tag with endless values, or joins with a stream that fell silent, grows until the process dies and
- * takes all other tasks with it. With a limit only this task dies, and its error names the limit. Counting costs an addition per
- * group or held point; 0 means no limit.
+ * A script that groups by a tag with endless values, or joins with a stream that fell silent, grows
+ * until the process dies and takes all other tasks with it. With a limit only this task dies, and
+ * its error names the limit. Counting costs an addition per group or held point; 0 means no limit.
  */
 
 import type { GroupBudget } from "../groups/group-table.ts";
@@ -11,13 +11,15 @@ import type { GroupBudget } from "../groups/group-table.ts";
 export interface TaskLimits {
   /** Groups of all nodes together; 0 = no limit. */
   readonly groupsMax: number;
-  /** Points in windows, joins, unions, combinations and regrouped batches together; 0 = no limit. */
+  /**
+   * Points in windows, joins, unions, combinations and regrouped batches together; 0 = no limit.
+   */
   readonly bufferedPointsMax: number;
 }
 
 export const NO_LIMITS: TaskLimits = { groupsMax: 0, bufferedPointsMax: 0 };
 
-/** Counts points that a node holds back. */
+/** Counts points that a node buffers. */
 export interface HeldPoints {
   /** Throws `Error` when the task holds too many. */
   add(points: number): void;
@@ -39,7 +41,7 @@ export class TaskBudget implements GroupBudget {
     return this.#groups;
   }
 
-  /** Points held back now. */
+  /** Points buffered now. */
   get points(): number {
     return this.#points;
   }

@@ -1,9 +1,10 @@
 /**
  * The tasks that run in one engine, and the fork in front of them.
  *
- * Starting reads the script with the environment given, builds the pipeline and joins it to the fork. A task
- * that dies leaves the fork at once; points in flight skip it. Points that `kapacitorLoopback` puts back
- * wait in a bounded queue until the point in hand has run through all tasks, so no node is entered twice.
+ * Starting reads the script with the environment given, builds the pipeline and joins it to the
+ * fork. A task that dies leaves the fork immediately; points in flight skip it. Points that
+ * `kapacitorLoopback` puts back wait in a bounded queue until the point being processed has run
+ * through all tasks, so no node is entered twice.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -33,7 +34,9 @@ export interface TaskMasterOptions {
   readonly specs: ReadonlyMap<string, AnyNodeSpec>;
   /** Prefix of anonymous topics: `main`, or the ID of a replay. */
   readonly name: string;
-  /** True when batches are handed in with `Task.pushBatch`, as replays do; queries are not run then. */
+  /**
+   * True when batches are handed in with `Task.pushBatch`, as replays do; queries are not run then.
+   */
   readonly takesBatches?: boolean;
   /** The limits of one task's memory; none when absent. */
   readonly limits?: TaskLimits;
@@ -46,15 +49,18 @@ export interface TaskMasterOptions {
   };
   /** The interval at which the states of tasks are saved, ms; 0 or absent = only when they stop. */
   readonly snapshotIntervalMs?: number;
-  /** Databases fed by a source that members divide. After a start, their past is read again instead of saved states. */
+  /**
+   * Databases fed by a partitioned source. After a restart, their tasks reread history instead of
+   * loading a snapshot.
+   */
   readonly divided?: readonly Dbrp[];
 }
 
 /** Calls by which the task master informs the engine. */
 export interface TaskMasterEvents {
-  /** The first point waits to be put back. */
+  /** Called when the loopback queue becomes non-empty. */
   wake(): void;
-  /** So many groups were idle and are forgotten. */
+  /** Called with the number of groups that expired. */
   expired(groups: number): void;
 }
 
@@ -74,7 +80,10 @@ export class TaskMaster {
   readonly #stopping = new Map<string, Promise<unknown>>();
   readonly #events: TaskMasterEvents;
   readonly #keeper: SnapshotKeeper;
-  /** The services and settings of every task: one object, since there may be a hundred thousand tasks. */
+  /**
+   * The services and settings of every task: one object, since there may be a hundred thousand
+   * tasks.
+   */
   readonly #around: TaskSurroundings;
   #loopback: Point[] = [];
 
@@ -148,7 +157,9 @@ export class TaskMaster {
     }
   }
 
-  /** Drains and stops; unknown tasks are fine. The task is gone at once, also while it drains. */
+  /**
+   * Drains and stops; unknown tasks are fine. The task is gone immediately, also while it drains.
+   */
   async stop(id: string): Promise<void> {
     const task = this.#tasks.get(id);
     if (task === undefined) {
@@ -169,7 +180,10 @@ export class TaskMaster {
     await Promise.all([...ids].map((id) => this.stop(id)));
   }
 
-  /** Stops all tasks so that they go on where they were; those that cannot are drained. */
+  /**
+   * Saves and stops all tasks, so that they can resume later. Tasks that cannot be saved are
+   * drained.
+   */
   async suspendAll(): Promise<void> {
     this.#keeper.close();
     const ending: Promise<unknown>[] = [];
@@ -200,8 +214,9 @@ export class TaskMaster {
   }
 
   /**
-   * Runs `points[from … end − 1]` through all tasks that want them, task by task. Never throws. Now and then one
-   * of them goes alone, so that it can be timed. `cursor` has read them, where some of their fields were left for later.
+   * Runs `points[from … end − 1]` through all tasks that want them, task by task. Never throws. Now
+   * and then one of them goes alone, so that it can be timed. `cursor` has read them, where some of
+   * their fields were left for later.
    */
   pushRun(points: readonly Point[], from: number, end: number, cursor?: PointCursor): void {
     let first = from;
@@ -228,13 +243,16 @@ export class TaskMaster {
     return this.#loopback.length > 0;
   }
 
-  /** Is the task fed by a source that members divide? */
+  /** True if a partitioned source feeds the task. */
   isDivided({ dbrps }: Pick<TaskDefinition, "dbrps">): boolean {
     const { divided = [] } = this.#options;
     return divided.length > 0 && dbrps.some((one) => divided.some((fed) => isSame(one, fed)));
   }
 
-  /** True when the saved state is useless: the member now reads other parts of the source, or the same points again. */
+  /**
+   * True when the saved state is useless: the member now reads other parts of the source, or the
+   * same points again.
+   */
   #isReadAgain(definition: RunningTask): boolean {
     return this.isDivided(definition) && !this.#started.has(definition.id);
   }
@@ -245,7 +263,7 @@ export class TaskMaster {
     return true;
   }
 
-  /** Once, also where a task dies while it is being stopped. */
+  /** Idempotent, because a task can fail while it is being stopped. */
   #drop(task: Task): void {
     if (this.#tasks.delete(task.id)) this.memories.remove(task);
   }

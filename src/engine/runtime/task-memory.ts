@@ -1,6 +1,6 @@
 /**
- * Computes how much past data a task needs to go on as if it had always run: the spans of its windows, one behind the other, and
- * a little more, in which each group gets a point that sets its level and its last value.
+ * Computes how much history a task needs to rebuild its state: the sum of its chained windows, plus
+ * a margin in which each group gets at least one point.
  */
 
 import type { Dbrp } from "#model/dbrp.ts";
@@ -11,7 +11,7 @@ import type { RunningTask } from "../ports.ts";
 
 export interface TaskMemory {
   readonly ms: number;
-  /** A group may matter that has been silent for less: all times that the nodes name, twice. */
+  /** How long an idle group may still matter: twice the sum of all durations in the script. */
   readonly patienceMs: number;
 }
 
@@ -33,9 +33,12 @@ interface Remembering {
   readonly memory: TaskMemory;
 }
 
-/** The longest memory of the stream tasks that a database feeds, kept as tasks come and go: there may be a hundred thousand. */
+/**
+ * Tracks the longest history needed per database. It is updated incrementally, because there may be
+ * 100,000 tasks.
+ */
 export class TaskMemories {
-  /** Database and retention policy → how many tasks remember so many ms. */
+  /** For each database and retention policy, the number of tasks per history length in ms. */
   readonly #counts = new Map<string, Map<number, number>>();
 
   add(task: Remembering): void {
@@ -46,7 +49,7 @@ export class TaskMemories {
     this.#count(task, -1);
   }
 
-  /** 0: it feeds none. */
+  /** Returns 0 if no task reads the database. */
   longestMs(dbrp: Dbrp): number {
     return Math.max(0, ...(this.#counts.get(keyOf(dbrp))?.keys() ?? []));
   }
@@ -80,7 +83,10 @@ function spanOf({ type, calls }: NodeDefinition): number {
   }
 }
 
-/** Those of alerts say how often somebody is notified, not how long a group matters. */
+/**
+ * Sums a node's durations. Alert nodes are skipped, because their durations only control
+ * notifications.
+ */
 function namedMs({ type, args, calls }: NodeDefinition): number {
   if (type.method === "alert") return 0;
   let ms = 0;

@@ -1,9 +1,9 @@
 /**
- * A running task: its pipeline and its life.
+ * A running task: its pipeline and its lifecycle.
  *
- * `push` runs one point through the whole task. A node that throws ends the task: it takes nothing more, its
- * timers are cancelled, and the cause is logged and reported; other tasks go on. Stopping drains first:
- * nodes that hold messages back for other inputs let them go.
+ * `push` runs one point through the whole task. If a node throws, the task stops and the error is
+ * logged and reported. Other tasks continue. A normal stop first drains the nodes that buffer
+ * messages.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -53,15 +53,18 @@ export interface TaskBatch {
 export interface TaskSurroundings extends PipelineSurroundings {
   /** Takes the task out of the engine; called once, after it has stopped itself. */
   failed(task: Task, error: NodeError): void;
-  /** Called when the task ends well, drained, while its state is still there. */
+  /** Called on a normal stop, after draining and before the state is released. */
   ending(task: Task): void;
-  /** State to go on with, when there is one. */
+  /** Returns the snapshot to resume from, if any. */
   saved(task: RunningTask): TaskSnapshot | undefined;
 }
 
 const sources = new SharedValues<readonly Dbrp[]>(SHARED_VALUES_MAX);
 const NO_VALUES: readonly string[] = [];
-/** A task's own group as often as the run at hand is long; only one run is under way at a time. */
+/**
+ * A scratch array that holds the root group once per point of a run. Only one run is active at a
+ * time.
+ */
 const roots: Group[] = [];
 
 export class Task implements AgingTask, ForkTarget, PipelineOwner {
@@ -77,17 +80,17 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   /** Set when a node has failed. */
   death: NodeError | undefined = undefined;
   readonly #around: TaskSurroundings;
-  /** The group of what enters it, made with the first point. */
+  /** The group of all incoming points, created on first use. */
   #root: Group | undefined = undefined;
   readonly #entry: Receiver;
   readonly #needs: readonly SourceNeeds[];
   /** Points that were pushed into it. */
   #received = 0;
-  /** Counts the points of its measurement, those included that stay away since they fail its condition; … */
+  /** Counts all points of the task's measurement, including those that the tag index skips. */
   #tally: PointTally | undefined = undefined;
-  /** … beside what stays the same while it follows a tally, and what there was before. */
+  /** The constant offset in the computation of `unseen`. */
   #unseenBase = 0;
-  /** Ways to what waits for time that points bring which stay away. */
+  /** The edges that need the timestamps of skipped points. */
   #timed: readonly Receiver[] | undefined = undefined;
   #running = true;
   #drained = false;
@@ -108,7 +111,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     this.#guard(() => this.pipeline.start());
   }
 
-  /** The pipeline with its saved state; without it when that is damaged. */
+  /** Builds the pipeline and restores its snapshot. A corrupt snapshot is ignored. */
   #build(script: ScriptResult, saved: TaskSnapshot | undefined): Pipeline {
     const around = this.#around;
     const pipeline = new Pipeline(this, script.nodes, around);
@@ -155,7 +158,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     return this.#received + this.unseen;
   }
 
-  /** Points that stayed away, since they fail its condition; counted without touching the task for each. */
+  /** Number of points that the tag index skipped, computed without per-point work. */
   get unseen(): number {
     return this.#unseenBase + (this.#tally === undefined ? 0 : this.#tally.points - this.#received);
   }
@@ -167,8 +170,9 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   }
 
   /**
-   * The condition on tags that lets other points stay away. Time that they would bring is only missed by nobody where
-   * streams do not meet and each group has one value of the tags; the same holds for keeping groups alive.
+   * Returns the tag condition by which other points can be skipped. If nodes need the timestamps of
+   * those points, or groups expire, skipping is safe only without joins or unions, and if the task
+   * groups by the condition's tags.
    */
   #tagCondition(nodes: readonly NodeDefinition[]): TaskCondition | undefined {
     const { specs, groupIdleMs } = this.#around;
@@ -185,7 +189,8 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     if (tellsTime || groupIdleMs > 0) {
       if (nodes.some(({ parents }) => parents.length > 1)) return undefined;
       if (!branches.every(({ definition }) => groupsByTags(definition, condition))) {
-        // Without groups, time also passes with points that stay away, but the index knows when that matters.
+        // In an ungrouped task, skipped points also advance time. The index delivers them when a
+        // window is due.
         if (groupIdleMs > 0 || !branches.every(({ definition }) => isUngrouped(definition)))
           return undefined;
         this.#timed = branches.flatMap(({ outEdges }) => outEdges);
@@ -231,7 +236,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     }
   }
 
-  /** The same for several points in order; the list may be overwritten unless `keepsRuns`. */
+  /** Like `push`, for several points. The array may be overwritten unless `keepsRuns` is set. */
   pushRun(points: Point[], count: number): void {
     if (!this.#running || this.#drained) return;
     this.#received += count;
@@ -241,7 +246,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
         sendRun(this.#entry, root, points, count);
         return;
       }
-      // Nodes write the groups that they choose over these.
+      // Nodes overwrite this array with their own groups, so it is refilled for each run.
       for (let i = 0; i < count; i++) roots[i] = root;
       this.#entry.points(roots, points, count);
     } catch (error) {
@@ -261,13 +266,16 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     });
   }
 
-  /** Reports that the batches handed in for a query are its complete answer for this time. Never throws. */
+  /**
+   * Signals that the batches pushed for a query are its complete result for this time. Never
+   * throws.
+   */
   endAnswer(query: number, { ms, ns }: Time): void {
     const feed = this.pipeline.feeds[query];
     if (this.#running) this.#guard(() => feed?.answered?.(ms, ns));
   }
 
-  /** Ends the stream: nodes that hold messages back let them go. The task still answers; nothing may follow. */
+  /** Ends the input and flushes buffered messages. The task can still be inspected. */
   drain(): void {
     if (!this.#running || this.#drained) return;
     this.#drained = true;
@@ -275,7 +283,10 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     this.#guard(() => this.pipeline.drain());
   }
 
-  /** Resolves when nodes have finished their work after `drain`, or `DRAIN_MS_MAX` later; `undefined` when none is left. */
+  /**
+   * Resolves when nodes have finished their work after `drain`, or `DRAIN_MS_MAX` later;
+   * `undefined` when none is left.
+   */
   drained(): Promise<void> | undefined {
     const first = this.pipeline.draining();
     return first === undefined ? undefined : this.#drains(first);
@@ -294,20 +305,23 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   }
 
   /**
-   * Drains and stops. Stopping twice does nothing. `undefined` when everything is done at once; else a promise
-   * for what nodes still have to send, bounded in time.
+   * Drains and stops. Stopping twice does nothing. `undefined` when everything is done immediately;
+   * else a promise for what nodes still have to send, bounded in time.
    */
   stop(): Promise<unknown> | undefined {
     this.drain();
     return this.drained()?.then(() => this.#end()) ?? this.#end();
   }
 
-  /** True while nothing has reached its nodes, and nothing that they wait for: thousands of tasks may be so. */
+  /** True if no point, batch or timer has reached the nodes, so there is no new state to save. */
   get isUntouched(): boolean {
     return this.#received === 0 && this.pipeline.isAtRest;
   }
 
-  /** False when a node or a batch is under way that no snapshot can hold; then only `stop` will do. */
+  /**
+   * False if a batch is in progress or a node cannot be saved. The task must then be drained with
+   * `stop`.
+   */
   get canSuspend(): boolean {
     const { nodes, isInBatch } = this.pipeline;
     return !isInBatch && nodes.every(({ spec }) => spec.mustDrain !== true);
@@ -360,7 +374,10 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     );
   }
 
-  /** Runs now, or when the batch under way has ended; not at all when the task has stopped by then. */
+  /**
+   * Runs now, or when the batch in progress has ended; not at all when the task has stopped by
+   * then.
+   */
   betweenMessages(run: () => void): void {
     this.pipeline.defer(() => {
       if (this.#running && !this.#drained) run();
@@ -410,5 +427,5 @@ export function measurementsOf(nodes: readonly NodeDefinition[]): ReadonlySet<st
   return measurements.size === 1 ? single.of(only, () => measurements) : measurements;
 }
 
-/** Sets of one measurement. */
+/** Interns the sets that contain a single measurement. */
 const single = new SharedValues<ReadonlySet<string>>(SHARED_VALUES_MAX);

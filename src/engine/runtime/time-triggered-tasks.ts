@@ -1,10 +1,9 @@
 /**
- * Tasks found by tags that wait for time, too: a window behind the condition goes out when a point of any series reaches
- * its end.
+ * Delivers timestamps to tag-indexed tasks whose windows close on a point of any series.
  *
- * Such a task says from which time on it cares. It gets its own points one by one, since each may change that, and of all
- * others those that come when it is due: these fail its condition and bring the time. So a thousand windows cost a point
- * nothing until their time has come.
+ * Each such task reports its next deadline. It gets matching points one by one, because each can
+ * change the deadline. It gets a non-matching point only when that point reaches the deadline. So
+ * 1,000 windows add no cost per point until they are due.
  */
 
 import { Heap } from "#lib/heap.ts";
@@ -20,7 +19,7 @@ interface Due {
 export interface TimedLane {
   readonly targets: Set<ForkTarget>;
   readonly isTimed: boolean;
-  /** Earlier ones in the heap are out of date. */
+  /** The lane's current deadline. Its other entries in the heap are stale. */
   due: Due | undefined;
   /** Number of the last point that it got. */
   given: number;
@@ -28,7 +27,7 @@ export interface TimedLane {
 
 export class TimedLanes {
   readonly #heap = new Heap<Due>((a, b) => a.ms - b.ms);
-  /** Points before this time matter only to those that have their tags, ms. */
+  /** The earliest deadline of any lane, in ms. */
   next = Number.POSITIVE_INFINITY;
 
   /** Gives a point at once to the tasks of a lane. */
@@ -38,7 +37,7 @@ export class TimedLanes {
     this.plan(lane);
   }
 
-  /** Gives a point to all for whom its time has come and who have not got it. */
+  /** Pushes the point to all lanes whose deadline it has reached, unless they already got it. */
   tell(point: Point, number: number): void {
     const reached: TimedLane[] = [];
     for (let due = this.#heap.first; due !== undefined; due = this.#heap.first) {
@@ -54,7 +53,7 @@ export class TimedLanes {
     this.next = this.#heap.first?.ms ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Finds out when a lane cares next. */
+  /** Updates the lane's deadline. */
   plan(lane: TimedLane): void {
     let ms = Number.POSITIVE_INFINITY;
     for (const target of lane.targets) ms = Math.min(ms, target.nextTime?.() ?? ms);

@@ -1,9 +1,10 @@
 /**
  * Measures the time that nodes work, on a sample of messages.
  *
- * Reading a clock twice per node and point would cost as much as the nodes themselves, so only one in
- * `TIMED_MESSAGE_EVERY` messages entering the engine is timed, in all tasks, and fewer under load. A node's time excludes the
- * nodes below it: the time spent in a child is subtracted when the child's call returns.
+ * Reading a clock twice per node and point would cost as much as the nodes themselves, so only one
+ * in `TIMED_MESSAGE_EVERY` messages entering the engine is timed, in all tasks, and fewer under
+ * load. A node's time excludes the nodes below it: the time spent in a child is subtracted when the
+ * child's call returns.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -46,7 +47,10 @@ export class MessageTimer {
     this.#belowMs = 0;
   }
 
-  /** Counts messages that come together; true when one of them should come alone first, through `next`. */
+  /**
+   * Counts the messages of a run. Returns true if the first should be pushed alone, so that it can
+   * be timed.
+   */
   isDue(messages: number): boolean {
     this.#left -= messages;
     if (this.#left > 0) return false;
@@ -57,7 +61,7 @@ export class MessageTimer {
     return isDue;
   }
 
-  /** The message has left all tasks; messages of their timers from now on are not timed. */
+  /** Ends the timing of the current message. */
   done(): void {
     this.active = false;
   }

@@ -1,9 +1,11 @@
 /**
- * Saves the state of running tasks at an interval and when they stop, and gives it back when they start.
+ * Saves the state of running tasks at an interval and when they stop, and gives it back when they
+ * start.
  *
- * A snapshot is taken between two messages, so it is a state the task was really in. Taking one stops the
- * engine for a moment; a task that takes long is saved less often (`SNAPSHOT_TIME_SHARE`), and one that is too large
- * (`SNAPSHOT_GROUPS_MAX`, `SNAPSHOT_POINTS_MAX`) is not saved at all, which is logged once.
+ * A snapshot is taken between two messages, so it is a state the task was really in. Taking one
+ * stops the engine for a moment; a task that takes long is saved less often
+ * (`SNAPSHOT_TIME_SHARE`), and one that is too large (`SNAPSHOT_GROUPS_MAX`, `SNAPSHOT_POINTS_MAX`)
+ * is not saved at all, which is logged once.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -47,7 +49,10 @@ export class SnapshotKeeper {
     if (store !== undefined && intervalMs > 0) this.#arm();
   }
 
-  /** The state that a task had, perhaps with other nodes. A store that fails is as good as empty. */
+  /**
+   * Loads a task's snapshot, which may be from an older script. Returns `undefined` if the store
+   * fails.
+   */
   load(task: string): TaskSnapshot | undefined {
     try {
       const saved = this.#store?.load(task);
@@ -59,14 +64,15 @@ export class SnapshotKeeper {
     }
   }
 
-  /** The task begins anew, whatever is stored for it. */
+  /** Records that the task starts without its stored snapshot. */
   pass(task: string): void {
     if (this.#store !== undefined) this.#passed.add(task);
   }
 
   /**
-   * Takes and stores a snapshot; false when none can be taken. A task at rest is not saved again: its stored state is still good.
-   * But a task that `ends` is saved at least once, because it may start again with a script that gives its alerts other names.
+   * Takes and stores a snapshot, and returns false if that is not possible. An untouched task is
+   * skipped, because its stored snapshot is still valid. But with `ends`, a task is saved at least
+   * once, because it may restart with a script that changes its alert IDs.
    */
   save(task: Task, ends = false): boolean {
     const { clock } = this.#services;
@@ -88,7 +94,7 @@ export class SnapshotKeeper {
     return true;
   }
 
-  /** A task has stopped for good. */
+  /** A task has stopped permanently. */
   forget(task: string): void {
     this.#notBefore.delete(task);
     this.#tooLarge.delete(task);
@@ -114,7 +120,7 @@ export class SnapshotKeeper {
     });
   }
 
-  /** One task per turn of the event loop. */
+  /** One task per event loop iteration. */
   #saveNext(): void {
     const task = this.#due.shift();
     if (task === undefined) return;

@@ -1,11 +1,11 @@
 /**
- * The state of a task's nodes as plain data, and the way back.
+ * Serializes and restores the state of a task's nodes.
  *
- * A node hands out one codec per state it keeps (`NodeContext.groupState`) and may save what it keeps besides
- * (`NodeContext.saved`). Groups, series and shapes are written once and referred to by number. Each node's part
- * carries the version of its own form; a part of another version is left out, so the node starts empty. On the way
- * back groups come first, as the same objects that their nodes will find again, then the states in them.
- * All values are JSON-able: int64s beyond 2^53 and floats that JSON lacks are wrapped.
+ * A node registers a codec for each per-group state (`NodeContext.groupState`) and can save other
+ * state too (`NodeContext.saved`). Groups, series and shapes are written once and referenced by
+ * index. Each node's state has a format version; a node with a different version starts empty.
+ * Groups are restored first, then their state. All values are valid JSON, so large int64s and
+ * non-finite floats are wrapped.
  */
 
 import type { Time } from "#lib/time.ts";
@@ -17,7 +17,7 @@ import type { GroupState } from "../groups/group-state.ts";
 import type { GroupTable } from "../groups/group-table.ts";
 import type { BatchBegin } from "../receiver.ts";
 
-/** Plain data. `version` names its form; other forms are not read. */
+/** A snapshot as plain data. Snapshots with a different `version` are ignored. */
 export interface TaskSnapshot {
   readonly version: number;
   /** Names of all nodes in order: it is restored only when they still match. */
@@ -32,7 +32,10 @@ export interface TaskSnapshot {
 export const SNAPSHOT_VERSION = 1;
 
 type SavedDimensions = readonly [byName: boolean, tagNames: readonly string[]];
-/** `table` is the place of the group's table among all tables of the task; −1 is the task's own group. */
+/**
+ * `table` is the place of the group's table among all tables of the task; −1 is the task's own
+ * group.
+ */
 type SavedGroup = readonly [
   table: number,
   name: string,
@@ -73,12 +76,13 @@ export interface StateCodec<S> {
 export interface SavedPart {
   save(out: SnapshotWriter): unknown;
   load(saved: unknown, from: SnapshotReader): void;
-  /** There is never anything in it. */
+  /** True if the part never holds any state. */
   readonly isBlank?: boolean;
   /**
-   * Called when the task had other nodes as it was saved. `before`: the saved values of this part in the old nodes of the same
-   * method; `now`: its values in the present ones, this node's at `place`. All nodes are called before any returned function
-   * runs. Only for the last part of a node.
+   * Called instead of `load` if the script's nodes have changed. `before` has this part's saved
+   * values from the old nodes of the same type. `now` has its values in the current nodes, with
+   * this node's at index `place`. The returned functions run after all nodes have been called. Only
+   * a node's last part can have this method.
    */
   takeOver?(before: readonly unknown[], place: number, now: readonly unknown[]): () => void;
 }
@@ -95,7 +99,7 @@ export interface SnapshotSources {
   readonly names: readonly string[];
   /** In the order of the nodes. */
   readonly tables: readonly GroupTable[];
-  /** Groups that no table has. */
+  /** Groups that belong to no table. */
   readonly loose: readonly Group[];
   readonly nodes: readonly NodeStates[];
 }
@@ -106,7 +110,10 @@ export function takeSnapshot(sources: SnapshotSources): TaskSnapshot {
   return new SnapshotWriter(sources).write();
 }
 
-/** Fills tables and states of a task that has not started. Throws `SnapshotError`; the task is of no use then. */
+/**
+ * Fills tables and states of a task that has not started. Throws `SnapshotError`; the task is of no
+ * use then.
+ */
 export function restoreSnapshot(saved: TaskSnapshot, sources: SnapshotSources): void {
   new SnapshotReader(saved, sources).read();
 }
@@ -117,7 +124,7 @@ export function snapshotFits(saved: TaskSnapshot, names: readonly string[]): boo
   return saved.nodes.length === names.length && saved.nodes.every((name, i) => name === names[i]);
 }
 
-/** Lets nodes of another script go on with what does not depend on the other nodes. Throws `SnapshotError`. */
+/** Restores the state that can survive a change to the script's nodes. Throws `SnapshotError`. */
 export function takeOverSnapshot(saved: TaskSnapshot, sources: SnapshotSources): void {
   const out = new SnapshotWriter(sources);
   const parts = sources.nodes.map((node) => node.parts.at(-1));
@@ -134,10 +141,10 @@ export function takeOverSnapshot(saved: TaskSnapshot, sources: SnapshotSources):
   }
 }
 
-/** `alert` of `alert2`. */
+/** Strips the number from a node name: `alert2` becomes `alert`. */
 const methodOf = (name = ""): string => name.replace(/\d+$/, "");
 
-/** Numbers things in order of first sight. */
+/** Assigns each item an index in first-seen order. */
 class Numbered<T> {
   readonly items: T[] = [];
   readonly #numbers = new Map<T, number>();
@@ -256,7 +263,7 @@ export class SnapshotReader {
     }
   }
 
-  /** Throws `SnapshotError` for a number that is none. */
+  /** Throws `SnapshotError` for an invalid index. */
   group(number: unknown): Group {
     return this.#at(this.#groups, number, "group");
   }

@@ -1,4 +1,7 @@
-/** The default texts of events are put together by hand; the templates they stand for are the judge. */
+/**
+ * The default texts of events are put together by hand; the templates they stand for are the
+ * evaluate.
+ */
 
 import { expect, test } from "bun:test";
 import {

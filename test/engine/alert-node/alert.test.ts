@@ -212,7 +212,10 @@ describe("a script that is changed while an alert is open", () => {
   const after = (changed: string, ...values: readonly number[]) =>
     afterChange(script("", "old"), changed, values);
 
-  /** The events of the changed script: topic, ID, level and message. `over`: a topic that knows the ID as OK. */
+  /**
+   * The events of the changed script: topic, ID, level and message. `over`: a topic that knows the
+   * ID as OK.
+   */
   async function afterChange(
     first: string,
     changed: string,

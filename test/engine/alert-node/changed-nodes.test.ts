@@ -1,4 +1,7 @@
-/** A script gets other nodes while an alert is open: nothing is known of its groups any more, and the alert ends nevertheless. */
+/**
+ * A script gets other nodes while an alert is open: nothing is known of its groups any more, and
+ * the alert ends nevertheless.
+ */
 
 import { expect, test } from "bun:test";
 import type { SnapshotStore } from "#engine/ports.ts";
@@ -10,7 +13,10 @@ const EVAL = `|eval(lambda: "v").as('v')`;
 const alert = (id: string, more: string, field = "v"): string =>
   `|alert().id('${id}').crit(lambda: "${field}" > 1).stateChangesOnly()${more}`;
 
-/** Gives the new events and the open alerts of the second script, after the first one has raised an alert of `v`. */
+/**
+ * Gives the new events and the open alerts of the second script, after the first one has raised an
+ * alert of `v`.
+ */
 async function raised(first: string, second: string, ...values: readonly number[]) {
   const saved = new Map<string, TaskSnapshot>();
   const snapshots: SnapshotStore = {

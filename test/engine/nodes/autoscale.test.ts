@@ -1,4 +1,7 @@
-/** Autoscale nodes: what a restart, a failure, a takeover and a replay do. Values are pinned by golden cases. */
+/**
+ * Autoscale nodes: what a restart, a failure, a takeover and a replay do. Values are pinned by
+ * golden cases.
+ */
 
 import { expect, test } from "bun:test";
 import { SCALE_KNOWN_MS, SCALE_RETRY_FIRST_MS } from "#engine/limits.ts";

@@ -11,7 +11,9 @@ const turns = async (): Promise<void> => {
   for (let i = 0; i < 50; i++) await Promise.resolve();
 };
 
-/** The script's `see()` writes down what comes out; posts wait until they are answered by the test. */
+/**
+ * The script's `see()` writes down what comes out; posts wait until they are answered by the test.
+ */
 function setup(script = "stream|from().groupBy('h')|httpPost('http://localhost/')|see()") {
   const seen: string[] = [];
   const see = defineNode({

@@ -1,4 +1,4 @@
-/** influxDBOut: what it opens, what its sink refuses, and that a stop waits for it. */
+/** influxDBOut: what it opens, what its sink rejects, and that a stop waits for it. */
 
 import { expect, test } from "bun:test";
 import { outputPrecision } from "#engine/nodes/influxdb-out.ts";

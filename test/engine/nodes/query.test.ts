@@ -1,4 +1,7 @@
-/** Query nodes over a fake database: answers into batches, failures, ticks that come too early, slices, stops. */
+/**
+ * Query nodes over a fake database: answers into batches, failures, ticks that come too early,
+ * slices, stops.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { SLICE_CHECK_POINTS } from "#engine/limits.ts";

@@ -1,6 +1,6 @@
 /**
- * Windows whose points are worked on as they come must give what windows give that keep their points. A window with
- * two nodes below it keeps them, so it is the oracle.
+ * Windows whose points are worked on as they come must give what windows give that keep their
+ * points. A window with two nodes below it keeps them, so it is the oracle.
  */
 
 import { describe, expect, test } from "bun:test";

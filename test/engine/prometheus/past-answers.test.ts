@@ -1,4 +1,6 @@
-/** Many past moments are asked for at once, and come as if each had been asked for by itself. */
+/**
+ * Many past moments are asked for immediately, and come as if each had been asked for by itself.
+ */
 
 import { expect, test } from "bun:test";
 import type { OpenPromQuery, PromRange } from "#engine/io-ports.ts";

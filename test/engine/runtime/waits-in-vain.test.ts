@@ -1,4 +1,7 @@
-/** People ask most often why a task does nothing: its points come under another name, or to another database. */
+/**
+ * People ask most often why a task does nothing: its points come under another name, or to another
+ * database.
+ */
 
 import { expect, test } from "bun:test";
 import { arrivalsOf, waitsInVain } from "#engine/runtime/no-data-diagnosis.ts";

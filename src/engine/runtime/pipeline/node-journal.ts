@@ -1,5 +1,6 @@
 /**
- * Counts the errors of a running node, remembers the last one, and writes the node's lines to the log.
+ * Counts the errors of a running node, remembers the last one, and writes the node's lines to the
+ * log.
  *
  * The journal is made with the first error or line, which few of thousands of nodes ever have.
  */
@@ -26,8 +27,8 @@ export class NodeJournal {
   }
 
   /**
-   * Counts an error of one message, and logs it unless the node is quiet. At most `ERROR_LINES_MAX` lines a second are
-   * logged; the next line after that names the number left out (`suppressed`).
+   * Counts an error of one message, and logs it unless the node is quiet. At most `ERROR_LINES_MAX`
+   * lines a second are logged; the next line after that names the number left out (`suppressed`).
    */
   error(
     message: string,

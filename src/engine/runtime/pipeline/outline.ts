@@ -1,8 +1,7 @@
 /**
- * The nodes of a running task without what was said about them: names, types, and who feeds whom.
+ * Reduces a task's node definitions to names, types and edges, without arguments or properties.
  *
- * That is all that is asked for while a task runs, and tasks of one form have it in common, whatever their vars and
- * constants are.
+ * A running task needs nothing more, and tasks with the same structure share one outline.
  */
 
 import type { NodeDefinition, NodeType, PropertyCall, TickValue } from "#tick/environment.ts";
@@ -12,7 +11,7 @@ import { SharedValues } from "../../shared-values.ts";
 const NO_VALUES: readonly TickValue[] = [];
 const NO_CALLS: PropertyCall[] = [];
 
-/** By the type of the source, which each environment has its own of; then by form. */
+/** Keyed by the source node's type, which is unique per environment, and then by structure. */
 const outlines = new WeakMap<NodeType, SharedValues<readonly NodeDefinition[]>>();
 
 /** The same nodes in the same order. Of their calls only `quiet` is left. */

@@ -1,8 +1,8 @@
 /**
  * Turns the nodes that a script describes into running ones.
  *
- * Nodes are built from the last to the first, so a node gets its output ready-made. Links whose ends carry
- * different things are refused here, as the original does when a task is enabled.
+ * Nodes are built from the last to the first, so a node gets its output ready-made. Links whose
+ * ends carry different things are rejected here, as upstream does when a task is enabled.
  */
 
 import { assert, errorMessage } from "#lib/errors.ts";
@@ -17,7 +17,7 @@ import type { Receiver } from "../../receiver.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { RunningNode } from "./running-node.ts";
 
-/** A child by its place among the nodes, and which of its parents is meant. */
+/** A child node's index, and the index of the parent among the child's inputs. */
 interface Link {
   readonly child: number;
   readonly input: number;

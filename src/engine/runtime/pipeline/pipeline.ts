@@ -1,7 +1,9 @@
 /**
- * The running nodes of one task, and what they share: time, limits, what has to be done when the task stops.
+ * The running nodes of one task, and what they share: time, limits, what has to be done when the
+ * task stops.
  *
- * There may be a hundred thousand tasks that wait for their first point, so what only some need is made when it is used.
+ * There may be a hundred thousand tasks that wait for their first point, so what only some need is
+ * made when it is used.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -41,7 +43,10 @@ export interface PipelineSurroundings {
   readonly timer: MessageTimer;
   /** Prefix of anonymous topics: `main`, or the ID of a replay. */
   readonly taskMaster: string;
-  /** True when batches are handed in (`Pipeline.feeds`), as replays do: query nodes do not run their queries. */
+  /**
+   * True when batches are handed in (`Pipeline.feeds`), as replays do: query nodes do not run their
+   * queries.
+   */
   readonly takesBatches: boolean;
   readonly limits: TaskLimits;
   /** After this long without a message a group is forgotten; 0 = never. */
@@ -62,10 +67,10 @@ export interface PipelineOwner {
   failed(error: NodeError): void;
 }
 
-/** A callback that runs, or a filter that is given back, when a task stops. */
+/** A callback that runs, or a filter that is released, when a task stops. */
 export type Stopper = PointFilter | (() => void | Promise<void>);
 
-/** Where nobody looks at groups. */
+/** Shared by all tasks that do not track idle groups. */
 const STILL: TaskTicks = { now: 0 };
 
 const NO_ENDPOINTS: ReadonlyMap<string, () => Result> = new Map();
@@ -80,7 +85,7 @@ export class Pipeline implements NodeHost {
   readonly expiry: GroupExpiry | undefined;
   readonly ticks: TaskTicks;
   readonly #owner: PipelineOwner;
-  /** Until it has started. */
+  /** Released when the pipeline starts. */
   #builder: PipelineBuilder | undefined;
   readonly #groupStates: GroupState<unknown>[] = [];
   #stoppers: Stopper[] = [];
@@ -89,7 +94,7 @@ export class Pipeline implements NodeHost {
   #drains: Promise<void>[] | undefined = undefined;
   #keepers: GroupKeeper[] | undefined = undefined;
   #gate: BatchGate | undefined = undefined;
-  /** Something may come other than points. */
+  /** True once a timer, callback or batch may have changed the task's state. */
   #isAwake = false;
   #takesNoMore = false;
   #stopped = false;
@@ -122,7 +127,8 @@ export class Pipeline implements NodeHost {
       this.expiry.start();
     }
     this.#builder = undefined;
-    // Only a start reads calls and arguments, with the expressions in them, so their memory is freed.
+    // Only a start reads calls and arguments, with the expressions in them, so their memory is
+    // freed.
     const outline = outlineOf(this.nodes.map(({ definition }) => definition));
     this.nodes.forEach((node, i) => {
       node.definition = outline[i] ?? node.definition;
@@ -156,7 +162,7 @@ export class Pipeline implements NodeHost {
     return node === this.nodes[0];
   }
 
-  /** The way in for batches that queries give. */
+  /** The gate through which query results enter the task. */
   get gate(): BatchGate {
     if (this.#gate === undefined) {
       const { timer, services } = this.around;
@@ -167,39 +173,45 @@ export class Pipeline implements NodeHost {
     return this.#gate;
   }
 
-  /** True while a batch is under way; the task is then not between two messages. */
+  /** True while a batch is being pushed. No other message may enter the task then. */
   get isInBatch(): boolean {
     return this.#gate?.isOpen === true;
   }
 
-  /** Runs at once, or when the batch under way has ended. */
+  /** Runs immediately, or when the batch in progress has ended. */
   defer(run: () => void): void {
     if (this.#gate === undefined) run();
     else this.#gate.defer(run);
   }
 
-  /** Forgets groups in every node, as if they had been silent for long. */
+  /** Deletes the matching groups in every node, as if they had expired. */
   forgetGroups(isOver: (group: Group) => boolean): void {
     for (const each of this.#expiring()) {
       for (const group of each.table.groups()) if (isOver(group)) this.#end(each, group);
     }
   }
 
-  /** Forgets the groups of an alert that somebody has ended: they may be gone for good, and begin anew if they are not. */
+  /**
+   * Deletes the groups of a manually resolved alert. If their data returns, they start from
+   * scratch.
+   */
   forgetAlert(id: string): void {
     this.forgetGroups(
       (group) => this.#keepers?.some((keeper) => keeper.calls?.(group, id)) === true,
     );
   }
 
-  /** Groups that end by silence. The group of all is none: it costs nothing and has no end. */
+  /**
+   * Yields the groups that can be evicted. The single group of an ungrouped stream is never
+   * evicted.
+   */
   *mortal(): Generator<Group> {
     for (const { table } of this.#expiring()) {
       for (const group of table.groups()) if (group.dimensions.tagNames.length > 0) yield group;
     }
   }
 
-  /** Forgets those of the groups that no node needs. */
+  /** Evicts the given groups, except those that a node needs. */
   forgetSilent(groups: readonly Group[]): void {
     const tables = new Map<object, ExpiringTable>(this.#expiring().map((one) => [one.table, one]));
     for (const group of groups) {
@@ -214,7 +226,7 @@ export class Pipeline implements NodeHost {
     this.#forget(group);
   }
 
-  /** A batch comes from outside. */
+  /** Call before pushing a batch from outside the task. */
   wake(): void {
     this.#isAwake = true;
   }
@@ -239,14 +251,17 @@ export class Pipeline implements NodeHost {
     };
   }
 
-  /** Lets everything out that waits for later messages. Nothing may come afterwards. */
+  /** Flushes all buffered messages. No input may follow. */
   drain(): void {
     this.#takesNoMore = true;
     this.#gate?.drain();
     this.source.finish();
   }
 
-  /** Resolves when the nodes have finished their work after `drain()`; `undefined` when nothing is left. */
+  /**
+   * Resolves when the nodes have finished their work after `drain()`; `undefined` when nothing is
+   * left.
+   */
   draining(): Promise<unknown> | undefined {
     const drains = this.#drains;
     this.#drains = undefined;
@@ -254,8 +269,8 @@ export class Pipeline implements NodeHost {
   }
 
   /**
-   * Cancels timers and gives everything back. Does not drain; call `drain()` before. The promise, when there is one, is
-   * for what nodes still have to write; it does not reject.
+   * Cancels timers and gives everything back. Does not drain; call `drain()` before. The promise,
+   * when there is one, is for what nodes still have to write; it does not reject.
    */
   stop(): Promise<unknown> | undefined {
     this.#takesNoMore = true;
@@ -305,7 +320,7 @@ export class Pipeline implements NodeHost {
     return this.#builder.watchedBy(definition);
   }
 
-  /** Not for what must not begin by itself, since batches are handed in. */
+  /** Query nodes are not started if their batches come from a replay. */
   onStart(definition: NodeDefinition, run: () => void): void {
     if (this.around.takesBatches && isQuery(definition)) return;
     this.#builder?.starters.push(run);
@@ -320,7 +335,10 @@ export class Pipeline implements NodeHost {
     this.#drains.push(until);
   }
 
-  /** Nodes are built from the last to the first, and of several with one name the last one is served. */
+  /**
+   * Nodes are built from the last to the first, and of several with one name the last one is
+   * served.
+   */
   endpoint(name: string, read: () => Result): void {
     this.#endpoints ??= new Map();
     if (!this.#endpoints.has(name)) this.#endpoints.set(name, read);
@@ -351,7 +369,7 @@ export class Pipeline implements NodeHost {
     }
   }
 
-  /** A node threw; by itself, or while a batch of its source went through. */
+  /** Reports that a node threw, either in its own callback or while processing a batch. */
   #failed(error: unknown, node: RunningNode | undefined): void {
     const known = error instanceof NodeError ? error : new NodeError(node?.name ?? "", error);
     this.#owner.failed(known);
@@ -382,7 +400,10 @@ export class Pipeline implements NodeHost {
     );
   }
 
-  /** Nodes drop their own states when a group ends; this drops everything else that is kept in it, so that memory returns. */
+  /**
+   * Nodes drop their own state on `deleteGroup`. This also frees the remaining cached values in the
+   * group.
+   */
   #forget(group: Group): void {
     for (const state of this.#groupStates) state.delete(group);
   }

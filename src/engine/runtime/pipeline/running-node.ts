@@ -1,8 +1,10 @@
 /**
- * One running node: the parts of its task that it may use (`NodeContext`), and data for statistics, snapshots and the DOT form.
+ * One running node: the parts of its task that it may use (`NodeContext`), and data for statistics,
+ * snapshots and the DOT form.
  *
- * A hundred thousand tasks have some three hundred thousand of these, so there is one object with shared methods, and parts that
- * most nodes never have (errors, times, lists with something in them) are made when they are needed.
+ * A hundred thousand tasks have some three hundred thousand of these, so there is one object with
+ * shared methods, and parts that most nodes never have (errors, times, lists with something in
+ * them) are made when they are needed.
  */
 
 import type { Cancel } from "#lib/clock.ts";
@@ -57,7 +59,7 @@ export interface NodeHost {
   run(node: RunningNode, run: () => void): void;
   watchedBy(definition: NodeDefinition): GroupCounts;
   onStart(definition: NodeDefinition, run: () => void): void;
-  /** Runs it, or gives a filter back. */
+  /** Registers a callback to run, or a filter to release, when the task stops. */
   onStop(end: Stopper): void;
   drains(until: Promise<void>): void;
   endpoint(name: string, read: () => Result): void;
@@ -70,12 +72,15 @@ export interface NamedCounter {
   readonly value: number;
 }
 
-/** For nodes that have nothing of a sort, which are many; never changed. */
+/** A shared empty array. Do not modify it. */
 const NONE: readonly never[] = [];
 const NO_FIELDS: Readonly<Record<string, unknown>> = {};
 
 export class RunningNode implements NodeContext {
-  /** The node as the script describes it; without calls and arguments when the task runs (`Pipeline.start`). */
+  /**
+   * The node as the script describes it; without calls and arguments when the task runs
+   * (`Pipeline.start`).
+   */
   definition: NodeDefinition;
   out: Receiver = NOWHERE;
   outEdges: readonly Edge[] = NONE;
@@ -83,7 +88,7 @@ export class RunningNode implements NodeContext {
   #counters: readonly (NamedCounter | Readonly<Record<string, number>>)[] = NONE;
   /** State whose number of groups is the node's `working_cardinality`. */
   cardinality: GroupState<unknown> | undefined = undefined;
-  /** Of the groups that it makes. */
+  /** The tables of the groups that the node creates. */
   tables: readonly GroupTable[] = NONE;
   /** The node's state that snapshots save. */
   states: readonly GroupState<unknown>[] = NONE;
@@ -105,7 +110,7 @@ export class RunningNode implements NodeContext {
     return specOf(this.definition, this.#host.around);
   }
 
-  /** Its children are ready; `outs` are the ways to them. */
+  /** Connects the node to the inputs of its children. */
   linked(outs: readonly Receiver[]): void {
     this.out = outs.length > 1 ? new FanOut(outs) : (outs[0] ?? NOWHERE);
   }
@@ -149,7 +154,7 @@ export class RunningNode implements NodeContext {
     return this.#timer?.averageNs ?? 0;
   }
 
-  /** A message was timed. */
+  /** Records the duration of a timed message. */
   took(ms: number): void {
     this.#timer ??= new NodeTimer();
     this.#timer.add(ms);
