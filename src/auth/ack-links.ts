@@ -108,9 +108,12 @@ export class AckLinks {
     this.#mergeKeys([key]);
     table.put(key).catch((error: unknown) => {
       const err = errorMessage(error);
-      log.error("the key of addresses in notifications is not kept: they end with this process", {
-        err,
-      });
+      log.error(
+        "failed to store the key for acknowledgement links; they will stop working after a restart",
+        {
+          err,
+        },
+      );
     });
     return key;
   }

@@ -153,7 +153,7 @@ export class UserService {
       const permissions = readPermissions(change.permissions ?? []);
       if (this.#stored(name) !== undefined) throw invalid(`user ${name} already exists`);
       if (this.#services.store.table(userKind).count() >= USERS_MAX)
-        throw invalid(`at most ${USERS_MAX} users are kept`);
+        throw invalid(`too many users, the limit is ${USERS_MAX}`);
       const isAdmin = type === "admin";
       const hash = await this.#hash(password);
       return this.#save({ name, isAdmin, permissions: isAdmin ? [] : [...permissions], hash });
@@ -269,7 +269,7 @@ export class UserService {
     if (this.#waiting >= USER_CHANGES_WAITING_MAX)
       throw new UserError(
         "busy",
-        `too many changes of users are waiting, at most ${USER_CHANGES_WAITING_MAX} may`,
+        `too many user changes are queued, the limit is ${USER_CHANGES_WAITING_MAX}`,
       );
     this.#waiting++;
     const mine = this.#tail.then(work);

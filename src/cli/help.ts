@@ -18,13 +18,13 @@ export function synopsisOf({ name, help }: Command, verb = ""): string {
   return [
     USAGE + first.slice(USAGE.length),
     ...others,
-    `"kapacitor help ${name}" shows more.`,
+    `Run "kapacitor help ${name}" for details.`,
   ].join("\n");
 }
 
 const USAGE = "Usage: ";
 
-export const DRY_RUN_HELP = "With -dry-run it prints the changes without making them.";
+export const DRY_RUN_HELP = "With -dry-run, the command prints the changes without making them.";
 
 function indented(text: string): string {
   return text

@@ -16,6 +16,7 @@ import {
   type Flags,
   parseArgv,
   toFlags,
+  UnknownFlagError,
   unknownFlagText,
 } from "./arguments/flags.ts";
 import { asksForHelp } from "./arguments/help.ts";
@@ -79,7 +80,7 @@ export async function runKapacitor(
   if (command === undefined) {
     const other = suggestCommand(name);
     const text =
-      other === undefined ? unknownCommandText(name) : `Unknown command ${name}; write ${other}`;
+      other === undefined ? unknownCommandText(name) : `Unknown command ${name}; try ${other}`;
     return errors.unknown(text);
   }
   if (asksForHelp(rest)) {
@@ -149,18 +150,15 @@ async function runCommand(
     if (error instanceof ProblemsFound) return EXIT_PROBLEMS;
     if (error instanceof DifferencesFound) return EXIT_DIFFERENCES;
     if (error instanceof UsageError)
-      return failed(errors.usage(withDryRun(error.message, command), synopsisOf(command, args[0])));
+      return failed(errors.usage(usageMessage(error, command), synopsisOf(command, args[0])));
     return failed(errors.failed(error));
   }
 }
 
 /** `-dry-run` is not among a command's own flags, but it should still be suggested for a typo. */
-function withDryRun(message: string, { changes }: Command): string {
-  const unknown = /^flag provided but not defined: -([\w-]+)$/.exec(message)?.[1];
-  return (
-    message +
-    (unknown === undefined || changes !== true ? "" : didYouMean(unknown, ["dry-run"], "-"))
-  );
+function usageMessage(error: UsageError, { changes }: Command): string {
+  if (!(error instanceof UnknownFlagError) || changes !== true) return error.message;
+  return unknownFlagText(error.flag, [...error.known, "dry-run"]);
 }
 
 /** Prints an error in the selected output format and returns the exit code. */
@@ -191,7 +189,7 @@ class ErrorReporter {
 
   failed(error: unknown): Promise<number> {
     const message = errorMessage(error);
-    const step = hintFor(message);
+    const step = hintFor(error);
     const hint = step === undefined ? "" : `\n  hint: ${step}`;
     const detail = error instanceof DetailedError ? `\n${error.detail}` : hint;
     return this.#print(message, `Error: ${message}${detail}`, EXIT_FAILED);
@@ -237,7 +235,7 @@ const NAME_COLUMN = 22;
 const SYNOPSIS = "Usage: kapacitor [options] command [args]";
 
 /** The short usage printed after an error. */
-const USAGE = `${SYNOPSIS}\n"kapacitor help" lists commands and options.`;
+const USAGE = `${SYNOPSIS}\nRun "kapacitor help" for a list of commands and options.`;
 
 function usage(): string {
   const line = (name: string, summary: string): string => `  ${name.padEnd(NAME_COLUMN)}${summary}`;
@@ -250,17 +248,17 @@ function usage(): string {
     SYNOPSIS,
     "",
     ...commands.slice(0, -1),
-    line("help", "Show the help of a command, or a page of the manual: help window."),
+    line("help", "Show help for a command, or a topic of the manual, such as: help window."),
     "",
     "Options:",
     "",
     "  -url string",
-    "        Address of the server, http(s)://host:port; user:password@ for authentication.",
+    "        URL of the server, http(s)://host:port. Add user:password@ to authenticate.",
     "        Default http://localhost:9092, or KAPACITOR_URL.",
     "  -skipVerify",
-    "        Do not check the server's certificate. Default false, or KAPACITOR_UNSAFE_SSL.",
+    "        Do not verify the server's certificate. Default false, or KAPACITOR_UNSAFE_SSL.",
     "  -output table|json",
-    "        How to print what is found, also behind the command. Default table.",
+    "        Output format. Can also follow the command. Default table.",
     '        json: the API\'s JSON on standard output, {"error": …} on standard error.',
     "  -version",
     "        Show the version of this program.",

@@ -32,14 +32,14 @@ export const KAPACITORCTL_USAGE = `Usage: kapacitorctl [options] command [args]
 
 Commands:
   member            List, add and remove the members of a cluster.
-  doctor            Find problems between the members of a cluster.
+  doctor            Diagnose problems in a cluster.
   topic             Show which members own a topic.
   help [command]    Show the help of a command.
 
 Options:
-  -url URL          Address of a member (default http://localhost:9092, or KAPACITOR_URL).
-                    User and password can stand behind it: ?u=NAME&p=PASSWORD.
-  -skipVerify       Do not check the server's certificate (or KAPACITOR_UNSAFE_SSL).
+  -url URL          URL of a member (default http://localhost:9092, or KAPACITOR_URL).
+                    To authenticate, append ?u=NAME&p=PASSWORD.
+  -skipVerify       Do not verify the server's certificate (or KAPACITOR_UNSAFE_SSL).
   -output FORM      table (default) or json.
   -dry-run          Print the changes without making them.
   -version          Show the version of this program.`;
@@ -119,7 +119,7 @@ function requestedHelp([command, usage]: readonly string[], flags: Flags): strin
 function usageOf(command = ""): string {
   const help = HELP.get(command);
   if (help === undefined) return KAPACITORCTL_USAGE;
-  return `${help.slice(0, help.indexOf("\n\n"))}\n"kapacitorctl help ${command}" shows more.`;
+  return `${help.slice(0, help.indexOf("\n\n"))}\nRun "kapacitorctl help ${command}" for details.`;
 }
 
 function unknownCommand(name: string): UsageError {

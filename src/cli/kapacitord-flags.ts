@@ -29,27 +29,27 @@ const INSTANCE_FLAG: DaemonFlag = {
   name: "instance",
   kind: "text",
   value: "number",
-  doc: "1 to 64, for more members on one host: ports and directories of the file change with it",
+  doc: "instance number from 1 to 64, to run several members on one host; changes the configured ports and directories",
 };
 
 export const RUN_FLAGS: readonly DaemonFlag[] = [
   CONFIG_FLAG,
   HOSTNAME_FLAG,
   INSTANCE_FLAG,
-  { name: "pidfile", kind: "text", value: "path", doc: "write the process number to this file" },
-  { name: "log-file", kind: "text", value: "path", doc: "overrides file of [logging]" },
-  { name: "log-level", kind: "text", value: "level", doc: "overrides level of [logging]" },
+  { name: "pidfile", kind: "text", value: "path", doc: "write the process ID to this file" },
+  { name: "log-file", kind: "text", value: "path", doc: "overrides [logging] file" },
+  { name: "log-level", kind: "text", value: "level", doc: "overrides [logging] level" },
   {
     name: "blacklist-cidrs",
     kind: "text",
     value: "list",
-    doc: "refuse outgoing HTTP to these ranges, comma separated; private = all private ranges",
+    doc: "block outgoing HTTP to these ranges, comma separated; private = all private ranges",
   },
   {
     name: "disable-handlers",
     kind: "text",
     value: "list",
-    doc: "switch off these kinds of alert handlers, comma separated",
+    doc: "disable these kinds of alert handlers, comma separated",
   },
   { name: "cpuprofile", kind: "text", value: "path", doc: "", hidden: true },
   { name: "memprofile", kind: "text", value: "path", doc: "", hidden: true },
@@ -63,7 +63,7 @@ export const CONFIG_FLAGS: readonly DaemonFlag[] = [
     name: "check",
     kind: "text",
     value: "path",
-    doc: "list the mistakes of this file instead",
+    doc: "validate this file and list its errors",
   },
 ];
 
@@ -72,33 +72,33 @@ export const INIT_FLAGS: readonly DaemonFlag[] = [
     name: "notify",
     kind: "text",
     value: "address",
-    doc: "receiver of all alerts: a webhook, an ntfy topic or a mail address; KIND=ADDRESS if its host does not show the kind",
+    doc: "receiver for all alerts: a webhook URL, an ntfy topic URL or an email address; use KIND=URL for self-hosted services",
   },
   {
     name: "mail-server",
     kind: "text",
     value: "server",
-    doc: "for mail: host:port or smtp://user:password@host:port (default localhost:25)",
+    doc: "SMTP server: host:port or smtp://user:password@host:port (default localhost:25)",
   },
   {
     name: "influxdb",
     kind: "text",
     value: "url",
-    doc: "an InfluxDB 1.x that passes its points on; without one, senders write to kapacitor",
+    doc: "an InfluxDB 1.x to subscribe to; without it, clients write to Kapacitor directly",
   },
-  { name: "network", kind: "boolean", doc: "let other machines reach the server" },
+  { name: "network", kind: "boolean", doc: "accept connections from other hosts" },
   {
     name: "config",
     kind: "text",
     value: "path",
-    doc: "file to write (default: the file that a start reads, or ~/.kapacitor/kapacitor.conf)",
+    doc: "file to write (default: the file that kapacitord uses, or ~/.kapacitor/kapacitor.conf)",
   },
   {
     name: "force",
     kind: "boolean",
-    doc: "replace an old configuration, and keep it as PATH.old",
+    doc: "replace an existing configuration, and keep it as PATH.old",
   },
-  { name: "no-test", kind: "boolean", doc: "send no test message" },
+  { name: "no-test", kind: "boolean", doc: "do not send a test notification" },
   { name: "no-start", kind: "boolean", doc: "only write the configuration" },
 ];
 
@@ -109,11 +109,16 @@ export const UNIT_FLAGS: readonly DaemonFlag[] = [
     value: "path",
     doc: "configuration file (default /etc/kapacitor/kapacitor.conf)",
   },
-  { name: "user", kind: "text", value: "name", doc: "user of the service (default kapacitor)" },
+  {
+    name: "user",
+    kind: "text",
+    value: "name",
+    doc: "user that runs the service (default kapacitor)",
+  },
   {
     name: "instances",
     kind: "boolean",
-    doc: "a template for more members on this host: kapacitor@1, kapacitor@2, …",
+    doc: "print a template unit for several members on this host: kapacitor@1, kapacitor@2, …",
   },
   {
     name: "install",

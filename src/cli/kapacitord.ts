@@ -65,13 +65,13 @@ const MAIN_USAGE = `Usage: kapacitord [[command] [arguments]]
 
 The commands are:
 
-    init        write a first configuration, test the receiver, and start
-    config      print the configuration in effect
+    init        write an initial configuration, test the receiver, and start
+    config      print the effective configuration
     run         run the daemon (default)
-    unit        print a systemd unit that runs this program, or install it
+    unit        print or install a systemd unit
     version     print the version
     downgrade   rewrite topic states for older releases (not needed by this program)
-    help        this text
+    help        show this help
 
 "kapacitord help COMMAND" shows the flags of a command.
 `;
@@ -84,8 +84,8 @@ ${flagUsage(RUN_FLAGS)}`;
 
 const INIT_USAGE = `Usage: kapacitord init [flags]
 
-Writes a short configuration, sends a test message, starts the daemon, and prints the address of its web page. On a
-terminal it asks for values that the flags do not give. It replaces an old configuration only with -force.
+Writes a short configuration, sends a test notification, starts the daemon, and prints the URL of the web UI. On a
+terminal it prompts for values that the flags do not give. It replaces an existing configuration only with -force.
 
 ${flagUsage(INIT_FLAGS)}
 Examples:
@@ -97,15 +97,15 @@ Examples:
 const CONFIG_USAGE = `Usage: kapacitord config [flags]
        kapacitord config -check FILE
 
-Prints the configuration that a start would use: defaults, file and environment together.
-With -check it lists every mistake of FILE with line and column and ends with code 1, or prints "FILE is right" and ends
-with 0.
+Prints the effective configuration, merged from the defaults, the file and the environment.
+With -check, it lists every error in FILE with its line and column and exits with code 1, or prints "FILE is valid" and
+exits with code 0.
 
 ${flagUsage(CONFIG_FLAGS)}`;
 
 const UNIT_USAGE = `Usage: kapacitord unit [flags]
 
-Prints a systemd unit that runs this program as a daemon. With -install it works as a package: it makes the user
+Prints a systemd unit that runs this program as a daemon. With -install, it does what a package does: it creates the user
 kapacitor, the directories, a configuration if there is none, and the service, and starts it.
 
 ${flagUsage(UNIT_FLAGS)}
@@ -162,7 +162,7 @@ export async function runKapacitord(
     case "help":
       return help(rest, shell);
     case "downgrade":
-      shell.err("downgrade: this program's database has one layout only; nothing to rewrite\n");
+      shell.err("downgrade: the database has only one format, so there is nothing to rewrite\n");
       return 1;
   }
   if (first.startsWith("-")) return runKapacitord(["run", ...args], shell);
@@ -265,7 +265,7 @@ async function check(path: string, flags: Flags, shell: DaemonShell): Promise<nu
     for (const { brief } of error.errors) shell.err(`${brief}\n`);
     return 1;
   }
-  shell.out(`${path} is right\n`);
+  shell.out(`${path} is valid\n`);
   return 0;
 }
 

@@ -59,7 +59,7 @@ class ScreenRenderer implements Renderer {
   }
 
   showError(reason: string): void {
-    this.#draw(`${stamp(this.#context)}  no answer, the list is old: ${reason}`);
+    this.#draw(`${stamp(this.#context)}  no response, the list is stale: ${reason}`);
   }
 
   #draw(head: string): void {
@@ -90,7 +90,7 @@ class ChangeRenderer implements Renderer {
       ...changesOf(this.#before, now),
     ];
     const at = stamp(this.#context);
-    if (this.#isUnreachable) environment.err(`${at} answers again\n`);
+    if (this.#isUnreachable) environment.err(`${at} reachable again\n`);
     this.#isUnreachable = false;
     this.#cluster = name;
     this.#before = now;
@@ -105,7 +105,7 @@ class ChangeRenderer implements Renderer {
   showError(reason: string): void {
     if (this.#isUnreachable) return;
     this.#isUnreachable = true;
-    this.#context.environment.err(`${stamp(this.#context)} no answer: ${reason}\n`);
+    this.#context.environment.err(`${stamp(this.#context)} no response: ${reason}\n`);
   }
 }
 

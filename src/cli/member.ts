@@ -22,20 +22,20 @@ export const MEMBER_HELP = `Usage: kapacitorctl member list [-watch]
        kapacitorctl member remove MEMBER_ID|RPC_ADDRESS
        kapacitorctl member resume
 
-Any member can run these commands.
+These commands work against any member.
 
-  list              Shows the cluster and its members, with -watch until interrupted.
-  add               Adds the member at this [rpc] address; default port 9091. If its API needs a login and the cluster
+  list              Shows the cluster and its members. -watch keeps updating until interrupted.
+  add               Adds the member at this [rpc] address; default port 9091. If its API requires authentication and the cluster
                     has no encryption keys, add needs a token.
-  token             Makes a token for adding the member at -url, valid once and for ten minutes.
-  remove            Removes a member, dead or alive. It notifies nobody from then on: stop it.
-  resume            Lets a removed member, the one at -url, notify again, alone.
+  token             Creates a single-use token for adding the member at -url. It expires after ten minutes.
+  remove            Removes a member, dead or alive. The member stops sending notifications, and should be shut down.
+  resume            Lets the removed member at -url send notifications again, as a standalone server.
 
 kapacitorctl help lists the options -url, -skipVerify and -output.`;
 
 /** The help text on the output of `member list -output json`. */
 export const MEMBER_JSON =
-  "list: the cluster as GET /kapacitor/v1/cluster gives it; with -watch a line per change, with its time";
+  "list: the response of GET /kapacitor/v1/cluster; with -watch, one line per change, with its time";
 
 /** `add` and `remove` print only a confirmation, and only on a terminal. */
 export const MEMBER_VERBS: Readonly<Record<string, Verb>> = {
@@ -61,13 +61,16 @@ async function addMember(flags: Flags, context: CommandContext): Promise<void> {
   await printAdded(address, context);
 }
 
+/** Part of the joining member's RPC response. Released members send this text without a code. */
+const TOKEN_REJECTED = "joins only with a token";
+
 /** The joining member does not reveal why it rejected a token, so list the possible causes. */
 function explainRejectedToken(error: unknown): unknown {
-  if (!(error instanceof ApiError) || !error.message.includes("joins only with a token"))
-    return error;
+  if (!(error instanceof ApiError) || !error.message.includes(TOKEN_REJECTED)) return error;
   const message =
-    "failed to add member: it does not accept this token, which is of another member, older than ten minutes or used. " +
-    "Make a new one: kapacitorctl member token -url http://USER:PASSWORD@NEW_MEMBER:9092";
+    "failed to add member: the token was rejected because it belongs to another member, has " +
+    "expired or was already used. Create a new one: kapacitorctl member token -url " +
+    "http://USER:PASSWORD@NEW_MEMBER:9092";
   return new ApiError(error.status, message, { cause: error });
 }
 
@@ -107,12 +110,12 @@ async function resume({ rest }: Flags, { api }: CommandContext): Promise<void> {
 async function printAdded(address: string, { environment, dryRun, api }: CommandContext) {
   if (!environment.errIsTerminal || dryRun !== undefined) return;
   const members = records(await api.get("/cluster"), "members");
-  environment.err(`${address} is in the cluster, which has ${members.length} members now.\n`);
+  environment.err(`${address} joined the cluster, which now has ${members.length} members.\n`);
 }
 
 function printRemoved({ environment, dryRun }: CommandContext): void {
   if (!environment.errIsTerminal || dryRun !== undefined) return;
-  environment.err("It sends no alerts any more. Stop it, if it still runs.\n");
+  environment.err("The member no longer sends notifications. Stop it if it is still running.\n");
 }
 
 const RPC_PORT = 9091;
@@ -137,7 +140,7 @@ async function explainPort(error: unknown, address: string): Promise<never> {
   );
   if (!isApi) throw error;
   const port = splitAtPort(address)?.port ?? address;
-  const message = `${error.message.replace(/: frame of .*/, "")}; ${port} is the API's port, RPC is ${RPC_PORT} by default`;
+  const message = `failed to add member ${address}: ${port} is the HTTP API port, and the default RPC port is ${RPC_PORT}`;
   throw new ApiError(error.status, message, { cause: error });
 }
 

@@ -12,6 +12,6 @@ function ownName(): string {
   try {
     return userInfo().username;
   } catch {
-    return "somebody without a name";
+    return "unknown user";
   }
 }

@@ -55,7 +55,7 @@ function* portConflicts(listeners: readonly Listener[]): Generator<SectionProble
           one.port === port && (one.host === host || isWildcard(one.host) || isWildcard(host)),
       );
     if (other === undefined) continue;
-    const text = `${section}: bind-address: port ${port} is that of [${other.section}] bind-address`;
+    const text = `${section}: bind-address: port ${port} is already used by [${other.section}] bind-address`;
     yield { section, element, text };
   }
 }
@@ -76,7 +76,9 @@ export function ineffectiveSettings(draft: ConfigDraft): readonly string[] {
       ({ text }) => `${text}; no members can be added`,
     ),
     ...(auth["enabled"] === true && http["auth-enabled"] === false
-      ? ["[auth] enabled asks nobody for a password while [http] auth-enabled is off"]
+      ? [
+          "[auth] enabled has no effect because [http] auth-enabled is false: no credentials are required",
+        ]
       : []),
     ...(http["shared-secret"] === "" ? unsigned : []).map(
       ({ name }) =>

@@ -40,11 +40,11 @@ export function checkDurations(
 function checkNumber(value: unknown, path: ConfigPath, reporter: DurationReporter): void {
   if ((typeof value !== "number" && typeof value !== "bigint") || Number(value) === 0) return;
   if (Math.abs(Number(value)) < MILLISECOND) {
-    const hint = `a number has no unit, write "${value}s" or "${value}ms"`;
+    const hint = `add a unit, such as "${value}s" or "${value}ms"`;
     const expected = `expected a duration such as "10s", found the number ${value}: ${hint}`;
     reporter.reject(new FieldError(path, expected));
     return;
   }
-  const taken = `the number ${value} is taken as nanoseconds; write a duration such as "10s"`;
+  const taken = `the number ${value} is interpreted as nanoseconds; use a duration such as "10s"`;
   reporter.note(new FieldError(path, taken));
 }

@@ -72,7 +72,7 @@ export function ineffectiveVariables(
     return names
       .filter((key) => Number(indexed.exec(key)?.[1] ?? -1) >= value.length)
       .map(
-        (key) => `${key} has no effect: [[${name}]] has ${value.length} elements, counted from 0`,
+        (key) => `${key} has no effect: [[${name}]] has ${value.length} elements, numbered from 0`,
       );
   });
 }

@@ -110,7 +110,7 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
     ignored !== undefined && read.mentioned.has(name) ? [ignored] : [],
   );
   const skipped = read.disabledElementErrors.map(
-    ({ error }) => `${error.brief}; left out, the section is off`,
+    ({ error }) => `${error.brief}; ignored because the section is disabled`,
   );
   const ineffective = [
     ...ineffectiveVariables(draft, environment, DECLARED.sections),

@@ -116,7 +116,8 @@ export function readConfigText(
       } else {
         const what = isTable(value) || describe(value) === "a list of tables" ? "section" : "key";
         const near = nearestName(written, names);
-        const hint = near === undefined ? "kapacitord config shows all" : suggest(written, names);
+        const hint =
+          near === undefined ? "kapacitord config lists the valid names" : suggest(written, names);
         throw new FieldError(
           [written],
           `unknown ${what}, ${hint}`,
@@ -273,11 +274,14 @@ function withSectionHint(error: FieldError, { globals, sections }: DeclaredSecti
   const owners = sections.filter(has);
   const [owner] = owners;
   if (has(globals))
-    return new FieldError(error.path, "unknown key here, it stands above the first section");
+    return new FieldError(
+      error.path,
+      "unknown key in this section; it belongs before the first section",
+    );
   // A key that many sections have, such as `url`, gives no hint.
   return owner === undefined || owners.length > 1
     ? error
-    : new FieldError(error.path, `unknown key here, it stands in [${owner.name}]`);
+    : new FieldError(error.path, `unknown key in this section; it belongs in [${owner.name}]`);
 }
 
 function withPosition(

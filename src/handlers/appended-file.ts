@@ -50,7 +50,7 @@ export class AppendedFile {
     try {
       return await open(this.#path, APPEND, this.#mode);
     } catch (error) {
-      if (errorCode(error) === "ENXIO") throw new Error(`no program reads the pipe ${this.#path}`);
+      if (errorCode(error) === "ENXIO") throw new Error(`the pipe ${this.#path} has no reader`);
       throw error;
     }
   }

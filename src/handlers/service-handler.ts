@@ -55,7 +55,8 @@ export interface ServiceKind {
  * The parts of a request that a kind builds. The content type is JSON unless the headers override
  * it.
  */
-export interface ServiceRequest extends Pick<HttpRequest, "url" | "headers" | "body" | "secrets"> {
+export interface ServiceRequest
+  extends Pick<HttpRequest, "url" | "headers" | "body" | "secrets" | "toleratedStatus"> {
   /** See `HttpRequest`. */
   fallback?(response: ReceiverResponse): ServiceRequest | undefined;
   onSuccess?(response: ReceiverResponse): ServiceRequest | undefined;

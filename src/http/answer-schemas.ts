@@ -11,7 +11,7 @@ const text = Type.String();
 const integer = Type.Integer();
 const boolean = Type.Boolean();
 const time = Type.String({ description: "RFC 3339." });
-const duration = Type.String({ description: "As 1m30s." });
+const duration = Type.String({ description: "A duration such as 1m30s." });
 const level = Type.Union(([0, 1, 2, 3] as const).map((one) => Type.Literal(levelName(one))));
 const anything = Type.Record(Type.String(), Type.Unknown());
 const link = Type.Object({ rel: text, href: text });

@@ -8,6 +8,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { type ApiErrorCode, ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { StorageError } from "#storage/store.ts";
 import { TaskError } from "#tasks/task-error.ts";
 
@@ -19,16 +20,20 @@ export class ApiError extends Error {
   override name = "ApiError";
   readonly status: number;
   readonly form: ErrorFormat;
+  readonly code: ApiErrorCode | undefined;
 
-  constructor(status: number, message: string, form: ErrorFormat = "json") {
+  constructor(status: number, message: string, form: ErrorFormat = "json", code?: ApiErrorCode) {
     super(message);
     this.status = status;
     this.form = form;
+    this.code = code;
   }
 }
 
-export const badRequest = (message: string): ApiError => new ApiError(400, message);
-export const unknown = (message: string): ApiError => new ApiError(404, message);
+export const badRequest = (message: string, code?: ApiErrorCode): ApiError =>
+  new ApiError(400, message, "json", code);
+export const unknown = (message: string, code?: ApiErrorCode): ApiError =>
+  new ApiError(404, message, "json", code);
 export const failure = (message: string): ApiError => new ApiError(500, message);
 export const tooLarge = (message: string): ApiError => new ApiError(413, message);
 export const overloaded = (message: string): ApiError => new ApiError(503, message, "text");
@@ -52,6 +57,7 @@ export function errorResponse(thrown: unknown): Response {
   const headers = new Headers(error.status === 503 ? { "Retry-After": "1" } : {});
   // The space distinguishes this from Bun's default type, which `app.ts` replaces with JSON.
   if (error.form === "text") headers.set("Content-Type", "text/plain; charset=utf-8");
+  if (error.code !== undefined) headers.set(ERROR_CODE_HEADER, error.code);
   return new Response(errorBody(error), { status: error.status, headers });
 }
 

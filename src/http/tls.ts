@@ -100,19 +100,19 @@ function checkPair({ cert, certificate, key, privateKey }: Pair): void {
   try {
     leaf = new X509Certificate(cert);
   } catch {
-    throw configError("https-certificate", `${certificate} holds no certificate in PEM form`);
+    throw configError("https-certificate", `${certificate} contains no PEM certificate`);
   }
   const keyName = privateKey === certificate ? "https-certificate" : "https-private-key";
   let secret: KeyObject;
   try {
     secret = createPrivateKey(key);
   } catch {
-    throw configError(keyName, `${privateKey} holds no unencrypted private key in PEM form`);
+    throw configError(keyName, `${privateKey} contains no unencrypted PEM private key`);
   }
   if (!leaf.checkPrivateKey(secret))
     throw configError(
       keyName,
-      `the private key in ${privateKey} does not belong to the certificate in ${certificate}`,
+      `the private key in ${privateKey} does not match the certificate in ${certificate}`,
     );
 }
 

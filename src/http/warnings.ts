@@ -23,5 +23,5 @@ export function withWarnings(
 
 function disabledServicesWarning(disabled: readonly string[]): string {
   const [are, they] = disabled.length === 1 ? ["is", "it is"] : ["are", "they are"];
-  return `${disabled.join(" and ")} ${are} not enabled in the configuration: alerts wait until ${they}`;
+  return `${disabled.join(" and ")} ${are} not enabled in the configuration: notifications are deferred until ${they}`;
 }

@@ -81,7 +81,7 @@ test("the first administrator is made on the daemon's machine only", async () =>
   expect(await create(proxy, { "X-Forwarded-For": "10.0.0.66" })).toBe(401);
   expect(await create(proxy)).toBe(200);
   const entry = services.logged.find(({ message }) =>
-    message.includes("without a password being asked for"),
+    message.includes("by an unauthenticated request"),
   );
   expect(entry?.fields).toMatchObject({ from: "127.0.0.1" });
 });

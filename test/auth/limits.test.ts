@@ -20,7 +20,9 @@ test("users", async () => {
     4,
   );
   await users.create("last", { password: "p" });
-  expect(users.create("more", { password: "p" })).rejects.toThrow(`at most ${USERS_MAX} users`);
+  expect(users.create("more", { password: "p" })).rejects.toThrow(
+    `too many users, the limit is ${USERS_MAX}`,
+  );
   await users.delete("u0");
   expect((await users.create("more", { password: "p" })).name).toBe("more");
 });

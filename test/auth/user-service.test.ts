@@ -79,7 +79,7 @@ describe("changes", () => {
     );
     const outcomes = await Promise.all(all);
     expect(outcomes.filter((outcome) => outcome === "done").length).toBe(USER_CHANGES_WAITING_MAX);
-    expect(outcomes.at(-1)).toContain("too many changes of users are waiting");
+    expect(outcomes.at(-1)).toContain("too many user changes are queued");
   });
 
   test("of names: the longest is taken, a longer one is refused", async () => {

@@ -66,23 +66,25 @@ describe("alert", () => {
     expect(await alert("list")).toEqual([
       "Level    Time                Topic Event       Notified           Message",
       "CRITICAL 01 Jan 70 00:16 UTC t     cpu:host=h1 bad (failed), good cpu:host=h1 is CRITICAL",
-      `warning: 1 alert stays open, because task cpu_alert is gone. To end it: kapacitor -url http://127.0.0.1:${api.port} alert end -task cpu_alert`,
+      `warning: 1 alert is still firing, because task cpu_alert is gone. To resolve it, run: kapacitor -url http://127.0.0.1:${api.port} alert end -task cpu_alert`,
     ]);
     const [silence = ""] = await command("silence", "add", "-for", "1h", "tag:host=h1");
     expect((await alert("list"))[1]).toContain(" silenced, bad (failed), good ");
     await command("silence", "expire", silence);
-    expect(await alert("test", "t", "good")).toEqual(["The receiver accepted it."]);
+    expect(await alert("test", "t", "good")).toEqual([
+      "The receiver accepted the test notification.",
+    ]);
     await quiet();
     const told = fake.sent.slice(-2).map(({ event: { level, id } }) => `${id} ${level}`);
     expect(told).toEqual(["kapacitor-test:good 3", "kapacitor-test:good 0"]);
     fake.answer = async () => ({ kind: "rejected", error: "no_team" });
-    expect(await alert("test", "t", "bad")).toEqual(["It did not arrive: no_team"]);
+    expect(await alert("test", "t", "bad")).toEqual(["The test notification failed: no_team"]);
     expect(alerts.service.events("t", OK)?.map(({ id }) => id)).toEqual(["cpu:host=h1"]);
-    expect(await alert("end", "t", "cpu:*", "-dry-run")).toEqual(["would end alert t/cpu:*"]);
-    expect(await alert("end", "-task", "cpu_alert")).toEqual(["cpu:host=h1: over"]);
+    expect(await alert("end", "t", "cpu:*", "-dry-run")).toEqual(["would resolve alert t/cpu:*"]);
+    expect(await alert("end", "-task", "cpu_alert")).toEqual(["cpu:host=h1: resolved"]);
     expect(alerts.service.event("t", "cpu:host=h1")?.level).toBe(OK);
     expect(await alert("end", "-task", "cpu_alert")).toEqual([
-      'Error: task "cpu_alert" has no open alerts',
+      'Error: task "cpu_alert" has no firing alerts',
     ]);
     await api.close(0, () => Promise.resolve());
   });
@@ -123,12 +125,12 @@ describe("alert", () => {
         "Dropped: 0",
         "Waiting: 0",
         "In flight: 0",
-        "Stopped by match: 0",
-        "Stopped by a failing match: 0",
+        "Filtered by match: 0",
+        "Match errors: 0",
         "Silenced: 0",
         "Health: failing",
         "Last error: bad request",
-        "Why they wait             Events Next",
+        "Queued because            Events Next",
         "the receiver refused them 2      13 Sep 20 12:26:41.000 UTC",
         "0",
       ].join("\n"),
@@ -165,10 +167,10 @@ describe("alert", () => {
     const named = ["t", "cpu:host=h1"];
     expect(await run("alert", "note", ...named, "a disk is on its way")).toEndWith("3");
     expect(await run("alert", "ack", ...named, "-user", "ben")).toStartWith(
-      "cpu:host=h1: ben has it",
+      "cpu:host=h1: acknowledged by ben",
     );
     expect(await run("alert", "note", ...named, "a disk is on its way")).toStartWith(
-      "cpu:host=h1: ben has it, and sees the note",
+      "cpu:host=h1: note added; acknowledged by ben",
     );
     const json = await run("-output", "json", "alert", "unack", ...named);
     expect(JSON.parse(json.slice(0, -1))).toMatchObject({
@@ -235,15 +237,15 @@ test("history tells what happened, with marks, for all or one event", async () =
     "Recoveries: 0",
     "Mean time to recovery: -",
     "",
-    "Alerts Trouble Worst    Event ",
-    "1      43m20s  CRITICAL t     cpu:host=h1",
-    "1      43m20s  CRITICAL t     b",
+    "Alerts Time firing Max level Event ",
+    "1      43m20s      CRITICAL  t     cpu:host=h1",
+    "1      43m20s      CRITICAL  t     b",
     "",
-    "Alerts Trouble  Worst    Task",
-    "2      1h26m40s CRITICAL cpu_alert",
+    "Alerts Time firing Max level Task",
+    "2      1h26m40s    CRITICAL  cpu_alert",
   ]);
-  expect(await alert("history", "t", "b", "c")).toContain("unexpected word c");
-  expect(await alert("history", "-limit", "0")).toContain("-limit is a number from 1");
+  expect(await alert("history", "t", "b", "c")).toContain("unexpected argument c");
+  expect(await alert("history", "-limit", "0")).toContain("-limit must be a positive integer");
   await api.close(0, () => Promise.resolve());
 });
 
@@ -269,13 +271,13 @@ describe("marks", () => {
   });
 
   test.each([
-    [["alert", "mark"], "Must provide what happened.", "2"],
+    [["alert", "mark"], "Must provide the text of the mark.", "2"],
     [
       ["alert", "mark", "x", "-at", "noon"],
-      'invalid time "noon": the format is not known; write 14:18',
+      'invalid time "noon": the format is not known; use 14:18',
       "2",
     ],
-    [["alert", "marks", "x"], "unexpected word x", "2"],
+    [["alert", "marks", "x"], "unexpected argument x", "2"],
     [["alert", "unmark"], "Must provide at least one mark ID.", "2"],
     [["alert", "unmark", "x"], 'Error: unknown mark: "x"', "3"],
   ])("%p", async (args, said, code) => {
@@ -308,11 +310,11 @@ describe("silence", () => {
   test.each([
     [["silence"], "Must provide one of add, list, plan, plans, remove-plan, expire.", "2"],
     [["silence", "add", "-for", "1h"], "Must provide at least one matcher.", "2"],
-    [["silence", "add", "-for", "1h", "host=x"], "not a matcher: host=x; write", "2"],
-    [["silence", "add", "topic=t"], "Error: invalid silence: give either ends or duration", "3"],
+    [["silence", "add", "-for", "1h", "host=x"], "invalid matcher host=x: expected", "2"],
+    [["silence", "add", "topic=t"], "Error: invalid silence: set either ends or duration", "3"],
     [["silence", "expire"], "Must provide at least one silence ID.", "2"],
     [["silence", "expire", "x"], 'Error: unknown silence: "x"', "3"],
-    [["silence", "list", "x"], "unexpected word x", "2"],
+    [["silence", "list", "x"], "unexpected argument x", "2"],
   ])("%p", async (args, said, code) => {
     const ran = await run(...args);
     expect(ran).toStartWith(said);

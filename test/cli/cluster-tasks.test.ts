@@ -75,7 +75,7 @@ describe("cluster tasks on the command line", () => {
     cluster.at(2).member.reachable = true;
     await cluster.join();
     expect(await second("list", "tasks")).toContain(
-      "local, in place of the cluster's on host1:9092\n",
+      "local, overriding the cluster task on host1:9092\n",
     );
   });
 });

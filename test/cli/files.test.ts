@@ -267,7 +267,7 @@ describe("install-links", () => {
     [
       ["."],
       undefined,
-      "Error: install-links works in the compiled program only; build it first\n",
+      "Error: install-links works only in the compiled executable; build it first\n",
       3,
     ],
   ])("%j", async (args, program, err, code) => {

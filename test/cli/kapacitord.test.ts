@@ -141,8 +141,16 @@ describe("unit", () => {
       PROGRAM,
       'unit: -config: expected an absolute path, found "k.conf"\n',
     ],
-    [["unit", "-user", "a\nExecStart=b"], PROGRAM, 'unit: a unit cannot name "a\\nExecStart=b"\n'],
-    [["unit"], undefined, "unit: this works in the compiled program only; build it first\n"],
+    [
+      ["unit", "-user", "a\nExecStart=b"],
+      PROGRAM,
+      'unit: a unit file cannot contain "a\\nExecStart=b"\n',
+    ],
+    [
+      ["unit"],
+      undefined,
+      "unit: this command works only in the compiled executable; build it first\n",
+    ],
   ])("%j is refused", async (args, program, wanted) => {
     const { code, out, err } = await kapacitord(args, {}, program);
     expect([code, out, err]).toEqual([1, "", wanted]);
@@ -155,7 +163,7 @@ describe("help", () => {
     async (args) => {
       const ran = await kapacitord(args);
       expect(ran.code).toBe(0);
-      expect(ran.out).toContain("config      print the configuration");
+      expect(ran.out).toContain("config      print the effective configuration");
     },
   );
 

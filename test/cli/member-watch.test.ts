@@ -85,7 +85,7 @@ test("elsewhere than on a terminal a line per change, and none where nothing cha
     `${AT} ${OTHER} a:9092 suspect -> removed`,
     "",
   ]);
-  expect(ran.err).toBe(`${AT} no answer: away\n${AT} answers again\n`);
+  expect(ran.err).toBe(`${AT} no response: away\n${AT} reachable again\n`);
   expect(ran.code).toBe(0);
 });
 

@@ -134,13 +134,13 @@ describe("wrong arguments", () => {
     [
       "record batch -task mem -past soon",
       3,
-      'Error: invalid duration "soon"; write 10s, 5m or 1h\n',
+      'Error: invalid duration "soon"; expected a duration such as 10s, 5m or 1h\n',
     ],
     ["record batch -task mem -start soon", 3, 'Error: -start: invalid time "soon"'],
     [
       "record stream -duration soon -task cpu",
       3,
-      'Error: invalid duration "soon"; write 10s, 5m or 1h\n',
+      'Error: invalid duration "soon"; expected a duration such as 10s, 5m or 1h\n',
     ],
   ])("%s", async (line, code, err) => {
     const ran = await cli(...line.split(" "));

@@ -131,12 +131,12 @@ describe("kapacitor test", () => {
 
   test.each([
     [["test"], "Must provide at least one file or directory."],
-    [["test", "-data", data, "x"], "-data goes with -run"],
+    [["test", "-data", data, "x"], "-data requires -run"],
     [["test", "-run", script], "-run needs a recording: -data FILE"],
-    [["test", "-run", script, "-data", data, "x"], 'unexpected "x" beside -run'],
+    [["test", "-run", script, "-data", data, "x"], 'unexpected argument "x" with -run'],
     [["test", "-run", script, "-data", data, "-out", "xml"], '-out must be json, not "xml"'],
     [["test", "-run", script, "-data", data, "-type", "both"], "-type must be stream or batch"],
-    [["test", "-run", script, "-data", data, "-update"], "-update is for cases"],
+    [["test", "-run", script, "-data", data, "-update"], "-update cannot be used with -run"],
   ])("refuses %j", async (args, error) => {
     const { err, code } = await runCli(["kapacitor", ...args]);
     expect(err).toStartWith(error);

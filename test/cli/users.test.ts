@@ -32,7 +32,7 @@ test("who may only read gets no files that lack keys", async () => {
   };
   try {
     expect(await run("rita:p")).toBe(
-      "Error: rita may only read, and gets no keys of receivers: kapacitor user grant rita api\n3",
+      "Error: rita has read-only access and cannot see the secrets of receivers. To allow that, run: kapacitor user grant rita api\n3",
     );
     expect(await run("root:x")).toContain("1 file written");
   } finally {

@@ -176,7 +176,9 @@ describe("the client", () => {
     try {
       const [first, second] = [`127.0.0.1:${secured.port}`, `127.0.0.1:${plain.port}`];
       expect(await asked(`http://${first}`)).toEndWith(`use https://${first}`);
-      expect(await asked(`https://${second}`)).toEndWith(`without TLS: http://${second}`);
+      expect(await asked(`https://${second}`)).toEndWith(
+        `the port does not use TLS: use http://${second}`,
+      );
     } finally {
       await Promise.all([plain.stop(true), secured.stop(true)]);
     }

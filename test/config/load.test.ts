@@ -280,9 +280,11 @@ describe("values that nobody set, and numbers for durations", () => {
         file: { path: "k.conf", text: `data_dir = "/d"\n[[influxdb]]\ntimeout = ${timeout}` },
       });
     expect(() => read("10")).toThrow(
-      'k.conf:3:1: section [[influxdb]], key timeout: expected a duration such as "10s", found the number 10: a number has no unit, write "10s"',
+      'k.conf:3:1: section [[influxdb]], key timeout: expected a duration such as "10s", found the number 10: add a unit, such as "10s"',
     );
-    expect(read("10000000000").notes).toEqual([expect.stringContaining("taken as nanoseconds")]);
+    expect(read("10000000000").notes).toEqual([
+      expect.stringContaining("interpreted as nanoseconds"),
+    ]);
     expect(read("0").notes).toEqual([]);
   });
 });
@@ -290,7 +292,7 @@ describe("values that nobody set, and numbers for durations", () => {
 test("a variable for an element that is not there is noted", () => {
   const environment = { KAPACITOR_SLACK_1_URL: "http://s", KAPACITOR_SLACK_0_URL: "http://s" };
   expect(loadConfig({ file: { path: "k", text: `data_dir = "/d"` }, environment }).notes).toEqual([
-    "KAPACITOR_SLACK_1_URL has no effect: [[slack]] has 1 elements, counted from 0",
+    "KAPACITOR_SLACK_1_URL has no effect: [[slack]] has 1 elements, numbered from 0",
   ]);
 });
 

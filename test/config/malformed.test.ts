@@ -191,17 +191,17 @@ describe("mistakes in the file", () => {
     [
       "key above the sections",
       `[http]\ndata_dir = "/d"`,
-      `${AT}:3:1: section [http], key data_dir: unknown key here, it stands above the first section`,
+      `${AT}:3:1: section [http], key data_dir: unknown key in this section; it belongs before the first section`,
     ],
     [
       "key of another section",
       `[smtp]\nboltdb = "/d"`,
-      `${AT}:3:1: section [smtp], key boltdb: unknown key here, it stands in [storage]`,
+      `${AT}:3:1: section [smtp], key boltdb: unknown key in this section; it belongs in [storage]`,
     ],
     [
       "section unlike any other",
       `[ldap]\nenabled = true`,
-      `${AT}:2:1: section [ldap]: unknown section, kapacitord config shows all`,
+      `${AT}:2:1: section [ldap]: unknown section, kapacitord config lists the valid names`,
     ],
     ["syntax: no value", `[http]\nbind-address =`, `${AT}:3:15: invalid TOML: `],
     ["syntax: open string", `[http]\nbind-address = ":9092`, `${AT}:3:16: invalid TOML: `],
@@ -213,7 +213,7 @@ describe("mistakes in the file", () => {
     [
       "syntax: section twice",
       `[http]\n[http]`,
-      `${AT}:3:1: invalid TOML: [http] stands in line 2 already: put these keys there`,
+      `${AT}:3:1: invalid TOML: [http] is already defined on line 2: move these keys there`,
     ],
   ])("%s", (_name, text, message) => {
     const found = mistake(text);
@@ -223,18 +223,18 @@ describe("mistakes in the file", () => {
   });
 
   test.each([
-    [`hostname = web1`, 'a text stands in quotes: hostname = "…"'],
-    [`[http]\nbind-address = :9092`, 'a text stands in quotes: bind-address = "…"'],
-    [`[smtp]\nenabled = True`, "write enabled = true"],
-    [`[smtp]\nenabled = off # for now`, "write enabled = false"],
+    [`hostname = web1`, 'a string must be quoted: hostname = "…"'],
+    [`[http]\nbind-address = :9092`, 'a string must be quoted: bind-address = "…"'],
+    [`[smtp]\nenabled = True`, "use enabled = true"],
+    [`[smtp]\nenabled = off # for now`, "use enabled = false"],
     [`[http]\nbind-address = ":9092`, 'the closing " is missing'],
     [`[http]\nbind-address =`, "the value of bind-address is missing"],
-    [`[http]\nbind-address: ":9092"`, "write = behind bind-address, not a colon"],
-    [`http:\n  log-enabled: true`, "a section is written [http]"],
-    [`[http]\nbind-address = “:9092”`, "these quotes come from a web page or a letter"],
-    [`; the port\n[http]`, "a comment begins with #"],
-    [`hostname = "C:\\web"`, "a backslash stands in single quotes: hostname = '…'"],
-    [`[http]\nlog-enabled = true\nlog-enabled = true`, "log-enabled stands in line 3 already"],
+    [`[http]\nbind-address: ":9092"`, "use = after bind-address, not a colon"],
+    [`http:\n  log-enabled: true`, "write a section header as [http]"],
+    [`[http]\nbind-address = “:9092”`, "typographic quotes are not allowed"],
+    [`; the port\n[http]`, "comments start with #"],
+    [`hostname = "C:\\web"`, "use single quotes for a string with backslashes, hostname = '…'"],
+    [`[http]\nlog-enabled = true\nlog-enabled = true`, "log-enabled is already set on line 3"],
   ])("%j names the form that works", (text, advice) => {
     expect(briefs(text)[0]).toContain(`invalid TOML: ${advice}`);
   });
@@ -308,11 +308,11 @@ describe("all mistakes are told at once, in the order of the file", () => {
     expect(briefs(text)).toEqual([
       'k.conf:3:3: section [http], key bind-adress: unknown key, did you mean "bind-address"?',
       'k.conf:4:3: section [http], key log-enabled: expected true or false, found the string "yes"',
-      'k.conf:5:24: invalid TOML: a duration stands in quotes: "10s"',
+      'k.conf:5:24: invalid TOML: a duration must be quoted: "10s"',
       "k.conf:6:1: slack: must specify url",
       "k.conf:9:5: section [udf], key functions.a.prog: expected a string, found the number 1",
       'k.conf:10:5: section [udf], key functions.a.tiemout: unknown key, did you mean "timeout"?',
-      "k.conf:12:3: rpc: bind-address: port 9092 is that of [http] bind-address",
+      "k.conf:12:3: rpc: bind-address: port 9092 is already used by [http] bind-address",
       "k.conf:13:1: invalid TOML: illegal character in key",
       'k.conf:16:3: tls: unknown tls version: "7"',
     ]);
@@ -329,8 +329,8 @@ describe("all mistakes are told at once, in the order of the file", () => {
 
   test("also those of neighbouring lines", () => {
     expect(briefs(`[smtp]\nenabled = yes\nhost = mail\nprot = 25`)).toEqual([
-      "k.conf:3:11: invalid TOML: write enabled = true",
-      'k.conf:4:8: invalid TOML: a text stands in quotes: host = "…"',
+      "k.conf:3:11: invalid TOML: use enabled = true",
+      'k.conf:4:8: invalid TOML: a string must be quoted: host = "…"',
       'k.conf:5:1: section [smtp], key prot: unknown key, did you mean "port"?',
     ]);
   });
@@ -339,8 +339,8 @@ describe("all mistakes are told at once, in the order of the file", () => {
     const element = (name: string): string => `[[influxdb]]\nenabled = true\nname = "${name}"\n`;
     expect(briefs(`${element("a")}urls = ["a"]\n${element("b")}urls = ["http://b", "b"]`)).toEqual([
       "k.conf:3:1: at least one of the enabled InfluxDB clusters must be marked as default.",
-      'k.conf:5:1: influxdb "a": invalid URL "a"; write https://a',
-      'k.conf:9:1: influxdb "b": invalid URL "b"; write https://b',
+      'k.conf:5:1: influxdb "a": invalid URL "a"; use https://a',
+      'k.conf:9:1: influxdb "b": invalid URL "b"; use https://b',
     ]);
   });
 });
@@ -353,7 +353,7 @@ describe("values that contradict each other", () => {
     [
       "no port",
       `[http]\nbind-address = "localhost"`,
-      'http: invalid http bind address localhost: address localhost: missing port in address; write "localhost:PORT"',
+      'http: invalid http bind address localhost: address localhost: missing port in address; use "localhost:PORT"',
     ],
     [
       "port too high",
@@ -422,11 +422,11 @@ describe("values that contradict each other", () => {
       `[[influxdb]]\nsubscription-protocol = "tcp"`,
       "invalid subscription protocol, must be one of 'udp', 'http' or 'https', got tcp",
     ],
-    ["udp address", `[[udp]]\nenabled = true`, "udp: bind-address must be given"],
+    ["udp address", `[[udp]]\nenabled = true`, "udp: must specify bind-address"],
     [
       "udp database",
       `[[udp]]\nenabled = true\nbind-address = ":8089"`,
-      "udp: database must be given",
+      "udp: must specify database",
     ],
     [
       "role",
@@ -446,7 +446,7 @@ describe("values that contradict each other", () => {
     [
       "key length",
       `[cluster]\nencryption-keys = ["c2hvcnQ="]`,
-      "cluster: encryption-keys: key 1 is not 32 bytes in base64; make one: head -c 32 /dev/urandom | base64",
+      "cluster: encryption-keys: key 1 is not 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64",
     ],
     [
       "packet size",
@@ -456,12 +456,12 @@ describe("values that contradict each other", () => {
     [
       "rpc advertised to nobody",
       `[rpc]\nadvertise-address = "0.0.0.0:1"`,
-      "rpc: invalid advertise-address: 0.0.0.0:1 is a wildcard, nobody can call it",
+      "rpc: invalid advertise-address: 0.0.0.0:1 is a wildcard address, which other hosts cannot connect to",
     ],
     [
       "gossip advertised to nobody",
       `[cluster]\nadvertise-address = "[::]:1"`,
-      "cluster: invalid advertise-address: [::]:1 is a wildcard, nobody can call it",
+      "cluster: invalid advertise-address: [::]:1 is a wildcard address, which other hosts cannot connect to",
     ],
     [
       "rpc address",
@@ -481,7 +481,7 @@ describe("values that contradict each other", () => {
 
   test("a file without data_dir is refused", () => {
     expect(() => loadConfig({ file: { path: "k.conf", text: "" } })).toThrow(
-      'invalid configuration: k.conf:1:1: must configure valid data dir: write data_dir = "/var/lib/kapacitor"',
+      'invalid configuration: k.conf:1:1: must configure valid data dir: set data_dir = "/var/lib/kapacitor"',
     );
   });
 });

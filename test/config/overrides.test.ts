@@ -209,7 +209,7 @@ describe("refusals", () => {
     [
       "smtp/",
       { set: { "idle-timeout": 10 } },
-      'failed to apply update: option idle-timeout is 10 nanoseconds; write "10s"',
+      'failed to apply update: option idle-timeout is 10 nanoseconds; did you mean "10s"?',
     ],
     [
       "smtp/",
@@ -224,7 +224,7 @@ describe("refusals", () => {
     [
       "influxdb/default",
       { set: { name: "other" } },
-      `${override}influxdb/default: cannot set option name: it names the element`,
+      `${override}influxdb/default: cannot set option name: it is the element's name`,
     ],
     [
       "nerve",
@@ -420,7 +420,7 @@ describe("running parts", () => {
     expect(await answer).toEqual({
       kind: "failed",
       error:
-        "failed to update configuration smtp/: timeout: the service did not take the configuration within 10s",
+        "failed to update configuration smtp/: timeout: the service did not accept the configuration within 10s",
     });
     cancel();
     expect(await update(here, "smtp/", { set: { port: 26 } })).toEqual({ kind: "done" });
@@ -453,7 +453,7 @@ describe("running parts", () => {
     expect(outcomes.filter(({ kind }) => kind === "done").length).toBe(UPDATES_WAITING_MAX);
     expect(outcomes.at(-1)).toEqual({
       kind: "failed",
-      error: `failed to update configuration smtp/: too many changes are waiting, at most ${UPDATES_WAITING_MAX} may`,
+      error: `failed to update configuration smtp/: too many changes are queued, the limit is ${UPDATES_WAITING_MAX}`,
     });
     expect(seen.slice(0, 4)).toEqual(["begin 100", "end 100", "begin 101", "end 101"]);
   });
@@ -639,8 +639,8 @@ describe("what the API shows", () => {
   });
 
   test.each([
-    [{ url: "http://other/?token=REDACTED" }, "url holds REDACTED in place of a secret"],
-    [{ headers: { Authorization: "REDACTED" } }, "headers.Authorization holds REDACTED"],
+    [{ url: "http://other/?token=REDACTED" }, "url contains REDACTED instead of a secret"],
+    [{ headers: { Authorization: "REDACTED" } }, "headers.Authorization contains REDACTED"],
     [{ url: "http://hook/REDACTED-pages" }, undefined],
   ])("%j: a mask that stands for nothing is refused", async (set, error) => {
     const here = world(`[[httppost]]\nendpoint = "e"\nurl = "http://hook/?token=1"\n`);

@@ -444,7 +444,7 @@ async function normalRequest(member: Member): Promise<void> {
 async function bomb(member: Member): Promise<void> {
   const headers = { "Content-Encoding": "gzip" };
   const answer = await fetch(`${member.url}/write?db=d`, { method: "POST", headers, body: BOMB });
-  const text = `request body unpacks to more than ${128 * 1024 * 1024} bytes\n`;
+  const text = `request body is larger than ${128 * 1024 * 1024} bytes after decompression\n`;
   expect({ status: answer.status, text: await answer.text() }).toEqual({ status: 413, text });
 }
 

@@ -89,10 +89,10 @@ test("a recording that waits shows its progress on a terminal, and takes it away
 test("show says why a task gets nothing", async () => {
   const { member } = await open();
   const shown = () => mustRun("kapacitor", "-url", member.url, "show", "t");
-  expect(shown()).toContain('\nGets nothing: no points of "cpu" have come\n');
+  expect(shown()).toContain('\nNo data: no points of "cpu" have come\n');
   const wrong = `${member.url}/write?db=telegraf&rp=month`;
   expect((await fetch(wrong, { method: "POST", body: "cpu v=1 1000\n" })).status).toBe(204);
-  expect(shown()).toContain('\nGets nothing: points of "cpu" come to "telegraf"."month", and');
+  expect(shown()).toContain('\nNo data: points of "cpu" come to "telegraf"."month", and');
   await write(member.url, "cpu v=1 1000\n");
-  expect(shown()).not.toContain("Gets nothing");
+  expect(shown()).not.toContain("No data");
 });

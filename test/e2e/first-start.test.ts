@@ -72,7 +72,7 @@ describe.skipIf(problem !== undefined)(`a first start ${problem ?? ""}`.trim(), 
     home = mkdtempSync(join(tmpdir(), "kapacitor-first-"));
     const said = await initJob({ bin: resolve("dist"), home });
     expect(said).toEndWith(
-      "http://localhost:9092/ shows in a browser what is wrong and who was notified\n",
+      "http://localhost:9092/ is the web UI, which shows firing alerts and who was notified\n",
     );
     expect(readFileSync(join(home, ".kapacitor/kapacitor.conf"), "utf8")).toContain("[[slack]]");
   });

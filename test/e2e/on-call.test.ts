@@ -39,7 +39,7 @@ test("people, rotas and swaps are the same on every member, and on one that was 
   expect(run(0, "oncall")).toMatch(/^storage ben .* anna instead of anna/m);
   await away.start();
   await until("it knows who took over", async () => run(2, "oncall") === run(0, "oncall"));
-  expect(run(2, "diff", directory)).toBe("no difference\n");
+  expect(run(2, "diff", directory)).toBe("no differences\n");
 });
 
 if (FULL)

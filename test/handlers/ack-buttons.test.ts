@@ -26,9 +26,9 @@ test("ntfy and Telegram have a button that opens it", async () => {
   expect(await send(handler("ntfy"), event)).toEqual({ kind: "sent" });
   expect(await send(handler("telegram", "/bot"), event)).toEqual({ kind: "sent" });
   const [ntfy, telegram] = bodies();
-  expect(ntfy.actions).toEqual([{ action: "view", label: "Take this alert", url: ackUrl }]);
+  expect(ntfy.actions).toEqual([{ action: "view", label: "Acknowledge", url: ackUrl }]);
   const { inline_keyboard: rows } = telegram.reply_markup;
-  expect(rows).toEqual([[{ text: "Take this alert", url: ackUrl }]]);
+  expect(rows).toEqual([[{ text: "Acknowledge", url: ackUrl }]]);
   expect([ntfy.message, telegram.text]).toEqual([event.message, event.message]);
 });
 
@@ -48,7 +48,7 @@ test("Discord shows the button of a webhook that asks for it, and text where the
   const long = `${ackUrl}${"x".repeat(512)}`;
   await send(handler("discord", "/hook"), { ...event, ackUrl: long });
   const [first, second] = bodies();
-  const button = { type: 2, style: 5, label: "Take this alert", url: ackUrl };
+  const button = { type: 2, style: 5, label: "Acknowledge", url: ackUrl };
   expect(first.components).toEqual([{ type: 1, components: [button] }]);
   expect(receiver.received.map(({ path }) => path)).toEqual([
     "/hook?thread_id=1&with_components=true",
@@ -66,7 +66,7 @@ test("Slack has a link below the message, with and without blocks, which a recov
   await send(slack, event);
   await send(slack, { level: 0, message: "disk is fine" });
   await send(handler("slack", "/mattermost"), event);
-  const link = `<${ackUrl}|Take this alert>`;
+  const link = `<${ackUrl}|Acknowledge>`;
   const [web, , update] = bodies();
   const texts = ({ attachments: [{ blocks }] }: typeof web): string[] =>
     blocks.map(({ text }: { text: { text: string } }) => text.text);

@@ -65,7 +65,7 @@ describe("log", () => {
     const handler = open("log", { path }, services());
     expect(await send(handler)).toEqual({
       kind: "retry",
-      error: `cannot write log file: no program reads the pipe ${path}`,
+      error: `cannot write log file: the pipe ${path} has no reader`,
     });
     const reader = Bun.spawn(["head", "-n", "1", path]);
     await until("a reader", async () => (await send(handler)).kind === "sent");
@@ -260,7 +260,10 @@ describe("exec", () => {
     await first;
     const second = send(handler);
     clock.advance(EXEC_WAIT_MS);
-    expect(await second).toEqual({ kind: "retry", error: "exec: an earlier program still runs" });
+    expect(await second).toEqual({
+      kind: "retry",
+      error: "exec: the previous program is still running",
+    });
   });
 
   test("an aborted send ends at once", async () => {

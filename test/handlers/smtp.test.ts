@@ -57,7 +57,7 @@ test("a mail ends with a button that opens the answer page, whose address is not
   const mail = (server.mails[0]?.text ?? "").replaceAll("=\r\n", "").replaceAll("=3D", "=");
   expect(mail).toContain("Subject: disk is full\r\n");
   expect(mail).toMatch(
-    /<p>97 %<\/p>[\s\S]*<a href="https:\/\/kapacitor\.example\/ack\/abc"[\s\S]*>Take this alert<\/a>/,
+    /<p>97 %<\/p>[\s\S]*<a href="https:\/\/kapacitor\.example\/ack\/abc"[\s\S]*>Acknowledge<\/a>/,
   );
 });
 

@@ -66,7 +66,7 @@ test("a call reads the alert out as people speak, and says that a key takes it",
   expect(Reflect.get(call ?? {}, "Twiml")).toBe(
     '<?xml version="1.0" encoding="UTF-8"?><Response>' +
       `<Gather numDigits="1" finishOnKey="" timeout="10" action="${ackUrl}/key"><Say loop="2">` +
-      "Critical alert from kapacitor. db 1: /var is 97.4 % full &amp; hot. runbook. Press any key, and you have it." +
+      "Critical alert from kapacitor. db 1: /var is 97.4 % full &amp; hot. runbook. Press any key to acknowledge." +
       "</Say></Gather><Say>No key was pressed.</Say></Response>",
   );
 });
@@ -77,7 +77,7 @@ test("a call that cannot take a key says so", async () => {
   await send(handler({ call: NUMBER }, key), { message: "disk is full", ackUrl });
   for (const call of sent()) {
     const said: string = Reflect.get(call, "Twiml");
-    expect(said).toContain("disk is full. This call takes no key. Answer in the web pages.");
+    expect(said).toContain("disk is full. To acknowledge, use the web interface.");
     expect(said).not.toContain("Gather");
   }
   expect(receiver.received[1]?.headers["authorization"]).toBe(`Basic ${btoa("SK1:s")}`);
@@ -128,12 +128,12 @@ test("the configuration names who is told where the handler does not", async () 
   const outcome = await send(handler({}));
   expect(outcome).toMatchObject({
     kind: "rejected",
-    error: expect.stringContaining("write a number"),
+    error: expect.stringContaining("a phone number is required"),
   });
 });
 
 test.each([
-  [{ text: NUMBER, call: NUMBER }, "two ways"],
+  [{ text: NUMBER, call: NUMBER }, "cannot be combined"],
   [{ call: "0170 1234567" }, "is not a phone number"],
   [{ text: "ops@example.com" }, "is not a phone number"],
 ])("%j is refused when it is defined", (options, reason) => {
@@ -168,7 +168,7 @@ test("whatever a message is, a voice gets short words without addresses and mark
 });
 
 test.each([
-  [{ call: NUMBER }, "", "twilio: a call needs a number that calls: [twilio] from"],
+  [{ call: NUMBER }, "", "twilio: calls require a caller number: set from in [twilio]"],
   [{ call: NUMBER }, "+4930123456", undefined],
   [{ text: NUMBER }, "", undefined],
 ])(

@@ -65,7 +65,7 @@ describe("packing", () => {
       const bomb = gzipSync(Buffer.alloc(size));
       const unpacked = async (most: number) => (await gunzipBody(bomb, most)).length;
       expect(await unpacked(size)).toBe(size);
-      const refusal = `request body unpacks to more than ${size - 1} bytes`;
+      const refusal = `request body is larger than ${size - 1} bytes after decompression`;
       expect(unpacked(size - 1)).rejects.toThrow(refusal);
       expect((async () => gunzipBody(bomb.subarray(0, -9), size))()).rejects.toThrow(
         "unexpected EOF",
@@ -126,7 +126,7 @@ describe("bounds", () => {
     const refused = await write();
     expect(refused.status).toBe(503);
     expect(refused.headers.get("Retry-After")).toBe("1");
-    expect(await refused.text()).toContain(`at most ${WRITES_IN_FLIGHT_MAX}`);
+    expect(await refused.text()).toContain(`the limit is ${WRITES_IN_FLIGHT_MAX}`);
     for (const release of held.splice(0)) release();
     expect((await Promise.all(running)).every(({ status }) => status === 204)).toBe(true);
     const again = write();

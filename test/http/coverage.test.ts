@@ -80,6 +80,7 @@ const byRoute = Map.groupBy(pinned, (item) => {
 /** Statuses that no transcript can have, and what they take. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["GET /cluster/doctor 200", "other members to look at"],
+  ["GET /rotas/:id/calendar 403", "a read-only user: resources/deleted-users.test.ts"],
   ["POST /cluster/tokens 200", "a token that differs each time"],
   ["GET /cluster/owners/* 200", "a cluster's members to rank"],
   ["GET /cluster/tasks 200", "other members with tasks: resources/cluster-tasks.test.ts"],

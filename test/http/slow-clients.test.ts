@@ -142,7 +142,7 @@ test("over sockets: one write more than are processed at once is refused in the 
   expect(refused.status).toBe(503);
   expect(refused.headers.get("Retry-After")).toBe("1");
   expect(await refused.text()).toBe(
-    `too many writes at once, at most ${WRITES_IN_FLIGHT_MAX} are taken\n`,
+    `too many concurrent writes, the limit is ${WRITES_IN_FLIGHT_MAX}\n`,
   );
   expect((await fetch(`http://127.0.0.1:${port}/kapacitor/v1/ping`)).status).toBe(204);
 });

@@ -71,19 +71,19 @@ describe("refusals", () => {
     ],
     [
       `https-certificate = "${text}"`,
-      `${where} https-certificate: ${text} holds no certificate in PEM form`,
+      `${where} https-certificate: ${text} contains no PEM certificate`,
     ],
     [
       `https-certificate = "${cert}"`,
-      `${where} https-certificate: ${cert} holds no unencrypted private key in PEM form`,
+      `${where} https-certificate: ${cert} contains no unencrypted PEM private key`,
     ],
     [
       `https-certificate = "${cert}"\nhttps-private-key = "${text}"`,
-      `${where} https-private-key: ${text} holds no unencrypted private key in PEM form`,
+      `${where} https-private-key: ${text} contains no unencrypted PEM private key`,
     ],
     [
       `https-certificate = "${cert}"\nhttps-private-key = "${other}"`,
-      `${where} https-private-key: the private key in ${other} does not belong to the certificate in ${cert}`,
+      `${where} https-private-key: the private key in ${other} does not match the certificate in ${cert}`,
     ],
   ])("%s", (http, error) => {
     expect(() => resolve(http)).toThrow(ConfigError);

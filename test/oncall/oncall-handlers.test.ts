@@ -99,8 +99,8 @@ describe("on call", () => {
   });
 
   test.each([
-    [{}, "oncall: name the rota, as in rota: storage"],
-    [{ rota: "x", next: -1 }, "oncall: next must not be negative, write next: 15m"],
+    [{}, "oncall: a rota is required, for example rota: storage"],
+    [{ rota: "x", next: -1 }, "oncall: next must not be negative; use a value such as next: 15m"],
   ])("%j is refused", (options, error) => {
     const { service } = begin({ rota: "storage" });
     expect(service.handlers.check(spec({ kind: "oncall", options }))).toContain(error);

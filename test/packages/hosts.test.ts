@@ -217,7 +217,7 @@ describeFull("on a fresh host", "debootstrap", () => {
     const apart = ["unshare", "--pid", "--fork", "--mount", "sh", "-c", first, root];
     let daemon = 0;
     try {
-      for (const said of ["kapacitor.conf is written", "is there and stays as it is"]) {
+      for (const said of ["wrote ", "using the existing "]) {
         const log = Bun.file(join(work, "begun.log"));
         const run = Bun.spawn([...network.launch, ...apart], { stdout: log });
         daemon = await found("its first process", () => {

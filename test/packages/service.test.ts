@@ -77,7 +77,7 @@ describeFull("a service", "systemd-nspawn", () => {
 
   test("init fills in its configuration and starts it anew; it takes a HUP on a host without procps", () => {
     const before = state("MainPID");
-    expect(host.type("kapacitord init")).toContain("\nthe service kapacitor runs\nhttp://");
+    expect(host.type("kapacitord init")).toContain("\nthe kapacitor service is running\nhttp://");
     expect([state("ActiveState"), state("MainPID") === before]).toEqual(["active", false]);
     expect(host.type("dpkg -s procps || echo none")).toContain("none\n");
     host.type("systemctl reload kapacitor");

@@ -12,11 +12,11 @@ export const ACK_FLAGS = { for: "text", ...HAND_FLAGS } as const;
 
 export async function acknowledgeAlerts(flags: Flags, context: CommandContext): Promise<void> {
   const body = { ...userAndComment(flags, context), duration: flags.text("for") };
-  await postAck(flags.rest, body, context, (user) => `${user} has it`);
+  await postAck(flags.rest, body, context, (user) => `acknowledged by ${user}`);
 }
 
 export async function unacknowledgeAlerts({ rest }: Flags, context: CommandContext): Promise<void> {
-  await postAck(rest, { action: "give back" }, context, () => "nobody has it");
+  await postAck(rest, { action: "give back" }, context, () => "unacknowledged");
 }
 
 export async function reassignAlert(flags: Flags, context: CommandContext): Promise<void> {
@@ -26,21 +26,21 @@ export async function reassignAlert(flags: Flags, context: CommandContext): Prom
   }
   const body = { ...userAndComment(flags, context), action: "hand", handler };
   const formatResult = (user: string) =>
-    `${handler} notifies; ${user} has it until somebody takes it`;
+    `reassigned to ${handler}; acknowledged by ${user} until someone else acknowledges it`;
   await postAck([topic, event], body, context, formatResult);
 }
 
 export async function addNote(flags: Flags, context: CommandContext): Promise<void> {
   const [topic, event, comment, ...more] = flags.rest;
   if (topic === undefined || event === undefined || comment === undefined || more.length > 0) {
-    throw new UsageError("Must provide a topic ID, an event ID and a text.");
+    throw new UsageError("Must provide a topic ID, an event ID and a note.");
   }
   const body = {
     action: "note",
     comment,
     user: flags.text("user") ?? userName(context.environment),
   };
-  await postAck([topic, event], body, context, (user) => `${user} has it, and sees the note`);
+  await postAck([topic, event], body, context, (user) => `note added; acknowledged by ${user}`);
 }
 
 function userAndComment(flags: Flags, { environment }: CommandContext) {
@@ -63,6 +63,6 @@ async function postAck(
     (ack) => `${text(ack, "event")}: ${formatResult(text(ack, "user"))}`,
   );
   const unreached = Array.isArray(response["unreached"]) ? response["unreached"] : [];
-  const warning = `Not reached, may still notify: ${unreached.join(", ")}`;
+  const warning = `These members were not reached and may still send notifications: ${unreached.join(", ")}`;
   report(context, response, unreached.length === 0 ? lines : [...lines, warning]);
 }

@@ -22,7 +22,7 @@ export async function resolveAlerts(flags: Flags, context: CommandContext): Prom
   const which = task === undefined ? { alerts: [{ topic, event }] } : { task };
   const body = { ...which, user, force: flags.isSet("force") };
   const response = record(await context.api.post("/alerts/ends", body));
-  const lines = records(response, "ended").map((one) => `${text(one, "event")}: over`);
+  const lines = records(response, "ended").map((one) => `${text(one, "event")}: resolved`);
   report(context, response, lines);
 }
 
@@ -59,11 +59,11 @@ export async function warnOfOrphans(
   const server = defaultUrl.includes(new URL(api.origin).host) ? "" : `-url ${api.origin} `;
   for (const [reason, alerts] of reasons.slice(0, REASONS_MAX)) {
     const isOne = alerts.length === 1;
-    const what = isOne ? "1 alert stays open" : `${alerts.length} alerts stay open`;
+    const what = isOne ? "1 alert is still firing" : `${alerts.length} alerts are still firing`;
     const task = shellWord(text(alerts[0] ?? {}, "task"));
     const command = `kapacitor ${server}alert end -task ${task}`;
-    await warn(`${what}, because ${reason}. To end ${isOne ? "it" : "them"}: ${command}`);
+    await warn(`${what}, because ${reason}. To resolve ${isOne ? "it" : "them"}, run: ${command}`);
   }
   const more = reasons.length - REASONS_MAX;
-  if (more > 0) await warn(`alerts of ${more} more tasks stay open`);
+  if (more > 0) await warn(`alerts of ${more} more tasks are still firing`);
 }

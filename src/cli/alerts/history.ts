@@ -21,9 +21,10 @@ const LIMIT = 100;
 
 export async function showHistory(flags: Flags, context: CommandContext): Promise<void> {
   const [topic, id, ...more] = flags.rest;
-  if (more.length > 0) throw new UsageError(`unexpected word ${more[0]}`);
+  if (more.length > 0) throw new UsageError(`unexpected argument ${more[0]}`);
   const limit = Number(flags.text("limit") ?? LIMIT);
-  if (!Number.isInteger(limit) || limit < 1) throw new UsageError("-limit is a number from 1");
+  if (!Number.isInteger(limit) || limit < 1)
+    throw new UsageError("-limit must be a positive integer");
   const { environment } = context;
   const times = Object.fromEntries(
     (["since", "until"] as const).flatMap((name) => {

@@ -13,7 +13,7 @@ export const MARKS_FLAGS = { since: "text" } as const;
 
 export async function addMark(flags: Flags, context: CommandContext): Promise<void> {
   const note = flags.rest.join(" ");
-  if (note.trim() === "") throw new UsageError("Must provide what happened.");
+  if (note.trim() === "") throw new UsageError("Must provide the text of the mark.");
   const { environment, api } = context;
   const at = flags.text("at");
   const created = await api.post("/alerts/marks", {
@@ -30,7 +30,7 @@ export async function unmark({ rest: ids }: Flags, { api }: CommandContext): Pro
 }
 
 export async function listMarks(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
+  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
   const { environment, api } = context;
   const since = flags.text("since");
   const query = since === undefined ? {} : { since: readPastTime(since, environment) };

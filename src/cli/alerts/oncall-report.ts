@@ -10,10 +10,10 @@ export const REPORT_FLAGS = { past: "text" } as const;
 
 export async function showOncallReport(flags: Flags, context: CommandContext): Promise<void> {
   const [rota, ...more] = flags.rest;
-  if (more.length > 0) throw new UsageError(`unexpected word ${more[0]}`);
+  if (more.length > 0) throw new UsageError(`unexpected argument ${more[0]}`);
   const past = flags.text("past") ?? "1d";
   if (Number(parseInfluxDuration(past) ?? 0n) <= 0) {
-    throw new UsageError(`-past ${past}: write how long, as 1d or 12h`);
+    throw new UsageError(`invalid -past ${past}: expected a duration such as 1d or 12h`);
   }
   const query = { from: past, tried: "true", ...(rota === undefined ? {} : { rota }) };
   const response = record(await context.api.get("/oncall/report", query));

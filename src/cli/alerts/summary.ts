@@ -12,7 +12,7 @@ import { tableLines } from "../output/table.ts";
 export const SUMMARY_FLAGS = { since: "text", until: "text" } as const;
 
 export async function showSummary(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
+  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
   const { environment, api } = context;
   const query = {
     since: readPastTime(flags.text("since") ?? "7d", environment),
@@ -30,7 +30,12 @@ export async function showSummary(flags: Flags, context: CommandContext): Promis
     const rows = records(response, list).map((one) =>
       ["alerts", "trouble", "level", ...more].map((key) => text(one, key)),
     );
-    const headers = ["Alerts", "Trouble", "Worst", ...more.map((_, i) => (i === 0 ? name : ""))];
+    const headers = [
+      "Alerts",
+      "Time firing",
+      "Max level",
+      ...more.map((_, i) => (i === 0 ? name : "")),
+    ];
     return rows.length === 0 ? [] : ["", ...tableLines(headers, rows)];
   };
   report(context, response, [

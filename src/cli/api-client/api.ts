@@ -8,17 +8,25 @@
 
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
+import { ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { UrlError } from "../command.ts";
 
 /** The server rejected a request or is unreachable. `status` is 0 if there was no response. */
 export class ApiError extends Error {
-  override name = "ApiFailure";
+  override name = "ApiError";
   readonly status: number;
+  /** The server's `ApiErrorCode`, or the system's error code if there was no response. */
+  readonly code: string | undefined;
 
-  constructor(status: number, message: string, options?: ErrorOptions) {
+  constructor(
+    status: number,
+    message: string,
+    options: ErrorOptions & { readonly code?: string | undefined } = {},
+  ) {
     super(message, options);
+    this.code = options.code;
     this.status = status;
   }
 }
@@ -140,7 +148,7 @@ export class ApiClient {
       rows.push(...found);
       if (found.length < PAGE_ROWS) return rows;
     }
-    throw new Error(`the server's list of ${key} does not end`);
+    throw new Error(`the server returned too many pages of ${key}`);
   }
 
   /** Fetches the raw response body. */
@@ -225,12 +233,13 @@ export class ApiClient {
     const text = failureText(response.status, await response.text());
     const isAnonymous = this.#authorization === undefined && this.#credentials.length === 0;
     const name = response.status === 401 && isAnonymous ? `; ${this.#credentialsHint()}` : "";
-    throw new ApiError(response.status, text + name);
+    const code = response.headers.get(ERROR_CODE_HEADER) ?? undefined;
+    throw new ApiError(response.status, text + name, { code });
   }
 
   #credentialsHint(): string {
     const { protocol, host } = new URL(this.origin);
-    return `say who asks: ${protocol}//USER:PASSWORD@${host} as -url or KAPACITOR_URL`;
+    return `pass credentials in -url or KAPACITOR_URL: ${protocol}//USER:PASSWORD@${host}`;
   }
 
   async #fetch(
@@ -258,10 +267,12 @@ export class ApiClient {
       const reason = reasonOf(error, this.origin);
       const remedy = (await schemeHint(this.origin, reason)) ?? this.#hint;
       const trust = /certificate/i.test(reason)
-        ? "; SSL_CERT_FILE=ca.pem in the environment trusts its authority"
+        ? "; to trust its certificate authority, set SSL_CERT_FILE=ca.pem"
         : "";
       const message = `cannot reach ${this.origin}: ${reason}${trust}${remedy}`;
-      throw new ApiError(0, message, { cause: error });
+      // A message that already suggests a fix needs no second hint.
+      const hasFix = remedy !== "" || new URL(this.origin).port === "";
+      throw new ApiError(0, message, { cause: error, code: hasFix ? undefined : errorCode(error) });
     }
   }
 
@@ -287,7 +298,7 @@ async function* chunks(response: Response): AsyncGenerator<Uint8Array> {
   try {
     for (;;) {
       const { value } = await reader.read().catch((cause: unknown) => {
-        throw new ApiError(200, `the answer broke off: ${errorMessage(cause)}`, { cause });
+        throw new ApiError(200, `the response was cut short: ${errorMessage(cause)}`, { cause });
       });
       if (value === undefined) return;
       yield value;
@@ -301,9 +312,9 @@ function reasonOf(error: unknown, origin: string): string {
   const { hostname, port } = new URL(origin);
   switch (errorCode(error)) {
     case "ECONNREFUSED":
-      return `connection refused${port === "" ? `; the usual port is 9092: http://${hostname}:9092` : ""}`;
+      return `connection refused${port === "" ? `; the default port is 9092: http://${hostname}:9092` : ""}`;
     case "ENOTFOUND":
-      return `there is no host ${hostname}`;
+      return `unknown host ${hostname}`;
     default:
       return errorMessage(error).replace(/\.? For more information, pass .*$/s, "");
   }
@@ -316,7 +327,9 @@ function reasonOf(error: unknown, origin: string): string {
 async function schemeHint(origin: string, reason: string): Promise<string | undefined> {
   const { protocol, host } = new URL(origin);
   if (protocol === "https:") {
-    return reason.includes("TLS handshake") ? `; without TLS: http://${host}` : undefined;
+    return reason.includes("TLS handshake")
+      ? `; the port does not use TLS: use http://${host}`
+      : undefined;
   }
   if (!/closed unexpectedly/.test(reason)) return undefined;
   const signal = AbortSignal.timeout(TLS_PROBE_TIMEOUT_MS);
@@ -325,7 +338,7 @@ async function schemeHint(origin: string, reason: string): Promise<string | unde
     () => true,
     () => false,
   );
-  return speaksTls ? `; the port speaks TLS: use https://${host}` : undefined;
+  return speaksTls ? `; the port expects TLS: use https://${host}` : undefined;
 }
 
 function readUrl(text: string): URL {

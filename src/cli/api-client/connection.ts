@@ -9,7 +9,8 @@ import { ApiClient } from "./api.ts";
 export const CONNECTION_FLAGS: FlagSpec = { url: "text", skipVerify: "boolean" };
 
 const DEFAULT_URL = "http://localhost:9092";
-const NO_SERVER_HINT = "start kapacitord here, or name another server with -url or KAPACITOR_URL";
+const NO_SERVER_HINT =
+  "start kapacitord on this host, or select another server with -url or KAPACITOR_URL";
 
 /** Throws `UrlError`, or `Error` when `KAPACITOR_UNSAFE_SSL` is not a boolean. */
 export function connect(

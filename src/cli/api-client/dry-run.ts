@@ -18,20 +18,36 @@ import {
   text,
 } from "./api.ts";
 
+interface StatusChange {
+  readonly task: string;
+  readonly status: string;
+}
+
 /** The steps that the command would have carried out, in order. */
 export class DryRun {
   readonly #steps: string[] = [];
+  /** The index of the step that disables each task. */
+  readonly #disabledAt = new Map<string, number>();
 
   get steps(): readonly string[] {
     return this.#steps;
   }
 
-  would(step: string): void {
-    const stop = this.#steps.indexOf(step.replace(/^enable /, "disable "));
+  would(step: string | StatusChange): void {
+    if (typeof step === "string") {
+      this.#steps.push(step);
+      return;
+    }
+    const { task, status } = step;
+    const disabledAt = this.#disabledAt.get(task);
     // A disable followed by an enable is reported as a restart.
-    if (step.startsWith("enable ") && stop >= 0)
-      this.#steps[stop] = step.replace(/^enable /, "restart ");
-    else this.#steps.push(step);
+    if (status === "enabled" && disabledAt !== undefined) {
+      this.#steps[disabledAt] = `restart task ${task}`;
+      this.#disabledAt.delete(task);
+      return;
+    }
+    if (status === "disabled") this.#disabledAt.set(task, this.#steps.length);
+    this.#steps.push(`${status === "enabled" ? "enable" : "disable"} task ${task}`);
   }
 }
 
@@ -107,7 +123,7 @@ interface Request {
  * Describes the effect of a request. Throws `ApiError` if validation shows that the server would
  * reject it.
  */
-async function describeRequest(request: Request, api: ApiClient): Promise<string> {
+async function describeRequest(request: Request, api: ApiClient): Promise<string | StatusChange> {
   const { method, path, segments, body } = request;
   const [kind = "", ...rest] = segments[0] === "alerts" ? segments.slice(1) : segments;
   const id = rest.join("/");
@@ -127,13 +143,13 @@ async function describeRequest(request: Request, api: ApiClient): Promise<string
       if (rest[0] === "plans") return planStep(request, api);
       if (method === "POST") await check(api, { silences: [body] });
       else await api.get(path);
-      return method === "POST" ? "make this silence" : `end silence ${id}`;
+      return method === "POST" ? "create this silence" : `expire silence ${id}`;
     case "marks":
       return method === "POST" ? `mark ${JSON.stringify(body["text"])}` : `remove mark ${id}`;
     case "ends": {
       const [alert] = records(body, "alerts");
-      if (alert === undefined) return `end the alerts of task ${text(body, "task")}`;
-      return `end alert ${text(alert, "topic")}/${text(alert, "event")}`;
+      if (alert === undefined) return `resolve the alerts of task ${text(body, "task")}`;
+      return `resolve alert ${text(alert, "topic")}/${text(alert, "event")}`;
     }
     case "rotas":
       return rotaStep(request, api);
@@ -143,7 +159,7 @@ async function describeRequest(request: Request, api: ApiClient): Promise<string
       await api.get(
         `/alerts/topics/${pathPart(text(body, "topic"))}/handlers/${pathPart(text(body, "handler"))}`,
       );
-      return `send a test message through handler ${text(body, "topic")}/${text(body, "handler")}`;
+      return `send a test notification through handler ${text(body, "topic")}/${text(body, "handler")}`;
     case "replays":
     case "recordings":
       return method === "DELETE"
@@ -157,9 +173,9 @@ async function describeRequest(request: Request, api: ApiClient): Promise<string
     case "config":
       return configStep(rest.filter((part) => part !== "").join("/"), body);
     case "loglevel":
-      return `log from level ${text(body, "level")}`;
+      return `set the log level to ${text(body, "level")}`;
     case "service-tests":
-      return `try service ${id}`;
+      return `test service ${id}`;
     default:
       return `${method} ${path}`;
   }
@@ -179,23 +195,24 @@ async function planStep(
   const id = segments[2] ?? "";
   if (method === "DELETE") await api.get(path);
   else await check(api, { plans: [{ ...body, id }] });
-  return `${VERBS[method]} plan ${id}`;
+  return `${VERBS[method]} recurring silence ${id}`;
 }
 
 async function rotaStep({ method, segments }: Request, api: ApiClient): Promise<string> {
   const [, id = "", what] = segments;
   await api.get(`/rotas/${pathPart(id)}`);
-  if (what !== "calendar") return `send a marked test through all ways of the people of ${id}`;
-  return `${method === "DELETE" ? "end" : "make"} the address of the calendar of ${id}`;
+  if (what !== "calendar")
+    return `send test notifications to every contact method of the people in rota ${id}`;
+  return `${method === "DELETE" ? "revoke" : "create"} the calendar URL of rota ${id}`;
 }
 
 async function swapStep({ method, segments, body }: Request, api: ApiClient): Promise<string> {
   const [, , id = ""] = segments;
-  if (method === "DELETE") return `end swap ${id}`;
+  if (method === "DELETE") return `cancel swap ${id}`;
   if (id !== "") return `accept swap ${id}`;
   const [rota, who] = [text(body, "rota"), text(body, "who")];
   await api.get(`/people/${pathPart(who)}`);
-  return `give ${rota} to ${who}`;
+  return `assign a shift of rota ${rota} to ${who}`;
 }
 
 /** Prints only option names: values may be secrets, and only the server knows which are. */
@@ -208,7 +225,7 @@ function configStep(element: string, { set, delete: reset, remove }: JsonRecord)
 async function taskStep(
   { method, path, segments, body }: Request,
   api: ApiClient,
-): Promise<string> {
+): Promise<string | StatusChange> {
   const id = segments.slice(1).join("/") || text(body, "id");
   if (method === "DELETE") return `delete task ${id}`;
   if (method === "POST") {
@@ -217,8 +234,7 @@ async function taskStep(
   }
   const old = await api.get(path, { "script-format": "raw" });
   const status = text(body, "status");
-  if (status !== "" && Object.keys(body).length === 1)
-    return `${status.replace(/d$/, "")} task ${id}`;
+  if (status !== "" && Object.keys(body).length === 1) return { task: id, status };
   await check(api, { tasks: [changedTask(id, old, body)] });
   return `change task ${id}`;
 }
@@ -254,16 +270,16 @@ async function jobStep(
   const what =
     recording === ""
       ? how === "query"
-        ? "the answer to a query"
-        : `what task ${task} asks for`
+        ? "the result of a query"
+        : `the query results of task ${task}`
       : `recording ${recording}`;
   if (kind === "replays") return `replay ${what} to task ${task}`;
-  return how === "stream" ? `record what task ${task} gets` : `record ${what}`;
+  return how === "stream" ? `record the input of task ${task}` : `record ${what}`;
 }
 
 async function clusterStep({ method, segments, body }: Request, api: ApiClient): Promise<string> {
   const [, kind, id = ""] = segments;
-  if (kind === "tokens") return "make a token";
+  if (kind === "tokens") return "create a join token";
   if (method === "POST") return `add member ${text(body, "rpc-address")}`;
   const members = records(await api.get("/cluster"), "members");
   if (members.every((property) => text(property, "id") !== id))

@@ -111,6 +111,8 @@ function readTime(name: string, given: string, environment: CommandContext["envi
 function readDuration(given: string) {
   const duration = parseInfluxDuration(given);
   if (duration === undefined)
-    throw new Error(`invalid duration ${JSON.stringify(given)}; write 10s, 5m or 1h`);
+    throw new Error(
+      `invalid duration ${JSON.stringify(given)}; expected a duration such as 10s, 5m or 1h`,
+    );
   return duration;
 }

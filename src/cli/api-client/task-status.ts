@@ -38,4 +38,4 @@ export async function setStatus(
 
 /** The help text on the JSON output of commands that change tasks by patterns. */
 export const CHANGED_TASKS =
-  '{"tasks": […]}: the IDs of those that matched, in the order of the patterns';
+  '{"tasks": […]}: the IDs of the matching tasks, in the order of the patterns';

@@ -59,7 +59,7 @@ async function confirmDeletions(
   const more =
     deletions.length > LISTED_NAMES_MAX ? ` and ${deletions.length - LISTED_NAMES_MAX} more` : "";
   const question = `Delete ${deletions.length}, which ${deletions.length === 1 ? "has" : "have"} no file: ${names.join(", ")}${more}?`;
-  if (!(await environment.confirm(question))) throw new Error("nothing was changed");
+  if (!(await environment.confirm(question))) throw new Error("cancelled, nothing was changed");
 }
 
 /**

@@ -42,13 +42,13 @@ export async function compare(
     const names = leftover.slice(0, LISTED_NAMES_MAX).map(escapeCell).join(", ");
     const what =
       leftover.length === 1
-        ? "a rule is gone from its file, and its task goes"
-        : "rules are gone from their files, and their tasks go";
+        ? "a rule was removed from its file, but its task keeps"
+        : "rules were removed from their files, but their tasks keep";
     if (leftover.length > 0)
       await printMessage(
         environment,
         "warn",
-        `warning: ${what} on without -prune: ${names}${more}`,
+        `warning: ${what} running without -prune: ${names}${more}`,
       );
   }
   return makePlan(files, actual, options);

@@ -119,8 +119,8 @@ export async function executePlan(
     const failures = await rollBack(api, done, createdIds, nowMs);
     const end =
       failures.length === 0
-        ? "nothing is changed: what had been done was undone"
-        : `not everything could be put back:\n${failures.join("\n")}`;
+        ? "all changes were rolled back"
+        : `some changes could not be rolled back:\n${failures.join("\n")}`;
     throw new Error(`${errorMessage(error)}\n${end}`, { cause: error });
   }
 }

@@ -92,7 +92,7 @@ interface TextFile {
 /** Throws `FileError` when there is no such directory. */
 export function readDirectory(directory: string, options: ReadOptions): DirectoryContents {
   if (!fileCall(directory, () => statSync(directory)).isDirectory())
-    throw new Error(`${directory} is no directory`);
+    throw new Error(`${directory} is not a directory`);
   return new DirectoryReader(directory, options).run();
 }
 
@@ -238,7 +238,7 @@ class DirectoryReader {
     const id = idOfFile(file.stem, settings);
     const templateId = SCRIPT.test(file.path) ? "" : text(settings, "template-id");
     if (templateId === "" && !SCRIPT.test(file.path))
-      throw new Error("it has no template-id, and there is no script with its name");
+      throw new Error("the file has no template-id, and there is no .tick file with the same name");
     const script =
       templateId === ""
         ? file.content

@@ -32,7 +32,7 @@ export async function readServer(api: ApiClient, nowMs: number): Promise<readonl
   const tasks = await api.list("/tasks", "tasks", { ...raw, fields: TASK_FIELDS });
   const handlers = await api.find("/alerts/handlers");
   if (handlers === undefined)
-    throw new Error("the server is older than this program: it does not list all handlers");
+    throw new Error("the server is too old for this command: it cannot list all handlers");
   const silences = await api.get("/alerts/silences");
   // Older servers do not have these routes.
   const people = (await api.find("/people")) ?? {};
@@ -83,7 +83,7 @@ async function requireSecretAccess(api: ApiClient): Promise<void> {
   if (type !== "normal" || granted.includes("api") || granted.includes("all")) return;
   const name = text(user, "name");
   throw new Error(
-    `${name} may only read, and gets no keys of receivers: kapacitor user grant ${name} api`,
+    `${name} has read-only access and cannot see the secrets of receivers. To allow that, run: kapacitor user grant ${name} api`,
   );
 }
 

@@ -164,7 +164,7 @@ function* changedFiles({ path, before, after }: Change) {
 }
 
 export function summaryOf(plan: readonly Change[]): string {
-  if (plan.length === 0) return "no difference";
+  if (plan.length === 0) return "no differences";
   const counts = (["create", "change", "delete"] as const).flatMap((verb) => {
     const count = plan.filter((change) => verbOf(change) === verb).length;
     return count === 0 ? [] : [`${count} to ${verb}`];

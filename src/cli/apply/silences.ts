@@ -31,7 +31,7 @@ export function formatMatcher(matcher: JsonRecord): string {
 export function silenceOf(given: JsonRecord, nowMs: number): Definition | undefined {
   const { matchers, ends, duration, starts, author, comment } = given;
   if (duration !== undefined)
-    throw new Error("a file says when a silence ends, not how long it is: give ends");
+    throw new Error("duration is not allowed in a silence file: set ends instead");
   if (!Array.isArray(matchers)) throw new Error("matchers must be a list");
   const endsAt = timeOf("ends", ends);
   if (Date.parse(endsAt) <= nowMs) return undefined;
@@ -80,7 +80,7 @@ export function matcherOf(given: unknown): JsonRecord {
     const matcher = parseMatcher(given);
     if (matcher !== undefined) return matcher;
     throw new Error(
-      `not a matcher: ${given}; write topic, id, level or tag:KEY, then =, !=, =~ or !~`,
+      `invalid matcher ${given}: expected topic, id, level or tag:KEY, followed by =, !=, =~ or !~ and a value`,
     );
   }
   const { name, value, isRegex = false, isEqual = true } = record(given);

@@ -27,13 +27,13 @@ export function unreadFiles(directory: string): readonly string[] {
     ...found.flatMap((folder) => checkFolder(directory, folder)),
   ];
   if (unread.length > 0 || found.length > 0) return unread;
-  return [`${directory} has none of the folders that are read: ${KNOWN_FOLDERS.join(", ")}`];
+  return [`${directory} contains none of the expected folders: ${KNOWN_FOLDERS.join(", ")}`];
 }
 
 /** Only scripts are reported, because top-level YAML and JSON files may belong to other tools. */
 function checkTopLevelFile(name: string): readonly string[] {
   return /\.tick(\.txt)?$/i.test(name)
-    ? [`${name} is not read: move it into the folder ${FOLDERS.task}`]
+    ? [`${name} is ignored: move it into the folder ${FOLDERS.task}`]
     : [];
 }
 
@@ -41,7 +41,7 @@ function checkFolderName(name: string, found: readonly string[]): readonly strin
   const meant = nearestName(name, KNOWN_FOLDERS);
   return meant === undefined || found.includes(name) || found.includes(meant)
     ? []
-    : [`the folder ${name} is not read: name it ${meant}`];
+    : [`the folder ${name} is ignored: rename it to ${meant}`];
 }
 
 function checkFolder(directory: string, folder: string): readonly string[] {
@@ -52,9 +52,9 @@ function checkFolder(directory: string, folder: string): readonly string[] {
     .toSorted(compareBytes)
     .flatMap((path) => {
       if (path.includes(sep)) {
-        return [`${folder}/${path} is not read: move it into the folder ${folder} itself`];
+        return [`${folder}/${path} is ignored: move it directly into the folder ${folder}`];
       }
       const isNamed = isRead.test(path);
-      return isNamed ? [] : [`${folder}/${path} is not read: its name must end in ${extensions}`];
+      return isNamed ? [] : [`${folder}/${path} is ignored: its name must end in ${extensions}`];
     });
 }

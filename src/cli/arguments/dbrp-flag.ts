@@ -13,7 +13,7 @@ export function parseDbrp(value: string): Dbrp {
   }
   const rp = readPart(value, db.end + 1, "");
   if (rp.end !== value.length)
-    throw invalidValue(value, "retention policy has text behind its quotes");
+    throw invalidValue(value, "unexpected text after the quoted retention policy");
   return { db: db.text, rp: rp.text };
 }
 
@@ -30,7 +30,7 @@ function readPart(value: string, at: number, until = "."): { text: string; end: 
     if (value[i] === "\\" && value[i + 1] === '"') i++;
     text += value[i];
   }
-  throw invalidValue(value, "quotes are not closed");
+  throw invalidValue(value, "missing closing quote");
 }
 
 function invalidValue(value: string, why: string): UsageError {

@@ -87,7 +87,18 @@ function readBoolean(name: string, value: string): string {
 
 export function unknownFlag(name: string, known: readonly string[]): UsageError {
   if (name === "h" || name === "help") return new HelpRequested("flag: help requested");
-  return new UsageError(unknownFlagText(name, known));
+  return new UnknownFlagError(name, known);
+}
+
+export class UnknownFlagError extends UsageError {
+  readonly flag: string;
+  readonly known: readonly string[];
+
+  constructor(flag: string, known: readonly string[]) {
+    super(unknownFlagText(flag, known));
+    this.flag = flag;
+    this.known = known;
+  }
 }
 
 /** The message begins like that of Go's flag package. */

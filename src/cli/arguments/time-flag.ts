@@ -43,7 +43,7 @@ export function parseTimeFlag(
   } catch (error) {
     if (!(error instanceof TimeError)) throw error;
     const cause = `invalid time ${JSON.stringify(text)}: ${error.message}`;
-    throw new UsageError(`${cause}; write ${EXAMPLES[direction]}`);
+    throw new UsageError(`${cause}; use ${EXAMPLES[direction]}`);
   }
 }
 

@@ -23,7 +23,7 @@ import { tableLines } from "../output/table.ts";
 
 export const alert: Command = command({
   name: "alert",
-  summary: "Show alerts and who was notified, and take them.",
+  summary: "List, trace, acknowledge and resolve alerts.",
   help: `Usage: kapacitor alert list [-all]
        kapacitor alert history [TOPIC_ID [EVENT_ID]] [options]
        kapacitor alert summary [-since TIME] [-until TIME]
@@ -40,33 +40,34 @@ export const alert: Command = command({
        kapacitor alert marks [-since TIME]
        kapacitor alert unmark MARK_ID...
 
-  list              Shows open alerts, the worst and newest first. With -all also those that ended within a day.
-  history           Shows changes of levels, the latest first, with the people who were notified.
-  summary           Counts the alerts of the last week, or of another time, and names the noisiest events and tasks.
-  trace             Shows why a handler has sent an event or not.
-  queue             Shows what a handler has sent, and why events wait.
-  test              Sends a test alert through a handler, and says whether the receiver accepted it.
-  ack               "I have it": takes open alerts. Handlers with after or repeat then notify nobody else, until the
-                    alert is over or gets worse, or for the time of -for. Both IDs may be patterns.
-  unack             Gives alerts back.
-  hand              Makes a handler of the topic notify. You have the alert until somebody else takes it.
-  note              Adds a note to an alert that somebody has.
-  end               Ends alerts whose task is gone, disabled or changed. Handlers that notified of an alert notify of its
-                    end. Both IDs may be patterns. -force also ends alerts of a running task, which raises them again
-                    when their data says so.
-  mark              Names a moment in the history, now or at TIME, and prints the mark's ID.
-  marks, unmark     List marks, the latest first, and remove them.
+  list              Lists firing alerts, most severe and newest first. -all adds alerts resolved in the last day.
+  history           Lists level changes, newest first, and who was notified.
+  summary           Counts the alerts of a time range, by default the last week, and lists the noisiest alerts and tasks.
+  trace             Shows why each handler did or did not send a notification for an alert.
+  queue             Shows a handler's delivery counters, and why notifications are queued.
+  test              Sends a test notification through a handler, and reports whether the receiver accepted it.
+  ack               Acknowledges firing alerts. This stops escalation (after) and reminders (repeat) until the alert
+                    resolves, its level rises, or the -for duration ends. Both IDs can be patterns.
+  unack             Unacknowledges alerts.
+  hand              Reassigns an alert by notifying another handler of the topic. You remain the assignee until someone
+                    else acknowledges the alert.
+  note              Adds a note to an acknowledged alert.
+  end               Resolves orphaned alerts, whose task was deleted, disabled or changed. Handlers that sent the alert
+                    also send the recovery. Both IDs can be patterns. -force also resolves alerts of a running task,
+                    which fire again if their condition still holds.
+  mark              Adds an annotation to the history, now or at TIME, and prints its ID.
+  marks, unmark     List marks, newest first, and remove them.
 
-history, summary, marks, ack and end work for the whole cluster, the others for the member that answers.
-A TIME is 14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes ago.
+history, summary, marks, ack and end cover the whole cluster. The other commands cover the member at -url.
+TIME is 14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes ago.
 
-Options of history, the first two also of summary:
-  -since TIME       Begin, such as 24h.
-  -until TIME       End.
-  -level LEVEL      Only changes to this level; several with commas.
-  -match EXPR       Only events that match, as for a handler: level() >= WARNING.
-  -text TEXT        Only events with this text in their message or ID.
-  -limit COUNT      Default 100.
+Options for history (summary accepts -since and -until):
+  -since TIME       Start of the time range, such as 24h.
+  -until TIME       End of the time range.
+  -level LEVEL      Show only changes to these levels, separated by commas.
+  -match EXPR       Show only events that match a handler expression, such as level() >= WARNING.
+  -text TEXT        Show only events whose message or ID contains this text.
+  -limit COUNT      Maximum number of events. Default: 100.
 
 Examples:
   $ kapacitor alert list
@@ -77,14 +78,14 @@ Examples:
   $ kapacitor alert ack disk 'disk:host=db-*' -comment "on it"
   $ kapacitor alert end -task disk_alert
   $ kapacitor alert mark outage -at 14:18`,
-  json: `list: as GET /kapacitor/v1/alerts/events gives it
-history: as GET /kapacitor/v1/alerts/history gives it, with marks
-summary: as GET /kapacitor/v1/alerts/history/summary gives it
+  json: `list: the response of GET /kapacitor/v1/alerts/events
+history: the response of GET /kapacitor/v1/alerts/history, with marks
+summary: the response of GET /kapacitor/v1/alerts/history/summary
 trace: {"topic", "id", "evaluations": [{"time", "level", "previousLevel", "steps": [{"stage", "handler",
   "verdict", "reason", "at"}]}]}
 queue: {"topic", "handler", "kind", counters, "waits": [{"reason", "events", "next"}], "groups": [{"name", "count", "due"}]}
 test: {"topic", "handler", "success", "message"}
-ack, unack, hand, note: as POST /kapacitor/v1/alerts/acks gives it
+ack, unack, hand, note: the response of POST /kapacitor/v1/alerts/acks
 end: {"ended": [{"topic", "event"}]}
 mark: {"id", "time", "text", "user"}
 marks: {"marks": [as mark]}`,
@@ -127,13 +128,13 @@ async function testHandler(flags: Flags, context: CommandContext): Promise<void>
   const response = record(await context.api.post("/alerts/tests", { topic, handler }));
   const isAccepted = response["success"] === true;
   const line = isAccepted
-    ? "The receiver accepted it."
-    : `It did not arrive: ${text(response, "message")}`;
+    ? "The receiver accepted the test notification."
+    : `The test notification failed: ${text(response, "message")}`;
   report(context, response, [line]);
 }
 
 async function listAlerts(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
+  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
   const recovered = flags.isSet("all") ? "&recovered=1d" : "";
   const response = await context.api.get(`/alerts/events?min-level=INFO${recovered}`);
   const { timeZone } = context.environment;
@@ -149,7 +150,7 @@ async function listAlerts(flags: Flags, context: CommandContext): Promise<void> 
     text(event, "message"),
   ]);
   const headers = ["Level", "Time", "Topic", "Event", "Notified"];
-  if (hasAssignees) headers.push("Who has it");
+  if (hasAssignees) headers.push("Acknowledged by");
   report(context, response, tableLines([...headers, "Message"], rows));
   await warnOfOrphans(context, records(response, "events"));
 }
@@ -177,7 +178,7 @@ function formatAssignee(
   if (acknowledged !== null) return text(record(acknowledged), "user");
   const [next] = records(event, "next");
   if (next === undefined) return "";
-  return `nobody; ${text(next, "handler")} ${formatLocalTime(text(next, "at"), timeZone)}`;
+  return `nobody; escalates to ${text(next, "handler")} at ${formatLocalTime(text(next, "at"), timeZone)}`;
 }
 
 /** The handler's name, followed by the outcome if it sent no notification. */
@@ -218,18 +219,19 @@ async function showQueue(flags: Flags, context: CommandContext): Promise<void> {
   const response = await context.api.get(`/alerts/topics/${topic}/handlers/${id}/queue`);
   const stopped = record(response["stopped"]);
   const counters = ["sent", "failed", "retried", "superseded", "expired", "dropped", "waiting"];
-  const rows = [
+  const rows: (readonly [string, string])[] = [
     ...["topic", "handler", "kind", ...counters].map((key) => [key, text(response, key)] as const),
     ["in flight", text(response, "inFlight")] as const,
-    ["put off by the receiver", formatNonZero(response, "slowed")] as const,
+    ["throttled by the receiver", formatNonZero(response, "slowed")] as const,
     ["accepted per second", text(response, "perSecond")] as const,
-    ["stopped by match", text(stopped, "matchFalse")] as const,
-    ["stopped by a failing match", text(stopped, "matchError")] as const,
+    ["filtered by match", text(stopped, "matchFalse")] as const,
+    ["match errors", text(stopped, "matchError")] as const,
     ["silenced", text(stopped, "silenced")] as const,
     ["health", text(response, "health")] as const,
-    ["last error", text(response, "lastError")] as const,
-    ["cannot run here", text(response, "broken")] as const,
-  ].filter(([name, shown]) => shown !== "" || name === "last error");
+  ].filter(([, shown]) => shown !== "");
+  rows.push(["last error", text(response, "lastError")]);
+  if (text(response, "broken") !== "")
+    rows.push(["cannot run on this member", text(response, "broken")]);
   const lines = rows.map(
     ([name, shown]) => `${name.charAt(0).toUpperCase()}${name.slice(1)}: ${shown}`,
   );
@@ -245,6 +247,6 @@ async function showQueue(flags: Flags, context: CommandContext): Promise<void> {
     text(wait, "events"),
     wait["next"] === undefined ? "" : formatLocalTime(text(wait, "next"), timeZone, true),
   ]);
-  const why = waits.length === 0 ? [] : tableLines(["Why they wait", "Events", "Next"], waits);
+  const why = waits.length === 0 ? [] : tableLines(["Queued because", "Events", "Next"], waits);
   report(context, response, [...lines, ...why, ...table]);
 }

@@ -13,29 +13,29 @@ const FLAGS = {
 
 export const apply: Command = command({
   name: "apply",
-  summary: "Bring tasks, handlers, silences, people and rotas from files to the server.",
+  summary: "Apply tasks, handlers, silences, people and rotas from files.",
   help: `Usage: kapacitor apply DIRECTORY [-prune] [-cluster] [-watch] [-yes]
 
-Creates and changes the definitions that differ. When one of them fails, nothing is changed. Running tasks that do not
-differ go on.
+Creates and changes the definitions that differ. If one change fails, all changes are rolled back. Unchanged
+tasks keep running.
 
   templates/ID.tick     A template.
   tasks/ID.tick         A task. It is enabled, unless tasks/ID.yaml has status: disabled.
-  tasks/ID.yaml         Settings of the task: dbrps, vars, status, cluster: true; or template-id in place of a script.
+  tasks/ID.yaml         Task settings: dbrps, vars, status, cluster: true; or template-id instead of a script.
   handlers/NAME.yaml    A topic handler, as for define-topic-handler.
   silences/NAME.yaml    matchers, ends; optional starts, author, comment.
-  silence-plans/ID.yaml  A weekly silence: matchers, zone, hours; optional author, comment.
-  rules/NAME.yml        Alerting rules of Prometheus. Each becomes a task of the cluster, NAME.GROUP.RULE.
+  silence-plans/ID.yaml  A recurring silence: matchers, zone, hours; optional author, comment.
+  rules/NAME.yml        Prometheus alerting rules. Each becomes a cluster task, NAME.GROUP.RULE.
   people/ID.yaml        A person who can be on call: zone; optional name, ways, away.
-  rotas/ID.yaml         A rota: zone, people, turn; optional hours, rest.
+  rotas/ID.yaml         A rota (on-call schedule): zone, people, turn; optional hours, rest.
 
-kapacitor export writes such files, and kapacitor diff shows the differences.
+kapacitor export writes these files, and kapacitor diff shows the differences.
 
 Options:
-  -prune      Also delete definitions without a file, of kinds that have a folder. On a terminal it asks first.
-  -cluster    New tasks run in the whole cluster, unless their file has cluster: false.
+  -prune      Also delete definitions that have no file, for the kinds that have a folder. Asks first on a terminal.
+  -cluster    Create new tasks as cluster tasks, unless their file has cluster: false.
   -watch      Apply again whenever files change, until interrupted.
-  -yes        Do not ask.
+  -yes        Do not ask for confirmation.
 
 Examples:
   $ kapacitor export alerts && kapacitor diff alerts

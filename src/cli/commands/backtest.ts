@@ -12,26 +12,26 @@ import { columnWidth, left, report } from "../output/output.ts";
 
 export const backtest: Command = command({
   name: "backtest",
-  summary: "Show the alerts that a script would have sent.",
+  summary: "Show the alerts that a script would have raised on past data.",
   help: `Usage: kapacitor backtest SCRIPT (-recording ID | -past DURATION | -data FILE...) [options]
 
-Runs a script with past data and prints each alert that it would have sent. Nobody is notified, and nothing is
-written. With -data it needs no server.
+Runs a script against past data and prints the alerts that it would have raised. It sends no notifications and writes
+no data. With -data, no server is needed.
 
 Options:
-  -recording ID     Use a recording of the server.
-  -past DURATION    Use what the database holds of the last hours, e.g. 24h.
-  -start, -stop     The same with times, such as "2026-11-22 14:18"; default of -stop: now.
-  -dbrp DB.RP       Database and retention policy, unless the script names them. Repeatable.
-  -data FILE        Use the file of a recording. A batch task needs one for each query, in order.
+  -recording ID     Use a recording stored on the server.
+  -past DURATION    Query the database for this much recent data, such as 24h.
+  -start, -stop     Query the database for a time range, such as "2026-11-22 14:18". -stop defaults to now.
+  -dbrp DB.RP       Database and retention policy, unless the script declares them. Repeatable.
+  -data FILE        Use a recording file. A batch task needs one for each query, in order.
   -vars FILE        Values of the script's vars, as for define -vars.
-  -case             Print a test case of the data around the first alert instead.
+  -case             Print a test case built from the data around the first alert.
 
 Examples:
   $ kapacitor backtest cpu.tick -recording e24db07d
   $ kapacitor backtest cpu.tick -past 24h -dbrp telegraf.autogen
   $ kapacitor backtest cpu.tick -recording e24db07d -case > cpu.case`,
-  json: 'the report as POST /kapacitor/v1/backtests gives it; with -case {"case"}',
+  json: 'the response of POST /kapacitor/v1/backtests; with -case, {"case"}',
   flags: {
     recording: "text",
     past: "text",
@@ -51,7 +51,7 @@ Examples:
 async function runBacktestCommand(flags: Flags, context: CommandContext): Promise<void> {
   const [path, extra] = flags.rest;
   if (path === undefined) throw new UsageError("Must provide a script.");
-  if (extra !== undefined) throw new UsageError(`unexpected ${JSON.stringify(extra)}`);
+  if (extra !== undefined) throw new UsageError(`unexpected argument ${JSON.stringify(extra)}`);
   const { environment } = context;
   const common = {
     script: path === "-" ? await environment.readInput() : environment.readFile(path),
@@ -82,7 +82,7 @@ function dataOf(flags: Flags, context: CommandContext): JsonRecord {
   const recording = flags.text("recording");
   if (recording !== undefined) return { recording };
   if (flags.text("past") === undefined && flags.text("start") === undefined) {
-    throw new UsageError("Must say on what: -recording, -past, -start or -data.");
+    throw new UsageError("Must select the data with -recording, -past, -start or -data.");
   }
   return readRange(flags, context);
 }

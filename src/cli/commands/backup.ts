@@ -9,10 +9,10 @@ import { Progress } from "../output/progress.ts";
 
 export const backup: Command = command({
   name: "backup",
-  summary: "Copy the server's store to a file.",
+  summary: "Back up the server's database to a file.",
   help: `Usage: kapacitor backup PATH
 
-Writes a copy of all that the server stores, except recordings, to a file. The server goes on meanwhile.`,
+Writes a copy of the server's database to a file while the server keeps running. Recordings are not included.`,
   json: '{"path", "bytes"}',
   changes: true,
   flags: {},
@@ -24,7 +24,7 @@ async function downloadBackup({ rest }: Flags, context: CommandContext) {
   const { api, environment } = context;
   const [path, ...more] = rest;
   if (path === undefined || more.length > 0) throw new UsageError("Must provide file path.");
-  if (context.dryRun !== undefined) return context.dryRun.would(`copy the store to ${path}`);
+  if (context.dryRun !== undefined) return context.dryRun.would(`back up the database to ${path}`);
   const progress = new Progress(environment, `Backup to ${path}`);
   let written = 0;
   let file: OutputFile | undefined;

@@ -21,7 +21,7 @@ export const completeId: Command = command({
   summary: "Print IDs for completion scripts.",
   help: `Usage: kapacitor __complete KIND PREFIX [WORD_BEFORE]
 
-Prints the IDs that begin with a prefix, one a line. Used by completion scripts.`,
+Prints the IDs that begin with a prefix, one per line. Used by completion scripts.`,
   hidden: true,
   requestTimeoutMs: REQUEST_TIMEOUT_MS,
   flags: {},

@@ -13,7 +13,7 @@ import { zshCompletion } from "../completion/zsh.ts";
 
 export const completion: Command = command({
   name: "completion",
-  summary: "Print the completion script of a shell.",
+  summary: "Print a shell completion script.",
   help: `Usage: kapacitor completion bash|zsh|fish
 
 Prints a script that completes commands, options, files and IDs of kapacitor, kapacitorctl and kapacitord.

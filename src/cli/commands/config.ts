@@ -13,17 +13,17 @@ const EVERYWHERE = { everywhere: "boolean" } as const;
 
 export const config: Command = command({
   name: "config",
-  summary: "Show the configuration in effect, and change it while the daemon runs.",
+  summary: "Show the effective configuration, and change it at run time.",
   help: `Usage: kapacitor config [show [SECTION[/NAME]]]
        kapacitor config set SECTION[/NAME] OPTION=VALUE... [-everywhere]
        kapacitor config reset SECTION[/NAME] [OPTION...] [-everywhere]
 
-  show    Prints one section, or all that are in use, and the value in the file if it differs.
-  set     Changes options at once. The change stays after a restart.
-  reset   Takes changes back: of the named options, or of all.
+  show    Prints one section, or all sections in use. Overridden options also show the value from the file.
+  set     Overrides options immediately. Overrides persist across restarts.
+  reset   Removes the overrides of the given options, or of all options.
 
-NAME chooses an element of a section that has several. Texts need no quotes. -everywhere changes all members of a cluster.
-kapacitord config prints the sections that cannot change while the daemon runs.
+NAME selects one element of a repeated section. Strings need no quotes. -everywhere applies the change to all members.
+kapacitord config prints the sections that cannot change at run time.
 
 Examples:
   $ kapacitor config show smtp
@@ -91,13 +91,17 @@ async function findElements(
   const names = SECTIONS.map(({ name }) => name);
   if (!names.some((name) => name === section)) {
     const near = serviceForAlias(section) ?? nearestName(section, names);
-    const hint = near === undefined ? `these can change: ${known}` : `did you mean ${near}?`;
-    throw new Error(`there is no section ${section}; ${hint}`);
+    const hint =
+      near === undefined
+        ? `these sections can change at run time: ${known}`
+        : `did you mean ${near}?`;
+    throw new Error(`unknown section ${section}; ${hint}`);
   }
   const near = elements.filter((each) => each.section === section).map(elementName);
-  if (near.length > 0) throw new Error(`there is no ${target}; did you mean ${near.join(" or ")}?`);
-  const remedy = "write it into the configuration file, and restart the daemon";
-  throw new Error(`${target} cannot change while the daemon runs: ${remedy}. These can: ${known}`);
+  if (near.length > 0)
+    throw new Error(`unknown element ${target}; did you mean ${near.join(" or ")}?`);
+  const remedy = "edit the configuration file and restart the daemon";
+  throw new Error(`${target} cannot change at run time: ${remedy}. These sections can: ${known}`);
 }
 
 async function findElement(target: string | undefined, api: ApiClient): Promise<Element> {
@@ -110,7 +114,7 @@ async function findElement(target: string | undefined, api: ApiClient): Promise<
 }
 
 async function show({ rest: [target, extra] }: Flags, context: CommandContext): Promise<void> {
-  if (extra !== undefined) throw new UsageError(`unexpected word ${extra}`);
+  if (extra !== undefined) throw new UsageError(`unexpected argument ${extra}`);
   const elements = await elementsOf(context.api);
   const isEnabled = ({ options }: Element): boolean => options["enabled"] !== false;
   const shown =
@@ -120,7 +124,7 @@ async function show({ rest: [target, extra] }: Flags, context: CommandContext): 
   const disabled = elements.filter((each) => !shown.includes(each)).map(elementName);
   const lines = shown.flatMap((each, i) => [...(i === 0 ? [] : [""]), ...tableOf(each)]);
   const others =
-    target === undefined && disabled.length > 0 ? ["", `Off: ${disabled.join(", ")}`] : [];
+    target === undefined && disabled.length > 0 ? ["", `Disabled: ${disabled.join(", ")}`] : [];
   const sections = Object.fromEntries(
     [...Map.groupBy(shown, ({ section }) => section)].map(([section, all]) => [
       section,
@@ -155,7 +159,7 @@ async function change(flags: Flags, api: ApiClient, path: string, body: unknown)
     (findElement) => `${findElement["member"]}: ${findElement["error"]}`,
   );
   if (failed.length === 0) return;
-  throw new Error(`changed, but not on all members:\n${failed.join("\n")}`);
+  throw new Error(`the change failed on some members:\n${failed.join("\n")}`);
 }
 
 async function set(flags: Flags, { api }: CommandContext): Promise<void> {
@@ -164,7 +168,7 @@ async function set(flags: Flags, { api }: CommandContext): Promise<void> {
   if (args.length === 0) throw new UsageError("Must provide OPTION=VALUE.");
   const values = args.map((arg) => {
     const at = arg.indexOf("=");
-    if (at < 1) throw new UsageError(`${arg} is not OPTION=VALUE`);
+    if (at < 1) throw new UsageError(`expected OPTION=VALUE, got ${arg}`);
     const option = arg.slice(0, at);
     return [option, readValue(element, option, arg.slice(at + 1))] as const;
   });
@@ -176,7 +180,7 @@ function readValue(element: Element, option: string, text: string): unknown {
   const { options, secret } = element;
   if (!Object.hasOwn(options, option)) {
     throw new Error(
-      `${elementName(element)} has no option ${option}; it has ${Object.keys(options).join(", ")}`,
+      `${elementName(element)} has no option ${option}; its options are ${Object.keys(options).join(", ")}`,
     );
   }
   const parsed = parseJson(text);
@@ -185,9 +189,9 @@ function readValue(element: Element, option: string, text: string): unknown {
   }
   if (parsed.ok) return parsed.value;
   if (typeof options[option] === "boolean")
-    throw new Error(`${option} is true or false, not ${text}`);
+    throw new Error(`${option} must be true or false, not ${text}`);
   const like = encodeJson(options[option] ?? ["a", "b"]);
-  throw new Error(`${option} is written like ${like}, not ${text}`);
+  throw new Error(`${option} must be a value such as ${like}, not ${text}`);
 }
 
 async function reset(flags: Flags, { api }: CommandContext): Promise<void> {

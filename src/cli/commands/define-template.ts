@@ -11,18 +11,18 @@ import { withScriptExcerpt } from "../output/script-error.ts";
 
 export const defineTemplate: Command = command({
   name: "define-template",
-  summary: "Create a template or change it.",
+  summary: "Create or update a template.",
   help: `Usage: kapacitor define-template TEMPLATE_ID -tick PATH [-type stream|batch]
 
-Creates a template, or changes it and restarts its tasks.
+Creates a template, or updates it and restarts its tasks.
 
 Options:
   -tick PATH        TICKscript file.
-  -type TYPE        stream or batch; default: as the script says.
+  -type TYPE        stream or batch; default: inferred from the script.
 
 Examples:
   $ kapacitor define-template generic_mean -tick mean.tick`,
-  json: "the template as GET /kapacitor/v1/templates/ID gives it",
+  json: "the template, as returned by GET /kapacitor/v1/templates/ID",
   changes: true,
   flags: { tick: "text", type: "text" },
   flagValues: { tick: "file", type: TASK_TYPES },

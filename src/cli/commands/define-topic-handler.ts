@@ -19,16 +19,16 @@ Creates or replaces a topic handler. The file is YAML or JSON:
   match: changed() == TRUE
   options:
     channel: '#alerts'
-  group:                   # optional: one message for many events
+  group:                   # optional: one notification for many events
     by: [dc]
     wait: 30s
 
 Options:
-  -force    Define it even if its service is off, or a member is away.
+  -force    Define the handler even if its service is disabled or a member is unreachable.
 
 Examples:
   $ kapacitor define-topic-handler slack_cpu.yaml`,
-  json: "the handler as GET /kapacitor/v1/alerts/topics/TOPIC/handlers/ID gives it",
+  json: "the handler, as returned by GET /kapacitor/v1/alerts/topics/TOPIC/handlers/ID",
   changes: true,
   flags: { force: "boolean" },
   positionals: { each: ["file"] },

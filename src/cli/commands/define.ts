@@ -38,29 +38,29 @@ const DEFINITION_FLAGS = ["tick", "type", "dbrp", "template", "vars", "file"] as
 
 export const define: Command = command({
   name: "define",
-  summary: "Create a task or change it.",
+  summary: "Create or update a task.",
   help: `Usage: kapacitor define TASK_ID [options]
 
-Creates a task, or changes it. A running task is restarted.
+Creates a task, or updates it. A running task is restarted.
 
 Options:
   -tick PATH        TICKscript file.
-  -type TYPE        stream or batch; default: as the script says.
+  -type TYPE        stream or batch; default: inferred from the script.
   -dbrp DB.RP       Database and retention policy, e.g. telegraf.autogen or "my db"."my rp".
-                    Repeatable; replaces those of the task.
-  -template ID      Template in place of a script.
+                    Repeatable; replaces the task's existing dbrps.
+  -template ID      Use a template instead of a script.
   -vars PATH        JSON file of values for the template's vars.
-  -file PATH        YAML or JSON file with template-id, dbrps and vars; used alone.
+  -file PATH        YAML or JSON file with template-id, dbrps and vars; replaces the options above.
   -no-reload        Do not restart a running task.
-  -force            Restart it even if a service that the script uses is off.
-  -cluster          A task of the whole cluster, which moves to another member when one is gone. All members
-                    must get the points. Without -cluster, a new task runs on the member that answers.
+  -force            Restart the task even if a service that the script uses is disabled.
+  -cluster          Create a cluster task, which moves to another member when one fails. All members
+                    must receive the points. Without -cluster, a new task runs on the member at -url.
 
 Examples:
   $ kapacitor define cpu -tick cpu.tick -dbrp telegraf.autogen
   $ kapacitor define cpu_host_a -file cpu_host_a.yaml
   $ kapacitor define cpu -tick cpu.tick -cluster`,
-  json: "the task as GET /kapacitor/v1/tasks/ID gives it",
+  json: "the task, as returned by GET /kapacitor/v1/tasks/ID",
   changes: true,
   flags: FLAGS,
   flagValues: {

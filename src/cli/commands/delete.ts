@@ -25,14 +25,14 @@ export const deleteCommand: Command = command({
 
 Deletes definitions whose IDs match one of the patterns.
 KIND is tasks, templates, recordings, replays, topics or topic-handlers.
-Alerts of a deleted task stay open in topics that its script names; delete says how to end them.
+Alerts of a deleted task keep firing in named topics. The command prints how to resolve them.
 
-  -yes        Do not ask. On a terminal, delete shows what a pattern matches, and asks.
+  -yes        Do not ask for confirmation. By default, a wildcard pattern must be confirmed on a terminal.
 
 Examples:
   $ kapacitor delete tasks cpu_alert
   $ kapacitor delete topic-handlers cpu slack`,
-  json: '{"deleted": […]}: the IDs of those that matched',
+  json: '{"deleted": […]}: the IDs of the deleted objects',
   changes: true,
   flags: { yes: "boolean" },
   positionals: {
@@ -88,7 +88,7 @@ async function confirmDeletion(args: readonly string[], context: CommandContext)
   const names = [...found].slice(0, LISTED_NAMES_MAX).map(escapeCell).join(", ");
   const more = found.size > LISTED_NAMES_MAX ? ` and ${found.size - LISTED_NAMES_MAX} more` : "";
   if (!(await confirm(`Delete ${found.size} ${args[0]}: ${names}${more}?`))) {
-    throw new Error("nothing was deleted");
+    throw new Error("cancelled, nothing was deleted");
   }
 }
 
@@ -140,5 +140,5 @@ async function findAll(
 
 function kindHint(wrong: string): string {
   const near = nearestName(wrong, KINDS);
-  return near === undefined ? "" : ` Write: kapacitor delete ${near}`;
+  return near === undefined ? "" : ` Try: kapacitor delete ${near}`;
 }

@@ -13,11 +13,11 @@ export const diff: Command = command({
   help: `Usage: kapacitor diff DIRECTORY [-prune] [-cluster]
 
 Compares files with the server, line by line: apply adds lines with +, and removes lines with -.
-Exit codes: 0 no difference, 2 differences, 1 errors. kapacitor help apply lists the files.
+Exit codes: 0 no differences, 2 differences, 1 errors. kapacitor help apply lists the files.
 
 Options:
   -prune      Also show what apply -prune would delete.
-  -cluster    As for apply.`,
+  -cluster    Treat new tasks as cluster tasks, as apply -cluster does.`,
   json: '{"changes": [{"kind", "name", "path", "change"}]}; change is create, change or delete',
   flags: FLAGS,
   positionals: { each: ["directory"] },

@@ -10,12 +10,12 @@ import { tableLines } from "../output/table.ts";
 
 export const DOCTOR_HELP = `Usage: kapacitorctl doctor
 
-Lets every member check every other one: names, gossip by UDP and by TCP, RPC and HTTP API. It also compares clocks,
-versions, encryption keys, settings, lists of members, tasks and handlers, and names what alerts of the topic kapacitor
-say: full disks, receivers that do not answer, failing tasks.
+Makes every member test its connections to every other member: DNS, gossip over UDP and TCP, RPC and the HTTP API. It
+also compares clocks, versions, encryption keys, settings, member lists, tasks and handlers, and reports health alerts
+such as full disks, unreachable receivers and failing tasks.
 
-Prints a line for each problem, with the remedy. Exit codes: 0 no problem, 1 problems. Notes are no problems: things that
-can be so on purpose, such as a task that only some members have.
+Prints one line per problem, with the fix. Exit codes: 0 no problems, 1 problems found. Notes do not affect the exit
+code. They describe things that may be intentional, such as a task that exists on only some members.
 
 kapacitorctl help lists the options -url, -skipVerify and -output.`;
 
@@ -24,9 +24,9 @@ const REQUEST_TIMEOUT_MS = 15_000;
 
 export const doctor: Command = command({
   name: "doctor",
-  summary: "Find problems between the members of a cluster.",
+  summary: "Diagnose problems in a cluster.",
   help: DOCTOR_HELP,
-  json: "every check, and the problems, as GET /kapacitor/v1/cluster/doctor gives them",
+  json: "all checks and problems, as returned by GET /kapacitor/v1/cluster/doctor",
   flags: {},
   positionals: NO_POSITIONALS,
   requestTimeoutMs: REQUEST_TIMEOUT_MS,
@@ -58,8 +58,8 @@ function summary(found: JsonRecord, problemCount: number, notes: number): string
   const members = records(found, "members");
   const answered = members.filter((member) => member["answered"] === true).length;
   const checks = records(found, "checks").length;
-  const seen = `${count(members.length, "member")}, ${answered} answered, ${count(checks, "check")}`;
-  const verdict = problemCount === 0 ? "nothing is wrong" : count(problemCount, "problem");
+  const seen = `${count(members.length, "member")}, ${answered} responded, ${count(checks, "check")}`;
+  const verdict = problemCount === 0 ? "no problems" : count(problemCount, "problem");
   return `${seen}: ${verdict}${notes === 0 ? "" : `, ${count(notes, "note")}`}`;
 }
 

@@ -13,7 +13,7 @@ export const enable: Command = command({
 Starts the tasks whose IDs match one of the patterns.
 
 Options:
-  -force    Start them even if a service that a script uses is off.
+  -force    Start the tasks even if a service that a script uses is disabled.
 
 Examples:
   $ kapacitor enable cpu_alert

@@ -14,19 +14,19 @@ export const exportCommand: Command = command({
   summary: "Write tasks, templates, topic handlers, silences, people and rotas to files.",
   help: `Usage: kapacitor export [-backup BACKUP] [-only FILES] DIRECTORY
 
-Writes the definitions of the server into the files that kapacitor apply reads. Handlers and people are written with their
-passwords and tokens. Ended silences are left out.
+Writes the server's definitions to the files that kapacitor apply reads. Handlers and people are written with their
+passwords and tokens. Expired silences are skipped.
 
-Files that are up to date stay as they are. export names files of definitions that the server does not have.
+Files that are up to date are not rewritten. Files whose definition is not on the server are listed and kept.
 
 Options:
-  -backup BACKUP   Write what a backup has, without a server. Silences are left out.
-  -only FILES      Write these files alone: tasks/cpu, or a pattern such as 'handlers/disk.*'.
+  -backup BACKUP   Export from a backup instead of a server. Silences are skipped.
+  -only FILES      Write only these files: tasks/cpu, or a pattern such as 'handlers/disk.*'.
 
-To bring a deleted task back:
+To restore a deleted task:
   $ kapacitor export -backup kapacitor.backup -only tasks/cpu old
   $ kapacitor apply old`,
-  json: '{"written": […], "left": […]}: paths below the directory',
+  json: '{"written": […], "left": […]}: paths relative to the directory',
   changes: true,
   flags: { backup: "text", only: "text" },
   flagValues: { backup: "file" },
@@ -53,7 +53,9 @@ To bring a deleted task back:
     const paths = filePaths(all, []);
     const actual = all.filter((one) => isSelected(paths.get(one) ?? ""));
     if (actual.length === 0 && all.length > 0) {
-      throw new Error(`${source} has no ${flags.text("only")}; without -only all is written`);
+      throw new Error(
+        `nothing in ${source} matches ${flags.text("only")}; omit -only to export everything`,
+      );
     }
     const plan = planFiles(directory, actual, { nowMs, readRules });
     const written = [...plan.texts.keys()];
@@ -63,8 +65,8 @@ To bring a deleted task back:
     const rules = plan.rules.filter(isSelected);
     report(context, { written, left }, [
       ...written.map((path) => `wrote ${path}`),
-      ...left.map((path) => `left ${path}: ${source} does not have it`),
-      ...rules.map((path) => `left ${path}: ${source}'s task says something else than the rule`),
+      ...left.map((path) => `kept ${path}: not found in ${source}`),
+      ...rules.map((path) => `kept ${path}: ${source}'s task differs from the rule`),
       `${counted(actual.length, "definition")}, ${counted(written.length, "file")} written`,
     ]);
   },

@@ -5,20 +5,20 @@ import { command } from "../command-tree.ts";
 
 export const fmt: Command = command({
   name: "fmt",
-  summary: "Print or rewrite TICKscripts in the standard layout.",
+  summary: "Format TICKscripts.",
   help: `Usage: kapacitor fmt [-w] [-l] FILE...
 
-Prints scripts in the standard layout, without a server. FILE can be - for standard input.
-A script with a syntax error stays as it is, and the exit code is 1.
+Prints scripts in the standard format. No server is needed. FILE can be - for standard input.
+A script with a syntax error is left unchanged, and the exit code is 1.
 
 Options:
   -w                Rewrite the files instead of printing them.
-  -l                Print the names of files whose layout differs, not the scripts.
+  -l                Only list the files whose formatting differs.
 
 Examples:
   $ kapacitor fmt -l *.tick
   $ kapacitor fmt -w cpu.tick`,
-  json: '{"files": [{"file", "changed", "script"}]}; script is left out with -w or -l',
+  json: '{"files": [{"file", "changed", "script"}]}; script is omitted with -w or -l',
   flags: { w: "boolean", l: "boolean" },
   positionals: { each: ["file"], rest: "file" },
   offline: true,

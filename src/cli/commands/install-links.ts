@@ -15,8 +15,8 @@ export const installLinks: Command = command({
   summary: "Link kapacitord and kapacitorctl to this program.",
   help: `Usage: kapacitor install-links DIRECTORY
 
-Makes the symbolic links kapacitord and kapacitorctl to this program in a directory, and prints them.
-Old links are replaced. A file with such a name is an error, and stays.
+Creates the symbolic links kapacitord and kapacitorctl to this program in a directory, and prints them.
+Existing links are replaced. If a regular file has one of these names, the command fails and keeps the file.
 
 Examples:
   $ sudo kapacitor install-links /usr/local/bin`,
@@ -33,7 +33,7 @@ async function createLinks({ rest }: Flags, context: CommandContext): Promise<vo
   if (directory === undefined || more.length > 0) throw new UsageError("Must provide a directory.");
   const target = context.environment.executable;
   if (target === undefined) {
-    throw new Error("install-links works in the compiled program only; build it first");
+    throw new Error("install-links works only in the compiled executable; build it first");
   }
   if (!fileCall(directory, () => statSync(directory)).isDirectory()) {
     throw new FileError(`open ${directory}: not a directory`);

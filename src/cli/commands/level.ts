@@ -6,11 +6,11 @@ import { report } from "../output/output.ts";
 
 export const level: Command = command({
   name: "level",
-  summary: "Set how much the server logs.",
+  summary: "Set the server's log level.",
   help: `Usage: kapacitor level debug|info|error
 
-Sets how much the server logs, until its next start.`,
-  json: '{"level"}: what was set',
+Sets the server's log level until the next restart.`,
+  json: '{"level"}: the new level',
   changes: true,
   flags: {},
   positionals: { each: [["debug", "info", "error"]] },

@@ -34,19 +34,19 @@ export const list: Command = command({
   help: `Usage: kapacitor list KIND [PATTERN]...
        kapacitor list topic-handlers [TOPIC_PATTERN [HANDLER_PATTERN]...]
 
-Lists all definitions of a kind, or those whose IDs match one of the patterns. Kinds are
+Lists all definitions of a kind, or those whose IDs match one of the patterns. The kinds are:
 
-  tasks             in a cluster with the members that run them
+  tasks             in a cluster, with the members that run them
   templates, recordings, replays, topics
   topic-handlers    with the health of their receivers: ok, slow or failing
-  service-tests     services that service-tests can try
-  measurements      measurements that the server has received since its start, with fields and tags
+  service-tests     services that service-tests can test
+  measurements      measurements that the server has received since it started, with fields and tags
 
 Examples:
   $ kapacitor list tasks
   $ kapacitor list tasks 'cpu_*'
   $ kapacitor list topic-handlers cpu`,
-  json: `{"tasks": […]}, {"templates": […]} and so on, rows as the API gives them, of all patterns;
+  json: `{"tasks": […]}, {"templates": […]} and so on, with the rows that the API returns for all patterns;
 tasks and templates without script and graph, topic handlers with their "topic"`,
   flags: {},
   positionals: {
@@ -95,7 +95,7 @@ async function listKind({ rest }: Flags, context: CommandContext): Promise<void>
   if (lister === undefined) {
     const other = OTHER_LIST_COMMANDS[kind.toLowerCase()];
     throw new Error(
-      `cannot list '${kind}' did you mean 'tasks', 'recordings', 'replays', 'topics', 'topic-handlers' or 'service-tests'?${other === undefined ? "" : ` Write: kapacitor ${other}`}`,
+      `cannot list '${kind}' did you mean 'tasks', 'recordings', 'replays', 'topics', 'topic-handlers' or 'service-tests'?${other === undefined ? "" : ` Try: kapacitor ${other}`}`,
     );
   }
   const { rows, lines, colours } = await lister(patterns, context);
@@ -332,7 +332,7 @@ function healthText(handler: JsonRecord): string {
     case "unused":
       return "-";
     case "slow":
-      return `slow: ${text(handler, "waiting")} wait`;
+      return `slow: ${text(handler, "waiting")} queued`;
     case "failing":
       return `failing: ${reason}`;
     case "broken":

@@ -9,13 +9,13 @@ export const logs: Command = command({
   summary: "Follow the server's log.",
   help: `Usage: kapacitor logs [KEY=VALUE]...
 
-Prints new lines of the server's log until interrupted. "last=100" begins with the last 100 lines.
+Prints new lines of the server's log until interrupted. "last=100" starts with the last 100 lines.
 
 Examples:
   $ kapacitor logs lvl=error
   $ kapacitor logs last=100 lvl=warn+
   $ kapacitor logs service=http lvl=info+`,
-  json: "one object a line, as the server logs in JSON",
+  json: "one JSON object per log line",
   flags: {},
   positionals: { each: ["text"], rest: "text" },
   run: ({ rest }, context) => streamLogs(rest, context),

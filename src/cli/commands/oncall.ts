@@ -16,7 +16,7 @@ const FLAGS = { for: "text", from: "text", until: "text", user: "text" } as cons
 
 export const oncall: Command = command({
   name: "oncall",
-  summary: "Show who is on call now and next, and take over turns.",
+  summary: "Show who is on call, and swap shifts.",
   help: `Usage: kapacitor oncall
        kapacitor oncall take ROTA [-for 4h] [-from TIME] [-until TIME] [-user PERSON]
        kapacitor oncall give ROTA PERSON [-for 4h] [-from TIME] [-until TIME] [-user NAME]
@@ -26,32 +26,31 @@ export const oncall: Command = command({
        kapacitor oncall calendar ROTA [-renew|-end]
        kapacitor oncall report [ROTA] [-past 1d]
 
-Without an argument, oncall lists for each rota who is on call now, until when, and who is next. Below the table it
-lists problems of the next four weeks: gaps, people who are away, and people who cannot be notified.
+Without arguments, oncall shows for each rota (on-call schedule) who is on call, until when, and who is next. It also
+lists problems in the next four weeks: coverage gaps, shifts during time off, and people who cannot be notified.
 
-  take              You take a turn over: from now to its end, or in the given time. This also accepts a turn that a
-                    colleague gives you.
-  give              You give a turn to another person. You keep the current turn until that person takes it.
-  swaps             Lists the turns that people have taken over.
-  undo              Ends swaps.
-  rehearse          Sends a test to all people of the rota in all their ways, and shows which receivers accepted it.
-  calendar          Prints the address at which calendar programs subscribe to the rota. It shows names and times
-                    without a login.
-  report            Lists the alerts that notified people, and changes of rules that would have let them sleep.
+  take              Covers a shift yourself, from now until its end or for the given time. Also accepts a swap that a
+                    colleague has requested.
+  give              Assigns a shift to another person. For the current shift, you stay on call until they accept.
+  swaps             Lists shift swaps.
+  undo              Cancels swaps.
+  rehearse          Sends test notifications to every contact method of everyone in the rota, and shows the results.
+  calendar          Prints the rota's iCalendar URL. Anyone with the URL can see names and times without logging in.
+  report            Lists the alerts that notified people, and suggests rule changes that would reduce the noise.
 
-Files define people and rotas: kapacitor help apply.
+People and rotas are defined in files: see kapacitor help apply.
 
-A TIME is friday, 18:00, "friday 18:00", "2027-04-02 18:00" or 2027-04-02T18:00:00Z. A day without a time begins
-when the rota changes hands.
+TIME is friday, 18:00, "friday 18:00", "2027-04-02 18:00" or 2027-04-02T18:00:00Z. A day without a time starts at the
+rota's handoff time.
 
 Options:
-  -for DURATION     Length, such as 4h or 2d.
-  -from TIME        Begin; default: now.
-  -until TIME       End.
-  -user PERSON      Your name; default: USER of the environment.
-  -renew            Replace the calendar's address.
-  -end              End the calendar's address.
-  -past DURATION    Time that the report covers; default: 1d.
+  -for DURATION     Duration, such as 4h or 2d.
+  -from TIME        Start time. Default: now.
+  -until TIME       End time.
+  -user PERSON      Your name. Default: the USER environment variable.
+  -renew            Replace the calendar URL.
+  -end              Revoke the calendar URL.
+  -past DURATION    Period that the report covers. Default: 1d.
 
 Examples:
   $ kapacitor oncall
@@ -60,11 +59,11 @@ Examples:
   $ kapacitor oncall rehearse storage
   $ kapacitor oncall report storage -past 1d
 
-The exit code is 1 when a receiver did not accept a rehearsal.`,
-  json: `no word, swaps: as GET /kapacitor/v1/oncall gives it
+The exit code of rehearse is 1 if a test notification failed.`,
+  json: `no arguments, swaps: the response of GET /kapacitor/v1/oncall
 take, give: {"id", "rota", "who", "from", "until", "by", "asked"}
 calendar: {"path", "url"}
-report: as GET /kapacitor/v1/oncall/report gives it
+report: the response of GET /kapacitor/v1/oncall/report
 rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
   changes: true,
   default: "list",
@@ -85,7 +84,7 @@ rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
 });
 
 async function listRotas({ rest }: Flags, context: CommandContext): Promise<void> {
-  if (rest.length > 0) throw new UsageError(`unexpected word ${rest[0]}`);
+  if (rest.length > 0) throw new UsageError(`unexpected argument ${rest[0]}`);
   const response = await context.api.get("/oncall");
   const { timeZone } = context.environment;
   const rows = records(response, "rotas").map((rota) => {
@@ -101,7 +100,7 @@ async function listRotas({ rest }: Flags, context: CommandContext): Promise<void
     ];
   });
   const table = tableLines(["Rota", "Now", "Until", "Next", "Note"], rows);
-  const none = ["There is no rota yet: kapacitor help apply shows the files that define one."];
+  const none = ["No rotas are defined. To define one, see kapacitor help apply."];
   const problems = [
     ...new Set(records(response, "problems").map((one) => problemLine(one, timeZone))),
   ];
@@ -127,10 +126,10 @@ function noteOn(shift: JsonRecord): string {
   if (gap !== "") return gap;
   const { missing } = shift;
   if (missing !== undefined) {
-    const why = text(record(missing), "why") === "away" ? "is away" : "is no longer there";
-    return `${text(record(missing), "who")} ${why}, and nobody has taken over`;
+    const why = text(record(missing), "why") === "away" ? "has time off" : "no longer exists";
+    return `${text(record(missing), "who")} ${why}, and nobody covers the shift`;
   }
-  return instead === "" ? "" : `instead of ${instead}`;
+  return instead === "" ? "" : `covering for ${instead}`;
 }
 
 async function takeShift(flags: Flags, context: CommandContext): Promise<void> {
@@ -191,13 +190,13 @@ function reportSwap(created: JsonRecord, context: CommandContext): void {
   const [user, rota] = [text(created, "who"), text(created, "rota")];
   const line =
     created["asked"] === true
-      ? `${user} is asked to take ${rota} until ${until}, and has it after kapacitor oncall take ${rota}`
-      : `${user} has ${rota} from ${from} until ${until}`;
+      ? `${user} has been asked to cover ${rota} until ${until}, and can accept with: kapacitor oncall take ${rota}`
+      : `${user} is on call for ${rota} from ${from} until ${until}`;
   report(context, created, [line]);
 }
 
 async function listSwaps({ rest }: Flags, context: CommandContext): Promise<void> {
-  if (rest.length > 0) throw new UsageError(`unexpected word ${rest[0]}`);
+  if (rest.length > 0) throw new UsageError(`unexpected argument ${rest[0]}`);
   const response = await context.api.get("/oncall");
   const { timeZone } = context.environment;
   const swaps = records(response, "rotas").flatMap((rota) => records(rota, "swaps"));
@@ -206,9 +205,9 @@ async function listSwaps({ rest }: Flags, context: CommandContext): Promise<void
     text(one, "rota"),
     text(one, "who"),
     ...[text(one, "from"), text(one, "until")].map((time) => formatLocalTime(time, timeZone)),
-    one["asked"] === true ? "has not answered" : "",
+    one["asked"] === true ? "not accepted yet" : "",
   ]);
-  report(context, response, tableLines(["ID", "Rota", "Who", "From", "Until", "Note"], rows));
+  report(context, response, tableLines(["ID", "Rota", "Person", "From", "Until", "Note"], rows));
 }
 
 async function cancelSwaps({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {
@@ -226,7 +225,7 @@ async function sendTestNotifications({ rest }: Flags, context: CommandContext): 
     text(result, "kind"),
     text(result, "error") === "" ? "sent" : text(result, "error"),
   ]);
-  report(context, response, tableLines(["Who", "Kind", "Sent"], rows));
+  report(context, response, tableLines(["Person", "Contact method", "Result"], rows));
   if (results.some((result) => text(result, "error") !== "")) throw new ProblemsFound();
 }
 
@@ -234,7 +233,7 @@ async function showCalendar(flags: Flags, context: CommandContext): Promise<void
   const [rota, ...more] = flags.rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
   if (flags.isSet("renew") && flags.isSet("end"))
-    throw new UsageError("Give either -renew or -end.");
+    throw new UsageError("-renew and -end cannot be used together.");
   const { api } = context;
   const path = `/rotas/${pathPart(rota)}/calendar`;
   if (flags.isSet("end")) return api.delete(path);

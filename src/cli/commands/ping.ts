@@ -7,16 +7,16 @@ import { report } from "../output/output.ts";
 
 export const ping: Command = command({
   name: "ping",
-  summary: "Ask whether the server answers.",
+  summary: "Check that the server is reachable.",
   help: `Usage: kapacitor ping
 
-Exit codes: 0 the server answers, 3 it does not. This command needs no login.`,
+Exit codes: 0 the server is reachable, 3 it is not. This command needs no credentials.`,
   json: '{"answers": true}',
   flags: {},
   positionals: NO_POSITIONALS,
   requestTimeoutMs: 5_000,
   async run(_flags, context) {
     await context.api.bytes("/ping");
-    report(context, { answers: true }, ["The server answers."]);
+    report(context, { answers: true }, ["The server is reachable."]);
   },
 });

@@ -19,28 +19,28 @@ const QUERY_FLAGS = {
 
 export const recordCommand: Command = command({
   name: "record",
-  summary: "Record stream data or the answer to a query, for replays.",
+  summary: "Record stream data or query results, for replays and backtests.",
   help: `Usage: kapacitor record stream -task ID -duration DURATION [options]
        kapacitor record batch -task ID (-start TIME | -past DURATION) [-stop TIME] [options]
        kapacitor record query -query TEXT -type stream|batch [-cluster NAME] [options]
 
-Makes a recording, waits until it is complete, and prints its ID.
+Creates a recording, waits until it is complete, and prints its ID.
 
-stream   records the points of a task from now on. It ends with the first point after the duration.
-batch    records the answers to the queries of a batch task, for a time in the past.
-query    records the answer to one query, which names database and retention policy.
+stream   records a task's input from now on. It ends with the first point after the duration.
+batch    records the query results of a batch task for a past time range.
+query    records the result of one query, which must name the database and retention policy.
 
 Options:
   -recording-id ID  ID of the recording; default: random.
-  -no-wait          Print the ID at once.
-  -start, -stop     Times, such as "2026-11-22 14:18" or RFC 3339; default of -stop: now.
-  -past DURATION    Time from start to -stop, e.g. 36h.
+  -no-wait          Print the ID without waiting.
+  -start, -stop     Times, such as "2026-11-22 14:18" or RFC 3339; -stop defaults to now.
+  -past DURATION    Length of the time range before -stop, such as 36h.
 
 Examples:
   $ kapacitor record stream -task cpu_alert -duration 1m
   $ kapacitor record batch -task mem_free -past 36h
   $ kapacitor record query -query 'SELECT usage FROM telegraf.autogen.cpu' -type stream`,
-  json: "the recording as GET /kapacitor/v1/recordings/ID gives it",
+  json: "the recording, as returned by GET /kapacitor/v1/recordings/ID",
   changes: true,
   flagValues: { task: "tasks", type: TASK_TYPES },
   verbs: {

@@ -58,11 +58,11 @@ export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readon
     "Alerts",
     [alert, silence, oncall, defineTopicHandler, showTopicHandler, showTopic, serviceTests],
   ],
-  ["What a script would do", [backtest, test, recordCommand, replay, replayLive]],
+  ["Testing scripts", [backtest, test, recordCommand, replay, replayLive]],
   ["Definitions in files", [apply, diff, exportCommand]],
-  ["The server", [ping, config, user, logs, level, stats, vars, backup, restore]],
-  ["The cluster", [member, doctor]],
-  ["This program", [version, completion, installLinks]],
+  ["Server", [ping, config, user, logs, level, stats, vars, backup, restore]],
+  ["Cluster", [member, doctor]],
+  ["Other", [version, completion, installLinks]],
 ];
 
 export const COMMANDS: readonly Command[] = [

@@ -7,7 +7,7 @@ import { report } from "../output/output.ts";
 
 export const reload: Command = command({
   name: "reload",
-  summary: "Stop tasks and start them again.",
+  summary: "Restart tasks.",
   help: `Usage: kapacitor reload [PATTERN]...
 
 Restarts the tasks whose IDs match one of the patterns.

@@ -18,15 +18,15 @@ const QUERY_FLAGS = { ...COMMON, query: "text", cluster: "text" } as const;
 
 export const replayLive: Command = command({
   name: "replay-live",
-  summary: "Send the answer to a query to a task at once.",
+  summary: "Replay query results to a task without recording them.",
   help: `Usage: kapacitor replay-live batch -task ID (-start TIME | -past DURATION) [-stop TIME] [options]
        kapacitor replay-live query -task ID -query TEXT [-cluster NAME] [options]
 
-Works as record and replay in one, but keeps no recording. It has the options of both.
+Combines record and replay without storing a recording. It accepts the options of both commands.
 
 Examples:
   $ kapacitor replay-live batch -task mem_free -past 36h -rec-time`,
-  json: "the replay as GET /kapacitor/v1/replays/ID gives it",
+  json: "the replay, as returned by GET /kapacitor/v1/replays/ID",
   changes: true,
   flagValues: { task: "tasks" },
   verbs: {

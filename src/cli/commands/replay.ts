@@ -16,22 +16,22 @@ const FLAGS = {
 
 export const replay: Command = command({
   name: "replay",
-  summary: "Send a recording to a task.",
+  summary: "Replay a recording to a task.",
   help: `Usage: kapacitor replay -recording ID -task ID [options]
 
-Sends a recording to a task, enabled or not, waits until the task has processed it, and prints the replay's ID.
-The task's handlers notify, and it writes to its databases. Alerts that it
-leaves open end with the replay, and those that were open before go on.
+Replays a recording to a task, enabled or not, waits until the task has processed it, and prints the replay's ID.
+The task sends real notifications and writes to its databases. Alerts that the replay leaves firing are resolved when it
+ends. Alerts that were already firing are not affected.
 
 Options:
   -replay-id ID     ID of the replay; default: random.
-  -rec-time         Keep the recorded times. By default they are moved to now.
-  -real-clock       Replay at the recorded speed. By default as fast as possible.
-  -no-wait          Print the ID at once.
+  -rec-time         Keep the recorded times. By default they are shifted to the present.
+  -real-clock       Replay at the recorded speed. The default is as fast as possible.
+  -no-wait          Print the ID without waiting.
 
 Examples:
   $ kapacitor replay -recording e24db07d -task cpu_alert -rec-time`,
-  json: "the replay as GET /kapacitor/v1/replays/ID gives it",
+  json: "the replay, as returned by GET /kapacitor/v1/replays/ID",
   changes: true,
   flags: FLAGS,
   flagValues: { recording: "recordings", task: "tasks" },

@@ -14,13 +14,13 @@ export const restore: Command = command({
   summary: "Restore a backup while the daemon is stopped.",
   help: `Usage: kapacitor restore [-config PATH | -data-dir DIRECTORY] BACKUP
 
-Writes the database of a backup to the place where the daemon looks for it, and overwrites nothing. Recordings are not in a
-backup: copy the [replay] directory.
+Restores a backup to the daemon's database path. It never overwrites an existing database. Backups do not include
+recordings, so copy the [replay] directory separately.
 
-  -config PATH            The daemon's configuration; default: the file that a start reads.
-  -data-dir DIRECTORY     Write kapacitor.db there instead.
+  -config PATH            The daemon's configuration; default: the file that kapacitord uses.
+  -data-dir DIRECTORY     Write kapacitor.db to this directory instead.
 
-For a lost member of a cluster, restore on the new host, start the daemon, and then run on another member:
+To replace a lost cluster member, restore on the new host, start the daemon, and then run on another member:
   $ kapacitorctl member remove LOST_MEMBER_ID
   $ kapacitorctl member add NEW_HOST:9091`,
   json: '{"database", "tasks", "templates", "shared"}',
@@ -48,7 +48,7 @@ async function restoreFile(flags: Flags, context: CommandContext): Promise<void>
   const restored = await restoreBackup(backup, database);
   const { tasks, templates, shared } = restored;
   report(context, { ...restored }, [
-    `restored ${database}: ${tasks} tasks, ${templates} templates, ${shared} definitions of the cluster`,
+    `restored ${database}: ${tasks} tasks, ${templates} templates, ${shared} cluster definitions`,
   ]);
 }
 

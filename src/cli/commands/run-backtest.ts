@@ -13,7 +13,7 @@ export const runBacktest: Command = command({
   summary: "Run a backtest for the daemon.",
   help: `Usage: kapacitor __backtest < JOB
 
-Runs a backtest that the daemon describes, and puts the report where it says. Used by the daemon.`,
+Runs the backtest job on standard input and writes the report to the job's path. Used internally by the daemon.`,
   hidden: true,
   offline: true,
   flags: {},

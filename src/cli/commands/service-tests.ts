@@ -21,7 +21,7 @@ export const serviceTests: Command = command({
   summary: "Test the server's connections to other services.",
   help: `Usage: kapacitor service-tests NAME...
 
-Lets the server test the services whose names match one of the patterns. Receivers get a test message.
+Makes the server test the services whose names match one of the patterns. Receivers get a test notification.
 
 Examples:
   $ kapacitor service-tests slack
@@ -66,7 +66,7 @@ async function testServices({ rest: patterns }: Flags, context: CommandContext) 
     );
     if (disabled.length === 1)
       context.environment.err(
-        `  hint: kapacitor config set ${text(disabled[0] ?? {}, "name")} enabled=true switches it on\n`,
+        `  hint: to enable it, run kapacitor config set ${text(disabled[0] ?? {}, "name")} enabled=true\n`,
       );
   }
 }

@@ -9,14 +9,14 @@ import { formatVar } from "../output/var-value.ts";
 
 export const showTemplate: Command = command({
   name: "show-template",
-  summary: "Show everything about a template.",
+  summary: "Show the details of a template.",
   help: `Usage: kapacitor show-template TEMPLATE_ID
 
 Shows a template: script, vars with their defaults, and graph.
 
 Examples:
   $ kapacitor show-template generic_mean`,
-  json: "the template as GET /kapacitor/v1/templates/TEMPLATE_ID gives it",
+  json: "the template, as returned by GET /kapacitor/v1/templates/TEMPLATE_ID",
   flags: {},
   positionals: { each: ["templates"] },
   run: printTemplate,

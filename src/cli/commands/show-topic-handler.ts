@@ -16,7 +16,7 @@ Shows a topic handler.
 
 Examples:
   $ kapacitor show-topic-handler cpu slack`,
-  json: "the handler as GET /kapacitor/v1/alerts/topics/TOPIC_ID/handlers/HANDLER_ID gives it",
+  json: "the handler, as returned by GET /kapacitor/v1/alerts/topics/TOPIC_ID/handlers/HANDLER_ID",
   flags: {},
   positionals: { each: ["topics", "topic-handlers"] },
   run: printHandler,

@@ -16,8 +16,8 @@ Shows a topic: its level, its handlers, and the last state of each of its events
 
 Examples:
   $ kapacitor show-topic cpu`,
-  json: `the topic as GET /kapacitor/v1/alerts/topics/TOPIC_ID gives it, and
-"handlers" and "events" as GET …/handlers and …/events give them, events by time`,
+  json: `the topic, as returned by GET /kapacitor/v1/alerts/topics/TOPIC_ID, plus
+"handlers" and "events" from GET …/handlers and …/events, with events sorted by time`,
   flags: {},
   positionals: { each: ["topics"] },
   run: printTopic,

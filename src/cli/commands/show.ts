@@ -20,19 +20,19 @@ import { formatVar } from "../output/var-value.ts";
 
 export const show: Command = command({
   name: "show",
-  summary: "Show everything about a task.",
+  summary: "Show the details of a task.",
   help: `Usage: kapacitor show [-replay REPLAY_ID] [-result NAME] TASK_ID
 
 Shows the state, the script, the vars and the graph of a task, with the number of points at each node.
 
 Options:
-  -replay ID        Show the numbers of a running replay of the task.
+  -replay ID        Show the statistics of a running replay of the task.
   -result NAME      Show the data of httpOut('NAME') instead.
 
 Examples:
   $ kapacitor show cpu_alert
   $ kapacitor show -result top10 cpu_alert`,
-  json: "the task as GET /kapacitor/v1/tasks/TASK_ID gives it; with -result what TASK_ID/NAME gives",
+  json: "the task, as returned by GET /kapacitor/v1/tasks/TASK_ID; with -result, the response of TASK_ID/NAME",
   flags: { replay: "text", result: "text" },
   flagValues: { replay: "replays" },
   positionals: { each: ["tasks"] },
@@ -56,7 +56,7 @@ async function showTask(flags: Flags, context: CommandContext) {
   // An error that stops the task is shown on the `Error:` line instead.
   const health = await fetchTaskHealth({ ...task, error: "" }, api);
   const noDataReason = health.text === "" ? await fetchNoDataReason(task, api) : "";
-  const lines = [
+  const summary = [
     `ID: ${text(task, "id")}`,
     `Error: ${text(task, "error")}`,
     `Template: ${text(task, "template-id")}`,
@@ -64,8 +64,11 @@ async function showTask(flags: Flags, context: CommandContext) {
     `Status: ${text(task, "status")}`,
     `Executing: ${text(task, "executing")}`,
     ...(task["members"] === undefined ? [] : [`Members: ${formatMembers(task)}`]),
+  ];
+  const lines = [
+    ...summary,
     ...(health.text === "" ? [] : [`Errors: ${health.text}`]),
-    ...(noDataReason === "" ? [] : [`Gets nothing: ${noDataReason}`]),
+    ...(noDataReason === "" ? [] : [`No data: ${noDataReason}`]),
     `Created: ${time("created")}`,
     `Modified: ${time("modified")}`,
     `LastEnabled: ${time("last-enabled")}`,
@@ -74,9 +77,8 @@ async function showTask(flags: Flags, context: CommandContext) {
     ...varsTable(record(task["vars"] ?? {})),
     `DOT:\n${text(task, "dot")}`,
   ];
-  const failing = lines.findIndex((line) => /^(Errors|Gets nothing): /.test(line));
   const isHighlighted = health.isFailing || noDataReason !== "";
-  report(context, task, lines, new Map(isHighlighted ? [[failing, "red"]] : []));
+  report(context, task, lines, new Map(isHighlighted ? [[summary.length, "red"]] : []));
 }
 
 /** Suggests the closest task ID. The error text is upstream's and is part of the API. */
@@ -96,7 +98,7 @@ async function showResult(id: string, name: string, context: CommandContext): Pr
   if (response === undefined) {
     // Throws the server's error if the task does not exist.
     await api.get(`/tasks/${pathPart(id)}`, { fields: "id" });
-    throw new Error(`task ${id} does not run, or has no httpOut('${name}')`);
+    throw new Error(`task ${id} is not running, or has no httpOut('${name}')`);
   }
   const series = records(response, "series").map((one) => ({
     tags: record(one["tags"] ?? {}),
@@ -111,8 +113,7 @@ async function showResult(id: string, name: string, context: CommandContext): Pr
       ...columns.map((column) => String(row[one.columns.indexOf(column)] ?? "")),
     ]),
   );
-  const lines =
-    series.length === 0 ? ["No data has come yet."] : tableLines([...tags, ...columns], rows);
+  const lines = series.length === 0 ? ["No data yet."] : tableLines([...tags, ...columns], rows);
   report(context, response, lines);
 }
 

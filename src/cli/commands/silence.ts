@@ -22,7 +22,7 @@ const PLAN_FLAGS = { hours: "text", zone: "text", author: "text", comment: "text
 
 export const silence: Command = command({
   name: "silence",
-  summary: "Stop notifications of some alerts for a time.",
+  summary: "Mute the notifications of matching alerts.",
   help: `Usage: kapacitor silence add [options] MATCHER...
        kapacitor silence list [-all]
        kapacitor silence expire SILENCE_ID...
@@ -30,22 +30,23 @@ export const silence: Command = command({
        kapacitor silence plans
        kapacitor silence remove-plan ID...
 
-Handlers send no notifications of silenced alerts. When the silence ends, they send what has changed meanwhile.
-A silence holds for events that fit all its matchers: NAME=VALUE, NAME!=VALUE, NAME=~EXPRESSION or NAME!~EXPRESSION.
+Handlers send no notifications for silenced alerts. When the silence ends, they send any changes that it muted.
+A silence applies to events that match all its matchers: NAME=VALUE, NAME!=VALUE, NAME=~EXPRESSION or NAME!~EXPRESSION.
 NAME is topic, id, level or tag:KEY. An expression must match the whole value. add prints the silence's ID.
 
-plan repeats a silence each week. HOURS are days and times in ZONE: "sun 02:00-04:00, mon-fri 22:00-06:00".
-remove-plan also ends the plan's silences.
+plan creates a recurring silence (a weekly maintenance window).
+HOURS are days and times in ZONE: "sun 02:00-04:00, mon-fri 22:00-06:00".
+remove-plan deletes a recurring silence and expires its current silences.
 
-Options of add, before the matchers:
-  -for DURATION     Length, such as 30m, 8h or 2d.
-  -ends TIME        End, such as 18:00, "friday 18:00" or 2026-11-22T06:00:00Z.
-  -starts TIME      Begin; default: now.
-  -author NAME      Default: USER of the environment.
-  -comment TEXT     Reason.
+Options for add:
+  -for DURATION     Duration, such as 30m, 8h or 2d.
+  -ends TIME        End time, such as 18:00, "friday 18:00" or 2026-11-22T06:00:00Z.
+  -starts TIME      Start time. Default: now.
+  -author NAME      Default: the USER environment variable.
+  -comment TEXT     Reason for the silence.
 
-Options of list:
-  -all              Also show ended silences.
+Options for list:
+  -all              Also show expired silences.
 
 Examples:
   $ kapacitor silence add -for 2h -comment "new disks" tag:host=db1 level!=CRITICAL
@@ -97,8 +98,8 @@ function readMatcher(arg: string): JsonRecord {
   if (match === null) {
     const isTag = /^[^=!~:]+(=|!=|!~)/.test(arg);
     throw new UsageError(
-      `not a matcher: ${arg}; write topic, id, level or tag:KEY, then =, !=, =~ or !~` +
-        (isTag ? `; for a tag tag:${arg}` : ""),
+      `invalid matcher ${arg}: expected topic, id, level or tag:KEY, followed by =, !=, =~ or !~ and a value` +
+        (isTag ? `; to match a tag, use tag:${arg}` : ""),
     );
   }
   const [, name, operator = "", value] = match;
@@ -106,7 +107,7 @@ function readMatcher(arg: string): JsonRecord {
 }
 
 async function listSilences(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
+  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
   const response = await context.api.get("/alerts/silences");
   const found = records(response, "silences").filter(
     (one) => flags.isSet("all") || text(one, "status") !== "expired",
@@ -152,7 +153,7 @@ async function savePlan(flags: Flags, context: CommandContext): Promise<void> {
 }
 
 async function listPlans(flags: Flags, context: CommandContext): Promise<void> {
-  if (flags.rest.length > 0) throw new UsageError(`unexpected word ${flags.rest[0]}`);
+  if (flags.rest.length > 0) throw new UsageError(`unexpected argument ${flags.rest[0]}`);
   const plans = records(await context.api.get("/silences/plans"), "plans");
   const rows = plans.map((one) => [
     ...["id", "hours", "zone", "author"].map((key) => text(one, key)),
@@ -164,7 +165,7 @@ async function listPlans(flags: Flags, context: CommandContext): Promise<void> {
 }
 
 async function removePlans({ rest: ids }: Flags, { api }: CommandContext): Promise<void> {
-  if (ids.length === 0) throw new UsageError("Must provide at least one plan.");
+  if (ids.length === 0) throw new UsageError("Must provide at least one recurring silence ID.");
   for (const id of ids) await api.delete(`/silences/plans/${pathPart(id)}`);
 }
 

@@ -11,15 +11,15 @@ import { jsonText } from "../output/output.ts";
 
 export const test: Command = command({
   name: "test",
-  summary: "Run test cases of TICKscripts, or a script with a recording.",
+  summary: "Run TICKscript test cases, or run a script against a recording.",
   help: `Usage: kapacitor test [-update] PATH...
        kapacitor test -run SCRIPT -data FILE... [options]
 
 Runs test cases, or all *.case files of a directory, with the real engine, and prints the differences from the expected
-results. It needs no server, notifies nobody, and writes to no database. Times are in UTC. The exit code is 1 when a
+results. It needs no server, sends no notifications, and writes to no database. Times are in UTC. The exit code is 1 when a
 case fails.
 
-With -run it runs a script with recordings, and prints the results as one JSON object:
+With -run it runs a script against recordings, and prints the results as one JSON object:
 {"outputs": {"<endpoint>": {"series": …}}, "events": [{"topic", "handler", "data"}],
 "stats": {"<node>": {…}}, "errors": [{"node", "error"}]}
 
@@ -28,11 +28,11 @@ Options:
   -run SCRIPT       The script.
   -data FILE        A recording: .srpl of a stream, .brpl of a batch task. A batch task needs one for each query, in
                     order.
-  -type TYPE        stream or batch; default: as the script says.
-  -from TIME        Move all times so that the first point has this one: 1971-01-01T00:00:00Z.
+  -type TYPE        stream or batch; default: inferred from the script.
+  -from TIME        Shift all timestamps so that the first point is at this time, such as 1971-01-01T00:00:00Z.
   -precision UNIT   Unit of the times in a .srpl: ns, u, ms, s, m or h; default: ns.
   -vars FILE        Values of the script's vars, as for define -vars.
-  -out json         Form of the results of -run; only json.
+  -out json         Output format of -run. Only json is supported.
 
 Examples:
   $ kapacitor test tests/
@@ -66,7 +66,7 @@ async function runTests(flags: Flags, context: CommandContext): Promise<void> {
   if (script !== undefined) return runScript(script, flags, context);
   for (const name of ["data", "type", "from", "precision", "vars", "out"]) {
     const isGiven = name === "data" ? flags.list(name).length > 0 : flags.text(name) !== undefined;
-    if (isGiven) throw new UsageError(`-${name} goes with -run`);
+    if (isGiven) throw new UsageError(`-${name} requires -run`);
   }
   if (flags.rest.length === 0) throw new UsageError("Must provide at least one file or directory.");
   return runAll(flags.rest, flags.isSet("update"), context);
@@ -126,8 +126,9 @@ async function runScript(
   { environment }: CommandContext,
 ): Promise<void> {
   const [extra] = flags.rest;
-  if (extra !== undefined) throw new UsageError(`unexpected ${JSON.stringify(extra)} beside -run`);
-  if (flags.isSet("update")) throw new UsageError("-update is for cases");
+  if (extra !== undefined)
+    throw new UsageError(`unexpected argument ${JSON.stringify(extra)} with -run`);
+  if (flags.isSet("update")) throw new UsageError("-update cannot be used with -run");
   const out = flags.text("out") ?? "json";
   if (out !== "json") throw new UsageError(`-out must be json, not ${JSON.stringify(out)}`);
   const type = TASK_TYPES.find((known) => known === flags.text("type"));

@@ -12,16 +12,16 @@ import { tableLines } from "../output/table.ts";
 
 export const TOPIC_HELP = `Usage: kapacitorctl topic owners TOPIC
 
-Lists the members that own a topic. The first one notifies, and the next ones stand by.
+Lists the members that own a topic. The first owner sends the notifications, and the others are on standby.
 
-  Owner       acting     notifies, or stands by
-              stand-in   the same, in place of an owner that is gone
-              gone       owns the topic, but is not there
+  Owner       acting     sends notifications or is on standby
+              stand-in   temporarily replaces an owner that is down
+              gone       owns the topic, but is down
   Handlers    number of the topic's handlers that the member has
-  Pending     events that wait until they are sent
-  Sending     events that the member sends now
+  Pending     events that are waiting to be sent
+  Sending     events that the member is sending
 
-A ? means that the member did not answer. For a task's own topic, ask a member that runs the task.
+A ? means that the member did not respond. For a task's own topic, query a member that runs the task.
 
 kapacitorctl help lists the options -url, -skipVerify and -output.`;
 
@@ -29,7 +29,7 @@ export const topic: Command = command({
   name: "topic",
   summary: "Show which members own a topic.",
   help: TOPIC_HELP,
-  json: "all members in order, as GET /kapacitor/v1/cluster/owners/TOPIC gives them",
+  json: "all members in order, as returned by GET /kapacitor/v1/cluster/owners/TOPIC",
   verbs: { owners: { positionals: { each: ["topics"] }, run: showOwners } },
   run({ rest: [verb] }) {
     throw new UsageError(

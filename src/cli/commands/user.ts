@@ -10,25 +10,25 @@ const FLAGS = { password: "text", admin: "boolean", permissions: "text" } as con
 
 export const user: Command = command({
   name: "user",
-  summary: "List, add, change and remove users of the API.",
+  summary: "Manage API users and their permissions.",
   help: `Usage: kapacitor user list [PATTERN]
        kapacitor user add NAME [-password TEXT] [-admin] [-permissions LIST]
-       kapacitor user grant NAME [RIGHT ...] [-password TEXT] [-admin] [-permissions LIST]
+       kapacitor user grant NAME [PERMISSION ...] [-password TEXT] [-admin] [-permissions LIST]
        kapacitor user remove NAME
 
-Users exist if [auth] is enabled. Only administrators can change them. grant adds rights to a user.
+These commands require [auth] to be enabled. Only administrators can change users. grant adds permissions to a user.
 
-Rights:
-  read             See alerts, tasks, history and pages, but no keys of receivers, logs and configuration.
+Permissions:
+  read             View alerts, tasks, history and the web UI, but not receiver secrets, logs or the configuration.
   api              Also change them. With "exec", tasks and handlers run programs as the server's user.
-  config_api       See and change the configuration.
+  config_api       View and change the configuration.
   write_points     Write points; write_points:DB only to the database DB.
   all              Everything except changing users.
 
-Options, behind the name:
-  -password TEXT      Other users of the machine can see it. KAPACITOR_USER_PASSWORD in the environment is safer.
-  -admin              Make an administrator; -admin=false ends this.
-  -permissions LIST   Replace the rights by these, with commas; none removes all.
+Options:
+  -password TEXT      Visible to other users of this host. The environment variable KAPACITOR_USER_PASSWORD is safer.
+  -admin              Make the user an administrator. -admin=false revokes this.
+  -permissions LIST   Replace the permissions with this comma-separated list. none removes all permissions.
 
 Examples:
   $ kapacitor user add bob -permissions read,write_points
@@ -55,7 +55,7 @@ function requireName({ rest: [name, ...more] }: Flags): readonly [name: string, 
 
 async function addUser(flags: Flags, context: CommandContext): Promise<void> {
   const [name, extra] = requireName(flags);
-  if (extra !== undefined) throw new UsageError(`unexpected word ${extra}`);
+  if (extra !== undefined) throw new UsageError(`unexpected argument ${extra}`);
   await context.api.post("/users", { name, type: "normal", ...bodyOf(flags, context) });
 }
 

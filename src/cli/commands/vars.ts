@@ -10,7 +10,7 @@ export const vars: Command = command({
   help: `Usage: kapacitor vars
 
 Prints all counters of the server as JSON.`,
-  json: "the same",
+  json: "the same output",
   flags: {},
   positionals: NO_POSITIONALS,
   async run(_flags, { api, environment }) {

@@ -10,7 +10,7 @@ export const version: Command = command({
   summary: "Show the version of this program.",
   help: `Usage: kapacitor version
 
-Shows the version of this program, and the version of InfluxData's Kapacitor whose API it has.`,
+Shows the version of this program, and the version of InfluxData Kapacitor whose API it implements.`,
   json: '{"platform", "version", "branch", "commit", "api"}',
   flags: {},
   positionals: NO_POSITIONALS,

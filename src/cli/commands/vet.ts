@@ -5,21 +5,21 @@ import { command } from "../command-tree.ts";
 
 export const vet: Command = command({
   name: "vet",
-  summary: "Find mistakes in TICKscripts.",
+  summary: "Check TICKscripts for errors.",
   help: `Usage: kapacitor vet FILE...
 
-Prints all mistakes of scripts, with their place and a hint. FILE can be - for standard input. It needs no server
-without -ask. The exit code is 1 when there is a mistake.
+Prints all errors in the scripts, each with its position and a hint. FILE can be - for standard input. No server is needed
+except with -ask. The exit code is 1 if there is an error.
 
 Options:
   -udf NAME         A user-defined function that the scripts call. NAME=stream or NAME=batch names its output, if that
                     differs from its input. Repeatable.
-  -ask              Ask the server for its user-defined functions, and check their options.
+  -ask              Fetch the user-defined functions from the server, and check their options.
 
 Examples:
   $ kapacitor vet *.tick
   $ kapacitor vet -udf movingAverage cpu.tick`,
-  json: '{"faults": [{"file", "line", "char", "message", "source", "hint"}]}; what is not known is left out',
+  json: '{"faults": [{"file", "line", "char", "message", "source", "hint"}]}; unknown values are omitted',
   flags: { udf: "list", ask: "boolean" },
   positionals: { each: ["file"], rest: "file" },
   offline: true,

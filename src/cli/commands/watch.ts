@@ -16,14 +16,18 @@ Prints new log lines of a task until interrupted.
 Examples:
   $ kapacitor watch cpu_alert
   $ kapacitor watch cpu_alert node=log2 lvl=info+`,
-  json: "one object a line, as the server logs in JSON",
+  json: "one JSON object per log line",
   flags: {},
   positionals: { each: ["tasks"], rest: "text" },
   async run({ rest }, context) {
     const [task, ...pairs] = rest;
     if (task === undefined) throw new Error("must provide task ID.");
     if ((await context.api.find(`/tasks/${pathPart(task)}`, { fields: "id" })) === undefined)
-      await printMessage(context.environment, "warn", `warning: there is no task ${task} here yet`);
+      await printMessage(
+        context.environment,
+        "warn",
+        `warning: task ${task} does not exist on this server yet`,
+      );
     await streamLogs([`task=${task}`, ...pairs], context);
   },
 });

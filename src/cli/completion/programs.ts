@@ -52,11 +52,11 @@ const CTL_COMMANDS: readonly Command[] = [member, doctor, topic].map((command) =
 
 const DAEMON_COMMANDS = [
   { name: "run", summary: "Run the daemon (default)." },
-  { name: "init", summary: "Write a first configuration, and begin." },
-  { name: "config", summary: "Print the configuration in effect." },
-  { name: "unit", summary: "Print a systemd unit that runs this program, or install it." },
+  { name: "init", summary: "Write an initial configuration and start the daemon." },
+  { name: "config", summary: "Print the effective configuration." },
+  { name: "unit", summary: "Print or install a systemd unit." },
   { name: "version", summary: "Print the version." },
-  { name: "downgrade", summary: "Not needed by this program." },
+  { name: "downgrade", summary: "Not supported; there is nothing to downgrade." },
   HELP,
 ];
 

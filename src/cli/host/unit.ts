@@ -31,7 +31,7 @@ export function unit(flags: Flags, program: string | undefined): string {
   const [given] = flags.rest;
   if (given !== undefined) throw new UnitError(`unexpected argument ${quoted(given)}`);
   if (program === undefined) {
-    throw new UnitError("this works in the compiled program only; build it first");
+    throw new UnitError("this command works only in the compiled executable; build it first");
   }
   const config = flags.text("config") || SYSTEM_FILE;
   const user = flags.text("user") || USER;
@@ -39,12 +39,13 @@ export function unit(flags: Flags, program: string | undefined): string {
     throw new UnitError(`-config: expected an absolute path, found ${quoted(config)}`);
   }
   const unprintable = [program, config, user].find((text) => UNPRINTABLE.test(text));
-  if (unprintable !== undefined) throw new UnitError(`a unit cannot name ${quoted(unprintable)}`);
+  if (unprintable !== undefined)
+    throw new UnitError(`a unit file cannot contain ${quoted(unprintable)}`);
   const isTemplate = flags.isSet("instances");
   if (!flags.isSet("install")) return printServiceUnit({ program, config, user, isTemplate });
   if (config !== SYSTEM_FILE || user !== USER || isTemplate) {
     throw new UnitError(
-      `-install makes the user ${USER}, ${SYSTEM_FILE} and both units; it takes no other flag`,
+      `-install creates the user ${USER}, ${SYSTEM_FILE} and both units; it cannot be combined with other flags`,
     );
   }
   return installUnit({ program, config, user });
@@ -61,10 +62,9 @@ function installUnit(service: ServiceUnit): string {
   const script = HOST_SCRIPTS.makeUser + HOST_SCRIPTS.afterInstall;
   const ran = Bun.spawnSync(["sh", "-e", "-c", script], { stdout: "pipe", stderr: "pipe" });
   const output = `${ran.stdout}${ran.stderr}`.trim();
-  if (!ran.success) throw new UnitError(output || `the scripts ended with ${ran.exitCode}`);
-  return `${output === "" ? "" : `${output}\n`}The service kapacitor is installed: it reads ${SYSTEM_FILE} and keeps its data in ${PACKAGED.dataDir}.
-\`kapacitord init\` says who is notified.
-`;
+  if (!ran.success)
+    throw new UnitError(output || `the install script exited with code ${ran.exitCode}`);
+  return `${output === "" ? "" : `${output}\n`}The kapacitor service is installed. It reads ${SYSTEM_FILE} and stores its data in ${PACKAGED.dataDir}.\nRun \`kapacitord init\` to set up notifications.\n`;
 }
 
 function writeSystemFile(path: string, text: string): void {

@@ -40,7 +40,7 @@ export function execDaemon({ program, path, environment }: StartOptions): void {
 export async function startDaemon(options: StartOptions): Promise<StartResult> {
   if (isService(options.path)) return restartService();
   if (await isReachable(options.url)) {
-    const message = `a daemon runs here already, without this configuration: stop it, and run kapacitord -config ${options.path}`;
+    const message = `a daemon is already running with another configuration: stop it, then run kapacitord -config ${options.path}`;
     return { isRunning: true, message };
   }
   return startInBackground(options);
@@ -55,8 +55,11 @@ function isService(path: string): boolean {
 function restartService(): StartResult {
   const restart = Bun.spawnSync(["systemctl", "restart", UNIT], { stderr: "pipe" });
   return restart.success
-    ? { isRunning: true, message: "the service kapacitor runs" }
-    : { isRunning: false, message: `the service does not start; see: journalctl -u kapacitor` };
+    ? { isRunning: true, message: "the kapacitor service is running" }
+    : {
+        isRunning: false,
+        message: "the kapacitor service failed to start; see journalctl -u kapacitor",
+      };
 }
 
 async function startInBackground({
@@ -85,13 +88,13 @@ async function startInBackground({
   while (daemon.exitCode === null && Date.now() < deadline) {
     if (await isReachable(url)) {
       daemon.unref();
-      const message = `kapacitord runs as process ${daemon.pid} until \`kill ${daemon.pid}\`; its log is ${logPath}`;
+      const message = `kapacitord is running as process ${daemon.pid}; stop it with \`kill ${daemon.pid}\`; its log is ${logPath}`;
       return { isRunning: true, message };
     }
     await Bun.sleep(POLL_MS);
   }
   const last = readFileSync(logPath, "utf8").trimEnd().split("\n").at(-1) ?? "";
-  return { isRunning: false, message: `kapacitord does not start: ${last}` };
+  return { isRunning: false, message: `kapacitord failed to start: ${last}` };
 }
 
 /** When root starts the daemon, it runs as the owner of the data directory. */

@@ -57,7 +57,8 @@ function textOf(path: string): string | undefined {
     return readConfigFile(path).text;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const hint = `write it as its owner, with sudo, or one of your own with -config FILE`;
+    const hint =
+      "run init as the file's owner or with sudo, or choose another file with -config FILE";
     throw new InitError(`${error.brief}; ${hint}`);
   }
 }

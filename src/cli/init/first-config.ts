@@ -36,17 +36,17 @@ const quoted = (value: unknown): string =>
   Array.isArray(value) ? `[${value.map(quoted).join(", ")}]` : JSON.stringify(value);
 
 export function initialConfig({ dataDir, ...answers }: InitialSettings): string {
-  return `# Configuration of kapacitor. Other keys have their defaults: \`kapacitord config\` prints all keys, and \`kapacitor help configuration\`
-# explains them. A variable of the environment wins over this file: KAPACITOR_HTTP_BIND_ADDRESS=:9092.
+  return `# Kapacitor configuration. Omitted keys use their defaults: \`kapacitord config\` prints all keys, and \`kapacitor help configuration\`
+# explains them. Environment variables override this file, for example KAPACITOR_HTTP_BIND_ADDRESS=:9092.
 # After a change, restart the daemon or send it SIGHUP.
 
-# The name by which InfluxDB and other members reach this host.
+# The hostname that InfluxDB and other members use to reach this host.
 # hostname = "alerts-1.example.com"
 
-# Database, recordings and states.
+# Directory for the database, recordings and task state.
 data_dir = ${quoted(dataDir)}
 
-# Retention policy of points that name none, such as Telegraf's. Scripts then say "telegraf"."autogen".
+# Retention policy for writes that specify none, such as Telegraf's. Scripts then use "telegraf"."autogen".
 default-retention-policy = "autogen"
 
 ${dataPaths(answers)}${http(answers)}
@@ -68,37 +68,32 @@ function dataPaths({ database, recordings }: Answers): string {
 function http({ isShared }: Answers): string {
   return isShared
     ? `[http]
-  # Everybody who reaches this port can change everything, until there are users: \`kapacitor help passwords and tls\`.
+  # Until authentication is enabled, anyone who can reach this port has full access: see \`kapacitor help authentication\`.
   bind-address = ":${API_PORT}"
 `
     : `[http]
-  # Only this machine can reach it. ":${API_PORT}" also lets others in.
+  # Listens on this host only. Use ":${API_PORT}" to listen on all interfaces.
   bind-address = "127.0.0.1:${API_PORT}"
 `;
 }
 
 function influxdb({ influxdb }: Answers): string {
   return influxdb === undefined
-    ? `# Senders write to http://HOST:${API_PORT}/write?db=NAME. An InfluxDB 1.x can pass on all its points: set enabled = true.
+    ? `# Clients write to http://HOST:${API_PORT}/write?db=NAME. To subscribe to an InfluxDB 1.x instead, set enabled = true.
 [[influxdb]]
   enabled = false
   urls = ["http://localhost:8086"]
   username = ""
   password = ""
 `
-    : `# InfluxDB passes on all its points, and answers the queries of batch tasks.
-[[influxdb]]
-  urls = [${quoted(influxdb.url)}]
-  username = ""
-  password = ""
-${influxdb.ownName === undefined ? "" : `  # Name by which InfluxDB reaches this machine.\n  kapacitor-hostname = ${quoted(influxdb.ownName)}\n`}`;
+    : `# Kapacitor subscribes to all writes to this InfluxDB, and batch tasks query it.\n[[influxdb]]\n  urls = [${quoted(influxdb.url)}]\n  username = ""\n  password = ""\n${influxdb.ownName === undefined ? "" : `  # The hostname that InfluxDB uses to reach this host.\n  kapacitor-hostname = ${quoted(influxdb.ownName)}\n`}`;
 }
 
 function alert({ isGlobalOnce }: Answers): string {
   if (isGlobalOnce !== true) return "";
   return `
 [alert]
-  # A receiver with "global = true" gets every alert, but none that another handler sends there.
+  # A receiver with "global = true" gets every alert, except those that another handler already sends to it.
   global-once = true
 `;
 }
@@ -110,7 +105,7 @@ function receiver({ receiver }: Answers): string {
   return `
 [${isList ? `[${kind}]` : kind}]
   enabled = true
-${lines.join("")}  # Every alert goes to this receiver when its level changes. Without these two lines, only handlers use it.
+${lines.join("")}  # Send every level change of every alert here. Remove these two lines to use the receiver only through handlers.
   global = true
   state-changes-only = true
 `;

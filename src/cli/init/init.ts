@@ -53,24 +53,24 @@ async function run(flags: Flags, shell: InitShell): Promise<number> {
   const shouldStart = !flags.isSet("no-start");
   // A restarted container runs the same command again.
   if (exists && isPid1() && shouldStart) {
-    shell.out(`${target.path} is there and stays as it is\n`);
+    shell.out(`using the existing ${target.path}\n`);
     execDaemon(await startOptionsOf(target, target.text ?? "", shell));
   }
   if (exists && !flags.isSet("force")) {
     throw new InitError(
-      `${target.path} is there already; -force writes it anew and keeps this one as ${target.path}.old`,
+      `${target.path} already exists; use -force to replace it and keep the current file as ${target.path}.old`,
     );
   }
   const { text, config } = await resolveConfig(flags, target, shell);
   writeConfig(target, text, config.data_dir);
-  shell.out(`${target.path} is written\n`);
+  shell.out(`wrote ${target.path}\n`);
   if (!shouldStart) return 0;
   const startOptions = await startOptionsOf(target, text, shell);
   if (isPid1()) execDaemon(startOptions);
   const { isRunning, message } = await startDaemon(startOptions);
   (isRunning ? shell.out : shell.err)(`${message}\n`);
   if (!isRunning) return 1;
-  shell.out(`${webUiUrl(config)} shows in a browser what is wrong and who was notified\n`);
+  shell.out(`${webUiUrl(config)} is the web UI, which shows firing alerts and who was notified\n`);
   return 0;
 }
 
@@ -99,7 +99,7 @@ async function resolveConfig(
     const failure = flags.isSet("no-test") ? undefined : await testReceiver(answers, config, shell);
     if (failure === undefined) return { text, config };
     if (!isPrompted)
-      throw new InitError(`${failure}; nothing was written, -no-test writes it all the same`);
+      throw new InitError(`${failure}; nothing was written. Use -no-test to skip the test`);
     shell.err(`${failure}\n`);
     given = { ...given, notify: undefined, mailServer: undefined };
   }
@@ -139,8 +139,8 @@ async function testReceiver(
   if (receiver === undefined) return undefined;
   const { tryReceiver } = await import("#daemon/offline/try-receiver.ts");
   const failure = await tryReceiver(config, receiver.kind);
-  if (failure !== undefined) return `${receiver.kind} did not take a test message: ${failure}`;
-  shell.out(`${receiver.kind} accepted a test message\n`);
+  if (failure !== undefined) return `the test notification to ${receiver.kind} failed: ${failure}`;
+  shell.out(`${receiver.kind} accepted a test notification\n`);
   return undefined;
 }
 

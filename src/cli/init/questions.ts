@@ -32,13 +32,17 @@ export async function askReceiver(
   for (;;) {
     const notify = await promptOrThrow(
       ask,
-      "Who is notified? A webhook of Slack, Discord, Teams or Google Chat, an ntfy topic, or a mail address",
-      "nobody yet",
+      "Where should notifications go? Enter a Slack, Discord, Teams or Google Chat webhook URL, an ntfy topic URL, or an email address",
+      "set up later",
     );
     try {
       if (notify !== "") readReceiver(notify);
       if (!isMail(notify)) return { notify };
-      const mailServer = await promptOrThrow(ask, "Which server takes the mail?", "localhost:25");
+      const mailServer = await promptOrThrow(
+        ask,
+        "Which SMTP server should send the email?",
+        "localhost:25",
+      );
       readReceiver(notify, mailServer);
       return { notify, mailServer };
     } catch (error) {
@@ -52,8 +56,8 @@ export async function askInfluxdb(ask: Prompt, say: (text: string) => void): Pro
   for (;;) {
     const text = await promptOrThrow(
       ask,
-      "Which InfluxDB 1.x passes on the points that it gets?",
-      "none, they are written here",
+      "URL of an InfluxDB 1.x to subscribe to?",
+      "none, clients write to Kapacitor directly",
     );
     try {
       influxdbOf(text);
@@ -66,7 +70,7 @@ export async function askInfluxdb(ask: Prompt, say: (text: string) => void): Pro
 }
 
 export async function askWhetherShared(ask: Prompt): Promise<boolean> {
-  const question = "May other machines reach it? Nobody has to log in yet";
+  const question = "Accept connections from other hosts? Authentication is not enabled yet";
   return /^(y|yes|true)$/i.test(await promptOrThrow(ask, question, "no"));
 }
 
@@ -98,7 +102,7 @@ export function influxdbOf(text: string): InitialSettings["influxdb"] {
   const url = URL.parse(/^https?:\/\//i.test(text) ? text : `http://${text}`);
   if (url === null || url.hostname === "") {
     throw new InitError(
-      `${JSON.stringify(text)} is no address of an InfluxDB; write http://HOST:8086`,
+      `${JSON.stringify(text)} is not a valid InfluxDB URL; use http://HOST:8086`,
     );
   }
   const isHere = /^(localhost|127\..*|\[::1\])$/.test(url.hostname);

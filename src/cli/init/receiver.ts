@@ -33,8 +33,9 @@ const WEBHOOKS: readonly Webhook[] = [
 const NTFY = "ntfy";
 const KINDS = [...WEBHOOKS.map(({ kind }) => kind), NTFY];
 const RECEIVER_HINT =
-  `write KIND=ADDRESS with one of ${KINDS.join(", ")}, or a mail address. ` +
-  "Others, such as telegram or pagerduty2, have more keys: kapacitor config set, when the daemon runs";
+  `use an email address, or KIND=URL where KIND is one of ${KINDS.join(", ")}. Other ` +
+  "receivers, such as telegram or pagerduty2, need more settings: use kapacitor config set " +
+  "once the daemon is running";
 
 const SMTP_PORT = 25;
 
@@ -49,8 +50,8 @@ export function readReceiver(text: string, mailServer = ""): Receiver {
   const url = URL.parse(named === undefined ? given : rest);
   if (url === null || !/^https?:$/.test(url.protocol)) {
     const isBare = /^[\w-]+(\.[\w-]+)+(:\d+)?\//.test(given);
-    const hint = isBare ? `write https://${given}` : RECEIVER_HINT;
-    throw new InitError(`${JSON.stringify(given)} is no address of a receiver; ${hint}`);
+    const hint = isBare ? `use https://${given}` : RECEIVER_HINT;
+    throw new InitError(`${JSON.stringify(given)} is not a valid receiver address; ${hint}`);
   }
   if (named === NTFY || (named === undefined && url.hostname === "ntfy.sh")) return ntfy(url);
   const webhook = WEBHOOKS.find(({ kind, host }) =>
@@ -58,7 +59,7 @@ export function readReceiver(text: string, mailServer = ""): Receiver {
   );
   if (webhook === undefined) {
     const what = named ?? url.hostname;
-    throw new InitError(`${what} is not known to take alerts; ${RECEIVER_HINT}`);
+    throw new InitError(`${what} is not a known receiver; ${RECEIVER_HINT}`);
   }
   const { kind, isList = false, key } = webhook;
   return { kind, isList, settings: { [key]: url.href } };
@@ -66,7 +67,7 @@ export function readReceiver(text: string, mailServer = ""): Receiver {
 
 function ntfy(url: URL): Receiver {
   const topic = url.pathname.replace(/^\/+|\/+$/g, "");
-  if (topic === "") throw new InitError(`${url.href} lacks the topic: ${url.origin}/TOPIC`);
+  if (topic === "") throw new InitError(`${url.href} has no topic; use ${url.origin}/TOPIC`);
   return { kind: NTFY, isList: false, settings: { url: url.origin, topic } };
 }
 
@@ -76,7 +77,7 @@ function mail(to: string, server: string): Receiver {
   const url = URL.parse(/^[a-z]+:\/\//i.test(text) ? text : `smtp://${text}`);
   if (url === null || !/^smtps?:$/.test(url.protocol) || url.hostname === "") {
     throw new InitError(
-      `${JSON.stringify(text)} is no mail server; write HOST:PORT or smtp://USER:PASSWORD@HOST:PORT`,
+      `${JSON.stringify(text)} is not a valid SMTP server; use HOST:PORT or smtp://USER:PASSWORD@HOST:PORT`,
     );
   }
   const [username, password] = [url.username, url.password].map(decodeURIComponent);

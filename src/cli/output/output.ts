@@ -73,7 +73,7 @@ export function formatMembers(task: JsonRecord): string {
   if (task["members"] === undefined) return "local";
   const addresses = records(task, "members").map((each) => text(each, "api-address"));
   const members = addresses.length === 0 ? "none" : addresses.join(" ");
-  return task["cluster"] === true ? members : `local, in place of the cluster's on ${members}`;
+  return task["cluster"] === true ? members : `local, overriding the cluster task on ${members}`;
 }
 
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];

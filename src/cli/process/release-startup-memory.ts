@@ -116,6 +116,6 @@ export async function releaseStartupMemory(log: Log): Promise<void> {
     for (const [from, to] of parts) symbols.madvise(from, to - from, DONT_NEED);
     close();
   } catch (error) {
-    log.debug("pages of the start are kept", { err: errorMessage(error) });
+    log.debug("could not release startup memory", { err: errorMessage(error) });
   }
 }

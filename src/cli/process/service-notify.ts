@@ -43,7 +43,7 @@ export async function serviceManager(environment: Environment, log: Log): Promis
       },
     };
   } catch (error) {
-    log.warn("the service manager does not learn that the daemon is ready", {
+    log.warn("cannot notify the service manager that the daemon is ready", {
       err: errorMessage(error),
     });
     return NO_SERVICE_MANAGER;
@@ -67,7 +67,7 @@ async function sender(path: string): Promise<(text: string) => void> {
     sendto: { args: [i32, ptr, u64, i32, ptr, i32], returns: FFIType.i64 },
   });
   const socket = symbols.socket(AF_UNIX, SOCK_DGRAM_CLOEXEC, 0);
-  if (socket < 0) throw new Error("no socket can be made");
+  if (socket < 0) throw new Error("cannot create a socket");
   return (text) => {
     const bytes = Buffer.from(text);
     symbols.sendto(

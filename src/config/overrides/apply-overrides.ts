@@ -105,7 +105,7 @@ function setOption(section: Section, element: Draft, { key, spec, name, raw }: O
     throw error;
   }
   if (key === section.list?.key && value !== element[key])
-    throw new OverrideError(`cannot set option ${name}: it names the element`);
+    throw new OverrideError(`cannot set option ${name}: it is the element's name`);
   element[key] = value;
 }
 

@@ -168,7 +168,7 @@ export class ConfigService {
   /** Makes a change durable and current. Rejects only with the store's errors; nothing was changed then. */
   async update(target: Target, action: UpdateAction): Promise<UpdateOutcome> {
     if (this.#waiting >= UPDATES_WAITING_MAX) {
-      const error = `failed to update configuration ${pathOf(target)}: too many changes are waiting, at most ${UPDATES_WAITING_MAX} may`;
+      const error = `failed to update configuration ${pathOf(target)}: too many changes are queued, the limit is ${UPDATES_WAITING_MAX}`;
       return { kind: "failed", error };
     }
     this.#waiting++;
@@ -386,7 +386,7 @@ function tinyDurationError(
   );
   if (name === undefined) return undefined;
   const value = String(options[name]);
-  return `option ${name} is ${value} nanoseconds; write "${value}s"`;
+  return `option ${name} is ${value} nanoseconds; did you mean "${value}s"?`;
 }
 
 function pathOf({ section, element = "" }: Target): string {

@@ -55,7 +55,7 @@ export class SectionListeners {
     for (const listener of notified) {
       const problem = await this.#notify(listener, old);
       if (problem !== undefined)
-        this.#log.error("could not go back to the old configuration", { section, err: problem });
+        this.#log.error("failed to restore the previous configuration", { section, err: problem });
     }
   }
 
@@ -65,7 +65,7 @@ export class SectionListeners {
     const timeout = new Promise<string>((resolve) => {
       const seconds = LISTENER_MS_MAX / 1000;
       cancel = this.#clock.after(LISTENER_MS_MAX, () =>
-        resolve(`timeout: the service did not take the configuration within ${seconds}s`),
+        resolve(`timeout: the service did not accept the configuration within ${seconds}s`),
       );
     });
     try {

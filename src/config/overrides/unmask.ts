@@ -51,7 +51,7 @@ function unmaskedText(option: string, text: string, known: readonly string[]): s
 }
 
 function unknownMaskError(option: string): ActionError {
-  return new ActionError(`${option} holds ${MASK} in place of a secret: write the whole value`);
+  return new ActionError(`${option} contains ${MASK} instead of a secret: provide the full value`);
 }
 
 const SAMPLE_SECRET = "0123456789abcdef0123456789abcdef";

@@ -36,7 +36,7 @@ export const kubernetes = defineListSection({
         element["ca-path"] !== "" ||
         element.namespace !== "";
       if (element["in-cluster"] && outside)
-        return "kubernetes: in-cluster excludes api-servers, token, ca-path and namespace";
+        return "kubernetes: in-cluster cannot be combined with api-servers, token, ca-path or namespace";
       if (element.enabled && !element["in-cluster"] && element["api-servers"].length === 0)
         return "kubernetes: must specify api-servers or in-cluster";
       return ["", "node", "pod", "service", "endpoint"].includes(element.resource)

@@ -74,7 +74,7 @@ export const cluster = defineSection({
       yield `cluster: zone must be at most ${ZONE_BYTES_MAX} bytes without white space`;
     for (const [i, key] of element["encryption-keys"].entries())
       if (!isEncryptionKey(key))
-        yield `cluster: encryption-keys: key ${i + 1} is not 32 bytes in base64; make one: head -c 32 /dev/urandom | base64`;
+        yield `cluster: encryption-keys: key ${i + 1} is not 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64`;
     const packet = element["udp-packet-max"];
     if (packet !== 0 && packet < 508) yield "cluster: udp-packet-max must be 0 or 508 to 9000";
   },

@@ -68,7 +68,7 @@ export const alert = defineSection({
     for (const key of ["history-max-size", "disk-free-min", "memory-free-min"] as const) {
       const size = element?.[key] ?? "";
       if (byteSize(size) === undefined)
-        return `alert: ${key}: ${JSON.stringify(size)} is no size; write 64m or 1g`;
+        return `alert: ${key}: ${JSON.stringify(size)} is not a size; use a value such as 64m or 1g`;
     }
     return undefined;
   },
@@ -120,7 +120,7 @@ export const http = defineSection({
   validate([element]) {
     const reached = element?.["public-url"] ?? "";
     if (reached !== "" && !isWebAddress(reached))
-      return `http: public-url: ${JSON.stringify(reached)} is no address like https://kapacitor.example/`;
+      return `http: public-url: ${JSON.stringify(reached)} is not a valid URL; use a value such as https://kapacitor.example/`;
     const advertised = advertiseProblem(element?.["advertise-address"] ?? "");
     if (advertised !== undefined) return `http: ${advertised}`;
     const problem = addressProblem(element?.["bind-address"] ?? "");
@@ -323,7 +323,7 @@ export const heartbeat = defineSection({
   validate([element]) {
     for (const key of ["url", "fail-url"] as const) {
       const url = element?.[key] ?? "";
-      if (url !== "" && !isWebAddress(url)) return `heartbeat: ${key} is no http(s) address`;
+      if (url !== "" && !isWebAddress(url)) return `heartbeat: ${key} is not an http or https URL`;
     }
     if (element !== undefined && Number(element.interval) < SECOND)
       return "heartbeat: interval must be at least 1s";

@@ -42,7 +42,7 @@ export function resolveDataPaths(
     if (!usesLegacyPath) set(draft, section, key, own);
     else if (section === "storage") {
       notes.push(
-        `the database is ${legacy}, where it was before; to begin anew in data_dir, set [storage] boltdb = ${JSON.stringify(own)}`,
+        `using the existing database ${legacy}; to start with a new one in data_dir, set [storage] boltdb = ${JSON.stringify(own)}`,
       );
     }
   }

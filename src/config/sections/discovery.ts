@@ -203,7 +203,7 @@ export const staticLabels = defineSection({
   name: "static",
   doc: "A misnamed section in the default configuration of InfluxData Kapacitor. It is ignored.",
   fields: { labels: textMap() },
-  ignored: "section [static] is ignored: labels of targets are in [static-discovery.labels]",
+  ignored: "section [static] is ignored: target labels belong in [static-discovery.labels]",
 });
 
 export const triton = source("triton", {

@@ -6,7 +6,7 @@ import { defineSection } from "../section.ts";
 /** Not a section of the file: its keys stand at the top level. */
 export const globals = defineSection({
   name: "",
-  doc: "Names and places of this daemon.",
+  doc: "The hostname and data directory of this server.",
   fields: {
     hostname: text("localhost", {
       doc: "Hostname that other hosts use to reach this server. It appears in InfluxDB subscriptions, alerts and statistics.",
@@ -24,7 +24,7 @@ export const globals = defineSection({
     if (element?.hostname === "") yield "must configure valid hostname";
     if (element?.data_dir === "")
       yield {
-        text: 'must configure valid data dir: write data_dir = "/var/lib/kapacitor" above the first section',
+        text: 'must configure valid data dir: set data_dir = "/var/lib/kapacitor" before the first section',
         key: "data_dir",
       };
   },

@@ -66,7 +66,7 @@ function* each(element: PrometheusConfig): Generator<Problem, void> {
   if (problem !== undefined) yield { text: `${of}: ${problem}`, key: "ssl-cert" };
   for (const [name, value] of Object.entries(element.headers))
     if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name) || /[\r\n\0]/.test(value))
-      yield { text: `${of}: ${JSON.stringify(name)} is no header`, key: "headers" };
+      yield { text: `${of}: ${JSON.stringify(name)} is not a valid header`, key: "headers" };
 }
 
 /** The element marked as default, or the only enabled one. */

@@ -66,7 +66,7 @@ export function isWebAddress(address: string): boolean {
 export function invalidUrl(address: string): string {
   const isBare = /^[\w.-]+(:\d+)?(\/|$)/.test(address);
   const scheme = /^[^/]*:\d+/.test(address) ? "http" : "https";
-  const hint = isBare ? `; write ${scheme}://${address}` : "";
+  const hint = isBare ? `; use ${scheme}://${address}` : "";
   return `invalid URL ${JSON.stringify(address)}${hint}`;
 }
 
@@ -77,7 +77,7 @@ export function addressProblem(address: string): string | undefined {
     const colons = address.split(":").length > 2;
     const works = /^\d+$/.test(address) ? `:${address}` : `${address}:PORT`;
     const problem = colons ? "too many colons in" : "missing port in";
-    return `address ${address}: ${problem} address${colons ? "" : `; write "${works}"`}`;
+    return `address ${address}: ${problem} address${colons ? "" : `; use "${works}"`}`;
   }
   const port = split[3] ?? "";
   if (!/^\d{1,5}$/.test(port) || Number(port) > 65535)
@@ -135,6 +135,8 @@ export function advertiseProblem(address: string): string | undefined {
   if (address === "") return undefined;
   const problem =
     addressProblem(address) ??
-    (WILDCARD.test(address) ? `${address} is a wildcard, nobody can call it` : undefined);
+    (WILDCARD.test(address)
+      ? `${address} is a wildcard address, which other hosts cannot connect to`
+      : undefined);
   return problem && `invalid advertise-address: ${problem}`;
 }

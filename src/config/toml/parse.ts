@@ -100,9 +100,10 @@ function messageOf(error: TomlError, lines: readonly string[], at: number): stri
   const line = lines[at] ?? "";
   const header = /^\s*(\[[^\]]+\])\s*(?:#.*)?$/.exec(line)?.[1];
   const before = lines.findIndex((each, i) => i < at && each.trim().startsWith(header ?? "\n"));
-  if (before >= 0) return `${header} stands in line ${before + 1} already: put these keys there`;
+  if (before >= 0)
+    return `${header} is already defined on line ${before + 1}: move these keys there`;
   const duration = BARE_DURATION.exec(line)?.[1];
-  if (duration !== undefined) return `a duration stands in quotes: "${duration}"`;
+  if (duration !== undefined) return `a duration must be quoted: "${duration}"`;
   const first = error.message.split("\n")[0] ?? "";
   return tomlHint(lines, at, first) ?? first.replace(/^Invalid TOML document: /, "");
 }

@@ -8,26 +8,25 @@
  */
 export function tomlHint(lines: readonly string[], at: number, message: string) {
   const line = lines[at] ?? "";
-  if (/^\s*(;|\/\/|--)/.test(line)) return "a comment begins with #";
-  if (/[“”„‘’‚]/.test(line))
-    return "these quotes come from a web page or a letter: write \"…\" or '…'";
+  if (/^\s*(;|\/\/|--)/.test(line)) return "comments start with #";
+  if (/[“”„‘’‚]/.test(line)) return "typographic quotes are not allowed: use \"…\" or '…'";
   const [, key = "", sign = "", value = ""] = /^\s*([\w.-]+)\s*([=:])\s*(.*?)\s*$/.exec(line) ?? [];
   if (sign === ":")
-    return value === "" ? `a section is written [${key}]` : `write = behind ${key}, not a colon`;
+    return value === "" ? `write a section header as [${key}]` : `use = after ${key}, not a colon`;
   if (sign === "") return undefined;
   const before = earlierLine(lines, at, key);
-  if (before !== undefined) return `${key} stands in line ${before + 1} already`;
+  if (before !== undefined) return `${key} is already set on line ${before + 1}`;
   return valueHint(key, value, message);
 }
 
 function valueHint(key: string, value: string, message: string): string | undefined {
   const bare = value.replace(/\s*#.*$/, "");
   if (bare === "") return `the value of ${key} is missing`;
-  if (/^(true|yes|on)$/i.test(bare)) return `write ${key} = true`;
-  if (/^(false|no|off)$/i.test(bare)) return `write ${key} = false`;
-  if (/^[a-z:/~.*]/i.test(bare)) return `a text stands in quotes: ${key} = "…"`;
+  if (/^(true|yes|on)$/i.test(bare)) return `use ${key} = true`;
+  if (/^(false|no|off)$/i.test(bare)) return `use ${key} = false`;
+  if (/^[a-z:/~.*]/i.test(bare)) return `a string must be quoted: ${key} = "…"`;
   if (message.includes("escape"))
-    return `a backslash stands in single quotes: ${key} = '…', or is written twice`;
+    return `use single quotes for a string with backslashes, ${key} = '…', or double each backslash`;
   const quote = /^["']/.exec(bare)?.[0];
   const isOpen = quote !== undefined && !bare.slice(1).includes(quote);
   return isOpen ? `the closing ${quote} is missing` : undefined;

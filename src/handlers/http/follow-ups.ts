@@ -25,7 +25,9 @@ let pendingCount = 0;
 /** Returns immediately. Failures are logged. */
 export function sendFollowUp(services: Pick<HandlerServices, "clock" | "log">, send: Send): void {
   if (pendingCount >= FOLLOW_UPS_MAX) {
-    services.log.warn("an addition to a sent event is left out", { err: "too many wait" });
+    services.log.warn("dropped a follow-up request for a sent notification", {
+      err: "too many follow-ups are pending",
+    });
     return;
   }
   pendingCount++;
@@ -49,7 +51,8 @@ async function attempt(
     return;
   }
   pendingCount--;
-  if (outcome.kind !== "sent") log.warn("an addition to a sent event", { err: outcome.error });
+  if (outcome.kind !== "sent")
+    log.warn("a follow-up request for a sent notification failed", { err: outcome.error });
 }
 
 async function sendWithTimeout(

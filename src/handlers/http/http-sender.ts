@@ -29,6 +29,8 @@ export interface HttpRequest extends ResponseRules {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string;
   readonly tls?: TlsSettings;
+  /** A rejection with this status counts as sent. */
+  readonly toleratedStatus?: number;
   /**
    * Secrets to redact from errors, in addition to those in the URL. A function is called only if
    * there is an error.
@@ -109,6 +111,7 @@ export async function sendHttp(
     );
     result =
       outcome.kind === "sent" ? outcome : { ...outcome, error: redact(request, outcome.error) };
+    if (outcome.kind === "rejected" && status === request.toleratedStatus) return SENT;
     if (outcome.kind === "rejected") next = request.fallback?.(received);
     if (outcome.kind === "sent") {
       const followUp = request.onSuccess?.(received);
@@ -240,9 +243,9 @@ const ERROR_TEXTS: Readonly<Record<string, string>> = {
   ETIMEDOUT: "connection timed out",
   DEPTH_ZERO_SELF_SIGNED_CERT: "TLS: self-signed certificate",
   SELF_SIGNED_CERT_IN_CHAIN: "TLS: self-signed certificate in chain",
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: "TLS: certificate of an unknown authority",
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: "TLS: certificate signed by an unknown authority",
   CERT_HAS_EXPIRED: "TLS: certificate has expired",
-  ERR_TLS_CERT_ALTNAME_INVALID: "TLS: certificate is for another name",
+  ERR_TLS_CERT_ALTNAME_INVALID: "TLS: certificate is not valid for this host",
 };
 
 /** A readable message for a connection error. */

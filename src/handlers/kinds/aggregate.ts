@@ -81,7 +81,10 @@ class AggregateHandler implements Handler {
 
   async send({ event }: Delivery): Promise<Outcome> {
     if (event.hops >= PUBLISH_HOPS_MAX) {
-      return { kind: "rejected", error: "event was summed up too often; the topics form a circle" };
+      return {
+        kind: "rejected",
+        error: "event was aggregated too many times; the topics form a cycle",
+      };
     }
     const isKept = this.#events.length < AGGREGATE_EVENTS_MAX;
     if (isKept && this.#services.gathered?.take(event) === false) return SENT;
@@ -120,7 +123,7 @@ class AggregateHandler implements Handler {
       try {
         publish(this.#summary(first, events, count));
       } catch (error) {
-        log.error("failed to sum up events", { err: errorMessage(error) });
+        log.error("failed to aggregate events", { err: errorMessage(error) });
       }
     };
     if (gathered === undefined) publishSummary();
@@ -143,7 +146,7 @@ class AggregateHandler implements Handler {
     const url = alertAddress(publicUrl, this.#topic, this.#id);
     const data = dataOf(count, this.#interval, url);
     const misfit = (err: string): void =>
-      this.#services.log.error("a template does not fit, the default takes its place", { err });
+      this.#services.log.error("template failed, using the default message instead", { err });
     const plain = optionTemplate("message", DEFAULT_MESSAGE).render(data);
     const summed = { event: first, previousLevel: OK, misfit };
     return {

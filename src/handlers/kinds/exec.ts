@@ -130,11 +130,11 @@ class Program implements Handler {
 
   #logFailure(outcome: Outcome): void {
     if (outcome.kind === "sent") return;
-    this.#services.log.error("a program that took long has failed", { err: outcome.error });
+    this.#services.log.error("a long-running program failed", { err: outcome.error });
   }
 }
 
-const STILL_RUNNING = "exec: an earlier program still runs";
+const STILL_RUNNING = "exec: the previous program is still running";
 
 /** Keeps the start of a stream and drains the rest, so that the program never blocks. */
 async function readStart(stream: ReadableStream<Uint8Array>): Promise<string> {

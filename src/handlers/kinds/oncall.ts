@@ -27,8 +27,10 @@ export const oncall = defineHandler<OnCallOptions>({
   }),
   external: true,
   check({ rota = "", next = 0 }) {
-    if (rota === "") return "oncall: name the rota, as in rota: storage";
-    return Number(next) < 0 ? "oncall: next must not be negative, write next: 15m" : undefined;
+    if (rota === "") return "oncall: a rota is required, for example rota: storage";
+    return Number(next) < 0
+      ? "oncall: next must not be negative; use a value such as next: 15m"
+      : undefined;
   },
   onCall: ({ rota = "", next, otherwise = "" }) => ({
     rota,

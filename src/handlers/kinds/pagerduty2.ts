@@ -36,7 +36,7 @@ const MESSAGE_MAX = 65_536;
 
 const link = Type.Object({
   href: textOption("URL. Supports templates."),
-  text: textOption("Text; a template; default the address."),
+  text: textOption("Label of the link. Supports templates. Default: the URL."),
 });
 
 const options = optionsSchema({
@@ -167,7 +167,7 @@ function bodyWithinLimit(build: (custom: object) => object, event: AlertEvent): 
   const whole = isCut ? { message: message.slice(0, MESSAGE_MAX) } : {};
   const body = jsonBody(build({ ...whole, result: resultData(event) }));
   if (Buffer.byteLength(body) <= CONTRACT.maxLengths.body) return body;
-  return jsonBody(build({ ...whole, result: "left out: too much data for PagerDuty" }));
+  return jsonBody(build({ ...whole, result: "omitted: too much data for PagerDuty" }));
 }
 
 function payloadOf(event: AlertEvent, custom: object): object {

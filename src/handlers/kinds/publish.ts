@@ -26,7 +26,7 @@ export const publish = defineHandler<Static<typeof options>>({
       if (hops > PUBLISH_HOPS_MAX) {
         return {
           kind: "rejected",
-          error: `event passed ${PUBLISH_HOPS_MAX} publish handlers; the topics publish in a circle`,
+          error: `event passed ${PUBLISH_HOPS_MAX} publish handlers; the topics form a cycle`,
         };
       }
       for (const topic of topics) services.publish({ ...event, topic, hops });

@@ -139,6 +139,6 @@ function outcomeOfReply(reply: string): Outcome {
   // An empty reply means that the connection was lost. Any other reply is an error about this
   // result.
   return reply === ""
-    ? { kind: "retry", error: "sensu closed the connection without an answer" }
+    ? { kind: "retry", error: "sensu closed the connection without a reply" }
     : { kind: "rejected", error: `sensu communication error: ${reply.slice(0, 256)}` };
 }

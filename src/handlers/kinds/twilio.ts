@@ -10,7 +10,6 @@ import type { AlertEvent } from "#alert/event.ts";
 import { defineHandler } from "#alert/handler.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { optionsSchema, textOption } from "#alert/options.ts";
-import { SENT } from "#alert/outcome.ts";
 import { CALL_LENGTH_MAX, sayTwice } from "#clients/twilio/twiml.ts";
 import { keyAddress } from "#lib/http/ack-path.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
@@ -69,14 +68,15 @@ export const twilio = defineHandler<Options>({
     const numbers = Object.entries(given).filter(([, number]) => number !== "");
     const [first, second] = numbers;
     if (first === undefined) return undefined;
-    if (second !== undefined) return "twilio: text and call are two ways; write a handler for each";
+    if (second !== undefined)
+      return "twilio: text and call cannot be combined; define a separate handler for each";
     return numberProblem(...first);
   },
   checkHere({ text, call }, services) {
     const [section] = sectionElements(services, "twilio");
     if (section?.flag("enabled") !== true) return undefined;
     const lacksSender = firstText(call) !== "" && section.text("from") === "";
-    if (lacksSender) return "twilio: a call needs a number that calls: [twilio] from";
+    if (lacksSender) return "twilio: calls require a caller number: set from in [twilio]";
     return firstText(text, call) === "" ? numberProblem("to", section.text("to")) : undefined;
   },
   test: {
@@ -102,7 +102,7 @@ export const twilio = defineHandler<Options>({
   },
   open(given, services) {
     const isCall = firstText(given.call) !== "";
-    const handler = serviceHandler(
+    return serviceHandler(
       services,
       { contract: CONTRACT, section: "twilio", given },
       (section, { event }) => {
@@ -112,7 +112,9 @@ export const twilio = defineHandler<Options>({
         const To = plainNumber(number);
         if (!isCall || event.level === OK) {
           const form = { To, ...senderOf(section), Body: messageText(event) };
-          return requestOf(section, "Messages", form);
+          const request = requestOf(section, "Messages", form);
+          // A landline cannot receive the recovery of a call as a text message. That is not a failure.
+          return isCall ? { ...request, toleratedStatus: 400 } : request;
         }
         const form = {
           To,
@@ -122,16 +124,6 @@ export const twilio = defineHandler<Options>({
         return requestOf(section, "Calls", form);
       },
     );
-    if (!isCall) return handler;
-    return {
-      ...handler,
-      async send(delivery, signal) {
-        const outcome = await handler.send(delivery, signal);
-        if (delivery.event.level !== OK || outcome.kind !== "rejected") return outcome;
-        // A landline cannot receive the recovery's text message. That is not a failure.
-        return outcome.error.startsWith("Twilio answered with status 400") ? SENT : outcome;
-      },
-    };
   },
 });
 
@@ -142,7 +134,7 @@ function plainNumber(text: string): string {
 }
 
 function numberProblem(key: string, number: string): string | undefined {
-  if (number === "") return "twilio: write a number: {text: '+49…'} or {call: '+49…'}";
+  if (number === "") return "twilio: a phone number is required: {text: '+49…'} or {call: '+49…'}";
   const parsed = parsePhoneNumber(number);
   if (parsed.ok) return undefined;
   return `twilio: ${key}: ${JSON.stringify(number)} is not a phone number such as +49 170 1234567: ${parsed.error}`;
@@ -183,9 +175,9 @@ function messageText({ message, ackUrl }: AlertEvent): string {
   return withAckText({ message: truncate(message, max - ackUrl.length - 1), ackUrl });
 }
 
-const PRESS_KEY_PROMPT = "Press any key, and you have it.";
+const PRESS_KEY_PROMPT = "Press any key to acknowledge.";
 /** Used when there is no public URL for the callback, or no auth token to verify it. */
-const NO_KEY_PROMPT = "This call takes no key. Answer in the web pages.";
+const NO_KEY_PROMPT = "To acknowledge, use the web interface.";
 
 function callText({ ackUrl, id, level, message }: AlertEvent, section: SectionReader): string {
   const [initial = "", ...rest] = levelName(level);

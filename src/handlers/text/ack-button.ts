@@ -5,7 +5,7 @@
 
 import type { AlertEvent } from "#alert/event.ts";
 
-export const ACK_LABEL = "Take this alert";
+export const ACK_LABEL = "Acknowledge";
 
 export function withAckText({ message, ackUrl }: Pick<AlertEvent, "message" | "ackUrl">): string {
   return ackUrl === undefined ? message : `${message}\n${ackUrl}`;

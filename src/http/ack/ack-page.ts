@@ -54,10 +54,10 @@ function contentOf(
 }
 
 function invalidLinkContent(context: AckPageContext | undefined): readonly [string, string] {
-  const title = "This link opens nothing";
+  const title = "This link is not valid";
   const html = reply(
-    `<h1>${title}</h1><p class="big">Nothing was taken.</p>
-<p>The link is incomplete, or its time is over. The newest message has the right one.</p>`,
+    `<h1>${title}</h1><p class="big">Nothing was acknowledged.</p>
+<p>The link is incomplete or has expired. Use the link in the latest notification.</p>`,
   );
   return [title, html + footer(alertsLink(context?.hasWebUi ?? false))];
 }
@@ -66,20 +66,20 @@ function earlierIncidentContent(
   { over: end, isOpen }: AckView & { kind: "earlier" },
   { hasWebUi }: AckPageContext,
 ): readonly [string, string] {
-  const title = "This link is of an earlier alert";
-  const ended = end === undefined ? "is over" : `was over ${at(end, "on")}`;
+  const title = "This link is for an earlier alert";
+  const ended = end === undefined ? "has been resolved" : `was resolved ${at(end, "on")}`;
   const since = isOpen
-    ? "The same alert has come again since, and nothing was taken just now."
-    : "The same alert has come again since, and is over, too.";
+    ? "The same alert is firing again, and this link does not acknowledge it."
+    : "The same alert fired again later, and has also been resolved.";
   const html = reply(
-    `<h1>${title}</h1><p class="big">A newer message has the right one.</p><p>That alert ${ended}. ${since}</p>`,
+    `<h1>${title}</h1><p class="big">Use the link in the latest notification.</p><p>That alert ${ended}. ${since}</p>`,
   );
   return [title, html + footer(alertsLink(hasWebUi))];
 }
 
 const alertsLink = (hasWebUi: boolean): string =>
   hasWebUi
-    ? `<a class="primary huge" href="../#alerts">Open the alerts</a><p class="foot">The alerts need a login.</p>`
+    ? '<a class="primary huge" href="../#alerts">View alerts</a><p class="foot">You may need to sign in.</p>'
     : "";
 
 function over(
@@ -89,10 +89,10 @@ function over(
   const message = plain(state.message);
   const lasted = formatDuration(end.ms - since.ms);
   const html = reply(
-    `<p class="state">${levelIcon("ok")}<span>Recovered ${at(end, "at")}, after ${lasted}</span></p><h1>${text(message)}</h1>
-<p class="big">Nothing is left to do.</p><p>Nobody else is notified.</p>`,
+    `<p class="state">${levelIcon("ok")}<span>Resolved ${at(end, "at")}, after ${lasted}</span></p><h1>${text(message)}</h1>
+<p class="big">No action is needed.</p><p>Nobody else will be notified.</p>`,
   );
-  return [`Over: ${message}`, html + footer(`<p class="foot">${alertLink(context)}</p>`)];
+  return [`Resolved: ${message}`, html + footer(`<p class="foot">${alertLink(context)}</p>`)];
 }
 
 function open(alert: FiringAlertView, context: AckPageContext): readonly [string, string] {
@@ -119,7 +119,7 @@ function notified({ notified: ends, next, ack }: FiringAlertView, now: Time): st
   const coming = ack === undefined ? next : [];
   const all = [
     ...past,
-    ...(asked === undefined ? [] : [timelineItem(asked, "waiting", "is notified")]),
+    ...(asked === undefined ? [] : [timelineItem(asked, "waiting", "is being notified")]),
     ...coming.map((step) =>
       timelineItem(step, "waiting", `in ${formatDuration(step.at.ms - now.ms)}`),
     ),
@@ -134,7 +134,7 @@ const OUTCOME_LABELS: Partial<
   told: ["told", ""],
   waiting: ["waiting", "is being notified"],
   elsewhere: ["waiting", "is being notified"],
-  failed: ["refused", "was not reached"],
+  failed: ["refused", "could not be reached"],
   silenced: ["held", "silenced"],
 };
 
@@ -158,11 +158,11 @@ function worse(
   const then =
     step === undefined
       ? ""
-      : ` ${nameFor(step.handler)} is notified in ${formatDuration(step.at.ms - now.ms)}.`;
+      : ` ${nameFor(step.handler)} will be notified in ${formatDuration(step.at.ms - now.ms)}.`;
   const [before, after] = [last.level, state.level].map((level) => levelName(level).toLowerCase());
   return reply(
-    `<p class="big">${signOf("waiting")}Nobody has it any more.</p><p>${nameOf(last)} took it ${at(last.at, "at")} as ${before}.
-The alert became ${after} ${at(levelSince, "at")}, and that ends what was taken.${then}</p>`,
+    `<p class="big">${signOf("waiting")}No longer acknowledged.</p><p>${nameOf(last)} acknowledged it ${at(last.at, "at")} at level ${before}.
+The alert became ${after} ${at(levelSince, "at")}, which cleared the acknowledgement.${then}</p>`,
     "reply",
   );
 }
@@ -173,32 +173,42 @@ function answer(alert: FiringAlertView, context: AckPageContext): string {
   const { changed, claim } = context;
   const notes = [
     ...(changed?.problem ? [text(changed.problem)] : []),
-    ...(changed?.isPartial ? ["Some members do not know it yet, and may still notify."] : []),
+    ...(changed?.isPartial
+      ? ["Some cluster members were not reached and may still send notifications."]
+      : []),
   ].map((note) => `<p class="note" role="alert">${note}</p>`);
   const link = alertLink(context);
-  const whose = claim.person === undefined ? "" : `is ${text(claim.person)}’s and `;
+  const whose = claim.person === undefined ? "" : `belongs to ${text(claim.person)} and `;
   const parts: string[] = [];
   if (ack === undefined) {
-    parts.push(button("take", "I have it", "primary huge"), secondaryActions(alert, context.now));
-    parts.push(`<p class="foot">This link ${whose}ends with the alert.</p>`);
+    parts.push(button("take", "Acknowledge", "primary huge"), secondaryActions(alert, context.now));
+    parts.push(`<p class="foot">This link ${whose}expires when the alert is resolved.</p>`);
   } else if (ack.asked !== undefined && isYours) {
     const asked = nameFor(ack.asked.handler);
     parts.push(
-      statusBlock("waiting", `${asked} is notified.`, "You have it until somebody takes it."),
+      statusBlock(
+        "waiting",
+        `Reassigned to ${asked}.`,
+        "You remain the assignee until someone else acknowledges it.",
+      ),
     );
-    parts.push(button("take", "Keep it"), `<p class="foot">${link}</p>`);
+    parts.push(button("take", "Cancel reassignment"), `<p class="foot">${link}</p>`);
   } else if (isYours) {
     parts.push(
-      statusBlock("has", `You have it since ${at(ack.at)}.`, stoppedEscalationText(alert)),
+      statusBlock("has", `You acknowledged this at ${at(ack.at)}.`, stoppedEscalationText(alert)),
       secondaryActions(alert, context.now),
     );
-    parts.push(`<p class="foot ways">${link}${button("give back", "Give it back", "link")}</p>`);
+    parts.push(`<p class="foot ways">${link}${button("give back", "Unacknowledge", "link")}</p>`);
   } else {
     const assignee = nameOf(ack);
     parts.push(
-      statusBlock("has", `${assignee} has it since ${at(ack.at)}.`, stoppedEscalationText(alert)),
+      statusBlock(
+        "has",
+        `Acknowledged by ${assignee} at ${at(ack.at)}.`,
+        stoppedEscalationText(alert),
+      ),
     );
-    parts.push(button("take", `Take it from ${assignee}`), `<p class="foot">${link}</p>`);
+    parts.push(button("take", `Take over from ${assignee}`), `<p class="foot">${link}</p>`);
   }
   const form = `<form method="post">${hidden(alert, context)}${parts.join("")}</form>`;
   // The notes go above the form, so that an accidental second tap lands on the status text and not
@@ -215,7 +225,7 @@ const hidden = (alert: FiringAlertView, { browser }: AckPageContext): string =>
 function nameForm(alert: FiringAlertView, context: AckPageContext): string {
   const { ack, isYours } = alert;
   if (!isYours || context.claim.person !== undefined || ack?.who !== ANONYMOUS_USER) return "";
-  return `<form method="post" class="naming">${hidden(alert, context)}<label for="name">Your name, for the others</label>
+  return `<form method="post" class="naming">${hidden(alert, context)}<label for="name">Your name (shown to your team)</label>
 <input class="field" id="name" name="name" required maxlength="${ACK_NAME_LENGTH_MAX}" autocomplete="given-name">
 ${button("name", "Save")}</form>`;
 }
@@ -223,7 +233,7 @@ ${button("name", "Save")}</form>`;
 function stoppedEscalationText({ next }: FiringAlertView): string {
   const names = receiverNames(next.map(({ handler }) => handler)).map(text);
   return names.length === 0
-    ? "Nobody else is called."
+    ? "Nobody else will be notified."
     : `${names.join(", ")} will not be notified.`;
 }
 
@@ -234,16 +244,16 @@ function secondaryActions(
   const hand =
     next.length === 0
       ? ""
-      : `<button type="button" class="act large" data-hand aria-expanded="false" aria-controls="hand">Hand to …</button>`;
+      : '<button type="button" class="act large" data-hand aria-expanded="false" aria-controls="hand">Reassign…</button>';
   const names = next.map(
     ({ handler }) =>
       `<button class="act large" name="hand" value="${text(handler)}">${nameFor(handler)}</button>`,
   );
   const quiet =
     own !== undefined
-      ? button("undo", `Silent until ${at(own.ends)}. Undo`)
+      ? button("undo", `Silenced until ${at(own.ends)}. Undo`)
       : until !== undefined
-        ? `<p class="foot">Silent until ${at(until)}.</p>`
+        ? `<p class="foot">Silenced until ${at(until)}.</p>`
         : possible === undefined
           ? ""
           : button("silence", silenceText(possible, now));
@@ -255,7 +265,7 @@ function secondaryActions(
 const silenceText = (end: Time, now: Time): string =>
   end.ms - now.ms < ACK_SILENCE_MS
     ? `Silence until ${at(end)}`
-    : `Silence ${formatDuration(ACK_SILENCE_MS)}`;
+    : `Silence for ${formatDuration(ACK_SILENCE_MS)}`;
 
 /** The page's script shows this template instead of the buttons while the server is unreachable. */
 function waiting({ next, ack }: FiringAlertView): string {
@@ -263,14 +273,14 @@ function waiting({ next, ack }: FiringAlertView): string {
   const still =
     step === undefined
       ? ""
-      : `, and ${nameFor(step.handler)} is still notified ${at(step.at, "at")}`;
-  return `<template id="waiting"><button type="button" class="primary huge" data-again>Try now</button>
-<p class="wait" role="alert"><b>No answer yet.</b> The phone has a bad connection${still}. <span data-next></span></p></template>`;
+      : `, and ${nameFor(step.handler)} will still be notified ${at(step.at, "at")}`;
+  return `<template id="waiting"><button type="button" class="primary huge" data-again>Retry now</button>
+<p class="wait" role="alert"><b>No response yet.</b> The connection is poor${still}. <span data-next></span></p></template>`;
 }
 
 function alertLink({ claim: { topic, id }, hasWebUi }: AckPageContext): string {
   if (!hasWebUi) return "";
   // Relative, so that it works under any reverse proxy path.
   const address = alertAddress("..", topic, id);
-  return `<a class="link" href="${text(address)}">Open the alert</a>`;
+  return `<a class="link" href="${text(address)}">View alert</a>`;
 }

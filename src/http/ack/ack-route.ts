@@ -58,11 +58,7 @@ export function createAckHandler(services: HttpServices): AckRouteHandler {
     }
     if (invalidTokens.tryAcquire(source))
       return page(request, 404, renderAckPage({ kind: "nothing" }, undefined));
-    return page(
-      request,
-      429,
-      "Too many links that open nothing were tried. Try again in a minute.\n",
-    );
+    return page(request, 429, "Too many invalid links. Try again in a minute.\n");
   };
 }
 

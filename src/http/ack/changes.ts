@@ -61,7 +61,7 @@ export function applyAction(
     case "undo":
       return undo(alert, services);
     default:
-      return { ...DONE, problem: "this page does not know that button" };
+      return { ...DONE, problem: "unknown action" };
   }
 }
 

@@ -42,10 +42,10 @@ export function renderGroupPage(
   const { claim } = context;
   const { tags: _, ...one } = claim;
   if (alerts.length === 0) {
-    const html = `<h1>${text(claim.topic)}</h1><p class="big">Nothing is left to do.</p><p>All alerts of this message are over.</p>`;
-    return htmlDocument(`Over: ${claim.topic}`, reply(html) + footer(topicLink(context)));
+    const html = `<h1>${text(claim.topic)}</h1><p class="big">No action is needed.</p><p>All alerts in this notification have been resolved.</p>`;
+    return htmlDocument(`Resolved: ${claim.topic}`, reply(html) + footer(topicLink(context)));
   }
-  const title = alerts.length === 1 ? "1 open alert" : `${alerts.length} open alerts`;
+  const title = alerts.length === 1 ? "1 firing alert" : `${alerts.length} firing alerts`;
   const tags = Object.entries(claim.tags ?? {}).map(
     ([tag, value]) => `<span>${text(`${tag}=${value}`)}</span>`,
   );
@@ -57,7 +57,7 @@ export function renderGroupPage(
         ? message
         : `<a href="${url.slice(url.lastIndexOf(ACK_PATH) + ACK_PATH.length)}">${message}</a>`;
     const level = levelName(state.level).toLowerCase();
-    const who = ack === undefined ? "" : `${nameOf(ack)} has it`;
+    const who = ack === undefined ? "" : `acknowledged by ${nameOf(ack)}`;
     return `<li>${levelIcon(level)}<span class="unseen">${level}</span><p>${link} ${who}</p></li>`;
   });
   const more = alerts.length > SHOWN_MAX ? `<p>and ${alerts.length - SHOWN_MAX} more</p>` : "";
@@ -72,32 +72,34 @@ function answer(alerts: readonly GroupAlert[], context: GroupPageContext): strin
   const yours = alerts.filter(({ isYours }) => isYours);
   const notes = [
     ...(changed?.problem ? [text(changed.problem)] : []),
-    ...(changed?.isPartial ? ["Some members do not know it yet, and may still notify."] : []),
+    ...(changed?.isPartial
+      ? ["Some cluster members were not reached and may still send notifications."]
+      : []),
   ].map((note) => `<p class="note" role="alert">${note}</p>`);
   const has =
     yours.length === alerts.length
-      ? "You have them all."
-      : `You have ${yours.length} of ${alerts.length}.`;
+      ? "You acknowledged all of them."
+      : `You acknowledged ${yours.length} of ${alerts.length}.`;
   const parts =
     unacknowledged > 0
       ? [
           button(
             "take",
-            unacknowledged === 1 ? "I have it" : `I have these ${unacknowledged}`,
+            unacknowledged === 1 ? "Acknowledge" : `Acknowledge all ${unacknowledged}`,
             "primary huge",
           ),
         ]
       : [
           yours.length === 0
-            ? statusBlock("has", "Others have them.", "Nobody else is called.")
-            : statusBlock("has", has, "Nobody else is called."),
+            ? statusBlock("has", "Acknowledged by others.", "Nobody else will be notified.")
+            : statusBlock("has", has, "Nobody else will be notified."),
         ];
-  if (yours.length > 0) parts.push(button("give back", "Give back what you have"));
+  if (yours.length > 0) parts.push(button("give back", "Unacknowledge mine"));
   const hidden = `<input type="hidden" name="browser" value="${browser}">`;
   const isNameless =
     claim.person === undefined && yours.some(({ ack }) => ack?.who === ANONYMOUS_USER);
   const nameForm = isNameless
-    ? `<form method="post" class="naming">${hidden}<label for="name">Your name, for the others</label>
+    ? `<form method="post" class="naming">${hidden}<label for="name">Your name (shown to your team)</label>
 <input class="field" id="name" name="name" required maxlength="${ACK_NAME_LENGTH_MAX}" autocomplete="given-name">
 ${button("name", "Save")}</form>`
     : "";
@@ -109,5 +111,5 @@ ${button("name", "Save")}</form>`
 function topicLink({ claim, hasWebUi }: GroupPageContext): string {
   if (!hasWebUi) return "";
   const address = topicAddress("..", claim.topic);
-  return `<p class="foot"><a class="link" href="${text(address)}">Open the alerts</a></p>`;
+  return `<p class="foot"><a class="link" href="${text(address)}">View alerts</a></p>`;
 }

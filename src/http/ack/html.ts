@@ -27,7 +27,7 @@ export function htmlDocument(title: string, main: string): string {
 }
 
 export const nameOf = ({ who, isVerified }: Acknowledgement): string => {
-  if (who === ANONYMOUS_USER) return "Somebody";
+  if (who === ANONYMOUS_USER) return "Someone";
   return isVerified ? text(who) : `${text(who)} <small>(not verified)</small>`;
 };
 

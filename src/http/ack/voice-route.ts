@@ -36,11 +36,11 @@ export async function handleVoiceKey(
   };
   const { "auth-token": authToken } = services.config.current().twilio;
   if (publicUrl === "" || !isSigned(signed, authToken)) {
-    services.log.warn("a pressed key was refused: Twilio's signature does not fit", {
+    services.log.warn("rejected a key press: invalid Twilio signature", {
       service: "http",
       advice: "compare [http] public-url and [twilio] auth-token with Twilio's console",
     });
-    return new Response("The signature does not fit.\n", { status: 403 });
+    return new Response("Invalid signature.\n", { status: 403 });
   }
   const speech = await acknowledgeByKey(claim, form, services);
   return new Response(sayOnce(speech), { headers: HEADERS });
@@ -55,12 +55,13 @@ async function acknowledgeByKey(
   const call = callId(form.get("CallSid") ?? "");
   if (claim.tags !== undefined) return acknowledgeGroupByKey(claim, { call, form }, services);
   const view = await loadAckView(claim, { browser: call, name: "" }, services);
-  if (view.kind === "over") return "This alert is over. Nothing is left to do.";
-  if (view.kind !== "open") return "This call is of an earlier alert. Nothing was taken.";
+  if (view.kind === "over") return "This alert has been resolved. No action is needed.";
+  if (view.kind !== "open") return "This call is about an earlier alert. Nothing was acknowledged.";
   const { ack, isYours } = view;
-  if (ack !== undefined) return isYours ? ACKNOWLEDGED : `${nameOf(ack)} has this alert already.`;
+  if (ack !== undefined)
+    return isYours ? ACKNOWLEDGED : `${nameOf(ack)} has already acknowledged this alert.`;
   if (services.acks.last(claim)?.calls?.includes(call) === true)
-    return "This call has taken the alert before.";
+    return "This call has already acknowledged the alert.";
   if ((form.get("Digits") ?? "") === "") return "No key was pressed.";
   const edit = await services.acks.take(claim, draftOf(claim, call));
   return edit.kind === "done" ? ACKNOWLEDGED : ACK_FAILED;
@@ -74,19 +75,17 @@ async function acknowledgeGroupByKey(
 ): Promise<string> {
   const { acks } = services;
   const alerts = await loadGroupAlerts(claim, { browser: call, name: "" }, services);
-  if (alerts.length === 0) return "These alerts are over. Nothing is left to do.";
+  if (alerts.length === 0) return "These alerts have been resolved. No action is needed.";
   const unacknowledged = alerts
     .filter(({ ack }) => ack === undefined)
     .map(({ state }) => ({ topic: claim.topic, id: state.id }))
     .filter((name) => acks.last(name)?.calls?.includes(call) !== true);
-  if (unacknowledged.length === 0) return "Somebody has these alerts already.";
+  if (unacknowledged.length === 0) return "These alerts are already acknowledged.";
   if ((form.get("Digits") ?? "") === "") return "No key was pressed.";
   const edits = await Promise.all(
     unacknowledged.map((name) => acks.take(name, draftOf(claim, call))),
   );
-  return edits.every(({ kind }) => kind === "done")
-    ? "You have these alerts. Goodbye."
-    : ACK_FAILED;
+  return edits.every(({ kind }) => kind === "done") ? "Alerts acknowledged. Goodbye." : ACK_FAILED;
 }
 
 function draftOf({ handler, person }: AckClaim, call: string): AckDraft {
@@ -100,9 +99,9 @@ function draftOf({ handler, person }: AckClaim, call: string): AckDraft {
   };
 }
 
-const ACK_FAILED = "Not all was taken. Answer in the web pages.";
+const ACK_FAILED = "The acknowledgement failed. Please use the web interface.";
 
-const ACKNOWLEDGED = "You have this alert. Goodbye.";
+const ACKNOWLEDGED = "Alert acknowledged. Goodbye.";
 
 const nameOf = ({ who }: Acknowledgement): string => who.slice(0, 60);
 

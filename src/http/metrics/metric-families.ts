@@ -25,7 +25,7 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_points_received",
     type: "counter",
-    help: "Points that came in and that some task may want.",
+    help: "Points received.",
     statistic: "ingress",
     labels: { database: "database", retention_policy: "retention_policy" },
     value: "points_received",
@@ -41,7 +41,7 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_node_errors",
     type: "counter",
-    help: "Points that a node of a task could not handle.",
+    help: "Points that a task's node failed to process.",
     statistic: "nodes",
     labels: { task: "task", node: "node" },
     value: "errors",
@@ -49,7 +49,7 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_alerts_triggered",
     type: "counter",
-    help: "Events that alert nodes have raised.",
+    help: "Events raised by alert nodes.",
     statistic: "nodes",
     labels: { task: "task" },
     value: {
@@ -64,7 +64,7 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_notifications",
     type: "counter",
-    help: "Events that handlers of this member have finished with, by how it ended.",
+    help: "Notifications completed by this member's handlers, by result.",
     statistic: "alert_handlers",
     labels: HANDLER,
     value: {
@@ -81,7 +81,7 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_notifications_waiting",
     type: "gauge",
-    help: "Events that wait for their receiver.",
+    help: "Notifications queued for their receiver.",
     statistic: "alert_handlers",
     labels: HANDLER,
     value: "waiting",
@@ -89,7 +89,7 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_handler_broken",
     type: "gauge",
-    help: "1 when the configuration lacks what the handler names, or has switched it off.",
+    help: "1 if the handler's service is missing from the configuration or disabled.",
     statistic: "alert_handlers",
     labels: HANDLER,
     value: "broken",
@@ -97,28 +97,28 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_alerts_owed",
     type: "gauge",
-    help: "Events that wait because of a silence, or a receiver that is off or does not answer.",
+    help: "Notifications deferred by a silence, or because their receiver is disabled or unreachable.",
     statistic: "alert_delivery",
     value: "owed",
   },
   {
     name: "kapacitor_alerts_owed_given_up",
     type: "counter",
-    help: "Events that were owed for too long, or too many.",
+    help: "Deferred notifications dropped because of an age or size limit.",
     statistic: "alert_delivery",
     value: "owed_given_up",
   },
   {
     name: "kapacitor_alert_takeovers",
     type: "counter",
-    help: "Events that this member sent because the one whose turn it was did not.",
+    help: "Notifications that this member sent because the primary owner did not.",
     statistic: "alert",
     value: "secondary-handle-count",
   },
   {
     name: "kapacitor_stalled_seconds",
     type: "counter",
-    help: "How long the process did not run although it had to.",
+    help: "Time during which the process was stalled.",
     statistic: "alert",
     value: "stalled_ms",
     per: 1_000,
@@ -126,7 +126,7 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_cluster_members",
     type: "gauge",
-    help: "Members of the cluster as this one sees them.",
+    help: "Cluster members as seen by this member, by status.",
     statistic: "cluster_members",
     value: {
       status: {
@@ -141,21 +141,21 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   {
     name: "kapacitor_clock_clamps",
     type: "counter",
-    help: "Messages of members whose clocks are ahead by too much.",
+    help: "Messages from members whose clocks are too far ahead.",
     statistic: "cluster",
     value: "hlc_clamps",
   },
   {
     name: "kapacitor_http_requests",
     type: "counter",
-    help: "Requests to the API.",
+    help: "HTTP requests received.",
     statistic: "http",
     value: "requests",
   },
   {
     name: "kapacitor_http_requests_refused",
     type: "counter",
-    help: "Requests that were refused, by reason.",
+    help: "HTTP requests rejected, by reason.",
     statistic: "http",
     value: {
       reason: {

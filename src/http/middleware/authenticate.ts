@@ -112,7 +112,7 @@ function isFirstUser(request: Request, requester: Requester, { users }: HttpServ
   if (!isUsers || users.hasAdmin()) return false;
   if (!requester.isLocal())
     throw unauthorized(
-      "there is no administrator yet; the first is made on the daemon's machine: kapacitor user add NAME -admin",
+      "there is no administrator yet; create the first one on the daemon's host: kapacitor user add NAME -admin",
     );
   return true;
 }
@@ -156,7 +156,7 @@ function unverifiedUser(name: string, requester: Requester, services: HttpServic
     throw unauthorized("authorization failed");
   if (requester.isLocal()) return administrator(name);
   throw unauthorized(
-    "there are no users, so only the daemon's machine is answered: set [auth] enabled = true and add users",
+    "no users are configured, so only requests from the daemon's host are accepted: set [auth] enabled = true and add users",
   );
 }
 

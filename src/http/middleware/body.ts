@@ -132,7 +132,7 @@ async function nextChunk(
 function bodyEvicted(): ApiError {
   return new ApiError(
     503,
-    "too much of unfinished request bodies is held, and this one waited longest for its next part",
+    "too many incomplete request bodies are buffered, and this request was idle the longest",
   );
 }
 
@@ -169,7 +169,7 @@ export function gunzipBody(bytes: Uint8Array, bytesMax: number): Uint8Array | Pr
 function gzipError(error: unknown, bytesMax: number): ApiError {
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   if (code === "ERR_BUFFER_TOO_LARGE") {
-    return tooLarge(`request body unpacks to more than ${bytesMax} bytes`);
+    return tooLarge(`request body is larger than ${bytesMax} bytes after decompression`);
   }
   return badRequest(code === "Z_BUF_ERROR" ? "unexpected EOF" : "gzip: invalid checksum or data");
 }

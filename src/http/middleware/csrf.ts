@@ -47,12 +47,12 @@ export class CsrfGuard {
     const isPreflight = method === "OPTIONS" && headers.has("access-control-request-method");
     const isSimplePost = method === "POST" && !isWrite && isSimple(headers.get("content-type"));
     if (!isPreflight && !isSimplePost) return;
-    const hint = "add it to [http] allowed-origins if it is yours";
+    const hint = "if you trust this origin, add it to [http] allowed-origins";
     if (!this.#logged.has(origin) && this.#logged.size < FOREIGN_ORIGINS_LOGGED_MAX) {
       this.#logged.add(origin);
-      this.#log.warn(`a request of another site's web page was refused: ${hint}`, { origin });
+      this.#log.warn(`rejected a cross-origin request: ${hint}`, { origin });
     }
-    throw new ApiError(403, `requests of web pages of ${origin} are refused: ${hint}`);
+    throw new ApiError(403, `cross-origin requests from ${origin} are not allowed: ${hint}`);
   }
 
   /** Adds the CORS headers if the request's origin is allowed. */

@@ -52,12 +52,12 @@ export class HostCheck {
     const { allowedHosts } = this.#services.settings;
     // An attacker's page can read this message, so it does not list the configured hosts.
     const line = `allowed-hosts = [${allowedHosts.length > 0 ? "..., " : ""}${JSON.stringify(host)}]`;
-    const hint = `if it is a name of this server, write into [http]: ${line}`;
+    const hint = `if this is a name of this server, add to [http]: ${line}`;
     if (!this.#logged.has(host) && this.#logged.size < FOREIGN_ORIGINS_LOGGED_MAX) {
       this.#logged.add(host);
-      this.#log.warn(`a browser's request for an unknown host was refused: ${hint}`, { host });
+      this.#log.warn(`rejected a browser request for an unknown host: ${hint}`, { host });
     }
-    throw new ApiError(403, `browsers' requests for the host ${host} are refused: ${hint}`);
+    throw new ApiError(403, `browser requests for the host ${host} are not allowed: ${hint}`);
   }
 
   /** With authentication, a rebinding page has neither passwords nor the session cookie. */

@@ -8,10 +8,10 @@ import type { Page } from "#tasks/task-store.ts";
 import { badRequest } from "../errors.ts";
 
 export const LIST_QUERY = {
-  pattern: "Glob over IDs; empty takes all.",
-  fields: "Repeatable; the members to give. All when absent.",
-  offset: "How many to skip, default 0.",
-  limit: "How many to give, default 100; -1 for all.",
+  pattern: "Glob pattern for IDs. Default: all.",
+  fields: "The properties to return. Repeatable. Default: all.",
+  offset: "Number of items to skip. Default: 0.",
+  limit: "Maximum number of items, or -1 for all. Default: 100.",
 } as const;
 
 const LIMIT_DEFAULT = 100;

@@ -25,11 +25,11 @@ export async function findFiringAlerts(
     const ids = isLiteral ? [{ topic, id: event }] : await matching(topic, event);
     if (ids.length === 0) {
       const what = `event ${JSON.stringify(event)} in topic ${JSON.stringify(topic)}`;
-      throw unknown(`${what}: there is no such open alert`);
+      throw unknown(`${what}: no such alert is firing`, "alert-not-firing");
     }
     for (const alert of ids) found.set(JSON.stringify([alert.topic, alert.id]), alert);
     if (found.size > ACKS_AT_ONCE_MAX) {
-      throw badRequest(`these are more than ${ACKS_AT_ONCE_MAX} alerts; name fewer at once`);
+      throw badRequest(`more than ${ACKS_AT_ONCE_MAX} alerts match; select fewer at a time`);
     }
   }
   return [...found.values()];

@@ -13,7 +13,7 @@ import type { RouteRequest } from "../route.ts";
 
 /** For the routes' documentation. */
 export const NOT_MODIFIED = {
-  304: "nothing has changed since the answer whose ETag was sent as If-None-Match",
+  304: "not modified: If-None-Match matches the current ETag",
 } as const;
 
 interface CachedResponse {

@@ -57,7 +57,7 @@ export class ResponseStreamer {
     return new ReadableStream<Uint8Array>(
       {
         start: (controller) => {
-          const abort = (): void => controller.error(new Error("the client does not read"));
+          const abort = (): void => controller.error(new Error("the client stopped reading"));
           reader = { lastReadMs: this.#clock.monoMs(), abort };
           shared.readers.add(reader);
         },
@@ -83,8 +83,8 @@ export class ResponseStreamer {
     // A single body may exceed the limit, because it is already in memory.
     if (this.#exceedsLimit(bytes.length)) this.#abortStalled();
     if (this.#exceedsLimit(bytes.length)) {
-      const many = `${this.#bytesMax} bytes of answers`;
-      throw overloaded(`more than ${many} wait for clients that read slowly, try again`);
+      const many = `${this.#bytesMax} bytes of responses`;
+      throw overloaded(`more than ${many} are buffered for slow clients, try again later`);
     }
     const shared = { key, bytes, readers: new Set<Reader>() };
     this.#bodies.set(key, shared);

@@ -5,8 +5,9 @@ import { parseTime, type Time } from "#lib/time.ts";
 import { badRequest } from "../errors.ts";
 
 export const RANGE_QUERY = {
-  since: "Not earlier than this: RFC 3339, or a duration before now (24h). Empty: from the first.",
-  until: "Earlier than this, written alike. Empty: to the last.",
+  since:
+    "Start of the time range: RFC 3339, or a duration before now such as 24h. Default: unbounded.",
+  until: "End of the time range (exclusive), in the same format. Default: unbounded.",
 } as const;
 
 export interface TimeRange {
@@ -33,5 +34,7 @@ export function timeParam(query: URLSearchParams, name: string, now: Time): numb
   const ago = parseInfluxDuration(text);
   if (ago !== undefined) return now.ms - Number(ago) / 1e6;
   const shown = JSON.stringify(text);
-  throw badRequest(`invalid ${name} parameter ${shown}: write a time as RFC 3339, or 24h`);
+  throw badRequest(
+    `invalid ${name} parameter ${shown}: expected an RFC 3339 time or a duration such as 24h`,
+  );
 }

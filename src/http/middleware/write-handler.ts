@@ -118,12 +118,12 @@ function rejectionOf(outcome: Exclude<WriteOutcome, { readonly kind: "written" }
  * which are part of the API.
  */
 const HINTS: readonly (readonly [mistake: RegExp, advice: string])[] = [
-  [/parse '[{[]/, "this is JSON; points are in line protocol: cpu,host=web1 usage=95.3"],
-  [/: invalid boolean$/, 'a text stands in double quotes: state="up"'],
-  [/: bad timestamp$/, "a time is a whole number of nanoseconds; with &precision=s of seconds"],
+  [/parse '[{[]/, "this is JSON, but points must be in line protocol: cpu,host=web1 usage=95.3"],
+  [/: invalid boolean$/, 'put string values in double quotes: state="up"'],
+  [/: bad timestamp$/, "a timestamp is an integer in nanoseconds, or in seconds with &precision=s"],
   [
     /^unable to parse '[^' ]*, .*: missing tag key$/,
-    "no space follows a comma: cpu,host=web1 usage=95.3",
+    "remove the space after the comma: cpu,host=web1 usage=95.3",
   ],
 ];
 
@@ -139,7 +139,7 @@ function partialWriteError({ count, errors }: RefusedPoints): ApiError {
   const formatError = errors.slice(0, REPORTED_ERRORS_MAX).join("\n");
   return new ApiError(
     400,
-    `${count} points were refused, the others were accepted:\n${formatError}`,
+    `${count} points were rejected, the others were accepted:\n${formatError}`,
     "text",
   );
 }
@@ -155,7 +155,7 @@ function activeWrites(services: HttpServices): { count: number } {
 /** Throws 503 if the concurrency limit is reached. */
 function checkCapacity(active: { readonly count: number }): void {
   if (active.count < WRITES_IN_FLIGHT_MAX) return;
-  throw overloaded(`too many writes at once, at most ${WRITES_IN_FLIGHT_MAX} are taken`);
+  throw overloaded(`too many concurrent writes, the limit is ${WRITES_IN_FLIGHT_MAX}`);
 }
 
 /** Reads line protocol, optionally gzipped. */
@@ -169,7 +169,7 @@ function warnRecoded(lines: number, call: RouteRequest, services: HttpServices):
   const sender = call.sender();
   if (!httpCounters(services).countRecoded(lines, sender)) return;
   services.log.warn(
-    "lines that are not UTF-8 are read as Windows-1252; let the sender write UTF-8",
+    "lines that are not UTF-8 were decoded as Windows-1252; configure the client to send UTF-8",
     {
       service: "http",
       host: sender,

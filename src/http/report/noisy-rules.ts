@@ -86,11 +86,11 @@ async function changeFor(
   const task = services.tasks.get(id);
   if (task === undefined) return { why: "this member does not have the task" };
   const alert = alertOf(task, wakes, services);
-  if (alert === undefined) return { why: "its script cannot be read" };
+  if (alert === undefined) return { why: "its script is invalid" };
   const { before = 0, after = 0 } = readAlertOptions(alert).hold ?? {};
   const delay = patienceFor(wakes, Number(BigInt(before) - BigInt(after)) / 1e6);
   if (delay === undefined) {
-    if (!canBacktest) return { why: "its alerts last too long for waiting to help" };
+    if (!canBacktest) return { why: "its alerts last too long for a delay to help" };
     const threshold = await thresholdFor(task, wakes, services, signal);
     if (threshold.change !== undefined) return threshold;
     return hoursFor(task, alert, wakes, zone) ?? threshold;
@@ -105,7 +105,7 @@ async function changeFor(
   };
 }
 
-const DELAY_IS_A_VAR = "a var of its script says how long it waits";
+const DELAY_IS_A_VAR = "the delay is set by a var of the script";
 
 /** Suggests limiting the rule to office hours if its night alerts needed no action. */
 function hoursFor(
@@ -124,8 +124,8 @@ function hoursFor(
   const edit = templateId === "" ? hoursEdit(script, alert, hours) : undefined;
   const where = templateId === "" ? "to the alert" : `to the template ${templateId}`;
   const why = [
-    `${idle} of ${wakes.length} needed nobody at night`,
-    `times of ${zone}`,
+    `${idle} of ${wakes.length} needed no action at night`,
+    `times are in ${zone}`,
     ...(edit === undefined ? [`add ${startText(hours)} ${where}`] : []),
   ].join("; ");
   return { change: edit === undefined ? change : { ...change, edit }, why };
@@ -156,7 +156,7 @@ async function thresholdFor(
   const stopMs = services.clock.now().ms;
   const startMs = stopMs - BACKTEST_RANGE_MS;
   const recent = wakes.filter(({ beganMs }) => beganMs >= startMs);
-  if (recent.length < 2) return { why: "the last 7 days have too few of its alerts to count with" };
+  if (recent.length < 2) return { why: "it raised too few alerts in the last 7 days to evaluate" };
   const { dbrps, id, script, vars } = task;
   const [start, stop] = [startMs, stopMs].map((ms) => formatTime(Math.floor(ms), 0));
   let report: BacktestReport;
@@ -165,7 +165,7 @@ async function thresholdFor(
     const packed = await services.backtests.run(body, "report", signal);
     report = JSON.parse(Buffer.from(Bun.gunzipSync(packed)).toString()) as BacktestReport;
   } catch (error) {
-    return { why: `past data cannot be asked for: ${errorMessage(error)}` };
+    return { why: `cannot query past data: ${errorMessage(error)}` };
   }
   const past = recent.map((wake) => ({
     id: wake.id,
@@ -178,8 +178,8 @@ async function thresholdFor(
     if (found === undefined) continue;
     return {
       change: found,
-      why: found.edit === undefined ? "its number is a var of the task" : "",
+      why: found.edit === undefined ? "the threshold is set by a var of the task" : "",
     };
   }
-  return { why: "neither waiting nor another threshold would have prevented most of them" };
+  return { why: "neither a delay nor another threshold would have prevented most of its alerts" };
 }

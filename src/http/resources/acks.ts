@@ -20,8 +20,8 @@ const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
 const AckBody = Type.Object({
   alerts: Type.Array(
     Type.Object({
-      topic: Type.String({ description: "ID, or a glob." }),
-      event: Type.String({ description: "ID, or a glob." }),
+      topic: Type.String({ description: "An ID or a glob pattern." }),
+      event: Type.String({ description: "An ID or a glob pattern." }),
     }),
   ),
   action: Type.Optional(
@@ -40,14 +40,15 @@ const AckBody = Type.Object({
 
 export const acks = defineResource({
   name: "acks",
-  doc: "Acknowledgements of alerts.",
+  doc: "Alert acknowledgements.",
   routes: [
     {
       method: "GET",
       path: "/alerts/acks",
-      summary: "Lists the alerts that somebody has, the latest taken first.",
+      summary: "Lists acknowledged alerts, most recently acknowledged first.",
       query: {
-        topic: "With event: the last acknowledgement of this alert alone, also when it is over.",
+        topic:
+          "Together with event: returns only the last acknowledgement of that alert, even if it has ended.",
         event: "Event ID.",
       },
       responses: { 200: '{"acks": […]}' },
@@ -57,15 +58,15 @@ export const acks = defineResource({
       method: "POST",
       path: "/alerts/acks",
       summary:
-        "Takes open alerts, gives them back, hands them over to a handler, or adds a note. While somebody has an alert, handlers with `after` or `repeat` do not notify. With a login, the user is that of the request.",
+        "Acknowledges (action `take`), unacknowledges (`give back`) or reassigns (`hand`) firing alerts, or adds a note (`note`). Handlers with `after` or `repeat` send nothing for an acknowledged alert. With authentication, the user is the authenticated user.",
       body: AckBody,
       responses: {
         200:
-          '{"acks": […], "unreached": […]}; unreached are addresses of owners of the topics that may not know it yet, and so ' +
-          "may still notify",
+          '{"acks": […], "unreached": […]}. unreached lists the topic owners that did not confirm ' +
+          "the change and may still send notifications",
         400: "error",
-        404: "no such alert is open",
-        503: "there are too many",
+        404: "no such alert is firing",
+        503: "the limit has been reached",
       },
       handler: changeAcks,
     },
@@ -108,7 +109,8 @@ function changeOf(
   if (action === "give back") return (alert) => acks.giveBack(alert);
   if (action === "note") return (alert) => acks.note(alert, draft);
   if (action === "take") return (alert) => acks.take(alert, draft);
-  if (!handler) throw badRequest("invalid acknowledgement: to hand it over, name a handler");
+  if (!handler)
+    throw badRequest("invalid acknowledgement: a handler is required to reassign an alert");
   return (alert) => acks.hand(alert, handler, draft);
 }
 
@@ -132,7 +134,9 @@ function untilOf(duration: string, now: Time): Time | undefined {
   const length = parseInfluxDuration(duration);
   if (length !== undefined && Number(length) > 0) return addDuration(now.ms, now.ns, length);
   const given = JSON.stringify(duration);
-  throw badRequest(`invalid acknowledgement: duration ${given} is none; write 4h`);
+  throw badRequest(
+    `invalid acknowledgement: invalid duration ${given}; expected a value such as 4h`,
+  );
 }
 
 function edited(edit: AckEdit): AckEdit & { readonly kind: "done" } {

@@ -28,18 +28,19 @@ const AlertsBody = Type.Array(AlertBody);
 
 export const alertmanager = defineResource({
   name: "alertmanager",
-  doc: "Alerts from Prometheus and others that send them to an Alertmanager.",
+  doc: "Alerts from Prometheus and other Alertmanager clients.",
   routes: [
     {
       method: "POST",
       path: V2_ALERTS,
-      summary: "Takes alerts as Alertmanager does. They go to the topic `prometheus`.",
+      summary:
+        "Receives alerts in Alertmanager's format and publishes them to the topic `prometheus`.",
       body: AlertsBody,
       responses: {
         200: "nothing",
-        400: "error: why some alerts cannot be taken; all others were",
+        400: "error: some alerts are invalid; the others were accepted",
         401: "error: the user may not write to the database `prometheus`",
-        503: "text: too many alerts are waiting; nothing was taken",
+        503: "text: too many alerts are queued; nothing was accepted",
       },
       handler: receiveAlerts,
     },
@@ -51,7 +52,7 @@ async function receiveAlerts(
   { receivedAlerts }: HttpServices,
 ): Promise<Response> {
   authorizeWrite(call.user, "prometheus");
-  if (!receivedAlerts.hasCapacity()) throw overloaded("too many alerts are waiting");
+  if (!receivedAlerts.hasCapacity()) throw overloaded("too many alerts are queued");
   const body = await readJson(call.request);
   if (!body.ok) throw badRequest(`invalid alerts json: ${body.error}`);
   if (!Value.Check(AlertsBody, body.value)) {

@@ -9,16 +9,16 @@ import type { HttpServices } from "../services.ts";
 
 export const backtests = defineResource({
   name: "backtests",
-  doc: "Tests of scripts with past data.",
+  doc: "Backtests: runs of a script against past data.",
   routes: [
     {
       method: "POST",
       path: "/backtests",
       summary:
-        "Runs a script with a recording, or with the points in InfluxDB from `start` to `stop`, and shows each alert that it would have sent.",
+        "Runs a script against a recording, or against the InfluxDB data from `start` to `stop`, and returns the alerts that it would have raised.",
       body: BacktestBody,
       responses: {
-        200: "what each alert node would have said, with the values that it judged",
+        200: "the events of each alert node, with the values that it evaluated",
         400: "error",
         404: "error",
         500: "error",
@@ -35,7 +35,7 @@ export const backtests = defineResource({
     {
       method: "POST",
       path: "/backtests/case",
-      summary: "Makes a test case of the data around the first alert.",
+      summary: "Creates a test case from the data around the first alert.",
       body: BacktestBody,
       responses: { 200: '{"case"}: the text of a `.case` file', 400: "error" },
       handler: (call, services) => run(call, services, "case"),

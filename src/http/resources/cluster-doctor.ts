@@ -8,19 +8,19 @@ import type { HttpServices } from "../services.ts";
 
 export const clusterDoctor = defineResource({
   name: "cluster-doctor",
-  doc: "Checks of the connections between members.",
+  doc: "Cluster diagnostics.",
   routes: [
     {
       method: "GET",
       path: "/cluster/doctor",
       summary:
-        "Lets every member check every other one: names, gossip (UDP, TCP), RPC, API, clocks, versions, keys and cluster IDs. The answer comes within about six seconds, with all checks, and with problems and their remedies.",
+        "Makes every member check every other member: DNS, gossip (UDP and TCP), RPC, API, clocks, versions, keys and cluster IDs. Responds within about six seconds with all checks, and with each problem and its fix.",
       responses: {
         200:
-          '{"id", "local-member-id", "ok", "members": [{"id", "api-address", "status", "answered", "version"}], ' +
-          '"checks": [{"from", "to", "check", "address", "ok", "ms", "fault", "detail"}], ' +
-          '"clocks": [{"from", "to", "offset-ms", "error-ms"}], ' +
-          '"problems": [{"from", "to", "check", "problem", "advice"}]}; ok when there is no problem',
+          '{"id", "local-member-id", "ok", "members": [{"id", "api-address", "status", "answered", ' +
+          '"version"}], "checks": [{"from", "to", "check", "address", "ok", "ms", "fault", ' +
+          '"detail"}], "clocks": [{"from", "to", "offset-ms", "error-ms"}], "problems": [{"from", ' +
+          '"to", "check", "problem", "advice"}]}; ok is true if there are no problems',
       },
       handler: examine,
     },

@@ -20,7 +20,7 @@ const MemberBody = Type.Object({
   token: Type.Optional(
     Type.String({
       description:
-        "Token from POST /cluster/tokens of the member to add, if that one needs a login.",
+        "A token from POST /cluster/tokens on the new member. Required if that member has authentication enabled.",
     }),
   ),
 });
@@ -32,9 +32,9 @@ export const cluster = defineResource({
     {
       method: "GET",
       path: "/cluster",
-      summary: "Shows the cluster as this member sees it; members in join order.",
+      summary: "Shows the cluster as this member sees it, with members in join order.",
       responses: {
-        200: 'the cluster; `"sends-alerts": false` where this member was removed from one',
+        200: 'the cluster, with `"sends-alerts": false` if this member has been removed',
         ...NOT_MODIFIED,
       },
       isCacheable: true,
@@ -43,7 +43,7 @@ export const cluster = defineResource({
     {
       method: "POST",
       path: "/cluster/members",
-      summary: "Adds a member; answers when it is alive here.",
+      summary: "Adds a member, and responds once it is alive.",
       body: MemberBody,
       responses: { 204: "added, or already a member", 400: "error", 500: "error" },
       handler: addMember,
@@ -51,15 +51,15 @@ export const cluster = defineResource({
     {
       method: "POST",
       path: "/cluster/tokens",
-      summary: "Makes a token with which another member can add this one, once.",
+      summary: "Creates a single-use token with which another member can add this one.",
       responses: { 200: '{"token", "valid"}' },
       handler: issueToken,
     },
     {
       method: "POST",
       path: "/cluster/resume",
-      summary: "Lets this member, which was removed from its cluster, send alerts again, alone.",
-      responses: { 204: "it sends alerts" },
+      summary: "Lets this removed member send notifications again, as a standalone server.",
+      responses: { 204: "notifications are enabled" },
       handler: resume,
     },
     {

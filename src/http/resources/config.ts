@@ -25,7 +25,7 @@ const ActionBody = Type.Object({
 
 export const config = defineResource({
   name: "config",
-  doc: "Configuration sections and the changes laid over the file.",
+  doc: "Configuration sections and their overrides.",
   routes: [
     {
       method: "GET",
@@ -33,7 +33,7 @@ export const config = defineResource({
       summary: "Shows every section that can be changed.",
       query: {
         overrides:
-          "true: elements that the API has changed have `file`, the changed options as the file has them. Elements that the API has added have `added`.",
+          "true: overridden elements include `file`, with the file's values of the overridden options. Elements added through the API include `added`.",
       },
       responses: { 200: '{"link", "sections": {…}}', 403: "error" },
       handler: showAll,
@@ -41,7 +41,8 @@ export const config = defineResource({
     {
       method: "GET",
       path: "/config/*",
-      summary: "Shows a section, or with /NAME one of its elements; secrets as true or false.",
+      summary:
+        "Shows a section, or with /NAME one of its elements. Secrets are shown as true if set, and otherwise as false.",
       responses: { 200: "the section or element", 400: "error", 403: "error", 404: "error" },
       handler: showOne,
     },
@@ -50,13 +51,13 @@ export const config = defineResource({
       path: "/config/*",
       summary: "Sets and deletes options of an element, or adds and removes elements of a section.",
       body: ActionBody,
-      query: { everywhere: "true: passes the change on to the other members." },
+      query: { everywhere: "true: also applies the change to the other members." },
       responses: {
         204: "changed",
-        200: 'with everywhere: {"failed": [{"member", "error"}]}: members that did not take it',
+        200: 'with everywhere: {"failed": [{"member", "error"}]}, the members on which the change failed',
         400: "error",
         403: "error",
-        500: "a service refused",
+        500: "a service rejected the change",
       },
       handler: change,
     },

@@ -28,17 +28,17 @@ const DefinitionSet = Type.Object({
 
 export const definitions = defineResource({
   name: "definitions",
-  doc: "Templates, tasks, handlers, silences, people and rotas that belong together.",
+  doc: "Validation of templates, tasks, handlers, silences, people and rotas.",
   routes: [
     {
       method: "POST",
       path: "/definitions/check",
       summary:
-        "Checks definitions that belong together, and lists those that would be refused. Nothing is stored.",
+        "Validates a set of related definitions, and lists those that would be rejected. Nothing is stored.",
       body: DefinitionSet,
-      query: { force: "true: the configuration may still lack what handlers name." },
+      query: { force: "true: accepts handlers whose services are not configured." },
       responses: {
-        200: '{"problems": [{"kind", "id", "error"}]}; the ID of a handler is TOPIC/ID, of a silence its number',
+        200: '{"problems": [{"kind", "id", "error"}]}. The id is TOPIC/ID for a handler, and the index for a silence',
         400: "error",
       },
       handler: check,

@@ -31,20 +31,20 @@ const TestBody = Type.Object({ topic: Type.String(), handler: Type.String() });
 
 export const deliveries = defineResource({
   name: "deliveries",
-  doc: "Deliveries of alert events, as this member saw them.",
+  doc: "Notification delivery, as seen by this member.",
   routes: [
     {
       method: "GET",
       path: "/alerts/topics/:topic/events/:event/trace",
       summary:
-        "Shows the last evaluations of an event, newest first: the stage that stopped or sent it.",
+        "Shows the latest evaluations of an event, newest first, with the stage that sent or stopped each notification.",
       responses: { 200: '{"link", "topic", "id", "evaluations": […]}', 404: "error" },
       handler: showTrace,
     },
     {
       method: "GET",
       path: "/alerts/topics/:topic/handlers/:handler/queue",
-      summary: "Shows the counters and the queue of a handler of a topic or a script.",
+      summary: "Shows the counters and queue of a topic handler or an inline handler.",
       responses: { 200: "the queue", 404: "error" },
       handler: showQueue,
     },
@@ -52,10 +52,10 @@ export const deliveries = defineResource({
       method: "POST",
       path: "/alerts/tests",
       summary:
-        "Sends a test through a handler of a topic or a script: a critical alert, and its end.",
+        "Sends a test notification through a topic handler or an inline handler: a critical alert, followed by its recovery.",
       body: TestBody,
       responses: {
-        200: '{"topic", "handler", "success", "message"}; message is why the receiver did not take it',
+        200: '{"topic", "handler", "success", "message"}. message is the error if the test failed',
         400: "error",
         404: "error",
       },
@@ -65,12 +65,13 @@ export const deliveries = defineResource({
       method: "GET",
       path: "/alerts/health",
       summary:
-        "Lists all handlers, and whether their receivers accept notifications, as the member with the most trouble sees it.",
+        "Lists the health of all handlers. For each handler, the worst state on any member is reported.",
       responses: {
         200:
-          '{"handlers": [{"topic", "handler", "health", "waiting", "reason", "shownIn"}]}; shownIn: the topic that the script of the handler names; health is unused, ok, slow (the ' +
-          "receiver takes less than there is), broken (cannot run) or failing; own-receivers: how many receivers the handlers of " +
-          `the topic ${TROUBLE_TOPIC} lead to`,
+          '{"handlers": [{"topic", "handler", "health", "waiting", "reason", "shownIn"}]}. health ' +
+          "is unused, ok, slow (the receiver cannot keep up), broken (the handler cannot run) or " +
+          "failing. shownIn is the topic that an inline handler's script names. own-receivers is " +
+          `the number of receivers for the topic ${TROUBLE_TOPIC}`,
         ...NOT_MODIFIED,
       },
       isCacheable: true,

@@ -11,12 +11,12 @@ import { securityHeadersWithStyle } from "../static/policy.ts";
 export function docsOf(others: readonly Resource[]): Resource {
   return defineResource({
     name: "docs",
-    doc: "The API's description for people.",
+    doc: "The API reference.",
     routes: [
       {
         method: "GET",
         path: "/docs",
-        summary: "Describes every route as a page.",
+        summary: "Describes every route on an HTML page.",
         responses: { 200: "HTML" },
         handler: (_call, services) => page(others, services),
       },
@@ -26,13 +26,7 @@ export function docsOf(others: readonly Resource[]): Resource {
 
 function page(others: readonly Resource[], services: HttpServices): Response {
   const contents = others.map(({ name }) => `<a href="#${html(name)}">${html(name)}</a>`);
-  const text = `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><title>Kapacitor API</title><style>${STYLE}</style></head>
-<body><h1>Kapacitor API ${html(services.version.api)}</h1>
-<p>Machines read <a href="${API_ROOT}/openapi.json">openapi.json</a>. ${contents.join(" · ")}</p>
-${others.map(section).join("\n")}
-</body></html>
-`;
+  const text = `<!doctype html>\n<html lang="en"><head><meta charset="utf-8"><title>Kapacitor API</title><style>${STYLE}</style></head>\n<body><h1>Kapacitor API ${html(services.version.api)}</h1>\n<p>Also available as <a href="${API_ROOT}/openapi.json">openapi.json</a>. ${contents.join(" · ")}</p>\n${others.map(section).join("\n")}\n</body></html>\n`;
   return new Response(text, {
     headers: { "Content-Type": "text/html; charset=utf-8", ...securityHeadersWithStyle(STYLE) },
   });
@@ -48,7 +42,7 @@ function entry(route: Route): string {
   const body =
     route.body === undefined ? "" : `<pre>${html(JSON.stringify(route.body, undefined, 2))}</pre>`;
   return `<details><summary><b>${route.method}</b> <code>${html(path)}</code> ${html(route.summary)}</summary>
-${rows("Query", route.query ?? {})}${body}${rows("Answers", route.responses)}</details>`;
+${rows("Query", route.query ?? {})}${body}${rows("Responses", route.responses)}</details>`;
 }
 
 function rows(title: string, entries: Readonly<Record<string, string>>): string {

@@ -29,19 +29,25 @@ export const events = defineResource({
       method: "GET",
       path: "/alerts/events",
       summary:
-        "Lists the events of all topics, the worst and newest first, with the handlers that notified.",
+        "Lists the events of all topics, most severe and newest first, with the outcome at each handler.",
       query: {
         "min-level": "OK (default), INFO, WARNING or CRITICAL.",
-        pattern: "Glob over topic IDs; empty takes all.",
-        recovered: "A duration: also those that recovered within it, whatever min-level is.",
+        pattern: "Glob pattern for topic IDs. Default: all.",
+        recovered:
+          "A duration. Also lists alerts resolved within that time, regardless of min-level.",
       },
       responses: {
         200:
-          '{"total", "levels": {level: count}, "events": [{"topic", "id", "level", "message", "time", "duration", "tags", "task", "stuck", ' +
-          '"silence", "changes": [{"time", "level"}], "handlers": [{"handler", "outcome", "reason", "at"}], ' +
-          '"acknowledged", "next": [{"handler", "at"}]}]}; stuck says why no task ends the alert, and is empty when one may; acknowledged says who has the alert, next who will be notified unless somebody takes it; outcome is ' +
-          "told, waiting, failing (will be tried again), failed, overtaken (it was told of a newer one), silenced, unwanted (its match is false, or it is the end of what was never told), elsewhere " +
-          `(another member notifies) or inhibited; tags and handlers are null where this member does not know them; at most ${EVENTS_LISTED_MAX} events are listed, total and levels count all`,
+          '{"total", "levels": {level: count}, "events": [{"topic", "id", "level", "message", ' +
+          '"time", "duration", "tags", "task", "stuck", "silence", "changes": [{"time", "level"}], ' +
+          '"handlers": [{"handler", "outcome", "reason", "at"}], "acknowledged", "next": ' +
+          '[{"handler", "at"}]}]}. stuck explains why the alert is orphaned, and is otherwise ' +
+          "empty. acknowledged is the current acknowledgement, and next lists the coming " +
+          "escalation steps. outcome is told (sent), waiting (queued), failing (will be retried), " +
+          "failed, overtaken (a newer event was sent instead), silenced, unwanted (the match is " +
+          "false, or the recovery of an alert that was never sent), elsewhere (another member " +
+          "sends it) or inhibited. tags and handlers are null if this member does not know them. " +
+          `At most ${EVENTS_LISTED_MAX} events are listed, but total and levels count all of them`,
         ...NOT_MODIFIED,
         400: "error",
       },
@@ -141,7 +147,9 @@ function recoveredMs(text: string): number {
   if (text === "") return Number.NEGATIVE_INFINITY;
   const length = parseInfluxDuration(text);
   if (length === undefined) {
-    throw badRequest(`invalid recovered parameter ${JSON.stringify(text)}: write 30m, 12h or 1d`);
+    throw badRequest(
+      `invalid recovered parameter ${JSON.stringify(text)}: expected a duration such as 30m, 12h or 1d`,
+    );
   }
   return Number(length) / 1e6;
 }

@@ -42,7 +42,7 @@ export const HandlerBody = Type.Object({
 
 const FORCE = {
   force:
-    "true: edit although an owner of the topic cannot be reached, or the configuration here lacks what the handler names.",
+    "true: makes the change even if an owner of the topic is unreachable, or the handler's service is not configured.",
 } as const;
 const edits = { 400: "error", 500: "error" } as const;
 
@@ -61,7 +61,7 @@ export const handlers = defineResource({
       method: "GET",
       path: "/alerts/topics/:topic/handlers",
       summary: "Lists a topic's handlers by ID.",
-      query: { pattern: "Glob over IDs; empty takes all." },
+      query: { pattern: "Glob pattern for IDs. Default: all." },
       responses: { 200: '{"link", "topic", "handlers": […]}', 400: "error" },
       handler: listHandlers,
     },
@@ -75,7 +75,8 @@ export const handlers = defineResource({
     {
       method: "POST",
       path: "/alerts/topics/*",
-      summary: "Creates a handler of the topic, whatever follows the topic's ID.",
+      summary:
+        "Creates a handler for the topic. The rest of the path after the topic ID is ignored.",
       query: FORCE,
       body: HandlerBody,
       responses: { 200: "the handler", ...edits },
@@ -93,7 +94,7 @@ export const handlers = defineResource({
     {
       method: "PATCH",
       path: "/alerts/topics/:topic/handlers/*",
-      summary: "Changes a handler by a JSON Patch (RFC 6902).",
+      summary: "Updates a handler with a JSON Patch (RFC 6902).",
       query: FORCE,
       responses: { 200: "the handler", 404: "error", ...edits },
       handler: patchHandler,
@@ -103,7 +104,7 @@ export const handlers = defineResource({
       path: "/alerts/topics/:topic/handlers/*",
       summary: "Deletes a handler.",
       query: FORCE,
-      responses: { 204: "gone, or was never there", 500: "error" },
+      responses: { 204: "deleted, or did not exist", 500: "error" },
       handler: deleteHandler,
     },
   ],

@@ -27,12 +27,12 @@ import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const HISTORY_QUERY = {
-  topic: "Repeatable; events of these topics.",
-  id: "Repeatable; events with these IDs.",
-  match: "As a handler's match: level() == CRITICAL AND \"host\" == 'web1'.",
+  topic: "Only events of these topics. Repeatable.",
+  id: "Only events with these IDs. Repeatable.",
+  match: "A handler match expression, such as level() == CRITICAL AND \"host\" == 'web1'.",
   level:
-    "Repeatable; changes to these levels; of a summary, alerts that had one of them as their worst.",
-  text: "Repeatable; all of these stand in the message or the event ID, in large or small letters.",
+    "Only changes to these levels. In a summary, only alerts whose highest level is one of them. Repeatable.",
+  text: "Only events whose message or ID contains this text, ignoring case. Repeatable; all must match.",
   ...RANGE_QUERY,
 } as const;
 
@@ -52,23 +52,26 @@ const FIELDS: Readonly<Record<string, (event: HistoryEvent) => unknown>> = {
 
 export const history = defineResource({
   name: "history",
-  doc: "The history of alerts.",
+  doc: "Alert history.",
   routes: [
     {
       method: "GET",
       path: "/alerts/history",
-      summary: "Lists changes of levels, the latest first, with the outcome at each handler.",
+      summary: "Lists level changes, newest first, with the outcome at each handler.",
       query: {
         ...HISTORY_QUERY,
-        fields: "Repeatable; the members of events to give. All when absent.",
-        limit: `How many to give, default 100, at most ${HISTORY_PAGE_MAX}.`,
-        after: "The next of the answer before, for what comes after it.",
+        fields: "The properties to return. Repeatable. Default: all.",
+        limit: `Maximum number of events, up to ${HISTORY_PAGE_MAX}. Default: 100.`,
+        after: "The `next` cursor of the previous response, to get the next page.",
       },
       responses: {
         200:
-          '{"events": [{"topic", "id", "time", "at", "level", "previousLevel", "message", "tags", "task", "fields", "handlers": ' +
-          '[{"handler", "outcome", "reason", "at", "member"}]}], "next"}; time is that of the data, at that of the wall; outcome is told, ' +
-          "failed, overtaken (told of a newer one), silenced, unwanted or inhibited, member who told or failed; next is empty after the last",
+          '{"events": [{"topic", "id", "time", "at", "level", "previousLevel", "message", "tags", ' +
+          '"task", "fields", "handlers": [{"handler", "outcome", "reason", "at", "member"}]}], ' +
+          '"next"}. time is the data\'s timestamp, and at is the wall-clock time. outcome is told ' +
+          "(sent), failed, overtaken (a newer event was sent instead), silenced, unwanted (not " +
+          "matched) or inhibited. member is the member that made the attempt. next is empty on the " +
+          "last page",
         400: "error",
       },
       handler: listHistory,
@@ -76,17 +79,20 @@ export const history = defineResource({
     {
       method: "GET",
       path: "/alerts/history/summary",
-      summary: "Counts the alerts of a time, and names the noisiest events and tasks.",
+      summary: "Counts the alerts in a time range, and lists the noisiest alerts and tasks.",
       query: {
         ...HISTORY_QUERY,
-        since: "From here: RFC 3339, or a duration before now. Default 7d.",
-        step: `Alerts are counted in steps of this length, default 1h; at most ${SUMMARY_STEPS_MAX} steps.`,
+        since: "Start of the time range: RFC 3339, or a duration before now. Default: 7d.",
+        step: `Length of each time bucket. Default: 1h. At most ${SUMMARY_STEPS_MAX} buckets are allowed.`,
       },
       responses: {
         200:
-          '{"since", "until", "step", "alerts", "recoveries", "meanTimeToRecovery", "counts": [{"time", "INFO", "WARNING", ' +
-          '"CRITICAL"}], "events": [{"topic", "id", "task", "alerts", "trouble", "level", "message"}], "tasks": [{"task", "alerts", ' +
-          `"trouble", "level"}]}; an alert lasts from OK to OK and counts with its worst level when it began; steps without any are left out; trouble is how long it was not OK; at most ${SUMMARY_NOISE_MAX} events and tasks`,
+          '{"since", "until", "step", "alerts", "recoveries", "meanTimeToRecovery", "counts": ' +
+          '[{"time", "INFO", "WARNING", "CRITICAL"}], "events": [{"topic", "id", "task", "alerts", ' +
+          '"trouble", "level", "message"}], "tasks": [{"task", "alerts", "trouble", "level"}]}. ' +
+          "Each alert is counted once, at its start time and with its highest level. Empty buckets " +
+          `are omitted. trouble is the total time spent firing. At most ${SUMMARY_NOISE_MAX} ` +
+          "events and tasks are listed",
         400: "error",
       },
       handler: showSummary,
@@ -97,7 +103,9 @@ export const history = defineResource({
 async function listHistory(call: RouteRequest, services: HttpServices): Promise<Response> {
   const { fields, limit } = readListParams(call.query);
   if (limit < 1 || limit > HISTORY_PAGE_MAX) {
-    throw badRequest(`invalid limit parameter "${limit}": 1 to ${HISTORY_PAGE_MAX} are given`);
+    throw badRequest(
+      `invalid limit parameter "${limit}": must be between 1 and ${HISTORY_PAGE_MAX}`,
+    );
   }
   const unknown = fields.find((field) => !Object.hasOwn(FIELDS, field));
   if (unknown !== undefined) throw badRequest(`unsupported field "${unknown}"`);
@@ -196,7 +204,7 @@ async function showSummary(call: RouteRequest, services: HttpServices): Promise<
   // Align buckets to the step, so that they do not depend on the time of the request.
   const fromMs = Math.floor(wanted / stepMs) * stepMs;
   if ((toMs - fromMs) / stepMs > SUMMARY_STEPS_MAX) {
-    throw badRequest(`invalid step parameter: these are more than ${SUMMARY_STEPS_MAX} steps`);
+    throw badRequest(`invalid step parameter: the range has more than ${SUMMARY_STEPS_MAX} steps`);
   }
   const { levels } = query;
   const matchesText = readTextFilter(call);
@@ -226,7 +234,9 @@ function stepOf(text: string): number {
   if (text === "") return HOUR_MS;
   const length = Number(parseInfluxDuration(text) ?? 0) / 1e6;
   if (length < 1)
-    throw badRequest(`invalid step parameter ${JSON.stringify(text)}: write 1h or 1d`);
+    throw badRequest(
+      `invalid step parameter ${JSON.stringify(text)}: expected a duration such as 1h or 1d`,
+    );
   return length;
 }
 
@@ -292,5 +302,7 @@ function decodeCursor(text: string): HistoryPlace {
   } catch {
     // Falls through to the error below.
   }
-  throw badRequest(`invalid after parameter ${JSON.stringify(text)}: give the next of an answer`);
+  throw badRequest(
+    `invalid after parameter ${JSON.stringify(text)}: expected the next value of a previous response`,
+  );
 }

@@ -10,7 +10,7 @@ import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 
 const LevelBody = Type.Object({
-  level: Type.String({ description: "debug, info or error; upper or lower case." }),
+  level: Type.String({ description: "debug, info or error, in any case." }),
 });
 
 const LEVELS: readonly LogLevel[] = ["debug", "info", "error"];
@@ -22,7 +22,7 @@ export const loglevel = defineResource({
     {
       method: "POST",
       path: "/loglevel",
-      summary: "Sets the log level until the next start.",
+      summary: "Sets the log level until the next restart.",
       body: LevelBody,
       responses: { 204: "set", 400: "error" },
       handler: setLevel,

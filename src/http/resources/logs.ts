@@ -17,13 +17,16 @@ import type { HttpServices, TimedEntry } from "../services.ts";
 
 const session = {
   method: "GET",
-  summary: "Streams log entries as they are written, whatever the log level is.",
+  summary: "Streams log entries as they are written, regardless of the log level.",
   query: {
-    lvl: "info: exactly this level; info+: this and above.",
-    last: "Begins with so many of the last lines.",
+    lvl: "info selects exactly this level, and info+ this level and above.",
+    last: "Starts with this many recent entries.",
     "<key>": "Field value.",
   },
-  responses: { 200: "one entry per line: logfmt, or JSON when Accept asks", 400: "error" },
+  responses: {
+    200: "one entry per line: logfmt, or JSON with Accept: application/json",
+    400: "error",
+  },
   handler: openSession,
 } as const;
 
@@ -59,7 +62,7 @@ function extractLast(query: URLSearchParams): readonly [last: number, others: UR
   const others = new URLSearchParams(query);
   others.delete("last");
   if (more !== undefined || !/^\d{1,9}$/.test(given)) {
-    throw new ApiError(400, "invalid last: it must be one whole number of lines");
+    throw new ApiError(400, "invalid last: expected a single non-negative integer");
   }
   return [Number(given), others];
 }

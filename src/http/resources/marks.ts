@@ -23,12 +23,12 @@ const MarkBody = Type.Object({
 
 export const marks = defineResource({
   name: "marks",
-  doc: "Marks: moments that people name in the history of alerts.",
+  doc: "Marks: annotations in the alert history.",
   routes: [
     {
       method: "GET",
       path: "/alerts/marks",
-      summary: "Lists marks, the latest first.",
+      summary: "Lists marks, newest first.",
       query: RANGE_QUERY,
       responses: { 200: '{"marks": [{"id", "time", "text", "user"}]}', 400: "error" },
       handler: listMarks,
@@ -36,7 +36,8 @@ export const marks = defineResource({
     {
       method: "POST",
       path: "/alerts/marks",
-      summary: "Marks a moment; default: now. With a login, the user is that of the request.",
+      summary:
+        "Creates a mark, by default at the current time. With authentication, the user is the authenticated user.",
       body: MarkBody,
       responses: { 200: "the mark", 400: "error" },
       handler: createMark,
@@ -88,7 +89,7 @@ function timeOf(given: string): Time | undefined {
   if (given === "") return undefined;
   const time = parseTime(given);
   if (time === undefined) {
-    throw badRequest(`invalid mark: time ${JSON.stringify(given)} is none; write it as RFC 3339`);
+    throw badRequest(`invalid mark: invalid time ${JSON.stringify(given)}; expected RFC 3339`);
   }
   return time;
 }

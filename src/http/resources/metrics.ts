@@ -14,12 +14,12 @@ const TYPES = {
 
 export const metrics = defineResource({
   name: "metrics",
-  doc: "Counters for Prometheus.",
+  doc: "Prometheus metrics.",
   routes: [
     {
       method: "GET",
       path: "/metrics",
-      summary: "Gives the counters of this daemon in the text form of Prometheus or OpenMetrics.",
+      summary: "Returns the daemon's metrics in the Prometheus or OpenMetrics text format.",
       responses: { 200: "text: one line per sample" },
       handler: showMetrics,
     },
@@ -43,13 +43,13 @@ function own(services: HttpServices): readonly Metric[] {
     {
       name: "kapacitor_build_info",
       type: "gauge",
-      help: "1, with the version as label.",
+      help: "Always 1, labelled with the version.",
       samples: new Map([[labelText([["version", services.version.build]]), 1]]),
     },
     {
       name: "kapacitor_tasks",
       type: "gauge",
-      help: "Tasks that are defined here.",
+      help: "Tasks defined on this member, by status.",
       samples: new Map([
         [labelText([["status", "enabled"]]), enabled],
         [labelText([["status", "disabled"]]), tasks - enabled],
@@ -58,7 +58,7 @@ function own(services: HttpServices): readonly Metric[] {
     {
       name: "process_resident_memory_bytes",
       type: "gauge",
-      help: "Memory of the process.",
+      help: "Resident memory size in bytes.",
       samples: new Map([["", memory.rss]]),
     },
   ];

@@ -21,27 +21,31 @@ import type { HttpServices } from "../services.ts";
 
 export const oncallReport = defineResource({
   name: "oncall-report",
-  doc: "Alerts that woke people.",
+  doc: "The on-call report.",
   routes: [
     {
       method: "GET",
       path: "/oncall/report",
       summary:
-        "Lists the alerts that notified people on call, the rules that woke people most in 30 days, and for each rule the change that helps most.",
+        "Lists the alerts that notified people on call, and the rules that woke people most often in 30 days, each with a suggested change.",
       query: {
-        rota: "ID of one rota; all when not named.",
-        from: "RFC 3339, or a duration before now (7d). A day ago when not named.",
-        until: "Written alike. Now when not named.",
+        rota: "A rota ID. Default: all rotas.",
+        from: "RFC 3339, or a duration before now such as 7d. Default: one day before until.",
+        until: "In the same format as from. Default: now.",
         tried:
-          "true: where waiting would not help, the engine tries other thresholds on the last 7 days, which takes some seconds. Where none helps, " +
-          "hours are proposed to rules whose alerts needed nobody at night.",
+          "true: if a delay would not help, backtests other thresholds on the last 7 days, which " +
+          "takes a few seconds. If no threshold helps, suggests office hours for rules whose night " +
+          "alerts needed no action.",
       },
       responses: {
         200:
-          '{"from", "until", "zone", "title", "lead", "text", "alerts": [{"topic", "id", "task", "level", "message", "time", "woke", ' +
-          '"notified": [{"who", "name", "kind", "time"}], "holder", "ended", "had", "over", "comment"}], "rules": [{"task", "woke", "last", ' +
-          '"change", "why"}]}; woke: who was notified at night; kind: of the way; change: {"words", "leaves", "of", "edit"} or null, edit: {"from", "to", "text"} in the ' +
-          "script, or null; text is all of it for reading",
+          '{"from", "until", "zone", "title", "lead", "text", "alerts": [{"topic", "id", "task", ' +
+          '"level", "message", "time", "woke", "notified": [{"who", "name", "kind", "time"}], ' +
+          '"holder", "ended", "had", "over", "comment"}], "rules": [{"task", "woke", "last", ' +
+          '"change", "why"}]}. woke lists the people notified at night, kind is the contact ' +
+          'method, and holder is the assignee. change is {"words", "leaves", "of", "edit"} or ' +
+          'null. edit is a change to the script, {"from", "to", "text"}, or null. The top-level ' +
+          "text is the whole report as plain text",
         400: "error",
         404: "there is no such rota",
       },
@@ -57,10 +61,11 @@ async function showReport(call: RouteRequest, services: HttpServices): Promise<R
   const now = services.clock.now();
   const untilMs = Math.min(timeParam(query, "until", now) ?? now.ms, now.ms);
   const fromMs = timeParam(query, "from", now) ?? untilMs - DAY_MS;
-  if (fromMs >= untilMs) throw badRequest("from must be earlier than until, and than now");
+  if (fromMs >= untilMs) throw badRequest("from must be in the past and earlier than until");
   const wanted = query.get("rota");
   const rotas = services.oncall.rotas().filter(({ id }) => wanted === null || id === wanted);
-  if (wanted !== null && rotas.length === 0) throw unknown(`there is no rota ${wanted}`);
+  if (wanted !== null && rotas.length === 0)
+    throw unknown(`there is no rota ${wanted}`, "unknown-rota");
   const people: People = new Map(services.oncall.people().map((one) => [one.id, one]));
   const zone = rotas[0]?.zone ?? "UTC";
 
@@ -134,9 +139,9 @@ function ruleJson({ task, woke, lastMs, change, why }: NoisyRule): object {
 }
 
 function formatSuggestion({ change, why }: NoisyRule): string {
-  if (change === undefined) return `no change is proposed: ${why}`;
+  if (change === undefined) return `no suggestion: ${why}`;
   const { leaves, of, words } = change;
-  return `${words} leaves ${leaves === 0 ? "none" : leaves} of ${of}${why === "" ? "" : ` (${why})`}`;
+  return `${words} would leave ${leaves === 0 ? "none" : leaves} of ${of}${why === "" ? "" : ` (${why})`}`;
 }
 
 const timeText = (ms: number): string => formatTime(Math.round(ms), 0);

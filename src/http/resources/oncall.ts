@@ -25,7 +25,7 @@ const maybeText = Type.Optional(Type.Union([Type.String(), Type.Null()]));
 
 const SwapBody = Type.Object({
   rota: Type.String(),
-  who: Type.String({ description: "ID of the person who gets the turn." }),
+  who: Type.String({ description: "ID of the person who covers the shift." }),
   from: maybeText,
   until: maybeText,
   duration: maybeText,
@@ -34,24 +34,25 @@ const SwapBody = Type.Object({
 
 export const oncall = defineResource({
   name: "oncall",
-  doc: "People on call.",
+  doc: "On-call shifts and swaps.",
   routes: [
     {
       method: "GET",
       path: "/oncall",
       summary:
-        "Shows for each rota the person on call now and the next one, the turns of a time, and swaps.",
+        "Shows for each rota who is on call now and next, the shifts in a time range, and the swaps.",
       query: {
-        rota: "ID of one rota; all when not named.",
-        from: "RFC 3339; from now on when not named.",
-        until: "RFC 3339; four weeks later when not named.",
+        rota: "A rota ID. Default: all rotas.",
+        from: "RFC 3339. Default: now.",
+        until: "RFC 3339. Default: four weeks after from.",
       },
       responses: {
         200:
-          '{"from", "until", "rotas": […]}; of a turn who is null where nobody is on call, and gap says why; instead: whose turn it ' +
-          "is by the order; missing: who should have it, and is not there. And problems: " +
-          '[{"rota", "kind", "from", "until", "who", "says"}], of kind gap (nobody is on call), absence (who is away during the own ' +
-          "turn, and nobody has taken over) or no-way (who cannot be notified)",
+          '{"from", "until", "rotas": […], "problems": [{"rota", "kind", "from", "until", "who", ' +
+          '"says"}]}. In a shift, who is null if nobody is on call, and gap gives the reason. ' +
+          "instead is the person originally scheduled, and missing is a scheduled person who is " +
+          "unavailable. The kind of a problem is gap (nobody is on call), absence (a shift during " +
+          "time off is not covered) or no-way (the person cannot be notified)",
         ...NOT_MODIFIED,
         400: "error",
         404: "there is no such rota",
@@ -63,24 +64,24 @@ export const oncall = defineResource({
       method: "POST",
       path: "/oncall/swaps",
       summary:
-        "Gives a turn, or a part of it, to a person; default: from now to the end of the turn. A current turn changes when that person accepts it. With a login, the user is that of the request.",
+        "Assigns all or part of a shift to a person, by default from now until the end of the shift. A swap of the current shift takes effect when that person accepts it. With authentication, the user is the authenticated user.",
       body: SwapBody,
-      responses: { 200: "the swap", 400: "error", 404: "error", 503: "there are too many" },
+      responses: { 200: "the swap", 400: "error", 404: "error", 503: "the limit has been reached" },
       handler: createSwap,
     },
     {
       method: "POST",
       path: "/oncall/swaps/:id/accept",
-      summary: "Accepts a turn that a colleague gives away.",
-      responses: { 200: "the swap", 404: "there is none, or it is over" },
+      summary: "Accepts a swap that a colleague has requested.",
+      responses: { 200: "the swap", 404: "the swap does not exist or has ended" },
       handler: async ({ params }, services) =>
         jsonResponse(swapJson(unwrapEdit(await services.oncall.swaps.accept(params["id"] ?? "")))),
     },
     {
       method: "DELETE",
       path: "/oncall/swaps/:id",
-      summary: "Ends a swap.",
-      responses: { 204: "ended", 404: "there is none, or it is over" },
+      summary: "Cancels a swap.",
+      responses: { 204: "ended", 404: "the swap does not exist or has ended" },
       handler: async ({ params, user }, services) => {
         const by = services.settings.authEnabled ? user.name : "";
         unwrapEdit(await services.oncall.swaps.end(params["id"] ?? "", by));
@@ -96,7 +97,8 @@ async function showOncall({ query }: RouteRequest, services: HttpServices): Prom
   const span = spanOf(query, nowMs);
   const wanted = query.get("rota");
   const selected = service.rotas().filter(({ id }) => wanted === null || id === wanted);
-  if (wanted !== null && selected.length === 0) throw unknown(`there is no rota ${wanted}`);
+  if (wanted !== null && selected.length === 0)
+    throw unknown(`there is no rota ${wanted}`, "unknown-rota");
   const finder = service.problemFinder(await services.topicReads.health());
   const [shown, problems]: [object[], DutyProblem[]] = [[], []];
   for await (const rota of unhurried(withOffHoursRotas(service, selected), clock)) {
@@ -156,12 +158,15 @@ async function createSwap(call: RouteRequest, services: HttpServices): Promise<R
 function timesOf(body: Static<typeof SwapBody>, nowMs: number): Partial<Span> {
   const from = body.from ? parseTimeValue("from", body.from) : undefined;
   const begun = from === undefined ? {} : { from };
-  if (body.until && body.duration) throw badRequest("invalid swap: give either until or duration");
+  if (body.until && body.duration)
+    throw badRequest("invalid swap: set either until or duration, not both");
   if (body.until) return { ...begun, until: parseTimeValue("until", body.until) };
   if (!body.duration) return begun;
   const length = parseInfluxDuration(body.duration);
   if (length === undefined || Number(length) <= 0) {
-    throw badRequest(`invalid swap: duration ${JSON.stringify(body.duration)} is none; write 4h`);
+    throw badRequest(
+      `invalid swap: invalid duration ${JSON.stringify(body.duration)}; expected a value such as 4h`,
+    );
   }
   return { ...begun, until: Math.max(from ?? nowMs, nowMs) + Math.ceil(Number(length) / 1e6) };
 }
@@ -180,7 +185,7 @@ const FOUR_WEEKS_MS = 28 * DAY_MS;
 function parseTimeValue(key: string, given: string): number {
   const time = parseTime(given);
   if (time !== undefined) return time.ms;
-  throw badRequest(`${key}: ${JSON.stringify(given)} is no time; write it as RFC 3339`);
+  throw badRequest(`${key}: invalid time ${JSON.stringify(given)}; expected RFC 3339`);
 }
 
 export function shiftJson({ from, until, who, rota, turnOf, swap, missing, gap }: Turn): object {

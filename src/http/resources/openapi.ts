@@ -9,12 +9,12 @@ import type { HttpServices } from "../services.ts";
 export function openapiOf(others: readonly Resource[]): Resource {
   return defineResource({
     name: "openapi",
-    doc: "The API's description.",
+    doc: "The OpenAPI document.",
     routes: [
       {
         method: "GET",
         path: "/openapi.json",
-        summary: "Describes every route in OpenAPI form.",
+        summary: "Describes every route in the OpenAPI format.",
         responses: { 200: "OpenAPI 3.0 document" },
         handler: (_call, services) => jsonResponse(describe(others, services)),
       },

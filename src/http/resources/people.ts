@@ -35,16 +35,17 @@ export const people = defineResource({
       method: "PUT",
       path: "/people/:id",
       summary:
-        "Creates or replaces a person: name, zone, ways (kinds of handlers with their options, in the order in which they are " +
-        "tried, each after a while), and away (days as 2027-04-02/2027-04-09).",
-      responses: { 200: "the person", 400: "error", 503: "there are too many" },
+        "Creates or replaces a person: name, zone (time zone), ways (contact methods, each a " +
+        "handler kind with options and an optional delay, in the order in which they are tried) " +
+        "and away (time off, such as 2027-04-02/2027-04-09).",
+      responses: { 200: "the person", 400: "error", 503: "the limit has been reached" },
       handler: putPerson,
     },
     {
       method: "DELETE",
       path: "/people/:id",
-      summary: "Deletes a person who takes turns in no rota.",
-      responses: { 204: "gone", 404: "error", 409: "a rota has that person" },
+      summary: "Deletes a person who is not in any rota.",
+      responses: { 204: "deleted", 404: "error", 409: "the person is in a rota" },
       handler: async ({ params }, { oncall }) => {
         unwrapEdit(await oncall.deletePerson(params["id"] ?? ""));
         return noContent();
@@ -76,7 +77,7 @@ export async function definitionOf(
   const given: Readonly<Record<string, unknown>> = { ...value };
   const { id = params["id"] } = given;
   if (id === params["id"]) return { ...given, id };
-  throw badRequest(`id: ${encodeJson(id)} is not the one of the path, ${params["id"]}`);
+  throw badRequest(`id: ${encodeJson(id)} does not match the ID in the path, ${params["id"]}`);
 }
 
 export function unwrapEdit<T>(edit: EditResult<T>): T {

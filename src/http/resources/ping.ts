@@ -10,7 +10,7 @@ export const ping = defineResource({
     {
       method: "GET",
       path: "/ping",
-      summary: "Answers when the server is up.",
+      summary: "Responds if the server is up.",
       responses: { 204: "up" },
       handler: () => noContent(),
     },

@@ -16,20 +16,20 @@ import { defineResource, type RouteRequest } from "../route.ts";
 import { CPU_INTERVAL_US, type HttpServices } from "../services.ts";
 
 const AVAILABLE: Readonly<Record<string, string>> = {
-  profile: "CPU: where time goes. Parameters seconds (default 30), format.",
-  heap: "Memory: objects on the heap by type. Parameters gc, debug, format.",
+  profile: "CPU profile. Parameters: seconds (default 30), format.",
+  heap: "Heap objects by type. Parameters: gc, debug, format.",
   cmdline: "The command line of this process.",
-  symbol: "Looks up addresses. Profiles carry their names, so there are none to look up.",
+  symbol: "Symbol lookup. Not needed, because profiles are already symbolized.",
 };
 
 /** Profiles that only Go programs have, with the reason why they are missing here, and a replacement. */
 const MISSING: Readonly<Record<string, string>> = {
-  allocs: "past allocations are not recorded; debug/pprof/heap shows what is held",
+  allocs: "past allocations are not recorded; debug/pprof/heap shows live objects",
   block: "nothing blocks in this process; debug/pprof/profile shows where time goes",
   goroutine: "there are no goroutines in this process; debug/pprof/profile shows what it does",
   mutex: "there are no locks in this process; debug/pprof/profile shows where time goes",
   threadcreate: "threads are not recorded; debug/pprof/profile shows where time goes",
-  trace: "there is no scheduler to trace; debug/pprof/profile?format=cpuprofile has a time line",
+  trace: "there is no scheduler to trace; debug/pprof/profile?format=cpuprofile has a timeline",
 };
 
 const SECONDS_DEFAULT = 30;
@@ -41,10 +41,10 @@ export const pprof = defineResource({
     {
       method: "GET",
       path: "/debug/pprof/profile",
-      summary: "Samples what the process does for some seconds. One at a time.",
+      summary: "Records a CPU profile. Only one can run at a time.",
       query: {
-        seconds: `How long, 1 to ${PROFILE_SECONDS_MAX}; default ${SECONDS_DEFAULT}.`,
-        format: "pprof (default), or cpuprofile: JSON for browsers' developer tools.",
+        seconds: `Duration in seconds, from 1 to ${PROFILE_SECONDS_MAX}. Default: ${SECONDS_DEFAULT}.`,
+        format: "pprof (default), or cpuprofile for browser DevTools.",
       },
       responses: { 200: "the profile", 400: "error", 503: "another profile is being taken" },
       handler: cpu,
@@ -57,7 +57,7 @@ export const pprof = defineResource({
         gc: "1: collects garbage first.",
         debug: "1: as text.",
         format:
-          "pprof (default), or heapsnapshot: everything, for browsers' developer tools; stops the process while it is made.",
+          "pprof (default), or heapsnapshot for browser DevTools. A snapshot blocks the process while it is taken.",
       },
       responses: { 200: "the profile", 400: "error", 503: "the heap is too large for a snapshot" },
       handler: heap,
@@ -65,22 +65,22 @@ export const pprof = defineResource({
     {
       method: "GET",
       path: "/debug/pprof/cmdline",
-      summary: "Shows the command line, its words separated by zero bytes.",
+      summary: "Shows the command line, with arguments separated by NUL bytes.",
       responses: { 200: "text" },
       handler: (_call, services) => text(services.process.commandLine.join("\u0000")),
     },
     {
       method: "GET",
       path: "/debug/pprof/symbol",
-      summary: "Says that there are no addresses to look up.",
+      summary: "Reports that there are no symbols to look up.",
       responses: { 200: "text" },
       handler: () => text("num_symbols: 0\n"),
     },
     {
       method: "GET",
       path: "/debug/pprof/*",
-      summary: "Lists the profiles; says of those that only Go programs have what to use instead.",
-      responses: { 200: "HTML", 404: "error", 501: "a profile that this process cannot have" },
+      summary: "Lists the available profiles, and alternatives to those that exist only in Go.",
+      responses: { 200: "HTML", 404: "error", 501: "the profile exists only in Go" },
       handler: index,
     },
   ],
@@ -108,7 +108,7 @@ function heap(call: RouteRequest, services: HttpServices): Response {
     if (bytes > HEAP_SNAPSHOT_BYTES_MAX)
       throw new ApiError(
         503,
-        `the heap of ${bytes} bytes is too large for a snapshot, at most ${HEAP_SNAPSHOT_BYTES_MAX} are taken`,
+        `the heap of ${bytes} bytes is too large for a snapshot, the limit is ${HEAP_SNAPSHOT_BYTES_MAX}`,
       );
     return file("heap.heapsnapshot", profiler.heapSnapshot(), "application/json");
   }

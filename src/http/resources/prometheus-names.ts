@@ -11,12 +11,12 @@ import type { HttpServices } from "../services.ts";
 
 export const prometheusNames = defineResource({
   name: "prometheus-names",
-  doc: "Names in each [[prometheus]].",
+  doc: "Metric and label names in each [[prometheus]] server.",
   routes: [
     {
       method: "GET",
       path: "/prometheus/metrics",
-      summary: "Lists the metrics of the last hour of each [[prometheus]].",
+      summary: "Lists the metrics that each [[prometheus]] server has seen in the last hour.",
       responses: {
         200: '{"databases": [{"name", "metrics", "error"}]}, the default one first',
       },
@@ -27,8 +27,8 @@ export const prometheusNames = defineResource({
       path: "/prometheus/labels",
       summary: "Lists the labels of a metric.",
       query: {
-        metric: "Its name.",
-        database: "Name of the [[prometheus]]; the default one if empty.",
+        metric: "The metric name.",
+        database: "The name of the [[prometheus]] server. Default: the default server.",
       },
       responses: { 200: '{"labels"}', 400: "error" },
       handler: showLabels,

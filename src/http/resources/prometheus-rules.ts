@@ -25,18 +25,18 @@ const RESPONSES = {
 
 export const prometheusRules = defineResource({
   name: "prometheus-rules",
-  doc: "Rules and alerts in the form of Prometheus' API.",
+  doc: "Rules and alerts in the format of the Prometheus API.",
   routes: [
     {
       method: "GET",
       path: "/api/v1/rules",
-      summary: "Shows the rules that ask Prometheus, by group, with their alerts.",
+      summary: "Shows the rules that query Prometheus, by group, with their alerts.",
       query: {
-        type: "`alert`, or `record`, of which there are none.",
-        "rule_name[]": "Rules with these names alone.",
-        "rule_group[]": "Groups with these names alone.",
-        "file[]": "Groups of these files alone.",
-        exclude_alerts: "`true` leaves out the alerts.",
+        type: "`alert` or `record`. There are no recording rules.",
+        "rule_name[]": "Only rules with these names.",
+        "rule_group[]": "Only groups with these names.",
+        "file[]": "Only groups from these files.",
+        exclude_alerts: "`true` omits the alerts.",
       },
       responses: RESPONSES,
       handler: showRules,
@@ -44,14 +44,14 @@ export const prometheusRules = defineResource({
     {
       method: "GET",
       path: "/api/v1/alerts",
-      summary: "Shows the open and the pending alerts of these rules.",
+      summary: "Shows the firing and pending alerts of these rules.",
       responses: { 200: RESPONSES[200] },
       handler: showAlerts,
     },
     {
       method: "GET",
       path: "/api/v1/status/buildinfo",
-      summary: "Gives the version as Prometheus does. Grafana asks for it.",
+      summary: "Returns the version in Prometheus' format, for Grafana.",
       responses: { 200: RESPONSES[200] },
       handler: (_, { version }) => success({ version: version.api, revision: version.build }),
     },

@@ -82,7 +82,7 @@ function checkStored({ histograms, exemplars }: WriteRequestCursor): void {
   if (unsupported.length === 0) return;
   throw new ApiError(
     400,
-    `${unsupported.join(" and ")} are not taken here; all samples were`,
+    `${unsupported.join(" and ")} are not supported; all samples were written`,
     "text",
   );
 }
@@ -109,18 +109,18 @@ const route = (path: string): Route => ({
   method: "POST",
   path,
   summary:
-    "Takes samples of Prometheus' remote write 1.0 and 2.0: a measurement per metric, field `value`.",
+    "Receives Prometheus remote write 1.0 and 2.0. Each metric becomes a measurement with the field `value`.",
   query: {
     db: "Database; default `prometheus`.",
-    rp: "Retention policy; the configured default when absent.",
+    rp: "Retention policy. Default: the configured default.",
   },
   responses: {
     204: "written",
-    400: "text: why the message, or a part of it, cannot be taken; all other samples were written",
+    400: "text: the message or part of it is invalid; all other samples were written",
     401: "text: the user may not write to this database",
     413: "text: the message is too large",
     415: "text: the message is not compressed with Snappy, or its type is unknown",
-    503: "text: too much is waiting; nothing was written",
+    503: "text: the server is overloaded; nothing was written",
   },
   handler: response,
 });

@@ -20,13 +20,13 @@ const created = { 201: "the recording, running", 400: "error", 500: "error" } as
 
 export const recordings = defineResource({
   name: "recordings",
-  doc: "Recordings: points in files, for replays.",
+  doc: "Recordings: saved task input, for replays and backtests.",
   routes: [
     {
       method: "GET",
       path: "/recordings",
       summary:
-        "Lists recordings, the newest first. `started` and `task` are given when `fields` names them, empty where unknown.",
+        "Lists recordings, newest first. `started` and `task` are returned only if `fields` names them, and are empty if unknown.",
       query: LIST_QUERY,
       responses: { 200: '{"recordings": […]}', 400: "error" },
       handler: listRecordings,
@@ -42,7 +42,7 @@ export const recordings = defineResource({
     {
       method: "POST",
       path: "/recordings/batch",
-      summary: "Records the answers to the queries of a batch task, for a time in the past.",
+      summary: "Records the query results of a batch task for a past time range.",
       body: BatchBody,
       responses: { ...created, 404: "error" },
       handler: recordBatch,
@@ -50,7 +50,7 @@ export const recordings = defineResource({
     {
       method: "POST",
       path: "/recordings/query",
-      summary: "Records the answer to a query.",
+      summary: "Records the result of a query.",
       body: QueryBody,
       responses: { ...created },
       handler: recordQuery,
@@ -72,9 +72,9 @@ export const recordings = defineResource({
       path: "/recordings/*",
       summary: "Deletes a recording with its file.",
       responses: {
-        204: "gone, or was never there",
+        204: "deleted, or did not exist",
         400: "error",
-        500: "gone, but its file was missing",
+        500: "deleted, but its file was missing",
       },
       handler: deleteRecording,
     },

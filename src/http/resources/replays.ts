@@ -25,13 +25,13 @@ const created = {
 
 export const replays = defineResource({
   name: "replays",
-  doc: "Replays: recorded or queried points for a separate run of a task.",
+  doc: "Replays: separate runs of a task on recorded or queried data.",
   routes: [
     {
       method: "GET",
       path: "/replays",
       summary:
-        "Lists replays, the newest first. `started` is given when `fields` names it, empty where unknown.",
+        "Lists replays, newest first. `started` is returned only if `fields` names it, and is empty if unknown.",
       query: LIST_QUERY,
       responses: { 200: '{"replays": […]}', 400: "error" },
       handler: listReplays,
@@ -39,7 +39,7 @@ export const replays = defineResource({
     {
       method: "POST",
       path: "/replays",
-      summary: "Sends a recording to a task.",
+      summary: "Replays a recording to a task.",
       body: ReplayBody,
       responses: created,
       handler: replay,
@@ -47,7 +47,7 @@ export const replays = defineResource({
     {
       method: "POST",
       path: "/replays/batch",
-      summary: "Sends the answers to its queries to a batch task.",
+      summary: "Runs a batch task's queries for a past time range and replays the results.",
       body: LiveBatchBody,
       responses: { ...created },
       handler: replayBatch,
@@ -55,7 +55,7 @@ export const replays = defineResource({
     {
       method: "POST",
       path: "/replays/query",
-      summary: "Sends the answer to a query to a task.",
+      summary: "Replays the result of a query to a task.",
       body: LiveQueryBody,
       responses: { ...created },
       handler: replayQuery,
@@ -70,8 +70,8 @@ export const replays = defineResource({
     {
       method: "DELETE",
       path: "/replays/*",
-      summary: "Forgets a replay; one that runs goes on.",
-      responses: { 204: "gone, or was never there", 400: "error" },
+      summary: "Deletes the record of a replay. A running replay continues.",
+      responses: { 204: "deleted, or did not exist", 400: "error" },
       handler: deleteReplay,
     },
   ],

@@ -15,31 +15,35 @@ const ResolveBody = Type.Object({
   alerts: Type.Optional(
     Type.Array(
       Type.Object({
-        topic: Type.String({ description: "ID, or a glob." }),
-        event: Type.String({ description: "ID, or a glob." }),
+        topic: Type.String({ description: "An ID or a glob pattern." }),
+        event: Type.String({ description: "An ID or a glob pattern." }),
       }),
     ),
   ),
-  task: Type.Optional(Type.String({ description: "All that this task raised last." })),
-  force: Type.Optional(Type.Boolean({ description: "Also alerts that a task may end." })),
+  task: Type.Optional(
+    Type.String({ description: "Selects all alerts whose last event came from this task." }),
+  ),
+  force: Type.Optional(
+    Type.Boolean({ description: "Also resolves alerts whose task is still running." }),
+  ),
   user: Type.Optional(Type.String()),
 });
 
 export const resolutions = defineResource({
   name: "ends",
-  doc: "The end of alerts that no task ends.",
+  doc: "Manual resolution of orphaned alerts.",
   routes: [
     {
       method: "POST",
       path: "/alerts/ends",
       summary:
-        "Ends open alerts whose task is gone, disabled or changed. Handlers that notified of them notify of the recovery.",
+        "Resolves firing alerts whose task was deleted, disabled or changed. Handlers that sent the alert also send the recovery.",
       body: ResolveBody,
       responses: {
         200: '{"ended": [{"topic", "event"}]}',
         400: "error",
-        404: "no such alert is open",
-        409: "a task may end one of them",
+        404: "no such alert is firing",
+        409: "the task of one of the alerts is still running",
       },
       handler: resolveAlerts,
     },
@@ -62,7 +66,7 @@ async function resolveAlerts(call: RouteRequest, services: HttpServices): Promis
   const alerts = resolvable.length > 0 ? resolvable : wanted;
   for (const alert of alerts) rejectIfTaskRuns(alert, force, services);
   const who = settings.authEnabled ? call.user.name : user;
-  await openAlerts.end(alerts, `${who || "Somebody"} ended this alert.`);
+  await openAlerts.end(alerts, `${who || "Someone"} resolved this alert manually.`);
   const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
   return jsonResponse({ ended });
 }
@@ -74,17 +78,17 @@ async function selectAlerts(
   const { openAlerts, topicReads } = services;
   if (task !== undefined) {
     const found = await openAlerts.of(new Set([task]));
-    if (found.length === 0) throw unknown(`task ${JSON.stringify(task)} has no open alerts`);
+    if (found.length === 0) throw unknown(`task ${JSON.stringify(task)} has no firing alerts`);
     return found;
   }
-  if (alerts.length === 0) throw badRequest("invalid end: name alerts or a task");
+  if (alerts.length === 0) throw badRequest("invalid request: specify alerts or a task");
   const named = await findFiringAlerts(alerts, services);
   return Promise.all(
     named.map(async ({ topic, id }) => {
       const state = await topicReads.event(topic, id);
       if (state !== undefined && state.level !== 0) return openAlerts.whole({ topic, state });
       const what = `event ${JSON.stringify(id)} in topic ${JSON.stringify(topic)}`;
-      throw unknown(`${what}: there is no such open alert`);
+      throw unknown(`${what}: no such alert is firing`, "alert-not-firing");
     }),
   );
 }
@@ -92,7 +96,7 @@ async function selectAlerts(
 function rejectIfTaskRuns(alert: OpenAlert, force: boolean, { stuck }: HttpServices): void {
   const { id, task = "" } = alert.state;
   if (force || task === "" || stuck.why(alert) !== "") return;
-  const why = `task ${task} runs, and ends event ${JSON.stringify(id)} itself`;
-  const how = "with force it ends now, and is raised again when its data says so";
+  const why = `task ${task} is running and will resolve event ${JSON.stringify(id)} itself`;
+  const how = "use force to resolve it now, but it fires again if its condition still holds";
   throw new ApiError(409, `${why}; ${how}`);
 }

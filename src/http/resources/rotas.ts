@@ -13,18 +13,18 @@ import { shiftJson, spanOf } from "./oncall.ts";
 import { definitionOf, unwrapEdit } from "./people.ts";
 
 const WINDOW = {
-  from: "RFC 3339; from now on when not named.",
-  until: "RFC 3339; four weeks later when not named.",
+  from: "RFC 3339. Default: now.",
+  until: "RFC 3339. Default: four weeks after from.",
 } as const;
 
 const CALENDAR_RESPONSES = {
-  200: '{"path", "url"}; path is null where there is none; url: with [http] public-url',
+  200: '{"path", "url"}. path is null if the rota has no calendar URL. url is present if [http] public-url is set',
   404: "error",
 } as const;
 
 export const rotas = defineResource({
   name: "rotas",
-  doc: "Rotas: people who take turns in being on call.",
+  doc: "Rotas: on-call schedules.",
   routes: [
     {
       method: "GET",
@@ -44,15 +44,15 @@ export const rotas = defineResource({
       method: "PUT",
       path: "/rotas/:id",
       summary:
-        "Creates or replaces a rota: zone, people in their order, turn; optional hours, and rest, the rota for the other hours. The current person keeps the turn.",
-      responses: { 200: "the rota", 400: "error", 503: "there are too many" },
+        "Creates or replaces a rota: zone (time zone), people (in rotation order) and turn (handoff time), and optionally hours and rest (the off-hours rota). The person on call keeps the current shift.",
+      responses: { 200: "the rota", 400: "error", 503: "the limit has been reached" },
       handler: async (call, { oncall }) =>
         jsonResponse(unwrapEdit(await oncall.saveRota(await definitionOf(call, "rota")))),
     },
     {
       method: "POST",
       path: "/rotas/preview",
-      summary: "Shows the turns that a rota would have. Nothing is stored.",
+      summary: "Previews the shifts of a rota without storing it.",
       query: WINDOW,
       responses: { 200: '{"turns": […]}', 400: "error" },
       handler: preview,
@@ -61,11 +61,11 @@ export const rotas = defineResource({
       method: "POST",
       path: "/rotas/:id/rehearse",
       summary:
-        "Sends a test to all people of a rota in all their ways, and answers within some seconds, when the receivers have answered.",
+        "Sends a test notification to every contact method of everyone in the rota, and responds with the results after a few seconds.",
       responses: {
         200:
-          '{"sent": [{"who", "way", "kind", "error"}]}; way counts from 1, and is 0 for who has none; error: why the receiver did not ' +
-          "accept it",
+          '{"sent": [{"who", "way", "kind", "error"}]}. way is the number of the contact method, ' +
+          "starting at 1, or 0 if the person has none. error is present if the test failed",
         404: "error",
       },
       handler: rehearse,
@@ -73,24 +73,24 @@ export const rotas = defineResource({
     {
       method: "GET",
       path: "/rotas/:id/calendar",
-      summary: "Gives the address of a rota's calendar.",
-      responses: { ...CALENDAR_RESPONSES, 403: "the user may only read" },
+      summary: "Returns the URL of a rota's calendar.",
+      responses: { ...CALENDAR_RESPONSES, 403: "the user has read-only access" },
       handler: showCalendar,
     },
     {
       method: "POST",
       path: "/rotas/:id/calendar",
       summary:
-        "Makes the address of a rota's calendar, or replaces it. The calendar has names and times, and needs no login.",
-      responses: { ...CALENDAR_RESPONSES, 503: "there are too many" },
+        "Creates or replaces the URL of a rota's calendar. Anyone with the URL can see names and times without logging in.",
+      responses: { ...CALENDAR_RESPONSES, 503: "the limit has been reached" },
       handler: async (call, services) =>
         calendarResponse(services, await renewCalendarToken(call, services)),
     },
     {
       method: "DELETE",
       path: "/rotas/:id/calendar",
-      summary: "Ends the address of a rota's calendar.",
-      responses: { 204: "gone", 404: "error" },
+      summary: "Revokes the URL of a rota's calendar.",
+      responses: { 204: "deleted", 404: "error" },
       async handler(call, services) {
         await services.oncall.calendars.end(rotaOf(call, services).id);
         return noContent();
@@ -100,7 +100,11 @@ export const rotas = defineResource({
       method: "DELETE",
       path: "/rotas/:id",
       summary: "Deletes a rota.",
-      responses: { 204: "gone", 404: "error", 409: "another rota leaves its other hours to it" },
+      responses: {
+        204: "deleted",
+        404: "error",
+        409: "the rota is the off-hours rota of another rota",
+      },
       handler: async ({ params }, { oncall }) => {
         unwrapEdit(await oncall.deleteRota(params["id"] ?? ""));
         return noContent();
@@ -111,7 +115,7 @@ export const rotas = defineResource({
 
 function rotaOf({ params }: RouteRequest, { oncall }: HttpServices): Rota {
   const rota = oncall.rotas().find(({ id }) => id === params["id"]);
-  if (rota === undefined) throw unknown(`there is no rota ${params["id"]}`);
+  if (rota === undefined) throw unknown(`there is no rota ${params["id"]}`, "unknown-rota");
   return rota;
 }
 
@@ -144,7 +148,7 @@ function calendarResponse({ settings }: HttpServices, token: string | undefined)
 
 async function rehearse({ params }: RouteRequest, { oncall }: HttpServices): Promise<Response> {
   const sent = await oncall.rehearse(params["id"] ?? "");
-  if (sent === undefined) throw unknown(`there is no rota ${params["id"]}`);
+  if (sent === undefined) throw unknown(`there is no rota ${params["id"]}`, "unknown-rota");
   return jsonResponse({ sent });
 }
 

@@ -13,21 +13,24 @@ const ScriptBody = Type.Object({ script: Type.String() });
 
 export const scripts = defineResource({
   name: "scripts",
-  doc: "For editors of TICKscript; nothing is stored.",
+  doc: "Support for TICKscript editors. Nothing is stored.",
   routes: [
     {
       method: "POST",
       path: "/scripts/vet",
-      summary: "Finds the mistakes of a script, as `kapacitor vet` does.",
+      summary: "Checks a script for errors, like `kapacitor vet`.",
       body: ScriptBody,
-      responses: { 200: "faults with their places; without any also vars and nodes", 400: "error" },
+      responses: {
+        200: "the errors with their positions; for a valid script, also its vars and nodes",
+        400: "error",
+      },
       handler: async (call, { language }) =>
         compactJsonResponse(language.vet(await scriptOf(call))),
     },
     {
       method: "POST",
       path: "/scripts/format",
-      summary: "Gives a script in the standard layout, as `kapacitor fmt` does.",
+      summary: "Formats a script, like `kapacitor fmt`.",
       body: ScriptBody,
       responses: { 200: '{"script"}', 400: "error" },
       handler: format,

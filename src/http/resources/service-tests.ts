@@ -13,13 +13,13 @@ import type { HttpServices, ServiceTest } from "../services.ts";
 
 export const serviceTests = defineResource({
   name: "service-tests",
-  doc: "Self-tests of the services this daemon can talk to, also of those that are not enabled.",
+  doc: "Connection tests for all supported services, including disabled ones.",
   routes: [
     {
       method: "GET",
       path: "/service-tests",
       summary: "Lists services with the options of their tests, by name.",
-      query: { pattern: "Glob over names; empty takes all." },
+      query: { pattern: "Glob pattern for names. Default: all." },
       responses: { 200: '{"link", "services": […]}', 400: "error" },
       handler: listTests,
     },
@@ -33,7 +33,7 @@ export const serviceTests = defineResource({
     {
       method: "POST",
       path: "/service-tests/*",
-      summary: "Runs a test; options that are not given keep their defaults.",
+      summary: "Runs a test. Omitted options use their defaults.",
       responses: { 200: '{"success", "message"}', 400: "error", 404: "error" },
       handler: runTest,
     },

@@ -18,29 +18,34 @@ const SessionBody = Type.Object({ name: Type.String(), password: Type.String() }
 
 export const sessions = defineResource({
   name: "sessions",
-  doc: "Sessions of the web pages.",
+  doc: "Web UI sessions.",
   routes: [
     {
       method: "GET",
       path: "/sessions",
-      summary: "Shows the user of the request, with the permissions.",
+      summary: "Shows the current user and their permissions.",
       responses: {
-        200: '{"name", "type", "permissions", "authentication": whether the server wants any}; no name where it wants none, or has not been told who is asking',
+        200: '{"name", "type", "permissions", "authentication"}. authentication is true if the server requires credentials. name is empty if it does not, or if nobody is signed in',
       },
       handler: showSession,
     },
     {
       method: "POST",
       path: "/sessions",
-      summary: "Signs a web page in. The answer has a cookie for its further requests.",
+      summary: "Signs in to the web UI and sets the session cookie.",
       body: SessionBody,
-      responses: { 200: "as GET gives it", 400: "error", 401: "error", 501: "there are no users" },
+      responses: {
+        200: "the same as for GET",
+        400: "error",
+        401: "error",
+        501: "there are no users",
+      },
       handler: openSession,
     },
     {
       method: "DELETE",
       path: "/sessions",
-      summary: "Signs the web page out.",
+      summary: "Signs out of the web UI.",
       responses: { 204: "signed out" },
       handler: closeSession,
     },

@@ -10,35 +10,35 @@ import { definitionOf, unwrapEdit } from "./people.ts";
 
 export const silencePlans = defineResource({
   name: "silence-plans",
-  doc: "Plans that repeat silences each week. Their silences are made a day ahead and stand among the others.",
+  doc: "Recurring silences (weekly maintenance windows). Each occurrence is created a day ahead and listed with the other silences.",
   routes: [
     {
       method: "GET",
       path: "/silences/plans",
-      summary: "Lists plans by ID.",
+      summary: "Lists recurring silences by ID.",
       responses: { 200: '{"plans": […]}' },
       handler: (_, { plans }) => jsonResponse({ plans: plans.list() }),
     },
     {
       method: "GET",
       path: "/silences/plans/:id",
-      summary: "Shows a plan.",
-      responses: { 200: "the plan", 404: "error" },
+      summary: "Shows a recurring silence.",
+      responses: { 200: "the recurring silence", 404: "error" },
       handler: (call, services) => jsonResponse(planOf(call, services)),
     },
     {
       method: "PUT",
       path: "/silences/plans/:id",
       summary:
-        'Creates or replaces a plan: matchers as those of a silence, zone, hours such as "sun 02:00-04:00", and maybe author, comment.',
-      responses: { 200: "the plan", 400: "error", 503: "there are too many" },
+        'Creates or replaces a recurring silence: matchers, zone (time zone) and hours such as "sun 02:00-04:00", and optionally author and comment.',
+      responses: { 200: "the recurring silence", 400: "error", 503: "the limit has been reached" },
       handler: putPlan,
     },
     {
       method: "DELETE",
       path: "/silences/plans/:id",
-      summary: "Deletes a plan, and ends its silences.",
-      responses: { 204: "gone", 404: "error" },
+      summary: "Deletes a recurring silence and expires its silences.",
+      responses: { 204: "deleted", 404: "error" },
       async handler({ params }, { plans }) {
         unwrapEdit(await plans.delete(params["id"] ?? ""));
         return noContent();
@@ -49,7 +49,7 @@ export const silencePlans = defineResource({
 
 function planOf({ params }: RouteRequest, { plans }: HttpServices): SilencePlan {
   const plan = plans.list().find(({ id }) => id === params["id"]);
-  if (plan === undefined) throw unknown(`there is no plan ${params["id"]}`);
+  if (plan === undefined) throw unknown(`there is no recurring silence ${params["id"]}`);
   return plan;
 }
 

@@ -23,7 +23,9 @@ export const SilenceBody = Type.Object({
   matchers: Type.Array(
     Type.Object({
       name: Type.String({ description: "topic, id, level or tag:<key>." }),
-      value: Type.String({ description: "Text, or an expression for the whole text." }),
+      value: Type.String({
+        description: "A string, or a regular expression that must match the whole value.",
+      }),
       isRegex: maybeFlag,
       isEqual: maybeFlag,
     }),
@@ -37,12 +39,12 @@ export const SilenceBody = Type.Object({
 
 export const silences = defineResource({
   name: "silences",
-  doc: "Silences: for a time, handlers send no notifications of matching events.",
+  doc: "Silences: mute the notifications of matching alerts for a period.",
   routes: [
     {
       method: "GET",
       path: "/alerts/silences",
-      summary: "Lists silences in the order in which they were made.",
+      summary: "Lists silences in order of creation.",
       query: { status: "all (default), active, pending or expired." },
       responses: { 200: '{"link", "silences": […]}', ...NOT_MODIFIED, 400: "error" },
       isCacheable: true,
@@ -51,9 +53,9 @@ export const silences = defineResource({
     {
       method: "POST",
       path: "/alerts/silences",
-      summary: "Makes a silence that ends at a time or after a duration. By default it starts now.",
+      summary: "Creates a silence with an end time or a duration. It starts now by default.",
       body: SilenceBody,
-      responses: { 200: "the silence", 400: "error", 503: "there are too many" },
+      responses: { 200: "the silence", 400: "error", 503: "the limit has been reached" },
       handler: createSilence,
     },
     {
@@ -66,7 +68,7 @@ export const silences = defineResource({
     {
       method: "DELETE",
       path: "/alerts/silences/:id",
-      summary: "Ends a silence now; it stays in the list as expired.",
+      summary: "Expires a silence. It stays in the list with the status expired.",
       responses: { 204: "expired", 404: "error" },
       handler: expireSilence,
     },
@@ -148,19 +150,22 @@ function endOf(body: Static<typeof SilenceBody>, starts: Time): Time {
   const ends = timeOf("ends", body.ends);
   const duration = body.duration ?? "";
   if ((ends === undefined) === (duration === "")) {
-    throw badRequest("invalid silence: give either ends or duration");
+    throw badRequest("invalid silence: set either ends or duration", "silence-end");
   }
   if (ends !== undefined) return ends;
   const length = parseInfluxDuration(duration);
   if (length === undefined)
-    throw badRequest(`invalid silence: duration ${quoted(duration)} is none; write 4h`);
+    throw badRequest(
+      `invalid silence: invalid duration ${quoted(duration)}; expected a value such as 4h`,
+    );
   return addDuration(starts.ms, starts.ns, length);
 }
 
 function timeOf(key: string, given: string | null | undefined): Time | undefined {
   if (given === undefined || given === null || given === "") return undefined;
   const time = parseTime(given);
-  if (time === undefined) throw badRequest(`invalid silence: ${key} ${quoted(given)} is no time`);
+  if (time === undefined)
+    throw badRequest(`invalid silence: ${key} ${quoted(given)} is not a valid time`);
   return time;
 }
 

@@ -23,12 +23,12 @@ const ActionBody = Type.Object({ action: Type.String({ description: "rebuild" })
 
 export const storage = defineResource({
   name: "storage",
-  doc: "The store.",
+  doc: "Storage and backups.",
   routes: [
     {
       method: "GET",
       path: "/storage/backup",
-      summary: "Gives a consistent copy of the whole store as one file.",
+      summary: "Downloads a consistent copy of the database.",
       responses: { 200: "application/octet-stream" },
       handler: backup,
     },
@@ -42,7 +42,7 @@ export const storage = defineResource({
     {
       method: "POST",
       path: "/storage/stores/*",
-      summary: "Rebuilds a store's indexes. They cannot go stale here, so nothing is left to do.",
+      summary: "Accepted for compatibility. Indexes never need rebuilding, so this does nothing.",
       body: ActionBody,
       responses: { 204: "done", 400: "error", 404: "error" },
       handler: rebuild,

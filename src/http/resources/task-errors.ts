@@ -16,9 +16,9 @@ export const taskErrors = defineResource({
     {
       method: "GET",
       path: "/task-errors/*",
-      summary: "Shows the nodes of a task that had errors, with the last reason of each.",
+      summary: "Shows the nodes of a task that have had errors, each with its last error.",
       responses: {
-        200: '{"id", "nodes": [{"node", "errors", "message"}]}; none while the task runs nowhere. "empty" says why it has got no points on this member',
+        200: '{"id", "nodes": [{"node", "errors", "message"}]}. nodes is empty if the task is not running. "empty" explains why the task has received no points on this member',
         400: "error",
         404: "error",
       },

@@ -11,19 +11,21 @@ import type { HttpServices } from "../services.ts";
 
 export const taskRuns = defineResource({
   name: "task-runs",
-  doc: "Tasks of all members.",
+  doc: "Tasks across the cluster.",
   routes: [
     {
       method: "GET",
       path: "/cluster/tasks",
-      summary: "Shows the state of tasks on each member, and members that did not answer.",
+      summary: "Shows the state of tasks on each member, and which members did not respond.",
       query: {
-        task: `The ID of a task; up to ${TASK_RUNS_MAX}. Without any: those that belong to one member alone.`,
+        task: `A task ID. Repeatable, up to ${TASK_RUNS_MAX} times. Default: all tasks that are not cluster tasks.`,
       },
       responses: {
         200:
-          '{"members": [{"id", "api-address", "answered", "tasks": [{"id", "cluster", "status", "executing", "error", "points", ' +
-          '"alerts", "errors", "partitioned"}]}]}, with partitioned only if the members share a Kafka topic, the asked member first; numbers count since the task was started there',
+          '{"members": [{"id", "api-address", "answered", "tasks": [{"id", "cluster", "status", ' +
+          '"executing", "error", "points", "alerts", "errors", "partitioned"}]}]}, with this member first. ' +
+          "partitioned is present only if the members share a Kafka topic. " +
+          "Counters start when the task starts on that member",
         ...NOT_MODIFIED,
         400: "error",
       },
@@ -36,7 +38,9 @@ export const taskRuns = defineResource({
 async function showRuns(call: RouteRequest, { clusterTasks }: HttpServices): Promise<Response> {
   const ids = call.query.getAll("task");
   if (ids.length > TASK_RUNS_MAX)
-    throw badRequest(`${ids.length} tasks are too many: ask for up to ${TASK_RUNS_MAX}`);
+    throw badRequest(
+      `too many tasks: ${ids.length} were requested, and the limit is ${TASK_RUNS_MAX}`,
+    );
   const members = await clusterTasks.runsEverywhere(ids);
   return compactJsonResponse({
     members: members.map((one) => memberJson(one, call, clusterTasks)),

@@ -35,19 +35,20 @@ import type { HttpServices } from "../services.ts";
 import { withWarnings } from "../warnings.ts";
 
 const VIEW_QUERY = {
-  "dot-view": "attributes (default) or labels: how a running task's graph carries its numbers.",
+  "dot-view":
+    "attributes (default) or labels: how statistics appear in the graph of a running task.",
   "script-format": "formatted (default) or raw.",
 } as const;
 
 const FORCE_QUERY = {
-  force: "true: also when the configuration lacks what a handler of the script names.",
+  force: "true: starts the task even if a service that its handlers use is not configured.",
 } as const;
 
 const errors = { 400: "error", 404: "error" } as const;
 
 export const tasks = defineResource({
   name: "tasks",
-  doc: "Tasks: a TICKscript, the databases it reads, its vars and whether it runs.",
+  doc: "Tasks: a TICKscript with its databases, vars and status.",
   routes: [
     {
       method: "GET",
@@ -56,8 +57,8 @@ export const tasks = defineResource({
       query: {
         ...LIST_QUERY,
         ...VIEW_QUERY,
-        failed: "true: only those with an error.",
-        counts: "true: also how many tasks there are, as `counts`, whatever the pattern.",
+        failed: "true: lists only tasks with an error.",
+        counts: "true: adds `counts`, the total numbers of tasks, regardless of the pattern.",
       },
       responses: {
         200: '{"tasks": […]}; stats are those of this member',
@@ -73,16 +74,16 @@ export const tasks = defineResource({
       summary: "Defines a task.",
       query: FORCE_QUERY,
       body: TaskBody,
-      responses: { 200: "the task", 400: "error", 500: "stored, but it does not start" },
+      responses: { 200: "the task", 400: "error", 500: "the task was stored, but failed to start" },
       handler: createTask,
     },
     {
       method: "GET",
       path: "/tasks/*",
       summary: "Shows a task, or the data of one of its httpOut endpoints.",
-      query: { ...VIEW_QUERY, "replay-id": "A running replay whose numbers to show." },
+      query: { ...VIEW_QUERY, "replay-id": "Shows the statistics of this running replay instead." },
       responses: {
-        200: "the task; one of the cluster also has `cluster` and the `members` that run it",
+        200: "the task. A cluster task also has `cluster`, and the `members` that run it",
         ...errors,
       },
       handler: getTask,
@@ -90,21 +91,21 @@ export const tasks = defineResource({
     {
       method: "PATCH",
       path: "/tasks/*",
-      summary: "Changes a task; what is absent or empty stays.",
+      summary: "Updates a task. Omitted or empty properties are left unchanged.",
       query: {
         ...FORCE_QUERY,
         restart:
-          "`true`: an enabled task runs with the change at once; where it cannot, nothing is changed. Without it a new script " +
-          "waits for the next start.",
+          "`true`: restarts an enabled task with the change, and changes nothing if it cannot " +
+          "start. By default, a new script takes effect at the next start.",
         "if-modified":
-          "The `modified` of the task as you know it: when somebody has changed it since, nothing happens.",
+          "The `modified` time that the client last saw. If the task has changed since, the request fails with 409.",
       },
       body: TaskBody,
       responses: {
         200: "the task",
         ...errors,
-        409: "somebody has changed it",
-        500: "stored, but it does not start",
+        409: "the task was modified in the meantime",
+        500: "the task was stored, but failed to start",
       },
       handler: updateTask,
     },
@@ -112,7 +113,7 @@ export const tasks = defineResource({
       method: "DELETE",
       path: "/tasks/*",
       summary: "Stops and deletes a task.",
-      responses: { 204: "gone, or was never there", 400: "error" },
+      responses: { 204: "deleted, or did not exist", 400: "error" },
       handler: deleteTask,
     },
   ],

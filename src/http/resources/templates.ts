@@ -17,7 +17,7 @@ const VIEW_QUERY = { "script-format": "formatted (default) or raw." } as const;
 
 export const templates = defineResource({
   name: "templates",
-  doc: "Templates: scripts with open vars, of which tasks are made.",
+  doc: "Templates: scripts with vars that each task fills in.",
   routes: [
     {
       method: "GET",
@@ -46,7 +46,8 @@ export const templates = defineResource({
     {
       method: "PATCH",
       path: "/templates/*",
-      summary: "Changes a template and restarts its running tasks, all or none.",
+      summary:
+        "Updates a template and restarts its running tasks. If one task fails, nothing is changed.",
       body: TemplateBody,
       responses: { 200: "the template", 400: "error", 404: "error", 500: "nothing was changed" },
       handler: updateTemplate,
@@ -55,7 +56,7 @@ export const templates = defineResource({
       method: "DELETE",
       path: "/templates/*",
       summary: "Deletes a template; its tasks keep running.",
-      responses: { 204: "gone, or was never there", 400: "error" },
+      responses: { 204: "deleted, or did not exist", 400: "error" },
       handler: deleteTemplate,
     },
   ],

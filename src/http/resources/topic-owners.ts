@@ -11,17 +11,17 @@ import type { HttpServices } from "../services.ts";
 
 export const topicOwners = defineResource({
   name: "topic-owners",
-  doc: "Members that notify for a topic.",
+  doc: "The members that send a topic's notifications.",
   routes: [
     {
       method: "GET",
       path: "/cluster/owners/*",
-      summary:
-        "Lists the members for a topic in the order in which they notify, with their queues.",
+      summary: "Lists the members in the topic's failover order, with their queues.",
       responses: {
         200:
-          '{"topic", "members": [{"id", "api-address", "status", "home", "acting", "answered", "handlers", ' +
-          '"pending", "sending"}]}; the last three are null of a member that did not answer',
+          '{"topic", "members": [{"id", "api-address", "status", "home", "acting", "answered", ' +
+          '"handlers", "pending", "sending"}]}. The last three are null for a member that did not ' +
+          "respond",
         400: "error",
       },
       handler: showOwners,

@@ -28,7 +28,7 @@ export const topics = defineResource({
       method: "GET",
       path: "/alerts/topics",
       summary: "Lists topics by ID.",
-      query: { ...LEVEL_QUERY, pattern: "Glob over IDs; empty takes all." },
+      query: { ...LEVEL_QUERY, pattern: "Glob pattern for IDs. Default: all." },
       responses: { 200: '{"link", "topics": […]}', 400: "error" },
       handler: listTopics,
     },
@@ -42,8 +42,8 @@ export const topics = defineResource({
     {
       method: "DELETE",
       path: "/alerts/topics/*",
-      summary: "Deletes a topic's events. Its handlers stay.",
-      responses: { 204: "gone, or was never there", 400: "error" },
+      summary: "Deletes a topic's events, and keeps its handlers.",
+      responses: { 204: "deleted, or did not exist", 400: "error" },
       handler: deleteTopic,
     },
     {

@@ -26,7 +26,7 @@ const UserBody = Type.Object({
 
 export const users = defineResource({
   name: "users",
-  doc: "Users and their permissions. Answers 501 where no user store is configured.",
+  doc: "Users and their permissions. Responds with 501 if [auth] is not enabled.",
   routes: [
     {
       method: "GET",
@@ -54,7 +54,7 @@ export const users = defineResource({
     {
       method: "PATCH",
       path: "/users/*",
-      summary: "Changes a user; what is absent stays.",
+      summary: "Updates a user. Omitted properties are left unchanged.",
       body: UserBody,
       responses: { 200: "the user", 400: "error", 500: "error" },
       handler: updateUser,
@@ -63,7 +63,7 @@ export const users = defineResource({
       method: "DELETE",
       path: "/users/*",
       summary: "Deletes a user.",
-      responses: { 204: "gone, or was never there", 400: "error" },
+      responses: { 204: "deleted, or did not exist", 400: "error" },
       handler: deleteUser,
     },
   ],
@@ -71,7 +71,12 @@ export const users = defineResource({
 
 function storeOf(services: HttpServices): UserService {
   if (services.users === undefined)
-    throw new ApiError(501, "users are not available: [auth] is not enabled");
+    throw new ApiError(
+      501,
+      "users are not available: [auth] is not enabled",
+      "json",
+      "auth-disabled",
+    );
   return services.users;
 }
 
@@ -116,7 +121,7 @@ function logUnauthenticatedCreation(
   { log }: HttpServices,
 ): void {
   const what = isAdmin ? "the first administrator" : "a user";
-  log.warn(`${name} was made ${what} without a password being asked for`, {
+  log.warn(`${name} was created as ${what} by an unauthenticated request`, {
     service: "http",
     from: call.sender(),
   });

@@ -43,11 +43,11 @@ export const write = defineResource({
     {
       method: "POST",
       path: "/write",
-      summary: "Writes a body of line protocol, optionally gzip-packed.",
+      summary: "Writes line protocol, optionally gzipped.",
       query: {
         db: "Database; required.",
-        rp: "Retention policy; the configured default when absent.",
-        precision: "Unit of time stamps: n, ns (default), u, ms, s, m, h.",
+        rp: "Retention policy. Default: the configured default.",
+        precision: "Unit of timestamps: n, ns (default), u, ms, s, m or h.",
         consistency: "Accepted and ignored.",
       },
       responses: {
@@ -55,7 +55,7 @@ export const write = defineResource({
         400: "text: one message per bad line; nothing was written",
         401: "text: the user may not write to this database",
         413: "text: the body is too large",
-        503: "text: too much is waiting; nothing was written",
+        503: "text: the server is overloaded; nothing was written",
       },
       handler: (call, services) =>
         handleWrite(call, services, { target: targetFromDatabase, formatError: asText }),
@@ -63,11 +63,11 @@ export const write = defineResource({
     {
       method: "POST",
       path: "/api/v2/write",
-      summary: "Writes a body of line protocol as clients of InfluxDB 2 do.",
+      summary: "Writes line protocol, for InfluxDB 2 clients.",
       query: {
         bucket:
           "`database/retention-policy`, or `database` for the default retention policy; required.",
-        precision: "Unit of time stamps: ns (default), us, ms, s.",
+        precision: "Unit of timestamps: ns (default), us, ms or s.",
         org: "Accepted and ignored.",
         orgID: "Accepted and ignored.",
       },
@@ -76,7 +76,7 @@ export const write = defineResource({
         400: "code `invalid`: one message per bad line; nothing was written",
         401: "code `unauthorized`: the user may not write to this database",
         413: "code `request too large`",
-        503: "code `unavailable`: too much is waiting; nothing was written",
+        503: "code `unavailable`: the server is overloaded; nothing was written",
       },
       handler: (call, services) =>
         handleWrite(call, services, { target: targetFromBucket, formatError: asCoded }),

@@ -29,8 +29,8 @@ test("a second run changes nothing, and tasks that do not differ go on", async (
   );
   const { calls } = world.services.engine;
   expect(calls).toEqual(["start cpu", "start of-t"]);
-  expect(await said(world.run("apply DIR -prune"))).toBe("no difference\n0");
-  expect(await said(world.run("diff DIR -prune"))).toBe("no difference\n0");
+  expect(await said(world.run("apply DIR -prune"))).toBe("no differences\n0");
+  expect(await said(world.run("diff DIR -prune"))).toBe("no differences\n0");
   world.write({ "tasks/cpu.tick": SCRIPT.replace("cpu", "mem") });
   expect(await said(world.run("apply DIR"))).toBe("changed task cpu\n0");
   expect(calls).toEqual(["start cpu", "start of-t", "stop cpu", "start cpu"]);
@@ -50,7 +50,7 @@ test("what the API cannot take away from a task is taken away all the same", asy
   world.remove("tasks/b.yaml");
   world.write({ "tasks/b.tick": SCRIPT });
   expect(await said(world.run("apply DIR"))).toBe("changed task a\nchanged task b\n0");
-  expect(await said(world.run("diff DIR"))).toBe("no difference\n0");
+  expect(await said(world.run("diff DIR"))).toBe("no differences\n0");
   expect(world.services.tasks.get("a")?.vars).toEqual({});
   expect(world.services.tasks.get("b")?.templateId).toBe("");
 });
@@ -64,7 +64,7 @@ test("a template and its task change together, where neither fits the other's ol
     "tasks/of-t.yaml": OF_TEMPLATE.replace("int", "float").replace("limit", "most"),
   });
   expect(await said(world.run("apply DIR"))).toBe("changed template t\nchanged task of-t\n0");
-  expect(await said(world.run("diff DIR"))).toBe("no difference\n0");
+  expect(await said(world.run("diff DIR"))).toBe("no differences\n0");
 });
 
 test("everything is checked first, and every mistake is told", async () => {
@@ -98,7 +98,7 @@ test("files that cannot be read are all named, diff ends with 1 then", async () 
   });
   expect(await said(world.run("diff DIR"))).toBe(
     `Error: tasks/b.tick: status must be enabled or disabled, not true
-tasks/a.yaml: it has no template-id, and there is no script with its name
+tasks/a.yaml: the file has no template-id, and there is no .tick file with the same name
 handlers/h.yaml: id must not be empty
 handlers/j.yaml: handlers/i.yaml defines the same handler
 silences/s.yaml: ends must be a time such as "2026-11-22T06:00:00Z": the date is missing
@@ -127,7 +127,7 @@ test("a step that fails undoes those before it", async () => {
   expect(before.out).toEndWith("5 definitions, 0 files written\n");
   const { err, code } = await world.run("apply DIR");
   expect(code).toBe(3);
-  expect(err).toMatch(/^Error: task z: .*\nnothing is changed: what had been done was undone\n$/);
+  expect(err).toMatch(/^Error: task z: .*\nall changes were rolled back\n$/);
   const { engine, tasks, handlers, templates } = world.services;
   expect([...engine.running.keys()].toSorted()).toEqual(["a", "of-t", "z"]);
   expect(tasks.get("z")).toMatchObject({ script: SCRIPT, status: "enabled", error: "" });
@@ -150,12 +150,12 @@ test("prune deletes only kinds that have a folder, and asks a person first", asy
       return is;
     },
   });
-  expect(await said(world.run("apply DIR"))).toBe("no difference\n0");
+  expect(await said(world.run("apply DIR"))).toBe("no differences\n0");
   expect(await said(world.run("apply DIR -prune -dry-run", answer(true)))).toEndWith(
     "2 to delete\n0",
   );
   expect(await said(world.run("apply DIR -prune", answer(false)))).toBe(
-    "Error: nothing was changed\n3",
+    "Error: cancelled, nothing was changed\n3",
   );
   expect(asked).toEqual(["Delete 2, which have no file: task b, handler cpu/h?"]);
   expect(world.services.tasks.get("b")).toBeDefined();
@@ -191,7 +191,7 @@ test("plans of silences are files, and their silences are none", async () => {
   const plan = "matchers: [topic=disk]\nzone: UTC\nhours: 00:00-24:00\ncomment: always\n";
   world.write({ "silence-plans/backups.yaml": plan });
   expect((await world.run("apply DIR")).out).toBe("created plan backups\n");
-  expect((await world.run("diff DIR")).out).toBe("no difference\n");
+  expect((await world.run("diff DIR")).out).toBe("no differences\n");
   // The silence of today is there; it comes and goes with its plan.
   expect((await world.run("export DIR")).out).toBe("1 definition, 0 files written\n");
   world.write({ "silence-plans/backups.yaml": plan.replace("24:00", "soon") });
@@ -203,7 +203,7 @@ test("plans of silences are files, and their silences are none", async () => {
 test("files that nobody reads are named, with the place where they are read", async () => {
   await using world = DefinitionWorld.lone();
   expect(await said(world.run("apply DIR"))).toBe(
-    "no difference\nwarning: DIR has none of the folders that are read: templates, tasks, handlers, silences, silence-plans, people, rotas, rules\n0",
+    "no differences\nwarning: DIR contains none of the expected folders: templates, tasks, handlers, silences, silence-plans, people, rotas, rules\n0",
   );
   world.write({
     "cpu.tick": SCRIPT,
@@ -215,17 +215,17 @@ test("files that nobody reads are named, with the place where they are read", as
     "tasks/storage/disk.tick": SCRIPT,
   });
   expect(await said(world.run("diff DIR"))).toBe(
-    `no difference
-warning: cpu.tick is not read: move it into the folder tasks
-warning: the folder handler is not read: name it handlers
-warning: people/anna.tick is not read: its name must end in .yaml
-warning: tasks/mem.tick.txt is not read: its name must end in .tick or .yaml
-warning: tasks/storage/disk.tick is not read: move it into the folder tasks itself
+    `no differences
+warning: cpu.tick is ignored: move it into the folder tasks
+warning: the folder handler is ignored: rename it to handlers
+warning: people/anna.tick is ignored: its name must end in .yaml
+warning: tasks/mem.tick.txt is ignored: its name must end in .tick or .yaml
+warning: tasks/storage/disk.tick is ignored: move it directly into the folder tasks
 0`,
   );
 });
 
-test("hours with a list of days show no difference once they are applied", async () => {
+test("hours with a list of days show no differences once they are applied", async () => {
   const hours = "zone: UTC\nhours: mon,wed 8-12, 13-17\n";
   await using world = DefinitionWorld.lone();
   world.write({
@@ -234,5 +234,5 @@ test("hours with a list of days show no difference once they are applied", async
     "silence-plans/backups.yaml": `${hours}matchers: [topic=disk]\n`,
   });
   expect((await world.run("apply DIR")).code).toBe(0);
-  expect((await world.run("diff DIR")).out).toBe("no difference\n");
+  expect((await world.run("diff DIR")).out).toBe("no differences\n");
 });

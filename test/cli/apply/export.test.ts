@@ -141,7 +141,7 @@ test("after an export nothing differs, and a server that has nothing gets all of
       }
       expect(await world.run("export DIR")).toMatchObject({ code: 0, err: "" });
       expect(await world.run("diff DIR -prune")).toEqual({
-        out: "no difference\n",
+        out: "no differences\n",
         err: "",
         code: 0,
       });

@@ -34,7 +34,7 @@ test("apply makes people first and then the rotas that others need; a second run
     err: "",
     code: 0,
   });
-  expect((await world.run("diff DIR")).out).toBe("no difference\n");
+  expect((await world.run("diff DIR")).out).toBe("no differences\n");
   expect((await world.run("export DIR")).out).toBe("4 definitions, 0 files written\n");
 });
 
@@ -46,7 +46,7 @@ test("export writes files that apply reads", async () => {
   expect((await world.run("export DIR")).code).toBe(0);
   const text = readFileSync(join(world.directory, "rotas/storage.yaml"), "utf8");
   expect(text).toStartWith("id: storage\nzone: Europe/Berlin\npeople:\n  - anna\n  - ben\n");
-  expect((await world.run("diff DIR")).out).toBe("no difference\n");
+  expect((await world.run("diff DIR")).out).toBe("no differences\n");
 });
 
 test("what has no file is deleted in an order in which the server lets it go", async () => {
@@ -72,7 +72,7 @@ test("all that is wrong is told before anything is changed", async () => {
   expect(code).not.toBe(0);
   expect(err).toContain('person ben: zone: "Berlin" is no time zone');
   expect(err).toContain('rota web: turn: "monthly" is no turn');
-  expect((await world.run("oncall")).out).toContain("There is no rota yet");
+  expect((await world.run("oncall")).out).toContain("No rotas are defined");
 });
 
 test("who is on call, and who takes over", async () => {
@@ -88,19 +88,19 @@ test("who is on call, and who takes over", async () => {
     "Rota Now Until               Next Note\nweb  ben 23 Nov 26 08:00 UTC ann  \n\nben cannot be notified: ",
   );
   expect((await world.run("oncall take web -for 4h")).out).toBe(
-    "ann has web from 22 Nov 26 06:27 UTC until 22 Nov 26 10:27 UTC\n",
+    "ann is on call for web from 22 Nov 26 06:27 UTC until 22 Nov 26 10:27 UTC\n",
   );
   expect((await world.run("oncall give web ben -from friday -until monday")).out).toBe(
-    "ben has web from 27 Nov 26 08:00 UTC until 30 Nov 26 08:00 UTC\n",
+    "ben is on call for web from 27 Nov 26 08:00 UTC until 30 Nov 26 08:00 UTC\n",
   );
   expect((await world.run("oncall give web ben")).out).toBe(
-    "ben is asked to take web until 22 Nov 26 10:27 UTC, and has it after kapacitor oncall take web\n",
+    "ben has been asked to cover web until 22 Nov 26 10:27 UTC, and can accept with: kapacitor oncall take web\n",
   );
   expect((await world.run("oncall")).out).toContain(
-    "web  ann 22 Nov 26 10:27 UTC ben  instead of ben",
+    "web  ann 22 Nov 26 10:27 UTC ben  covering for ben",
   );
   expect((await world.run("oncall take web -user ben")).out).toBe(
-    "ben has web from 22 Nov 26 06:27 UTC until 22 Nov 26 10:27 UTC\n",
+    "ben is on call for web from 22 Nov 26 06:27 UTC until 22 Nov 26 10:27 UTC\n",
   );
   expect((await world.run("oncall take web -for 4h -user hana")).err).toContain(
     "there is no person hana; say who you are, or define that person",

@@ -31,7 +31,7 @@ test("rules become tasks of the cluster; a second run changes nothing", async ()
     `created task node.Down\ncreated task node.Slow\n${note}0`,
   );
   expect(world.services.tasks.get("node.Down")).toMatchObject({ status: "enabled", type: "batch" });
-  expect(await run(world, "diff DIR -prune")).toBe(`no difference\n${note}0`);
+  expect(await run(world, "diff DIR -prune")).toBe(`no differences\n${note}0`);
   expect(await run(world, "export DIR")).toContain("0 files written");
 });
 
@@ -47,7 +47,7 @@ test("with -prune a rule that is gone takes its task along, and no other task", 
   world.write({ "rules/node.yml": fileOf(rule("Down", "    for: 5m\n")) });
   expect(await run(world, "apply DIR")).toBe(
     `changed task node.Down
-warning: a rule is gone from its file, and its task goes on without -prune: node.Slow
+warning: a rule was removed from its file, but its task keeps running without -prune: node.Slow
 0`,
   );
   expect(await run(world, "apply DIR -prune -yes")).toBe("deleted task node.Slow\n0");
@@ -63,7 +63,7 @@ test("export writes no file for a rule whose task was changed on the server", as
   await tasks.update("node.Down", parseTaskChange({ script: edited }, language));
   await world.services.settle();
   expect(await run(world, "export DIR")).toStartWith(
-    "left rules/node.yml: node.Down: the server's task says something else than the rule\n",
+    "kept rules/node.yml: node.Down: the server's task differs from the rule\n",
   );
 });
 

@@ -65,12 +65,12 @@ describe("who is notified", () => {
   });
 
   test.each([
-    ["slack", '"slack" is no address of a receiver'],
-    ["hooks.slack.com/services/x", "write https://hooks.slack.com/services/x"],
-    ["https://example.com/hook", "example.com is not known to take alerts"],
-    ["pigeon=https://example.com/", "pigeon is not known to take alerts"],
-    ["slack=ftp://example.com/", "is no address of a receiver"],
-    ["https://ntfy.sh/", "lacks the topic"],
+    ["slack", '"slack" is not a valid receiver address'],
+    ["hooks.slack.com/services/x", "use https://hooks.slack.com/services/x"],
+    ["https://example.com/hook", "example.com is not a known receiver"],
+    ["pigeon=https://example.com/", "pigeon is not a known receiver"],
+    ["slack=ftp://example.com/", "is not a valid receiver address"],
+    ["https://ntfy.sh/", "has no topic"],
   ])("%s is refused with what to write", (text, reason) => {
     expect(() => readReceiver(text)).toThrow(reason);
   });
@@ -129,7 +129,7 @@ describe("the file", () => {
     const before = readFileSync(own(), "utf8");
     const again = await init(["-notify", "https://ntfy.sh/a"]);
     expect(again.code).toBe(1);
-    expect(again.said).toContain("is there already; -force ");
+    expect(again.said).toContain("already exists; use -force ");
     expect(readFileSync(own(), "utf8")).toBe(before);
   });
 
@@ -158,7 +158,7 @@ describe("the file", () => {
   test("takes what flags leave open from answers, and asks again for what cannot be read", async () => {
     const answers = ["nonsense", "you@example.com", "", "http://localhost:8086", "yes", "unasked"];
     const asked = await init([], answers);
-    expect(asked.said).toContain('"nonsense" is no address');
+    expect(asked.said).toContain('"nonsense" is not a valid receiver address');
     expect(asked.left).toEqual(["unasked"]);
     expect(read()).toMatchObject({
       http: { "bind-address": ":9092" },

@@ -39,7 +39,7 @@ test("nobody at the address that was not named: what to do", async () => {
     const ran = await runCli(["kapacitor", "list", "tasks"], { variables: {} });
     expect(ran).toEqual({
       out: "",
-      err: "Error: cannot reach http://localhost:9092: refused; start kapacitord here, or name another server with -url or KAPACITOR_URL\n",
+      err: "Error: cannot reach http://localhost:9092: refused; start kapacitord on this host, or select another server with -url or KAPACITOR_URL\n",
       code: 3,
     });
   } finally {

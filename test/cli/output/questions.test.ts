@@ -34,7 +34,7 @@ describe("delete", () => {
 
   test("asks before a pattern, not before a name, -yes or a script", async () => {
     const refused = await runCli(["kapacitor", "delete", "tasks", "a*"], person(false));
-    expect(refused).toEqual({ out: "", err: "Error: nothing was deleted\n", code: 3 });
+    expect(refused).toEqual({ out: "", err: "Error: cancelled, nothing was deleted\n", code: 3 });
     expect(asked).toEqual(["Delete 2 tasks: a1, a2?"]);
     expect(await ids()).toHaveLength(5);
     expect((await runCli(["kapacitor", "delete", "tasks", "a*"], person(true))).code).toBe(0);
@@ -49,5 +49,7 @@ describe("delete", () => {
 test("member add with the port of an API says so", async () => {
   const ran = await runCli(["kapacitorctl", "member", "add", `127.0.0.1:${server.port}`], { url });
   expect(ran.code).toBe(1);
-  expect(ran.err).toContain(`; ${server.port} is the API's port, RPC is 9091 by default`);
+  expect(ran.err).toContain(
+    `: ${server.port} is the HTTP API port, and the default RPC port is 9091`,
+  );
 });

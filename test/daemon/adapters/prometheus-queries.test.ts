@@ -99,7 +99,7 @@ test("the service test asks for a number", async () => {
 test.each([
   ['url = "localhost:9090"', "invalid URL"],
   ['ssl-cert = "x"', "must set both ssl-cert and ssl-key"],
-  ['headers = { "a b" = "c" }', '"a b" is no header'],
+  ['headers = { "a b" = "c" }', '"a b" is not a valid header'],
   [
     `name = "a"\nurl = "http://a"\n[[prometheus]]\nname = "b"\nurl = "http://b"`,
     "one of several [[prometheus]] must be the default",

@@ -74,7 +74,7 @@ test("what a backup does not have is named, and a file that is none", () => {
     }
   };
   expect(fails("-backup", backup, "-only", "tasks/gone")).toContain(
-    "the backup has no tasks/gone; without -only all is written",
+    "nothing in the backup matches tasks/gone; omit -only to export everything",
   );
   const text = join(scratch, "text");
   writeFileSync(text, "no database");

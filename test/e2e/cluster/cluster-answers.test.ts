@@ -50,18 +50,18 @@ test("all members accept it, and know at once who has the alert", async () => {
       const seen = await pages(members);
       return seen.every((page) => page.includes(text)) || seen;
     });
-  await all("I have it");
+  await all("Acknowledge");
 
   const body = new URLSearchParams({ do: "take", name: "Anna" });
   const taken = await fetch(cluster.at(1).process.url + path, { method: "POST", body });
-  expect(await taken.text()).toContain("You have it since");
-  await all("Take it from Anna");
+  expect(await taken.text()).toContain("You acknowledged this");
+  await all("Take over from Anna");
 
   const [first] = cluster.ranking();
   if (first === undefined) throw new Error("the topic has an owner");
   await first.process.kill("SIGKILL");
   const left = cluster.members.filter((member) => member !== first);
-  await all("Take it from Anna", left);
+  await all("Take over from Anna", left);
   await cluster.write(point("host1", "OK", nowSecond), left);
-  await all("Nothing is left to do.", left);
+  await all("No action is needed.", left);
 });

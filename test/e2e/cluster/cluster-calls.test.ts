@@ -55,7 +55,7 @@ test('a person\'s call takes a key as "I have it", and the next person is not ca
 
   const { url } = cluster.at(2).process;
   const press = () => twilio.press(call, ({ pathname }) => url + pathname);
-  expect(await press()).toContain("You have this alert.");
+  expect(await press()).toContain("Alert acknowledged.");
   for (const place of [0, 1, 2]) {
     await until("it is known who has it", () => {
       const list = run(place, "alert", "list");
@@ -69,7 +69,7 @@ test('a person\'s call takes a key as "I have it", and the next person is not ca
     });
   }
   run(1, "alert", "unack", "t", "db1");
-  expect(await press()).toContain("This call has taken the alert before.");
+  expect(await press()).toContain("This call has already acknowledged the alert.");
   run(1, "alert", "ack", "t", "db1", "-user", who);
   const told = twilio.sent.length;
   await Bun.sleep(9_000);

@@ -282,7 +282,7 @@ describe("three members that run each task twice", () => {
       "created silence tag:host=quiet\ncreated handler applied/l\ncreated task applied\n";
     expect(kapacitor(a, "apply", alerts, "-cluster")).toBe(made);
     for (const member of [b, c, a])
-      expect(kapacitor(member, "apply", alerts, "-cluster")).toBe("no difference\n");
+      expect(kapacitor(member, "apply", alerts, "-cluster")).toBe("no differences\n");
     await placed(cluster.members, "applied");
     writeFileSync(join(alerts, "tasks/applied.tick"), script("a", "applied", "was"));
     expect(kapacitor(b, "apply", alerts)).toBe("changed task applied\n");
@@ -388,7 +388,7 @@ describe("a cluster that grows and shrinks", () => {
     await cluster.settled();
     expect(await placed([a, b], "grows")).toHaveLength(2);
     expect(await task(c, "grows")).toMatchObject({ cluster: false, executing: false });
-    expect(kapacitor(c, "list", "tasks")).toContain("local, in place of the cluster's on ");
+    expect(kapacitor(c, "list", "tasks")).toContain("local, overriding the cluster task on ");
     kapacitor(c, "delete", "tasks", "grows");
     await until("the cluster's is seen there", async () => {
       return (await notFound(c, "grows")) === false && (await task(c, "grows")).cluster === true;

@@ -24,7 +24,7 @@ test("a member joins with its token alone, and a wrong one is told from none", a
   const add = (...token: string[]) =>
     cli("kapacitorctl", "member", "add", "-url", at, `127.0.0.1:${second.rpcPort}`, ...token);
   expect(add().stderr).toContain("joins only with a token");
-  expect(add("-token", "wrong").stderr).toContain("it does not accept this token");
+  expect(add("-token", "wrong").stderr).toContain("the token was rejected");
   const token = mustRun("kapacitorctl", "member", "token", "-url", joining).trim();
   expect(add("-token", token).code).toBe(0);
 });

@@ -66,8 +66,8 @@ describe("users", () => {
     const second = cli("kapacitor", "-url", daemon.url, "user", "add", "mallory", "-password", "s");
     expect([second.code, second.stderr]).toEqual([
       3,
-      "Error: unable to parse authentication credentials; say who asks: " +
-        `http://USER:PASSWORD@${new URL(daemon.url).host} as -url or KAPACITOR_URL\n`,
+      "Error: unable to parse authentication credentials; pass credentials in -url or KAPACITOR_URL: " +
+        `http://USER:PASSWORD@${new URL(daemon.url).host}\n`,
     ]);
     const as = withUser(daemon, "root:s");
     mustRun("kapacitor", "-url", as, "user", "add", "bob", "-password", "p", "-permissions", "api");

@@ -116,12 +116,12 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     const { page, faults } = await openPhone();
     await page.goto(`${origin}/chat`);
     await page.getByRole("link", { name: "answer" }).tap();
-    const take = page.getByRole("button", { name: "I have it" });
+    const take = page.getByRole("button", { name: "Acknowledge" });
     await take.waitFor();
     expect(await barriers(page)).toEqual([]);
     const place = await take.boundingBox();
     await take.tap();
-    const fact = page.getByText(/^You have it since \d\d:\d\d\.$/);
+    const fact = page.getByText(/^You acknowledged this at \d\d:\d\d\.$/);
     await fact.waitFor();
     expect(await barriers(page)).toEqual([]);
     // The confirmation has replaced the button, so a second tap does nothing.
@@ -131,12 +131,12 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     const { acks } = JSON.parse(await api("GET", "/alerts/acks"));
     expect(acks).toMatchObject([{ event: "db1", user: "somebody", verified: false }]);
 
-    await page.getByLabel("Your name, for the others").fill("Anna");
+    await page.getByLabel("Your name (shown to your team)").fill("Anna");
     await page.getByRole("button", { name: "Save" }).tap();
     await until("Anna has it", async () => (await api("GET", "/alerts/acks")).includes("Anna"));
     await page.reload();
     await fact.waitFor();
-    await page.getByRole("button", { name: "Give it back" }).tap();
+    await page.getByRole("button", { name: "Unacknowledge" }).tap();
     await take.waitFor();
     await page.getByRole("button", { name: "Hand to …" }).tap();
     await page.getByRole("button", { name: "second" }).tap();
@@ -152,12 +152,12 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     const { page } = await openPhone();
     await page.goto(addressIn(message));
     isCutOff = true;
-    await page.getByRole("button", { name: "I have it" }).tap();
-    await page.getByText("No answer yet.").waitFor();
+    await page.getByRole("button", { name: "Acknowledge" }).tap();
+    await page.getByText("No response yet.").waitFor();
     expect(await barriers(page)).toEqual([]);
     isCutOff = false;
     await page.getByRole("button", { name: "Try now" }).tap();
-    await page.getByText(/You have it since/).waitFor();
+    await page.getByText(/You acknowledged this/).waitFor();
     await page.close();
   });
 
@@ -168,7 +168,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     const changed = address.slice(0, -1) + (address.endsWith("a") ? "b" : "a");
     for (const wrong of [changed, `${origin}/monitoring/ack/${"a".repeat(80)}`]) {
       await page.goto(wrong);
-      await page.getByRole("heading", { name: "This link opens nothing" }).waitFor();
+      await page.getByRole("heading", { name: "This link is not valid" }).waitFor();
       expect(await page.content()).not.toContain("db3");
       expect(await barriers(page)).toEqual([]);
       await fetch(wrong, { method: "POST", body: new URLSearchParams({ do: "take" }) });
@@ -183,7 +183,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     await notified("db3", "OK");
     const { page } = await openPhone();
     await page.goto(address);
-    await page.getByText("Nothing is left to do.").waitFor();
+    await page.getByText("No action is needed.").waitFor();
     expect(await barriers(page)).toEqual([]);
     await fetch(address, { method: "POST", body: new URLSearchParams({ do: "take" }) });
     expect(await api("GET", "/alerts/acks")).not.toContain("db3");

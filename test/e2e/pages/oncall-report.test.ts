@@ -150,7 +150,7 @@ describe.skipIf(missing !== undefined)(`the on-call report ${missing ?? ""}`, ()
     await page.goto(`${url}/#morning`);
     const line = page.locator(".lines.cause > li").filter({ hasText: "certificates" });
     await line.getByText("only from 08:00 to 18:00 would leave none of 3").waitFor();
-    expect(await line.textContent()).toContain("3 of 3 needed nobody at night");
+    expect(await line.textContent()).toContain("3 of 3 needed no action at night");
     await line.getByRole("button", { name: "Open in editor" }).click();
     const editor = page.locator(".cm-content");
     await editor.getByText('.startWhen(lambda: hour("time", ').waitFor();

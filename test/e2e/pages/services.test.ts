@@ -77,7 +77,7 @@ describe.skipIf(missing !== undefined)(`services ${missing ?? ""}`, () => {
     const at = ["kapacitor", "-url", cluster.at(0).process.url, "config"];
     const { code, stderr } = cli(...at, "set", "-everywhere", "slack", "channel=#ops");
     expect(code).toBe(3);
-    expect(stderr).toContain("changed, but not on all members:");
+    expect(stderr).toContain("the change failed on some members:");
     expect(stderr).toContain(new URL(cluster.at(2).process.url).host);
   });
 });

@@ -57,7 +57,7 @@ test("whoever opens it learns of this alert, and looking changes nothing", async
   expect(answer.headers.has("x-kapacitor-version")).toBe(false);
   const page = await textOf(answer);
   expect(page).toContain("db-eu-1: &lt;b&gt;/var&lt;/b&gt; is full");
-  expect(page).toContain("I have it");
+  expect(page).toContain("Acknowledge");
   expect(page).toContain("<b>second</b> in 15 min");
   expect(page).not.toContain(url.slice(-20));
   expect(ack()).toBeUndefined();
@@ -67,13 +67,13 @@ test("one press takes the alert; a second one, and looking again, leave it so", 
   const { visit, url, ack, alerts, fake } = await opened();
   const cookie = cookieOf(await visit(url));
   const page = await textOf(await visit(url, { do: "take", seen: "" }, cookie));
-  expect(page).toContain("You have it since");
+  expect(page).toContain("You acknowledged this");
   expect(page).toContain("second will not be notified.");
   const taken = ack();
   expect(taken).toMatchObject({ who: "somebody", isVerified: false, via: "first" });
   await visit(url, { do: "take", seen: "" }, cookie);
   expect(ack()).toEqual(taken);
-  expect(await textOf(await visit(url, undefined, cookie))).toContain("You have it since");
+  expect(await textOf(await visit(url, undefined, cookie))).toContain("You acknowledged this");
   const told = fake.sent.length;
   alerts.clock.advance(20 * MINUTE_MS);
   await quiet();
@@ -84,11 +84,11 @@ test("a name is asked for afterwards, and shown to others as not verified", asyn
   const { visit, url } = await opened();
   const cookie = cookieOf(await visit(url));
   const page = await textOf(await visit(url, { do: "take", seen: "" }, cookie));
-  expect(page).toContain("Your name, for the others");
+  expect(page).toContain("Your name (shown to your team)");
   const named = await visit(url, { do: "name", name: " <i>Anna ", seen: seenIn(page) }, cookie);
   expect(await textOf(named)).not.toContain("Your name");
   const other = await textOf(await visit(url));
-  expect(other).toContain("&lt;i&gt;Anna <small>(not verified)</small> has it since");
+  expect(other).toContain("Acknowledged by &lt;i&gt;Anna <small>(not verified)</small>");
   // The next alert is taken under that name.
   expect(cookieOf(named)).toContain("kapacitor-name=%3Ci%3EAnna");
 });
@@ -98,11 +98,11 @@ test("what somebody else has stays theirs, unless their name was read before", a
   await visit(url, { do: "take", seen: "", name: "Anna" });
   const ben = "kapacitor-browser=0123456789abcdef; kapacitor-name=Ben";
   const late = await textOf(await visit(url, { do: "take", seen: "" }, ben));
-  expect([ack()?.who, late.includes("Take it from Anna")]).toEqual(["Anna", true]);
+  expect([ack()?.who, late.includes("Take over from Anna")]).toEqual(["Anna", true]);
   await visit(url, { do: "give back", seen: seenIn(late) }, ben);
   expect(ack()?.who).toBe("Anna");
   expect(await textOf(await visit(url, { do: "take", seen: seenIn(late) }, ben))).toContain(
-    "You have",
+    "You acknowledged",
   );
   expect(ack()?.who).toBe("Ben");
   await visit(url, { do: "give back" }, ben);
@@ -116,12 +116,12 @@ test("it is handed to those who come next, and to nobody else", async () => {
   expect(ack()).toBeUndefined();
   const told = fake.sent.length;
   const page = await textOf(await visit(url, { hand: "second", seen: "" }, anna));
-  expect(page).toContain("You have it until somebody takes it.");
+  expect(page).toContain("You remain the assignee until someone else acknowledges it.");
   alerts.clock.advance(5_000);
   await quiet();
   expect(fake.sent).toHaveLength(told + 1);
   const kept = await textOf(await visit(url, { do: "take", seen: seenIn(page) }, anna));
-  expect(kept).toContain("You have it since");
+  expect(kept).toContain("You acknowledged this");
   expect(ack()?.asked).toBeUndefined();
 });
 
@@ -152,8 +152,8 @@ test("an alert that got worse says whose it was, and can be taken anew", async (
   await visit(url, { do: "take", seen: "", name: "Ben" });
   await raise(3, MINUTE_MS);
   const page = await textOf(await visit(url));
-  expect(page).toContain("Nobody has it any more.");
-  expect(page).toMatch(/Ben <small>\(not verified\)<\/small> took it .* as warning/);
+  expect(page).toContain("No longer acknowledged.");
+  expect(page).toMatch(/Ben <small>\(not verified\)<\/small> acknowledged it .* at level warning/);
   await visit(url, { do: "take", seen: "", name: "Ben" });
   expect(ack()).toMatchObject({ who: "Ben", level: 3 });
 });
@@ -163,15 +163,15 @@ test("an ended alert can be seen for a day and changed by nothing; an old addres
   await raise(0, 7 * MINUTE_MS);
   const over = await textOf(await visit(url, { do: "take", seen: "" }));
   expect(over).toContain("after 7 min");
-  expect(over).toContain("Nothing is left to do.");
+  expect(over).toContain("No action is needed.");
   expect(ack()).toBeUndefined();
 
   const next = await raise(3, 60 * MINUTE_MS);
   const earlier = await textOf(await visit(url, { do: "take", seen: "" }));
-  expect(earlier).toContain("This link is of an earlier alert");
+  expect(earlier).toContain("This link is for an earlier alert");
   expect(earlier).not.toMatch(/Recovered|class="mark ok"/);
   expect(ack()).toBeUndefined();
-  expect(await textOf(await visit(next))).toContain("I have it");
+  expect(await textOf(await visit(next))).toContain("Acknowledge");
 
   alerts.clock.advance(24 * 60 * MINUTE_MS);
   expect((await visit(url)).status).toBe(404);
@@ -184,7 +184,7 @@ test("wrong addresses reveal nothing, and however many come, a right one opens",
   const first = await visit(changed, { do: "take" });
   expect([first.status, ack()]).toEqual([404, undefined]);
   const page = await textOf(first);
-  expect(page).toContain("This link opens nothing");
+  expect(page).toContain("This link is not valid");
   expect(await textOf(await visit(`${PUBLIC_URL}/ack/`))).toBe(page);
   const statuses = new Set<number>();
   for (let i = 0; i < 50; i++) statuses.add((await visit(changed)).status);
@@ -207,13 +207,13 @@ test("an address that one person got is that person's, on whatever phone", async
   await oncall.savePerson({ id: "anna", zone: "UTC" });
   const { time } = ackLinks.open(url.split("/ack/")[1] ?? "") ?? { time: { ms: 0, ns: 0 } };
   const own = ackLinks.urlOf({ topic: "t", id: ID, time, handler: "night:anna", person: "anna" });
-  expect(await textOf(await visit(own))).toContain("This link is anna’s");
+  expect(await textOf(await visit(own))).toContain("This link belongs to anna");
   const page = await textOf(await visit(own, { do: "take", seen: "", name: "Eve" }));
-  expect(page).toContain("You have it since");
+  expect(page).toContain("You acknowledged this");
   expect(page).not.toContain("Your name");
   expect(ack()).toMatchObject({ who: "anna", isVerified: true, via: "night:anna" });
-  expect(await textOf(await visit(own))).toContain("You have it since");
-  expect(await textOf(await visit(url))).toContain("Take it from anna");
+  expect(await textOf(await visit(own))).toContain("You acknowledged this");
+  expect(await textOf(await visit(url))).toContain("Take over from anna");
 });
 
 test("a personal link stops working when its person is deleted", async () => {

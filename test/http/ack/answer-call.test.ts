@@ -58,7 +58,7 @@ async function called(publicUrl = PUBLIC_URL) {
 
 const tokenOf = (url: string): string => /\/ack\/(\w+)/.exec(url)?.[1] ?? "";
 
-const YOURS = "You have this alert. Goodbye.";
+const YOURS = "Alert acknowledged. Goodbye.";
 
 test("a key takes the alert in the name of whoever was called", async () => {
   const { urlFor, press, ack } = await called();
@@ -85,12 +85,12 @@ test("a request that comes again does nothing, also after the alert was given ba
   const giving = { method: "POST", body: new URLSearchParams({ do: "give back" }) };
   expect((await app.handle(new Request(page, giving))).status).toBe(200);
   expect(ack()).toBeUndefined();
-  expect(await press(url)).toEqual([200, "This call has taken the alert before."]);
+  expect(await press(url)).toEqual([200, "This call has already acknowledged the alert."]);
   expect(ack()).toBeUndefined();
   await press(urlFor("ben"), { CallSid: "CA3" });
   expect(ack()).toMatchObject({ who: "ben" });
   await app.handle(new Request(page.replace(/[^/]*$/, tokenOf(urlFor("ben"))), giving));
-  expect(await press(url)).toEqual([200, "This call has taken the alert before."]);
+  expect(await press(url)).toEqual([200, "This call has already acknowledged the alert."]);
   expect(ack()).toBeUndefined();
   // Another call may.
   expect(await press(url, { CallSid: "CA2" })).toEqual([200, YOURS]);
@@ -101,14 +101,14 @@ test("what somebody else has stays theirs", async () => {
   const { urlFor, press, ack } = await called();
   await press(urlFor("anna"));
   const late = await press(urlFor("ben"), { CallSid: "CA2" });
-  expect(late).toEqual([200, "anna has this alert already."]);
+  expect(late).toEqual([200, "anna has already acknowledged this alert."]);
   expect(ack()).toMatchObject({ who: "anna" });
 });
 
 test("only what Twilio signed for the public address counts", async () => {
   const { urlFor, press, ack } = await called();
   const url = urlFor("anna");
-  const refused = [403, "The signature does not fit.\n"] as const;
+  const refused = [403, "Invalid signature.\n"] as const;
   expect(await press(url, {}, "")).toEqual(refused);
   expect(await press(url, {}, signatureOf(url, TOKEN))).toEqual(refused);
   const form = new URLSearchParams({ CallSid: "CA1", Digits: "5", To: "+491701" });
@@ -132,7 +132,7 @@ test("a call without a key, or for what is over, takes nothing", async () => {
   const url = urlFor("anna");
   expect(await press(url, { Digits: "" })).toEqual([200, "No key was pressed."]);
   await raise(0);
-  expect(await press(url)).toEqual([200, "This alert is over. Nothing is left to do."]);
+  expect(await press(url)).toEqual([200, "This alert has been resolved. No action is needed."]);
   expect(ack()).toBeUndefined();
 });
 

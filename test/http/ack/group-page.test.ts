@@ -49,13 +49,13 @@ test("one press takes all that a message told of, and no other alert", async () 
   expect(url).toStartWith(`${PUBLIC_URL}/ack/`);
   expect(digest?.message).toEndWith(`\n${url}`);
   const page = await visit(url);
-  expect(page).toContain("3 open alerts");
-  expect(page).toContain("I have these 3");
+  expect(page).toContain("3 firing alerts");
+  expect(page).toContain("Acknowledge all 3");
   expect(page).not.toContain("web1");
   expect(who("db1")).toBeUndefined();
 
   const taken = await visit(url, { do: "take" });
-  expect(taken).toContain("You have them all.");
+  expect(taken).toContain("You acknowledged all of them.");
   expect(["db1", "db2", "db3", "web1"].map(who)).toEqual([
     "somebody",
     "somebody",
@@ -74,9 +74,9 @@ test("what others have stays theirs, and each alert has a page of its own", asyn
   const other = "fedcba9876543210";
   await visit(`${PUBLIC_URL}/ack/${single}`, { do: "take", seen: "", name: "Ben" }, other);
   expect(who("db1")).toBe("Ben");
-  expect(await visit(url)).toContain("I have these 2");
+  expect(await visit(url)).toContain("Acknowledge all 2");
   await visit(url, { do: "take", name: "Anna" });
   expect(["db1", "db2", "db3"].map(who)).toEqual(["Ben", "Anna", "Anna"]);
   for (const id of ["db1", "db2", "db3"]) await raise(id, "7", 0);
-  expect(await visit(url)).toContain("Nothing is left to do.");
+  expect(await visit(url)).toContain("No action is needed.");
 });

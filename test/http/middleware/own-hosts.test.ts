@@ -61,9 +61,9 @@ test("the pages themselves are refused as well, health checks and points are not
 
 test("answer and log name the line that lets the host in", async () => {
   const first = await ask("kapacitor.example");
-  const line = 'write into [http]: allowed-hosts = ["kapacitor.example"]';
+  const line = 'add to [http]: allowed-hosts = ["kapacitor.example"]';
   expect(JSON.parse(first.text).error).toBe(
-    `browsers' requests for the host kapacitor.example are refused: if it is a name of this server, ${line}`,
+    `browser requests for the host kapacitor.example are not allowed: if this is a name of this server, ${line}`,
   );
   expect(first.logged.map(({ message }) => message).join()).toContain(line);
   const next = await ask("b.example", { settings: { allowedHosts: ["a.example"] } });

@@ -26,7 +26,7 @@ describe("long answers", () => {
     const waiting = new ResponseStreamer(new VirtualClock(), 100);
     const first = waiting.send(body(80, 1));
     expect(() => waiting.send(body(21, 2))).toThrow(
-      "more than 100 bytes of answers wait for clients that read slowly, try again",
+      "more than 100 bytes of responses are buffered for slow clients, try again later",
     );
     await first.cancel();
     expect(waiting.send(body(21, 2))).toBeInstanceOf(ReadableStream);
@@ -39,7 +39,7 @@ describe("long answers", () => {
     clock.advance(READER_STALLED_MS);
     const next = waiting.send(body(80, 2));
     expect(waiting.bytes).toBe(80);
-    expect(await stalled.read().catch(String)).toBe("Error: the client does not read");
+    expect(await stalled.read().catch(String)).toBe("Error: the client stopped reading");
     expect((await new Response(next).arrayBuffer()).byteLength).toBe(80);
   });
 
@@ -85,7 +85,7 @@ describe("long answers", () => {
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
     const refused = await ask();
     expect([refused.status, refused.headers.get("retry-after")]).toEqual([503, "1"]);
-    expect(await refused.text()).toContain("wait for clients that read slowly");
+    expect(await refused.text()).toContain("are buffered for slow clients");
     for (const { body } of answers) await body?.cancel();
     expect((await ask()).status).toBe(200);
   });

@@ -119,31 +119,35 @@ test("short alerts are spared by waiting, and the change fits into the script", 
     change: { words: "for 5 min", leaves: 1, of: 4 },
   });
   expect(edited(SCRIPT, rule.change.edit)).toContain("|alert()\n        .for(5m)\n");
-  expect(body.text).toEndWith("disk_full woke people 4 times in 30 days: for 5 min leaves 1 of 4");
+  expect(body.text).toEndWith(
+    "disk_full woke people 4 times in 30 days: for 5 min would leave 1 of 4",
+  );
 });
 
 test("where data is missing to count with, there is no proposal, and the reason", async () => {
   const ask = await world([40, 50, 45]);
   expect((await ask()).body.rules[0]).toMatchObject({
     change: null,
-    why: "its alerts last too long for waiting to help",
+    why: "its alerts last too long for a delay to help",
   });
   // The rule has hours already.
   const script = SCRIPT.replace(".topic", '.startWhen(lambda: hour("time") != 5).topic');
   const { body } = await (await world([40, 50, 45], script))("tried=true");
   expect(body.rules[0].change).toBeNull();
-  expect(body.rules[0].why).toStartWith("past data cannot be asked for: ");
+  expect(body.rules[0].why).toStartWith("cannot query past data: ");
 });
 
 test("long alerts that were over without anybody may wait for the morning", async () => {
   const { body } = await (await world([40, 50, 45]))("tried=true");
   const [rule] = body.rules;
   expect(rule.change).toMatchObject({ words: "only from 08:00 to 18:00", leaves: 0, of: 3 });
-  expect(rule.why).toMatch(/^3 of 3 needed nobody at night; times of Etc\/GMT\S+$/);
+  expect(rule.why).toMatch(/^3 of 3 needed no action at night; times are in Etc\/GMT\S+$/);
   expect(edited(SCRIPT, rule.change.edit)).toContain(
     '|alert()\n        .startWhen(lambda: hour("time", \'Etc/GMT',
   );
-  expect(body.text).toContain("only from 08:00 to 18:00 leaves none of 3 (3 of 3 needed nobody");
+  expect(body.text).toContain(
+    "only from 08:00 to 18:00 would leave none of 3 (3 of 3 needed no action",
+  );
 });
 
 test("a quiet night, a rota that there is not, and times that are none", async () => {

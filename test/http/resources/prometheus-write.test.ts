@@ -52,7 +52,7 @@ test("a series that cannot be is named, and all others are taken", async () => {
   const { status, text, written, taken } = await sent("", message, "application/x-protobuf");
   expect([status, written, taken.length]).toEqual([400, "2 0 0", 2]);
   expect(text).toBe(
-    "1 points were refused, the others were accepted:\na series has no label __name__\n",
+    "1 points were rejected, the others were accepted:\na series has no label __name__\n",
   );
 });
 
@@ -60,7 +60,9 @@ test("what 2.0 sends beside samples is refused, and the samples are taken", asyn
   const message = request2(LABELS, SAMPLES, { histograms: 2, exemplars: 1 });
   const { status, text, written, taken } = await sent("", message, V2);
   expect([status, written, taken.length]).toEqual([400, "1 0 0", 1]);
-  expect(text).toBe("2 native histograms and 1 exemplars are not taken here; all samples were\n");
+  expect(text).toBe(
+    "2 native histograms and 1 exemplars are not supported; all samples were written\n",
+  );
 });
 
 test("a full backlog is a reason to try again", async () => {

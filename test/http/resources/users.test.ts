@@ -35,7 +35,7 @@ test("the log names who was made while there was no administrator", async () => 
   await ask(app, "", "POST", USERS, { name: "chief", password: "p", type: "admin" });
   await ask(app, "chief:p", "POST", USERS, { name: "bob", password: "p" });
   expect(fakes.logged.map(({ message }) => message)).toEqual([
-    "chief was made the first administrator without a password being asked for",
+    "chief was created as the first administrator by an unauthenticated request",
   ]);
 });
 

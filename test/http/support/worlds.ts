@@ -83,7 +83,11 @@ async function broken(): Promise<HttpServices> {
     silences: {
       list: () => [],
       get: () => undefined,
-      create: async () => ({ kind: "refused", reason: "full", error: "there are too many" }),
+      create: async () => ({
+        kind: "refused",
+        reason: "full",
+        error: "there are too many",
+      }),
       expire: async () => ({ kind: "refused", reason: "unknown", error: "unknown silence" }),
     },
   };
