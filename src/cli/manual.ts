@@ -2,6 +2,7 @@
  * `help TOPIC`: shows a section of the manual, rendered on a terminal and as Markdown otherwise.
  */
 
+import { CANNOT_CALL_FUNCTION } from "#lib/api-error-texts.ts";
 import type { CliEnvironment } from "./environment.ts";
 
 const COLUMNS_MAX = 100;
@@ -55,7 +56,7 @@ const GO_TYPE = /\*pipeline\.(\w+?)(?:Node|Handler)\b/;
 
 /** The `help` command for the node or handler that one of upstream's error texts names. */
 export async function manualCommandFor(message: string): Promise<string | undefined> {
-  const topic = message.includes("Cannot call function")
+  const topic = message.includes(CANNOT_CALL_FUNCTION)
     ? "functions"
     : GO_TYPE.exec(message)?.[1]?.toLowerCase();
   if (topic === undefined) return undefined;

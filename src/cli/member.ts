@@ -1,5 +1,6 @@
 /** `member`: lists and changes the cluster membership. Shared by `kapacitorctl` and `kapacitor`. */
 
+import { JOIN_TOKEN_REQUIRED } from "#lib/api-error-texts.ts";
 import { splitAtPort } from "#lib/host-port.ts";
 import {
   ApiClient,
@@ -61,12 +62,9 @@ async function addMember(flags: Flags, context: CommandContext): Promise<void> {
   await printAdded(address, context);
 }
 
-/** Part of the joining member's RPC response. Released members send this text without a code. */
-const TOKEN_REJECTED = "joins only with a token";
-
 /** The joining member does not reveal why it rejected a token, so list the possible causes. */
 function explainRejectedToken(error: unknown): unknown {
-  if (!(error instanceof ApiError) || !error.message.includes(TOKEN_REJECTED)) return error;
+  if (!(error instanceof ApiError) || !error.message.includes(JOIN_TOKEN_REQUIRED)) return error;
   const message =
     "failed to add member: the token was rejected because it belongs to another member, has " +
     "expired or was already used. Create a new one: kapacitorctl member token -url " +

@@ -19,6 +19,8 @@ export interface TestSend {
   readonly event: Partial<AlertEvent>;
 }
 
+const DISABLED = failed(NOT_ENABLED.error);
+
 /** A test that opens the handler and sends one event. A thrown error is the test's failure. */
 export function sendsEvent(toSend: (given: SectionReader) => TestSend): HandlerTest["run"] {
   return async (given, services, { kind, signal }) => {
@@ -29,6 +31,7 @@ export function sendsEvent(toSend: (given: SectionReader) => TestSend): HandlerT
     try {
       const sent = { event: { ...plainEvent(services), ...event }, previousLevel: OK };
       const outcome = await handler.send(sent, signal);
+      if (outcome === NOT_ENABLED) return DISABLED;
       return outcome.kind === "sent" ? { success: true, message: "" } : failed(outcome.error);
     } finally {
       await handler.close?.();
@@ -43,8 +46,7 @@ export function withDisabledMessage(
 ): HandlerTest["run"] {
   return async (given, services, parts) => {
     const result = await run(given, services, parts);
-    const isDisabled = !result.success && result.message === NOT_ENABLED.error;
-    return isDisabled ? failed(words(new SectionReader(given))) : result;
+    return result === DISABLED ? failed(words(new SectionReader(given))) : result;
   };
 }
 

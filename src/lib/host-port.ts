@@ -37,6 +37,22 @@ export function parseHostPort(text: string): HostPort | undefined {
   return port > PORT_MAX ? undefined : { host: parts.host, port, isBracketed: parts.isBracketed };
 }
 
+/** Splits `host`, `host:port`, `[IPv6]` or `[IPv6]:port`. The port's range is not validated. */
+export function splitOptionalPort(
+  text: string,
+):
+  | { readonly host: string; readonly port: string | undefined; readonly isBracketed: boolean }
+  | undefined {
+  const hasPort = /:\d+$/.test(text);
+  const parts = splitAtPort(hasPort ? text : `${text}:`);
+  if (parts === undefined || !parts.isWellFormed || parts.host === "") return undefined;
+  return {
+    host: parts.host,
+    port: hasPort ? parts.port : undefined,
+    isBracketed: parts.isBracketed,
+  };
+}
+
 export function withoutBrackets(host: string): string {
   return host.replace(/^\[(.*)\]$/, "$1");
 }

@@ -5,6 +5,7 @@
  * Nothing is changed here. Order and texts are the original's.
  */
 
+import { MISSING_DBRP } from "#lib/api-error-texts.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { ScriptResult, Var } from "#tick/environment.ts";
@@ -43,7 +44,7 @@ function evaluated<T>(run: () => T): T {
 
 /** A new task's dbrps: those of the script or those of the request, never both, never none. */
 export function dbrpsOfNew(script: ScriptResult, given: readonly Dbrp[]): readonly Dbrp[] {
-  if (script.dbrps.length === 0 && given.length === 0) throw invalid("must specify dbrp");
+  if (script.dbrps.length === 0 && given.length === 0) throw invalid(MISSING_DBRP);
   if (script.dbrps.length > 0 && given.length > 0) {
     throw invalid("cannot specify dbrp in both implicitly and explicitly");
   }
@@ -64,6 +65,6 @@ export function dbrpsOfChanged(
     return given;
   }
   if (script.dbrps.length > 0) return script.dbrps;
-  if (hadImplicit) throw invalid("must specify dbrp");
+  if (hadImplicit) throw invalid(MISSING_DBRP);
   return stored;
 }

@@ -6,7 +6,7 @@
 import { errorMessage } from "#lib/errors.ts";
 import { assignmentProblem, methodProblem } from "./arguments.ts";
 import { callHint, commaHint, valueHint } from "./call-hints.ts";
-import { TickError } from "./diagnostic.ts";
+import { positionPrefix, TickError } from "./diagnostic.ts";
 import type {
   NodeDefinition,
   NodeType,
@@ -223,7 +223,7 @@ export class ChainEvaluator {
 
   /** Fails with the position included in the message. */
   #failAt(message: string, position: Position, hint?: string): never {
-    return this.#fail(`line ${position.line} char ${position.char}: ${message}`, position, hint);
+    return this.#fail(positionPrefix(position) + message, position, hint);
   }
 
   #fail(message: string, position: Position, hint?: string): never {

@@ -24,6 +24,11 @@ export class HintedError extends Error {
   }
 }
 
+/** The start of a message that names its own position. */
+export function positionPrefix({ line, char }: Pick<Position, "line" | "char">): string {
+  return `line ${line} char ${char}: `;
+}
+
 export class TickError extends Error {
   override name = "TickError";
   /** 1-based line, or `undefined` when the error belongs to the whole script. */
@@ -53,9 +58,9 @@ export class TickError extends Error {
    * separately.
    */
   get withoutPosition(): string {
-    const place = `line ${this.line} char ${this.char}: `;
-    const isRepeated = this.line !== undefined && this.message.startsWith(place);
-    return isRepeated ? this.message.slice(place.length) : this.message;
+    const { line, char, message } = this;
+    const prefix = line === undefined || char === undefined ? "" : positionPrefix({ line, char });
+    return message.startsWith(prefix) ? message.slice(prefix.length) : message;
   }
 
   /**
@@ -105,4 +110,11 @@ function unitColumn(line: string, char: number): number {
     i += code > 0xffff ? 2 : 1;
   }
   return i;
+}
+
+/** The script cannot be parsed. */
+export class TickSyntaxError extends TickError {
+  constructor(text: string, details: TickErrorDetails) {
+    super(`parser: ${text}`, details);
+  }
 }

@@ -13,7 +13,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import { methodProblem } from "./arguments.ts";
 import { ChainEvaluator } from "./chain.ts";
 import { shareCalls } from "./common-calls.ts";
-import { HintedError, TickError } from "./diagnostic.ts";
+import { HintedError, positionPrefix, TickError } from "./diagnostic.ts";
 import type {
   Position,
   ScriptResult,
@@ -396,9 +396,8 @@ class Evaluator {
     const problem = methodProblem({ params: ["duration"], rest: "duration" }, args);
     const [interval, offset] = args;
     if (problem !== undefined || interval?.kind !== "duration" || args.length > 2) {
-      const { line, char } = call.position;
       const what = problem ?? "time expects 1 or 2 arguments";
-      const text = `line ${line} char ${char}: error calling func "time": ${what}`;
+      const text = `${positionPrefix(call.position)}error calling func "time": ${what}`;
       return this.#fail(text, call.position);
     }
     const shift = offset?.kind === "duration" ? offset.value : 0;
@@ -417,9 +416,8 @@ class Evaluator {
     else if (value.kind === "int" || value.kind === "duration") {
       return { kind: value.kind, value: neg(value.value) };
     }
-    const { line, char } = node.position;
     const text = `invalid arugument to '${node.operator}' ${displayValue(value)}`;
-    return this.#fail(`line ${line} char ${char}: ${text}`, node.position);
+    return this.#fail(positionPrefix(node.position) + text, node.position);
   }
 
   /**

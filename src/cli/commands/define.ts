@@ -4,6 +4,7 @@
  * A running task is stopped and started again so that the change takes effect, unless `-no-reload` is given.
  */
 
+import { MISSING_DBRP } from "#lib/api-error-texts.ts";
 import type { DefinitionFile } from "#lib/formats/definition-file.ts";
 import {
   type ApiClient,
@@ -110,7 +111,7 @@ function missingFlagHint(args: readonly string[]): string {
 
 /** Adds the CLI flag to upstream's error, whose text is part of the API. */
 function addDbrpHint(error: unknown): never {
-  if (!(error instanceof ApiError) || !error.message.endsWith("must specify dbrp")) throw error;
+  if (!(error instanceof ApiError) || !error.message.endsWith(MISSING_DBRP)) throw error;
   const hint = `with -dbrp DB.RP, or dbrp "DB"."RP" in the script`;
   throw new ApiError(error.status, `${error.message}: ${hint}`, { cause: error });
 }

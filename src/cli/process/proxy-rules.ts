@@ -4,6 +4,7 @@
  */
 
 import { BlockList, isIP } from "node:net";
+import { splitOptionalPort, withoutBrackets } from "#lib/host-port.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -21,7 +22,7 @@ export function proxiesOf(environment: Environment): ProxyChoice | undefined {
   if ([...proxies.values()].every((proxy) => proxy === undefined)) return undefined;
   const exceptions = exceptionsOf(value("NO_PROXY"));
   return (url) => {
-    const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
+    const host = withoutBrackets(url.hostname);
     if (isLoopback(host)) return undefined;
     const port = url.port || (url.protocol === "https:" ? "443" : "80");
     return exceptions.some((excepts) => excepts(host, port))
@@ -57,9 +58,7 @@ function exceptionOf(entry: string): Exception {
   if (entry === "*") return () => true;
   const [, network = "", bits = ""] = /^(.*)\/(\d{1,3})$/.exec(entry) ?? [];
   if (isIP(network) !== 0) return inNetwork(network, Number(bits));
-  const parts = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(entry);
-  const name = parts?.[1] ?? parts?.[2] ?? entry;
-  const port = parts?.[3];
+  const { host: name, port } = splitOptionalPort(entry) ?? { host: entry, port: undefined };
   const isPort = (found: string): boolean => port === undefined || port === found;
   if (isIP(name) !== 0) {
     const only = inNetwork(name, isIP(name) === 4 ? 32 : 128);

@@ -4,6 +4,7 @@
  */
 
 import { isIP } from "node:net";
+import { splitOptionalPort } from "#lib/host-port.ts";
 import { permanentError } from "../send-error.ts";
 
 const PORT_DEFAULT = 9092;
@@ -17,13 +18,13 @@ const COLON = "/";
  */
 export function escapeBroker(broker: string): string {
   const text = isIP(broker) === 6 ? `[${broker}]` : broker;
-  const { host = "", port } =
-    /^(?<host>\[[^\]]+\]|[^:[\]]+)(:(?<port>\d+))?$/.exec(text)?.groups ?? {};
-  const number = Number(port ?? PORT_DEFAULT);
-  if (host === "" || number > 65_535) {
+  const parts = splitOptionalPort(text);
+  const port = Number(parts?.port ?? PORT_DEFAULT);
+  if (parts === undefined || port > 65_535) {
     throw permanentError(`brokers: ${JSON.stringify(broker)} is not host:port`);
   }
-  return `${host.replaceAll(":", COLON)}:${number}`;
+  const host = parts.isBracketed ? `[${parts.host.replaceAll(":", COLON)}]` : parts.host;
+  return `${host}:${port}`;
 }
 
 /** Restores the real host from an escaped one. */

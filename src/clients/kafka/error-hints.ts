@@ -20,10 +20,19 @@ export function rootCause(error: unknown): unknown {
   return at;
 }
 
-/** Each entry has a pattern, a hint, and optionally a clearer message. The first match wins. */
-const HINTS: readonly (readonly [said: RegExp, advice: string, plain?: string])[] = [
-  [/unknown authority|self-signed/, "set ssl-ca to the file of the authority that signed it"],
-  [/another name/, "write the broker's name in brokers as the certificate has it"],
+/**
+ * Each entry has a pattern for the code or message of a TLS or kafkajs error, a hint, and optionally
+ * a clearer message. The first match wins.
+ */
+const HINTS: readonly (readonly [pattern: RegExp, hint: string, plain?: string])[] = [
+  [
+    /^UNABLE_TO_(VERIFY_LEAF_SIGNATURE|GET_ISSUER_CERT_LOCALLY)$|self.signed/i,
+    "set ssl-ca to the file of the authority that signed it",
+  ],
+  [
+    /^ERR_TLS_CERT_ALTNAME_INVALID$/,
+    "write the broker's name in brokers as the certificate has it",
+  ],
   [/CERTIFICATE_REQUIRED/, "set ssl-cert and ssl-key", "TLS: the broker wants a certificate of us"],
   [/_ALERT_/, "check ssl-cert and ssl-key", "TLS: the broker does not take our certificate"],
   [/before secure TLS/, "check the port, or leave out use-ssl", "the broker speaks no TLS there"],
@@ -54,7 +63,8 @@ export function kafkaErrorText(error: unknown): string {
     errorMessage(root),
   ];
   const text = type === "" ? networkErrorText(root) : `${type}: ${networkErrorText(root)}`;
-  const known = HINTS.find(([said]) => said.test(text) || said.test(message));
+  const clues = [type, textOf(root, "originalCode"), textOf(root, "code"), message];
+  const known = HINTS.find(([pattern]) => clues.some((clue) => pattern.test(clue)));
   if (known === undefined) return text;
   const [, hint, plain = text] = known;
   return `${broker === "" ? "" : `${broker}: `}${plain}; ${hint}`;

@@ -6,6 +6,7 @@
  */
 
 import { basename, dirname, extname, isAbsolute, join, relative } from "node:path";
+import { splitAtPort } from "#lib/host-port.ts";
 import type { Draft } from "../decode.ts";
 import { INSTANCES_MAX } from "../limits.ts";
 import type { ConfigDraft } from "../read-file.ts";
@@ -68,9 +69,8 @@ export function applyInstance(draft: ConfigDraft, instance: number): void {
 
 function instanceAddress(address: unknown, instance: number): unknown {
   if (typeof address !== "string" || addressProblem(address) !== undefined) return address;
-  const colon = address.lastIndexOf(":");
-  const port = instancePort(Number(address.slice(colon + 1)), instance);
-  return `${address.slice(0, colon + 1)}${port}`;
+  const port = splitAtPort(address)?.port ?? "";
+  return `${address.slice(0, address.length - port.length)}${instancePort(Number(port), instance)}`;
 }
 
 /** Zero still means any free port. */

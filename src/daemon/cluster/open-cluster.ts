@@ -39,6 +39,7 @@ import { rotaFindings } from "#health/doctor/rota-findings.ts";
 import type { ClusterTroubles } from "#health/health-reporter.ts";
 import type { MemberWatch } from "#health/member-watch.ts";
 import type { Statistic } from "#http/services.ts";
+import { JOIN_TOKEN_REQUIRED } from "#lib/api-error-texts.ts";
 import { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
@@ -251,7 +252,8 @@ function loadMembership(
 }
 
 const TOKEN_NEEDED =
-  "its API asks for credentials, and so it joins only with a token: run `kapacitorctl member token` against it and give " +
+  `its API asks for credentials, and so it ${JOIN_TOKEN_REQUIRED}: ` +
+  "run `kapacitorctl member token` against it and give " +
   "the token to `member add … -token`; or set [cluster] encryption-keys on all members";
 
 /** Callers that have a key or a certificate of the cluster need no token. */

@@ -7,7 +7,7 @@
  * point when grouped by time.
  */
 
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 import { type DurationNs, fromBigInt, neg } from "#lib/int64.ts";
 import { addDuration, type Time, timeToNanos } from "#lib/time.ts";
 import { type Dbrp, formatDbrp } from "#model/dbrp.ts";
@@ -104,9 +104,8 @@ function openQuery(options: Options, queries: BatchSource): OpenQuery {
   try {
     return queries.query(options);
   } catch (error) {
-    const message = errorMessage(error);
-    if (!/found =,/.test(message) || !options.text.includes("==")) throw error;
-    throw new Error(`${message}; InfluxQL compares with =`, { cause: error });
+    if (errorCode(error) !== "unexpected-equals" || !options.text.includes("==")) throw error;
+    throw new Error(`${errorMessage(error)}; InfluxQL compares with =`, { cause: error });
   }
 }
 

@@ -6,6 +6,11 @@
 import type { RefusedPoints, SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
 import { errorMessage } from "#lib/errors.ts";
+import {
+  BAD_TIMESTAMP,
+  INVALID_BOOLEAN,
+  MISSING_TAG_KEY,
+} from "#model/line-protocol/error-texts.ts";
 import { pointText } from "#model/point-text.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { ApiError, overloaded } from "../errors.ts";
@@ -119,10 +124,13 @@ function rejectionOf(outcome: Exclude<WriteOutcome, { readonly kind: "written" }
  */
 const HINTS: readonly (readonly [mistake: RegExp, advice: string])[] = [
   [/parse '[{[]/, "this is JSON, but points must be in line protocol: cpu,host=web1 usage=95.3"],
-  [/: invalid boolean$/, 'put string values in double quotes: state="up"'],
-  [/: bad timestamp$/, "a timestamp is an integer in nanoseconds, or in seconds with &precision=s"],
+  [new RegExp(`: ${INVALID_BOOLEAN}$`), 'put string values in double quotes: state="up"'],
   [
-    /^unable to parse '[^' ]*, .*: missing tag key$/,
+    new RegExp(`: ${BAD_TIMESTAMP}$`),
+    "a timestamp is an integer in nanoseconds, or in seconds with &precision=s",
+  ],
+  [
+    new RegExp(`^unable to parse '[^' ]*, .*: ${MISSING_TAG_KEY}$`),
     "remove the space after the comma: cpu,host=web1 usage=95.3",
   ],
 ];

@@ -17,6 +17,7 @@ import { KEY_BYTES_MAX, LINE_FIELDS_MAX } from "../limits.ts";
 import type { ParsedKey } from "../series-table.ts";
 import type { FieldType, FieldValue } from "../shape.ts";
 import { utf8 } from "./bytes.ts";
+import { BAD_TIMESTAMP, INVALID_BOOLEAN, MISSING_TAG_KEY } from "./error-texts.ts";
 import { type LinePrecision, PRECISION_NS } from "./format.ts";
 
 const TAB = 9;
@@ -144,7 +145,7 @@ function measurementEnd(line: Uint8Array): number {
 function tagKeyEnd(line: Uint8Array, from: number): number {
   const first = line[from];
   if (first === undefined || first === SPACE || first === COMMA || first === EQUALS) {
-    throw new BadLine("missing tag key");
+    throw new BadLine(MISSING_TAG_KEY);
   }
   for (let i = from + 1; i < line.length; i++) {
     if (line[i - 1] === BACKSLASH) continue;
@@ -240,7 +241,7 @@ function checkValue(line: Uint8Array, at: number): number {
   if (isDigit(first) || first === MINUS || first === DOT || first === 110 || first === 78) {
     checkNumber(text);
   } else if (parseBoolean(text) === undefined) {
-    throw new BadLine("invalid boolean");
+    throw new BadLine(INVALID_BOOLEAN);
   }
   return end;
 }
@@ -407,7 +408,7 @@ function parseStamp(line: Uint8Array, from: number, precision: LinePrecision): T
   let i = start;
   for (; i < line.length && line[i] !== SPACE; i++) {
     const byte = line[i] as number;
-    if (!isDigit(byte) && !(i === start && byte === MINUS)) throw new BadLine("bad timestamp");
+    if (!isDigit(byte) && !(i === start && byte === MINUS)) throw new BadLine(BAD_TIMESTAMP);
   }
   if (i === start) return undefined;
   const text = decode(line, start, i);

@@ -8,6 +8,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { measurementsOf } from "#engine/runtime/task.ts";
+import { NO_SUCH_RECORDING } from "#lib/api-error-texts.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -203,7 +204,7 @@ export class BacktestService {
     const id = body.recording ?? "";
     if (id !== "") {
       const recording = recordings.get(id);
-      if (recording === undefined) throw notFound(`there is no recording ${JSON.stringify(id)}`);
+      if (recording === undefined) throw notFound(`${NO_SUCH_RECORDING} ${JSON.stringify(id)}`);
       if (recording.status !== "finished") throw failed(`the recording is ${recording.status}`);
       if (recording.type !== script.type) {
         throw failed(

@@ -21,8 +21,10 @@ import { parseTime, type Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import { type LinePrecision, PRECISION_NS } from "#model/line-protocol/format.ts";
 import type { Point } from "#model/point.ts";
+import { TickSyntaxError } from "#tick/diagnostic.ts";
 import type { NodeDefinition, ScriptResult, TickValue } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
+import { missingReferenceIn } from "#tick/lambda/problems.ts";
 import { varsFromJson } from "#tick/vars.ts";
 import { handlerOf } from "../load/load-files.ts";
 import { readBatches } from "../recordings/recorded-batch.ts";
@@ -76,9 +78,6 @@ export async function updateCase(
   return { ...testCase, sections };
 }
 
-/** Matches errors of lambdas about a field or tag that a point does not have. */
-const MISSING = /(?:reference(?: value)?|missing value:) "([^"]+)"(?: is missing value)?/;
-
 const CAPTURE = "(capture)";
 /** Where points are written, and what the task listens to, unless the case says otherwise. */
 const HOME = { db: "db", rp: "rp" };
@@ -108,7 +107,7 @@ class CaseRun {
       script = evaluateScript(text, { environment: this.#surroundings.environment, vars });
     } catch (error) {
       this.#refused = errorMessage(error);
-      if (this.#refused.startsWith("parser: ")) throw new CaseError(this.#refused);
+      if (error instanceof TickSyntaxError) throw new CaseError(this.#refused);
       return;
     }
     const recording = await this.#recording(script);
@@ -144,7 +143,7 @@ class CaseRun {
     if (failure !== "") return this.#sections.has("error") ? undefined : `task: ${failure}`;
     if (this.#sections.has("errors")) return undefined;
     for (const { node, error } of this.#offline?.errors ?? []) {
-      const name = MISSING.exec(error)?.[1];
+      const name = missingReferenceIn(error);
       if (name === undefined || this.#isKnown(name)) continue;
       return `${node}: no point has a field or tag ${JSON.stringify(name)}: ${error}`;
     }

@@ -1,5 +1,6 @@
 /** Error messages for expressions, other than those for operators. */
 
+import { CANNOT_CALL_FUNCTION } from "#lib/api-error-texts.ts";
 import type { FunctionSpec } from "../functions/spec.ts";
 import type { Call } from "../syntax/ast.ts";
 import { formatExpression } from "../syntax/format.ts";
@@ -17,6 +18,14 @@ export function missingUnder(name: string): string {
   return `reference "${name}" is missing value`;
 }
 
+/**
+ * The field or tag that a `missingValue`, `missingUnder` or `missingOperand` message names. Nodes
+ * report errors as text, in upstream's wording.
+ */
+export function missingReferenceIn(message: string): string | undefined {
+  return /(?:reference(?: value)?|missing value:) "([^"]+)"/.exec(message)?.[1];
+}
+
 export function argumentProblem(index: number, problem: string): string {
   return `Failed to handle ${index + 1} argument: ${problem}`;
 }
@@ -29,7 +38,7 @@ export function callProblem(name: string, problem: string): string {
 export function badSignature(call: Call, spec: FunctionSpec, types: readonly LambdaType[]): string {
   const args = call.args.map((arg, i) => `${formatExpression(arg)}: ${types[i]}`).join(",");
   const available = spec.signatures.map(({ params }) => `(${params.join(",")})`).join(",");
-  const head = `Cannot call function "${call.name}" with args (${args})`;
+  const head = `${CANNOT_CALL_FUNCTION} "${call.name}" with args (${args})`;
   return `${head}, available signatures are [${available}].`;
 }
 
@@ -42,7 +51,7 @@ export function missingArguments(
   const quote = (names: readonly string[]): string => names.map((n) => `"${n}"`).join(", ");
   const what = missing.length === 1 ? "argument" : "arguments";
   const verb = missing.length === 1 ? "is" : "are";
-  const head = `Cannot call function "${name}" ${what} ${quote(missing)} ${verb} missing`;
+  const head = `${CANNOT_CALL_FUNCTION} "${name}" ${what} ${quote(missing)} ${verb} missing`;
   return `${head}, values in scope are [${quote(present)}]`;
 }
 

@@ -9,7 +9,7 @@
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { quoteGo } from "#lib/formats/go-quote.ts";
 import { fromBigInt, INT64_MAX, type Int64 } from "#lib/int64.ts";
-import { TickError } from "../diagnostic.ts";
+import { TickError, TickSyntaxError } from "../diagnostic.ts";
 import type { Position } from "../environment.ts";
 import { regexError } from "../lambda/regex.ts";
 import {
@@ -191,7 +191,7 @@ class Parser {
   }
 
   #error(text: string, position: Position, hint?: string): TickError {
-    return new TickError(`parser: ${text}`, { script: this.#script, position, hint });
+    return new TickSyntaxError(text, { script: this.#script, position, hint });
   }
 
   #statement(): Statement {
@@ -468,7 +468,7 @@ class Parser {
 /** Returns the script after checking its length and encoding. */
 function checkedText(script: string): string {
   if (script.length > SCRIPT_LENGTH_MAX) {
-    throw new TickError(`parser: script is longer than ${SCRIPT_LENGTH_MAX} characters`, {
+    throw new TickSyntaxError(`script is longer than ${SCRIPT_LENGTH_MAX} characters`, {
       script: "",
     });
   }
@@ -476,7 +476,7 @@ function checkedText(script: string): string {
   const at = script.search(/\p{Cs}/u);
   const lines = script.slice(0, at).split("\n");
   const char = new TextEncoder().encode(lines.at(-1)).length + 1;
-  throw new TickError(`parser: invalid UTF-8 line ${lines.length} char ${char}`, {
+  throw new TickSyntaxError(`invalid UTF-8 line ${lines.length} char ${char}`, {
     script,
     position: { line: lines.length, char },
   });

@@ -68,14 +68,14 @@ function dbrpHint({ before, after }: ErrorSite): string | undefined {
 function quotesHint({ token, expected, before, after }: ErrorSite): string | undefined {
   // An unclosed string runs to a quote on a later line, or to the end of the script.
   const open =
-    token.text === "unterminated string"
+    token.kind === "error" && after.startsWith("'")
       ? /^'([^\s'),]*)/.exec(after)
       : /'([^\s'),]*)[^'\n]*\n[^']*'$/.exec(before);
   if (open !== null) return `the closing ' is missing: '${open[1]}'`;
   if (token.kind === "reference" && expected.includes("string") && !expected.includes("(")) {
     return `use single quotes for a string: '${token.text}'`;
   }
-  if (token.kind === "error" && /last char: '[“”„‘’‚«»]'$/u.test(token.text)) {
+  if (token.kind === "error" && /^[“”„‘’‚«»]/u.test(after)) {
     return `these quotes come from a web page or a letter: write 'text' or "field"`;
   }
   return undefined;
@@ -88,7 +88,7 @@ function characterHint({ token, expected, before, after }: ErrorSite): string | 
     return expected.some((one) => one === ")" || one === "EOF") ? "use == to compare" : undefined;
   }
   if (token.kind !== "error") return undefined;
-  if (/last char: '[&|]'$/.test(token.text)) return "the logical operators are AND and OR";
+  if (/^[&|]/.test(after)) return "the logical operators are AND and OR";
   if (/^(#|\/\*)/.test(after)) return "comments begin with //";
   if (after.startsWith(";")) return "leave out the semicolon";
   if (/<\s*$/.test(before) && after.startsWith(">")) return "write !=";

@@ -29,6 +29,12 @@ export interface Token {
 /** An InfluxQL syntax error, with the same message as InfluxDB's. */
 export class InfluxqlError extends Error {
   override name = "InfluxqlError";
+  readonly code: "unexpected-equals" | undefined;
+
+  constructor(message: string, code?: "unexpected-equals") {
+    super(message);
+    this.code = code;
+  }
 }
 
 const SPACE = /(?:\s|--[^\n]*|\/\*[\s\S]*?\*\/)*/y;

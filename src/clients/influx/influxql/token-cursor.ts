@@ -91,7 +91,8 @@ export class TokenCursor {
 
   unexpected(token: Token, expected: string): InfluxqlError {
     const position = this.#lexer.formatPosition(token);
-    return new InfluxqlError(`found ${token.text}, expected ${expected}${position}`);
+    const code = token.text === "=" ? "unexpected-equals" : undefined;
+    return new InfluxqlError(`found ${token.text}, expected ${expected}${position}`, code);
   }
 
   #take(kind: Token["kind"], text: string): boolean {

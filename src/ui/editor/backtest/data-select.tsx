@@ -1,6 +1,7 @@
 /** Selects the backtest data: a recording, or a recent time range from the database. */
 
 import { useEffect, useState } from "preact/hooks";
+import { NO_SUCH_RECORDING } from "#lib/api-error-texts.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { get } from "../../api/api.ts";
@@ -111,7 +112,7 @@ export function BacktestError({ errorText, id }: { errorText: string; id: string
           <strong>Backtest failed:</strong> {escapeHidden(errorText)}
         </span>
       </p>
-      {/InfluxDB|there is no recording/.test(errorText) && (
+      {(errorText.includes("InfluxDB") || errorText.includes(NO_SUCH_RECORDING)) && (
         <>
           <p class="aside">
             Save the task, <a href="#recordings">record</a> its input for a while, and backtest

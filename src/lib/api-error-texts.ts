@@ -1,0 +1,9 @@
+/**
+ * Parts of API error messages that the CLI and the web UI recognize. Released servers send these
+ * texts without a code, so they must not change.
+ */
+
+export const MISSING_DBRP = "must specify dbrp";
+export const JOIN_TOKEN_REQUIRED = "joins only with a token";
+export const CANNOT_CALL_FUNCTION = "Cannot call function";
+export const NO_SUCH_RECORDING = "there is no recording";
