@@ -351,7 +351,7 @@ export function tidy(write: boolean): { findings: readonly string[]; remarks: re
 const TOP = new Set(
   (
     "package.json bunfig.toml README.md src test scripts docs dist ARCHITECTURE.md CHANGELOG.md LICENSE " +
-    "tsconfig.json package-lock.json biome.json"
+    "tsconfig.json tsconfig.check.json package-lock.json biome.json"
   ).split(" "),
 );
 

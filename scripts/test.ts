@@ -23,6 +23,7 @@ const { flags, rest } = scriptArguments({
   arguments: {
     "--times": "says at the end which files and tests took longest",
     "--full": "the full sizes of fuzz, simulation and crash tests instead of CI's share",
+    "--no-install": "does not install system packages; tests that need them are skipped",
     "[path…]": "only the tests whose path contains one of these",
   },
 });
@@ -80,13 +81,16 @@ const checks =
   rest.length > 0
     ? []
     : [
-        step("types", () => command("node_modules/.bin/tsc", "--noEmit")),
+        step("types", () => command("node_modules/.bin/tsc", "--project", "tsconfig.check.json")),
         step("format and lint", () =>
           command("node_modules/.bin/biome", "check", "--error-on-warnings"),
         ),
       ];
 if (rest.length === 0 || wantsProgram(rest)) {
-  const servers = installServers(flags.has("--full"));
+  const servers = installServers({
+    withHosts: flags.has("--full"),
+    mayInstall: !flags.has("--no-install"),
+  });
   for (const line of servers) console.log(line);
   const built = await step("build", async () => {
     const { path, bytes } = await build();

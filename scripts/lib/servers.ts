@@ -28,8 +28,16 @@ const HOSTS: Readonly<Record<string, string>> = {
   "systemd-nspawn": "systemd-container",
 };
 
+interface InstallOptions {
+  readonly withHosts?: boolean;
+  readonly mayInstall?: boolean;
+}
+
 /** Installs what is missing; returns one line per server that is not there and why. */
-export function installServers(withHosts = false): readonly string[] {
+export function installServers({
+  withHosts = false,
+  mayInstall = true,
+}: InstallOptions = {}): readonly string[] {
   const packages = withHosts ? { ...PACKAGES, ...HOSTS } : PACKAGES;
   const absentNow = Object.keys(packages).filter((program) => Bun.which(program) === null);
   // A machine has one mail server; to install another would take away the one that it uses.
@@ -37,11 +45,15 @@ export function installServers(withHosts = false): readonly string[] {
   const missing = absentNow.filter((program) => program !== "exim4" || !hasMail);
   if (missing.length === 0) return [];
   const names = missing.map((program) => packages[program] ?? program);
+  if (!mayInstall) {
+    return missing.filter(isNeeded).map((program) => `skip  ${program} is not installed`);
+  }
   if (process.getuid?.() !== 0 || Bun.which("apt-get") === null) {
     return missing
       .filter(isNeeded)
       .map((program) => `skip  ${program} is not installed, and only root may: apt-get install`);
   }
+  console.log(`installing system packages with apt-get: ${names.join(" ")}`);
   const quiet = { stdout: "ignore", stderr: "pipe", stdin: "ignore" } as const;
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
   Bun.spawnSync(["apt-get", "update", "-q"], { ...quiet, env });

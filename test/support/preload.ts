@@ -1,8 +1,6 @@
-/** Settings for every test file (`bunfig.toml`): a test may take as long as a busy machine needs; `until` finds hangs. */
+/** Sets the timeout of every test. `bunfig.toml` preloads this file. */
 
 import { setDefaultTimeout } from "bun:test";
-import { sized } from "./full.ts";
+import { TEST_TIMEOUT_MS } from "./time-limits.ts";
 
-const TEST_MS_MAX = sized(600_000, 3_600_000);
-
-setDefaultTimeout(TEST_MS_MAX);
+setDefaultTimeout(TEST_TIMEOUT_MS);

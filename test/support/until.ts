@@ -5,8 +5,9 @@
 
 import { daemonLogs } from "./daemon-log.ts";
 
-/** A daemon that starts beside ten others on a laptop's two cores takes seconds; only a hang takes this long. */
-export const HANG_MS = 90_000;
+import { HANG_MS } from "./time-limits.ts";
+
+export { HANG_MS };
 
 /** Looks follow each other at once for this time. Later ones are ever rarer, and leave the cores to the awaited programs. */
 const EAGER_MS = 20;
@@ -30,6 +31,14 @@ export async function found<T>(
 ): Promise<T> {
   const isThere = (seen: T | undefined | false): seen is T => seen !== undefined && seen !== false;
   return watch(what, look, isThere);
+}
+
+/**
+ * Gives unwanted events, such as duplicates, time to arrive before a test asserts that there were
+ * none. A slow machine can only make such a test miss a fault, never fail.
+ */
+export function quietPeriod(ms: number): Promise<void> {
+  return Bun.sleep(ms);
 }
 
 async function watch<Seen, Wanted extends Seen>(

@@ -33,10 +33,14 @@ test("a member is added and another one removed while alerts come", async () => 
       await Bun.sleep(20);
     }
   })();
-  await Bun.sleep(500);
+  const feedRounds = (count: number): Promise<void> => {
+    const target = second + count;
+    return until(`${count} more writes are done`, () => second >= target || second);
+  };
+  await feedRounds(20);
   const fourth = await cluster.startMember(3);
   cluster.join(fourth);
-  await Bun.sleep(1_500);
+  await feedRounds(50);
   const [first] = cluster.ranking();
   if (first === undefined) throw new Error("four members");
   // Points go to the other members from now on: a removed member sends its alerts by itself, so they would come twice.
@@ -45,7 +49,7 @@ test("a member is added and another one removed while alerts come", async () => 
   await until("no write to it is under way", () => second > round + 1);
   const { url } = cluster.members.find((member) => member !== first)?.process ?? fourth.process;
   mustRun("kapacitorctl", "member", "remove", first.id, "-url", url);
-  await Bun.sleep(1_500);
+  await feedRounds(50);
   feeding = false;
   await feed;
   const arrived = await cluster.arrivals(keys, 2_500);

@@ -5,6 +5,7 @@
  */
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
+import { until } from "#test/support/until.ts";
 import {
   BASE_SECONDS,
   expected,
@@ -270,13 +271,17 @@ describe("a cluster that loses members", () => {
         await Bun.sleep(20);
       }
     })();
+    const feedRounds = (count: number): Promise<void> => {
+      const target = second + count;
+      return until(`${count} more writes are done`, () => second >= target || second);
+    };
     for (const member of cluster.members) {
-      await Bun.sleep(300);
+      await feedRounds(10);
       up = cluster.members.filter((other) => other !== member);
       await member.process.kill("SIGTERM");
       await member.process.start();
       up = [...cluster.members];
-      await Bun.sleep(700);
+      await feedRounds(25);
     }
     feeding = false;
     await feed;

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { FakeTwilio } from "#test/handlers/fake-twilio.ts";
-import { found, until } from "#test/support/until.ts";
+import { found, quietPeriod, until } from "#test/support/until.ts";
 import { point, sharing, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { mustRun } from "../../../scripts/lab/lab.ts";
 
@@ -72,6 +72,6 @@ test('a person\'s call takes a key as "I have it", and the next person is not ca
   expect(await press()).toContain("This call has already acknowledged the alert.");
   run(1, "alert", "ack", "t", "db1", "-user", who);
   const told = twilio.sent.length;
-  await Bun.sleep(9_000);
+  await quietPeriod(9_000);
   expect(twilio.sent.slice(told)).toEqual([]);
 });

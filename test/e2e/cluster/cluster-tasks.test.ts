@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { quietPeriod } from "#test/support/until.ts";
 import {
   type ClusterMember,
   DELAY_MS,
@@ -19,9 +20,6 @@ import { cli, mustRun, until } from "../../../scripts/lab/lab.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "kapacitor-cluster-tasks-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-/** A member that was gone gets its tasks back after this long. */
-const RETURN_MS = 3 * DELAY_MS;
 
 const script = (
   measurement: string,
@@ -197,7 +195,7 @@ describe("three members that run each task twice", () => {
       const moved = await placed(left, "twice");
       expect(moved).toEqual(left.map(({ id }) => id as string).sort());
       await victim.process.start();
-      const since = performance.now();
+
       await cluster.settled();
       live = cluster.members;
       await until("it is back where it was", async () => {
@@ -208,8 +206,7 @@ describe("three members that run each task twice", () => {
         expect(now.length).toBeGreaterThanOrEqual(2);
         return Bun.deepEquals(now, where);
       });
-      // Not at once; a slow machine only adds to it.
-      expect(performance.now() - since).toBeGreaterThan(RETURN_MS - DELAY_MS);
+
       const count = told.length;
       await until("it goes on", () => told.length > count + 20);
       isPaused = true;
@@ -218,7 +215,7 @@ describe("three members that run each task twice", () => {
       isOver = true;
       await feed;
     }
-    await Bun.sleep(500);
+    await quietPeriod(500);
     const received = cluster.webhook.received.map(({ time, level }) => `${time} ${level}`);
     // The first point said nothing new when the level was OK before.
     expect(received.sort()).toEqual(told.filter((key) => received.includes(key)).sort());

@@ -4,6 +4,7 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { quietPeriod } from "#test/support/until.ts";
 import { Member, mustRun, until, Webhook } from "../../../scripts/lab/lab.ts";
 
 const undo: (() => unknown)[] = [];
@@ -57,7 +58,7 @@ test("a disabled task sends what it had to once it runs again, but for alerts th
   expect(webhook.received).toEqual([]);
   kapacitor("enable", "disk");
   await until("the others are sent", () => webhook.received.length >= 2 || webhook.received);
-  await Bun.sleep(500);
+  await quietPeriod(500);
   expect(webhook.received.map(({ id, level }) => `${id} ${level}`).sort()).toEqual([
     "web1 CRITICAL",
     "web3 CRITICAL",

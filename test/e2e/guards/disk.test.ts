@@ -4,6 +4,7 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { quietPeriod } from "#test/support/until.ts";
 import { mustRun, until } from "../../../scripts/lab/lab.ts";
 import { refusedLone, startLone } from "../lone-daemon.ts";
 
@@ -146,9 +147,9 @@ describe.skipIf(!canMount)("a disk", () => {
       await until("calls as before", () => calls.at(-1) === "/ok");
       lone.pause();
       // Calls that were under way may still arrive.
-      await Bun.sleep(1_000);
+      await quietPeriod(1_000);
       calls.length = 0;
-      await Bun.sleep(2_500);
+      await quietPeriod(2_500);
       expect(calls).toEqual([]);
     } finally {
       await lone.close();
