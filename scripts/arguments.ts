@@ -1,6 +1,4 @@
-/**
- * The few lines every script shares: `--help`, known flags, a refusal of everything else.
- */
+/** Argument parsing for scripts: `--help`, known flags, and an error for unknown flags. */
 
 export interface ScriptHelp {
   readonly name: string;

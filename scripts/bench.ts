@@ -1,6 +1,4 @@
-/**
- * Figures of the compiled binary. Nothing is asserted: benches measure, tests check behaviour.
- */
+/** Runs benchmarks of the compiled binary. Benchmarks only measure, and assert nothing. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,7 +32,7 @@ function versionRounds(): Figure {
   return { name: "kapacitor version", values, limit: "under 100 ms" };
 }
 
-/** Milliseconds from the start of the daemon to its first answer to /ping. */
+/** Time from the daemon's start to its first response to /ping, in ms. */
 async function pingRounds(): Promise<Figure> {
   const values: number[] = [];
   for (let i = 0; i < ROUNDS; i++) {
@@ -94,7 +92,7 @@ if (verb === "list") {
   listBenches();
   process.exit();
 }
-// Another build than the one in dist/ is measured as it is.
+// A binary given by `KAPACITOR_BINARY` is measured without rebuilding.
 if (process.env["KAPACITOR_BINARY"] === undefined) await build();
 if (verb === "run") process.exit((await benchRun(words)) === 0 ? 0 : 1);
 if (verb === "soak") process.exit((await benchSoak(words)) === 0 ? 0 : 1);

@@ -1,10 +1,12 @@
 /**
- * Builds the one binary: dist/kapacitor, with kapacitord and kapacitorctl as links to it.
+ * Builds dist/kapacitor, with kapacitord and kapacitorctl as links to it. The build is
+ * reproducible.
  *
- * The web pages are bundled first and go in as packed files. Bytecode and source maps are in, minification is out (it breaks
- * Elysia, which reads its handlers' source text). Code that only some roles or handlers use is in chunks of its own. The
- * functions that a start of the daemon runs stand together (`start.order`), so that less of the file is read. The program reads no
- * `.env` and no `bunfig.toml` of the working directory. The output is the same for the same sources.
+ * The web UI is bundled first and embedded as compressed files. The binary has bytecode and source
+ * maps. It is not minified, because Elysia reads the source text of its handlers. Code that only
+ * some roles or handlers use is in separate chunks. Functions that run at startup are adjacent
+ * (`start.order`), so that less of the file is read. The binary ignores `.env` and `bunfig.toml` in
+ * the working directory.
  */
 
 import { existsSync, rmSync, statSync, symlinkSync } from "node:fs";
@@ -13,7 +15,9 @@ import { scriptArguments } from "./arguments.ts";
 import { bundlePages, pagesPlugin } from "./lib/bundle-pages.ts";
 import { ORDER_PATH, recordStart } from "./lib/record-start.ts";
 
-/** The factor by which code is compiled later than usual until the program changes it (src/cli/process/jit-policy.ts). */
+/**
+ * The factor by which JIT compilation is delayed until `src/cli/process/jit-policy.ts` changes it.
+ */
 const JIT_POLICY = 50;
 
 export interface BuildResult {
@@ -22,15 +26,17 @@ export interface BuildResult {
 }
 
 export interface BuildOptions {
-  /** Without links beside it. */
+  /** Builds to this path, without creating links. */
   readonly outfile?: string;
-  /** Another runtime than the one that builds, such as that of another processor. */
+  /** The runtime to embed when cross-compiling. */
   readonly runtime?: { readonly target: Bun.Build.CompileTarget; readonly path: string };
-  /** Source maps let stack traces name lines of the sources; they are a sixth of what a package holds of ours. */
+  /** Source maps give stack traces source lines, but make up a sixth of our share of a package. */
   readonly sourcemap?: "inline" | "none";
 }
 
-/** Compiles the binary, by default into `dist/`; throws with the compiler's messages when it fails. */
+/**
+ * Compiles the binary, by default into `dist/`; throws with the compiler's messages when it fails.
+ */
 export async function build(options: BuildOptions = {}): Promise<BuildResult> {
   const { outfile = "dist/kapacitor", runtime, sourcemap = "inline" } = options;
   const result = await Bun.build({
@@ -51,7 +57,7 @@ export async function build(options: BuildOptions = {}): Promise<BuildResult> {
       execArgv: ["--max-http-header-size=1048576"],
     },
   });
-  // The program has them inside.
+  // The binary embeds its source maps.
   for (const map of new Bun.Glob("dist/*.map").scanSync()) rmSync(map);
   if (!result.success) throw new Error(result.logs.map(String).join("\n"));
   if (options.outfile !== undefined) return { path: outfile, bytes: statSync(outfile).size };

@@ -1,8 +1,8 @@
 /**
- * Checks the structure that the compiler cannot see, and redraws the picture in ARCHITECTURE.md.
+ * Checks the structure that the compiler cannot see, and regenerates parts of the documentation.
  *
- * Import directions, complete registries, banned words of the core with their replacements, headers,
- * paths named in ARCHITECTURE.md. Sizes far beyond the usual are printed without a verdict.
+ * It checks import directions, registries, banned APIs, file headers, and the paths that
+ * ARCHITECTURE.md cites. Very long files are reported without failing the check.
  */
 
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -15,10 +15,13 @@ import { drawPageList } from "./lib/manual/page-list.ts";
 const CORE = ["lib", "model", "template", "tick", "alert", "delivery", "oncall", "engine"];
 const BASE = ["config", "clients", "storage"];
 const RIM = ["health", "cluster", "tasks", "ingest", "handlers", "udf", "auth"];
-/** Core ports that base rooms may name in types. */
+/** Modules that every other module may import. */
 const LOWER = ["lib", "model"];
 
-/** Files that the web pages have in common with the server. They may import what the pages may, so that they run in browsers. */
+/**
+ * Server files that the web UI also uses. They follow the UI's import rules, so they run in
+ * browsers.
+ */
 const SHARED_WITH_PAGES = [
   "alert/level.ts",
   "tasks/threshold-rules/rule.ts",
@@ -28,12 +31,15 @@ const SHARED_WITH_PAGES = [
   "oncall/handoff-rule.ts",
 ];
 
-/** The look of the pages, and the script of the one that the server makes. */
+/** Styles of the web UI, and the script of the server-rendered acknowledgement page. */
 const LOOK = ["theme.css", "base.css", "parts.css", "ack/ack.css", "ack/answer-page.ts"].map(
   (file) => `ui/${file}`,
 );
 
-/** Room → rooms, or single files, that it may import. Own room always. A `type:` entry allows `import type` only. */
+/**
+ * The modules and single files that each module may import. A `type:` entry allows only `import
+ * type`, and a `lazy:` entry only `import()`.
+ */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   lib: [],
   model: ["lib"],
@@ -52,7 +58,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ingest: [...CORE, ...BASE, "tasks"],
   health: [...CORE, ...BASE, "cluster", "tasks", "auth"],
   migration: [...CORE, ...BASE, "cluster", "tasks", "auth"],
-  // The look of the pages.
+  // The manual uses the styles of the web UI.
   manual: ["ui"],
   http: [...CORE, ...BASE, ...RIM, "lazy:manual", ...LOOK],
   ui: ["lib", ...SHARED_WITH_PAGES],
@@ -109,7 +115,7 @@ const inCore = (file: string): boolean =>
   file.startsWith("src/cluster/swim/") ||
   file.startsWith("src/cluster/messages/");
 const givesTime = (file: string): boolean => file === "src/daemon/process/system.ts";
-/** The command line and the web pages are the other end of the wire: they measure and wait in real time by themselves. */
+/** The CLI and the web UI are API clients, and may use the real clock directly. */
 const isOutside = (file: string): boolean =>
   givesTime(file) || file.startsWith("src/cli/") || file.startsWith("src/ui/");
 
@@ -183,7 +189,7 @@ function importsOf(file: string, text: string): Import[] {
   }
 }
 
-/** The file that an import names. */
+/** Resolves an import to its file. */
 const targetOf = (file: string, path: string): string =>
   path.startsWith("#") ? `src/${path.slice(1)}` : join(dirname(file), path);
 
@@ -236,10 +242,7 @@ function checkShape(file: string, text: string): void {
   if (lines > 700) remarks.push(`${file}: ${lines} lines`);
 }
 
-/**
- * Every file of a registry's folder is in the registry or serves one that is. A file that nothing imports is an
- * entry that was forgotten.
- */
+/** A file in a registry's folder that nothing imports is an entry missing from the registry. */
 function checkRegistry(folder: string, imported: ReadonlySet<string>): void {
   if (filesBelow(folder).length === 0) return;
   const registry = join(folder, "registry.ts");
@@ -265,7 +268,7 @@ function checkRpcCalls(): void {
   }
 }
 
-/** Files that comments name must exist, by the end of their path: who follows the name finds them. */
+/** Every file that a comment mentions must exist. A suffix of its path is enough. */
 function checkNames(): void {
   const all = ["src", "test", "scripts", "docs"].flatMap(allBelow).concat(readdirSync("."));
   const ends = new Set(
@@ -290,7 +293,10 @@ function allBelow(folder: string): string[] {
   );
 }
 
-/** Every file or `folder/` that ARCHITECTURE.md names in backticks must exist. */
+/**
+ * Every file or folder that ARCHITECTURE.md cites must exist. Paths may be relative to `src/`, and
+ * are checked up to the first placeholder.
+ */
 function checkMap(): void {
   const text = readFileSync("ARCHITECTURE.md", "utf8");
   for (const match of text.matchAll(/`((?:src|test|scripts)\/[\w./-]+)`/g)) {
@@ -318,7 +324,7 @@ function redraw(arrows: ReadonlyMap<string, ReadonlySet<string>>, write: boolean
     findings.push("ARCHITECTURE.md: the drawing of imports is not up to date: run ./scripts/tidy");
 }
 
-/** Runs every check; returns what is wrong. With `write` the drawing is mended instead of reported. */
+/** Runs every check. With `write`, outdated generated text is updated instead of reported. */
 export function tidy(write: boolean): { findings: readonly string[]; remarks: readonly string[] } {
   const arrows = new Map<string, Set<string>>();
   const imported = new Set<string>();

@@ -1,8 +1,7 @@
 /**
- * The main job on one machine: a cluster forms, points flow in, each alert goes out once, a member is killed,
- * alerts still go out.
+ * A demo on one machine: forms a cluster, writes points, kills a member, and counts notifications.
  *
- * Exit code 0 only if nothing was lost at all and nothing was sent twice before the kill.
+ * Exits with 0 only if no notification was lost, and none was duplicated before the kill.
  */
 
 import { mkdtempSync, rmSync } from "node:fs";
@@ -25,7 +24,7 @@ const { flags } = scriptArguments({
 const ROUNDS = 31;
 const ROUND_MS = 250;
 const STEP_MS = 10_000;
-/** The points of the last round are of the present time. */
+/** The last round of points has the current time. */
 const feed = new CpuFeed(2, Math.floor(Date.now() / STEP_MS - ROUNDS) * STEP_MS);
 
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-demo-"));
@@ -35,7 +34,7 @@ const say = (text: string): void => {
 };
 const undo: (() => unknown)[] = [];
 const members: Member[] = [];
-/** Goes on when the cluster does. */
+/** InfluxDB keeps running if the cluster is kept. */
 let influxPid: number | undefined;
 let exitCode = 1;
 
@@ -229,7 +228,10 @@ function pair(): readonly [Member, Member] {
   return [first, second];
 }
 
-/** The cluster is whole again and has something to show; alerts go to a file, because the webhook ends with this program. */
+/**
+ * Restores the cluster and leaves it running. Alerts go to a file, because the webhook exits with
+ * this script.
+ */
 async function keep(): Promise<void> {
   const [first, second] = pair();
   await Promise.all(members.filter(({ pid }) => pid === 0).map((member) => member.start()));

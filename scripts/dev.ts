@@ -1,6 +1,6 @@
 /**
- * A daemon from source with temporary data, restarted when a source file changes, and with web pages that are
- * bundled anew when one of theirs does.
+ * Runs a daemon from source with temporary data. When source files change, it restarts the daemon
+ * or rebundles the web UI.
  */
 
 import { mkdtempSync, writeFileSync } from "node:fs";

@@ -1,7 +1,7 @@
 /**
- * Makes packages of the product for x64 and arm64 in dist/packages/, with checksums and a list of contents.
+ * Builds packages for x64 and arm64 in dist/packages/, with checksums and an SBOM.
  *
- * Packages that cannot be made here are named before anything begins; all others are made.
+ * Packages that cannot be built on this machine are listed first, and the others are still built.
  */
 
 import { mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
@@ -22,13 +22,13 @@ const FOLDER = "dist/packages";
 
 interface Maker {
   make(parts: Parts): string | Promise<string>;
-  /** Programs without which it cannot, and Debian's packages that have them. */
+  /** Required programs, and the Debian packages that provide them. */
   readonly needs: Readonly<Record<string, string>>;
 }
 
 const PACKING = { tar: "tar", gzip: "gzip" };
 
-/** One for each processor. */
+/** One builder for each kind of package. */
 const MAKERS: Readonly<Record<string, Maker>> = {
   deb: { make: makeDeb, needs: { "dpkg-deb": "dpkg" } },
   rpm: { make: makeRpm, needs: { rpmbuild: "rpm" } },
@@ -43,20 +43,20 @@ export interface PackageOptions {
   readonly architectures?: readonly Architecture[];
   readonly isQuick?: boolean;
   readonly folder?: string;
-  /** Called with each package as soon as it is made or has failed. */
+  /** Called as soon as each package is built or has failed. */
   readonly said?: (made: Made) => void;
 }
 
 /** A package, or why there is none. */
 export interface Made {
   readonly kind: string;
-  /** Of a package that is for one processor. */
+  /** Set for architecture-specific packages. */
   readonly architecture?: Architecture;
   readonly path?: string;
   readonly error?: string;
 }
 
-/** The reason why packages of a kind cannot be made on this machine; `undefined` when they can. */
+/** Returns why this kind of package cannot be built on this machine, or `undefined`. */
 export function missingFor(kind: string): string | undefined {
   const needs = Object.entries(MAKERS[kind]?.needs ?? {});
   const missing = needs.filter(([program]) => Bun.which(program) === null);
@@ -65,7 +65,7 @@ export function missingFor(kind: string): string | undefined {
   return `${programs} is missing; on Debian: apt install ${packages}`;
 }
 
-/** Makes packages of some kinds. One that fails keeps no other from being made. */
+/** Builds the given kinds of packages. A failure does not stop the other builds. */
 export async function makePackages(
   kinds: readonly string[],
   options: PackageOptions = {},
@@ -107,7 +107,7 @@ export async function makePackages(
 const sizeOf = (path: string): string =>
   `${relative(".", path)} ${(statSync(path).size / 1e6).toFixed(1)} MB`;
 
-/** The exit code: 1 when something that was asked for is not there. */
+/** Returns the exit code, which is 1 if a requested package was not built. */
 async function release(wanted: readonly string[], isQuick: boolean): Promise<number> {
   const missing = wanted.map((kind) => ({ kind, error: missingFor(kind) }));
   const left = missing.filter(({ error }) => error !== undefined);

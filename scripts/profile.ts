@@ -1,10 +1,11 @@
 /**
- * Where the time and the memory go: the daemon from source under one of the benches.
+ * Profiles CPU and memory of the daemon, run from source, under a benchmark.
  *
- * A load scenario runs for some seconds of compiled code. Every other bench runs once as `./scripts/bench` has it, and each
- * process that it starts is profiled from its first line until the bench stops it. Writes `bench/profile-<name>.cpuprofile`,
- * with `-2`, `-3` … for further processes (Chrome's developer tools and speedscope read it); prints the functions that take
- * most by themselves and what is on the heap after a collection.
+ * A load scenario is profiled for a few seconds after warm-up. Any other benchmark runs once, and
+ * each process that it starts is profiled from start to stop. Profiles go to
+ * `bench/profile-<name>.cpuprofile`, with `-2`, `-3` … for further processes, and open in Chrome
+ * DevTools or speedscope. The script prints the functions with the most self time, and the heap
+ * after garbage collection.
  */
 
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
@@ -21,11 +22,11 @@ import {
 } from "./lib/profile-summary.ts";
 
 const SECONDS = 10;
-/** Load before the profile begins, so that it shows compiled code, s. */
+/** Warm-up before profiling, so that the profile shows JIT-compiled code. */
 const WARM_SECONDS = 3;
 const WRITTEN_BOUND_MS = 60_000;
 
-// lab.ts takes the program from the environment when it is loaded, hence the imports further down.
+// lab.ts reads this variable on load, so it is imported further down.
 process.env["KAPACITOR_BINARY"] = "src/main.ts";
 const { BenchDaemon, watchDaemons } = await import("./benches/bench-daemon.ts");
 const { defineTasks, endlessFeeds } = await import("./benches/bench-load.ts");
@@ -40,12 +41,12 @@ const { installServers } = await import("./lib/servers.ts");
 /** One process that was profiled. */
 interface Profiled {
   readonly path: string;
-  /** While it was profiled. */
+  /** CPU time during profiling. */
   readonly cpuSeconds: number;
   readonly seconds: number;
 }
 
-/** From source there are no web pages. */
+/** The web UI is not available when running from source. */
 const OTHERS = MEASUREMENTS.filter((bench) => !PAGE_BENCHES.includes(bench)).filter(({ name }) =>
   SCENARIOS.every((load) => load.name !== name),
 );
@@ -85,7 +86,7 @@ function refuse(why: string): never {
   process.exit(2);
 }
 
-/** Words that launch the daemon under the probe, which writes to this path. */
+/** The command that runs the daemon with the probe, which writes its profile to `path`. */
 function launched(path: string, ...more: readonly string[]): readonly string[] {
   for (const end of ["", ".started", ".heap"]) rmSync(`${path}${end}`, { force: true });
   const probe = join(import.meta.dir, "lib/profile-probe.ts");
@@ -96,7 +97,7 @@ function pathOf(process: number): string {
   return resolve(`bench/profile-${name}${process > 1 ? `-${process}` : ""}.cpuprofile`);
 }
 
-/** A load for as long as was asked for, after it has run for a while. */
+/** Warms up, then profiles a load scenario for the requested time. */
 async function loadProfiled(load: (typeof SCENARIOS)[number]): Promise<Profiled> {
   const path = pathOf(1);
   watchDaemons({ launch: () => launched(path), ending: async () => {} });
@@ -105,7 +106,7 @@ async function loadProfiled(load: (typeof SCENARIOS)[number]): Promise<Profiled>
   await defineTasks(daemon, load, receiver);
   let isOver = false;
   const driven = drive(daemon.url, endlessFeeds(load.data), { stop: () => isOver });
-  driven.catch(() => {}); // It is awaited below; until then nobody listens.
+  driven.catch(() => {}); // Prevents an unhandled rejection. The promise is awaited below.
   await Bun.sleep(WARM_SECONDS * 1000);
   process.kill(daemon.pid, "SIGUSR2");
   await written(`${path}.started`);
@@ -118,7 +119,7 @@ async function loadProfiled(load: (typeof SCENARIOS)[number]): Promise<Profiled>
   return result;
 }
 
-/** A bench as it is, with every process that it starts. */
+/** Profiles every process that a benchmark starts. */
 async function benchProfiled(): Promise<readonly Profiled[]> {
   const found: Profiled[] = [];
   let [processes, start] = [0, 0];

@@ -1,11 +1,12 @@
 /**
- * Everything that must hold, in the order in which it is cheapest to find out.
+ * Runs all checks, the cheapest first: structure, types, format and lint, the build, and the tests.
  *
- * Structure, types, format and lint; the build; then the tests. Real servers come from Debian's packages:
- * they are installed when that is allowed (root), otherwise the tests that need them are skipped and say
- * why. With KAPACITOR_TEST_REQUIRE=1 a skipped test is a failure. The last line is `N passed, N failed`.
+ * Real servers come from Debian packages, which are installed when running as root. Otherwise the
+ * tests that need them are skipped. With KAPACITOR_TEST_REQUIRE=1, a skipped test is a failure. The
+ * last line is `N passed, N failed`.
  *
- * Files run side by side, the longest first by `test/times.json`, which a whole run with `--times` renews.
+ * Files run in parallel, the slowest first according to `test/times.json`. A complete run with
+ * `--times` updates that file.
  */
 
 import { existsSync, mkdirSync, rmSync } from "node:fs";
@@ -30,7 +31,7 @@ const { flags, rest } = scriptArguments({
 
 const CACHE = ".cache/test";
 const TIMES = "test/times.json";
-/** Tests of daemons wait most of the time, the others compute: more of them than cores keep the cores busy. */
+/** Tests of daemons mostly wait, so it takes more workers than cores to keep the cores busy. */
 const WORKERS = availableParallelism() + 3;
 
 let passed = 0;
@@ -76,7 +77,7 @@ if (rest.length === 0) {
     return "";
   });
 }
-// The compiler of types uses one core.
+// The type checker uses one core, so it runs in parallel with the build.
 const checks =
   rest.length > 0
     ? []
@@ -116,7 +117,7 @@ if (process.env["KAPACITOR_TEST_REQUIRE"] === "1" && skipped > 0) {
 }
 finish();
 
-/** Folders whose tests run the compiled program; the others begin at once. */
+/** True if any selected test needs the compiled binary. */
 function wantsProgram(paths: readonly string[]): boolean {
   const files = new Bun.Glob("test/{docs,e2e,packages,released}/**/*.test.ts").scanSync();
   return [...files].some((file) => paths.some((path) => file.includes(path)));
@@ -145,7 +146,7 @@ async function runTests(report: string): Promise<boolean> {
   return (await run.exited) === 0;
 }
 
-/** Counts, keeps only the logs that somebody will want, and says again at the end what failed between thousands of lines. */
+/** Counts the results, deletes the logs of passed files, and repeats the failures at the end. */
 function conclude(report: TestReport, isSuccess: boolean): void {
   const { tests, failures, skips, files } = report;
   passed += tests - failures.length - skips;

@@ -1,10 +1,9 @@
 /**
- * The client side of a bench: prepared HTTP requests over keep-alive connections, as fast as they are answered or at a
- * fixed rate.
+ * The HTTP client of benchmarks: sends prepared requests over keep-alive connections, at full speed
+ * or at a fixed rate.
  *
- * Raw sockets and requests made beforehand, because a client that works as hard as the server would be what is measured.
- * A connection sends its next request when the last one is answered. A refused body (503) is sent again after
- * the time that the answer names: nothing may be lost on the way.
+ * It uses raw sockets and prepared bytes so that the client is not the bottleneck. Each connection
+ * has one request in flight. After a 503, the body is retried according to `Retry-After`.
  */
 
 import type { Socket } from "bun";
@@ -87,7 +86,7 @@ export class Connection {
     });
   }
 
-  /** An answer that is still due does not come. */
+  /** Abandons any pending response. */
   close(): void {
     this.#isOpen = false;
     this.#reject(new Error("the connection is closed"));
@@ -115,7 +114,7 @@ export class Connection {
   }
 }
 
-/** Requests to one server, over as many connections as wait for an answer at the same time. */
+/** A pool of connections to one server, which grows with the number of concurrent requests. */
 export class ConnectionPool {
   readonly #base: string;
   readonly #timeoutMs: number;
@@ -139,7 +138,7 @@ export class ConnectionPool {
       this.#free.push(connection);
       return answer;
     } catch (error) {
-      // One that comes up too late must not be left open.
+      // Closes a connection that is established after the timeout.
       connecting.then(
         (connection) => connection.close(),
         () => {},
@@ -154,7 +153,7 @@ export class ConnectionPool {
     for (const connection of this.#free.splice(0)) connection.close();
   }
 
-  /** The one that was used last: its code and buffers are warm. */
+  /** Takes the most recently used connection, whose buffers are warm. */
   #take(): Connection | undefined {
     for (let one = this.#free.pop(); one !== undefined; one = this.#free.pop())
       if (one.isOpen) return one;
@@ -166,7 +165,7 @@ export interface DriveOptions {
   /** Over all connections; as fast as possible when absent. */
   readonly pointsPerSecond?: number;
   readonly stop?: () => boolean;
-  /** Called for every answered request, with ms from its first byte to its answer. */
+  /** Called for every response, with the request's latency in ms. */
   readonly onAnswer?: (ms: number) => void;
 }
 
@@ -177,7 +176,7 @@ export interface Drive {
   readonly refused: number;
 }
 
-/** Sends all feeds, one connection for each; throws at the first answer that is neither 204 nor 503. */
+/** Sends each feed over its own connection. Throws on any status other than 204 and 503. */
 export async function drive(
   base: string,
   feeds: readonly Feed[],

@@ -1,5 +1,6 @@
 /**
- * The daemon that is measured: one member with an empty directory of its own, stopped and removed at the end.
+ * The daemon that is measured: one member with an empty directory of its own, stopped and removed
+ * at the end.
  */
 
 import { mkdtempSync, rmSync } from "node:fs";
@@ -16,17 +17,20 @@ export type Counters = Readonly<Record<string, Readonly<Record<string, number>>>
 
 export interface DaemonOptions {
   readonly influxUrl?: string;
-  /** NAME=VALUE, as the configuration takes them from there. */
+  /** Configuration overrides, as NAME=VALUE. */
   readonly environment?: readonly string[];
-  /** More of its configuration file. */
+  /** Extra configuration. */
   readonly config?: string;
 }
 
-/** Follows every process of the daemons that benches start, as `./scripts/profile` does to take a profile of each. */
+/**
+ * Follows every process of the daemons that benches start, as `./scripts/profile` does to take a
+ * profile of each.
+ */
 export interface DaemonWatch {
-  /** Words to launch the next process with. */
+  /** Command prefix for the next process. */
   launch(): readonly string[];
-  /** Its work is done and it is about to be stopped. */
+  /** Called just before the daemon is stopped. */
   ending(daemon: BenchDaemon): Promise<void>;
 }
 
@@ -77,7 +81,7 @@ export class BenchDaemon implements AsyncDisposable {
     return cpuSeconds(this.pid);
   }
 
-  /** CPU time since it was `before`; at least a tick of the clock, so that a short run's rate is too low, never infinite. */
+  /** CPU time since `before`. At least one clock tick, so that a rate is never infinite. */
   cpuSecondsSince(before: number): number {
     return Math.max(CPU_TICK_SECONDS, this.cpuSeconds() - before);
   }
@@ -90,7 +94,7 @@ export class BenchDaemon implements AsyncDisposable {
     resetPeak(this.pid);
   }
 
-  /** Defines and enables; throws with the daemon's answer when it is refused. */
+  /** Defines and enables a task. Throws if the daemon rejects it. */
   async define(id: string, script: string, type: "stream" | "batch" = "stream"): Promise<void> {
     const dbrps = [{ db: DATABASE, rp: "autogen" }];
     await this.ask("/tasks", { id, type, dbrps, script, status: "enabled" });
@@ -102,7 +106,7 @@ export class BenchDaemon implements AsyncDisposable {
     return (Reflect.get(Object(stats), "node-stats") ?? {}) as Counters;
   }
 
-  /** GET without a body, POST with one; throws unless the answer is 2xx. */
+  /** Sends a GET, or a POST if there is a body. Throws unless the status is 2xx. */
   async ask(path: string, body?: object): Promise<unknown> {
     const request = body && { method: "POST", body: JSON.stringify(body) };
     const answer = await fetch(`${this.url}/kapacitor/v1${path}`, request);
@@ -111,7 +115,7 @@ export class BenchDaemon implements AsyncDisposable {
     return text === "" ? undefined : JSON.parse(text);
   }
 
-  /** Until the condition on its counters holds; throws with the counters after the bound. */
+  /** Waits until the task's counters meet the condition. Throws with the counters on timeout. */
   async untilCounters(
     task: string,
     boundMs: number,
@@ -138,7 +142,9 @@ export class BenchDaemon implements AsyncDisposable {
     return this.#member.kill(signal);
   }
 
-  /** Starts again on the same directory; resolves to the ms until `/ping` answered, to about 1 ms. */
+  /**
+   * Starts again on the same directory; resolves to the ms until `/ping` answered, to about 1 ms.
+   */
   async restart(): Promise<number> {
     this.#member.launch = watch?.launch() ?? [];
     const start = performance.now();

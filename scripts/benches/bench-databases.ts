@@ -1,6 +1,6 @@
 /**
- * Beside a real InfluxDB: one large batch query, and the way of points through a subscription. Beside what answers as Prometheus: a
- * rule on many series.
+ * Benchmarks with databases: a large batch query and a subscription against a real InfluxDB, and a
+ * rule over many series against a Prometheus mock.
  */
 
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
@@ -31,7 +31,9 @@ async function started(): Promise<Started> {
   return { influx, [Symbol.asyncDispose]: () => influx.close() };
 }
 
-/** So many seconds from now as a cron expression with seconds; once an hour is once in a bench. */
+/**
+ * A cron expression for this many seconds from now. It repeats hourly, so it fires once per run.
+ */
 function onceAt(seconds: number): string {
   const at = new Date(performance.timeOrigin + performance.now() + seconds * 1000);
   return `${at.getUTCSeconds()} ${at.getUTCMinutes()} * * * * *`;
@@ -104,7 +106,7 @@ async function subscription(scale: number): Promise<Figures> {
   };
 }
 
-/** Alerts of points that go through InfluxDB, beside a stream that does too. */
+/** Measures the alert latency of points written through InfluxDB, under background load. */
 async function probed(base: string, receiver: Receiver, scale: number, firstRound: number) {
   const { perSecond, pointsPerSecond } = PROBE;
   const seconds = Math.max(PROBE.secondsMin, PROBE.seconds * scale);
@@ -123,7 +125,7 @@ async function probed(base: string, receiver: Receiver, scale: number, firstRoun
 }
 
 const PROM_SERIES = 10_000;
-/** Between two questions, s. */
+/** The query interval, in seconds. */
 const PROM_EVERY = 10;
 const PROM_QUESTIONS = 6;
 
@@ -149,7 +151,7 @@ async function promRule(scale: number): Promise<Figures> {
         BOUND_MS,
         (seen) => counter(seen, "alert2", "collected") >= questions * PROM_SERIES,
       );
-    // The first one makes the groups.
+    // The first query creates the groups.
     await answered(1);
     const cpu = daemon.cpuSeconds();
     const questions = Math.max(1, Math.round(PROM_QUESTIONS * scale));

@@ -1,4 +1,4 @@
-/** Describes benches for the table of figures: a name, the figures of each round, and their targets. */
+/** Benchmark definitions and result tables: names, the figures of each round, and targets. */
 
 const GROWTH_MAX = 1.5;
 
@@ -49,7 +49,10 @@ export interface Measurement {
   readonly targets: Figures;
   /** Returns the reason why the bench cannot run on this machine, such as a missing program. */
   readonly missing?: () => string | undefined;
-  /** One round. `scale` multiplies points, tasks, series and seconds; throws when the outcome is wrong. */
+  /**
+   * One round. `scale` multiplies points, tasks, series and seconds; throws when the outcome is
+   * wrong.
+   */
   run(scale: number): Promise<Figures>;
 }
 
@@ -95,7 +98,10 @@ function rowOf(bench: string, figure: FigureName, values: readonly number[], tar
   return { bench, figure, values, target, verdict: met ? "met" : "missed" };
 }
 
-/** The cost of a point with so many series, divided by its cost with a tenth of them, where both were measured. */
+/**
+ * The cost of a point with so many series, divided by its cost with a tenth of them, where both
+ * were measured.
+ */
 function growthOf(rows: readonly Row[]): readonly Row[] {
   const costs = rows.filter(({ figure }) => figure === "ns CPU per point of a known series");
   return costs.flatMap(({ bench, values }) => {
@@ -151,7 +157,10 @@ export function textTable(rows: readonly Row[]): string {
     .join("\n");
 }
 
-/** Markdown of the figures that have a target, a line for each bench. Users need neither the range nor the target. */
+/**
+ * Markdown of the figures that have a target, a line for each bench. Users need neither the range
+ * nor the target.
+ */
 export function markdownTable(rows: readonly Row[]): string {
   const benches = Map.groupBy(
     rows.filter(({ target }) => target !== undefined),

@@ -1,6 +1,7 @@
 /**
- * Measures the cost of a point that comes by Kafka: the data and the task of `filter`, with one point in each record, as
- * Telegraf sends them, or ten. The broker is librdkafka's mock, which keeps 5 MB of a partition, so there are many.
+ * Measures the cost of a point that comes by Kafka: the data and the task of `filter`, with one
+ * point in each record, as Telegraf sends them, or ten. The broker is librdkafka's mock, which
+ * keeps 5 MB of a partition, so there are many.
  */
 
 import { bodies } from "#test/bench/scenario-data.ts";
@@ -16,7 +17,9 @@ const PARTITIONS = 64;
 const WARM_SHARE = 0.1;
 const BOUND_MS = 120_000;
 
-/** Hosts are dealt out over the partitions evenly: what the mock has no room for, it throws away. */
+/**
+ * Spreads hosts evenly over the partitions, because the mock drops what exceeds a partition's size.
+ */
 async function send(kafka: KafkaMock, size: Written, linesPerRecord: number): Promise<void> {
   const records = Array.from({ length: PARTITIONS }, (): string[] => []);
   const decoder = new TextDecoder();

@@ -1,7 +1,6 @@
 /**
- * Measures the time from sending a point to the arrival of its alert, and the time of a write of 1,000 lines, beside a
- * stream of points at a fixed rate; and the same for alerts beside agents that write for the first time, each with a
- * password of its own.
+ * Measures alert latency and write latency under a fixed background load, and alert latency while
+ * many agents authenticate for the first time.
  */
 
 import { drive } from "./bench-client.ts";
@@ -13,7 +12,6 @@ import { scenarioOf } from "./bench-scenarios.ts";
 
 const SECONDS = 10;
 const SECONDS_MIN = 0.4;
-/** Before anything is counted. */
 const WARM_SECONDS = 2;
 const PROBES_PER_SECOND = 50;
 /** The stream of points and its tasks. */
@@ -38,7 +36,7 @@ async function latency(pointsPerSecond: number, scale: number): Promise<Figures>
     stop: () => isOver,
     onAnswer: (ms) => isMeasured && answers.push(ms),
   });
-  background.catch(() => {}); // It is awaited below; until then nobody listens.
+  background.catch(() => {}); // Prevents an unhandled rejection. The promise is awaited below.
   const probe = { base: daemon.url, path: WRITE_PATH, perSecond: PROBES_PER_SECOND };
   await receiver.probe({ ...probe, seconds: warm });
   isMeasured = true;
@@ -60,7 +58,7 @@ async function latency(pointsPerSecond: number, scale: number): Promise<Figures>
 }
 
 const AGENTS = 200;
-/** All begin within it. */
+/** All agents start within this time. */
 const BEGIN_MS = 1_000;
 const ADMIN = "u=root&p=secret";
 const ENVIRONMENT = ["KAPACITOR_HTTP_AUTH_ENABLED=true", "KAPACITOR_AUTH_ENABLED=true"];

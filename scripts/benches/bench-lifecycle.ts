@@ -1,6 +1,4 @@
-/**
- * Start, idle memory, defining tasks, and restarts with much to remember.
- */
+/** Benchmarks of startup, idle memory, task definition, and restarts with a large state. */
 
 import { until } from "../lab/lab.ts";
 import { drive, post } from "./bench-client.ts";
@@ -8,7 +6,7 @@ import { BenchDaemon } from "./bench-daemon.ts";
 import type { Figures, Measurement } from "./bench-figures.ts";
 import { WRITE_PATH } from "./bench-load.ts";
 
-/** Until what happens right after a start is over, ms. */
+/** Time for startup work to finish. */
 const SETTLE_MS = 2_000;
 const RUNNING_BOUND_MS = 120_000;
 /** Tasks defined before the measurement begins, and in it. */
@@ -49,7 +47,7 @@ async function define(scale: number): Promise<Figures> {
   return { ...perTask, ...(await restarted(daemon, tasks + 1)) };
 }
 
-/** As a tool with a form for rules writes them: a text for each, which says what its author chose. */
+/** Generates a distinct script for each rule, as a form-based tool would. */
 function ruleText(rule: number): string {
   const host = `host-${Math.floor(rule / 10)}.example.net`;
   return `var name = 'rule ${rule}'

@@ -1,9 +1,9 @@
 /**
- * One round of a load scenario: tasks are defined, a tenth of the data goes in unmeasured, the rest is measured from the
- * first request until every point was processed and every alert arrived.
+ * Runs one round of a load scenario. A tenth of the data is warm-up. The rest is measured until
+ * every point is processed and every alert has arrived.
  *
- * Hosts are dealt out over the connections, so that each series arrives in order and the counters of the nodes are the
- * same in every run: a round with other counters fails.
+ * Hosts are partitioned over the connections, so each series arrives in order and node counters are
+ * deterministic. A round with unexpected counters fails.
  */
 
 import { type BodyOptions, bodies } from "#test/bench/scenario-data.ts";
@@ -24,11 +24,14 @@ const LINE_FEED = 10;
 const ZERO = 48;
 /** Digits below the second in a time stamp. */
 const NANO_DIGITS = 9;
-/** With more tasks only the first and the last are asked while the clock runs: answering is work too. */
+/**
+ * With more tasks, only the first and last are polled during measurement, because polling costs
+ * CPU.
+ */
 const SAMPLED_TASKS = 4;
 const GOING_HOSTS = 1_000;
 const GOING_ROUNDS = 50;
-/** After the last answer, points that are not processed by then never will be, ms. */
+/** Points not processed this long after the last response count as lost. */
 const BOUND_MS = 10_000;
 
 interface FeedOptions {
@@ -37,7 +40,10 @@ interface FeedOptions {
   readonly firstRound?: number;
 }
 
-/** Returns the numbers of hosts and rounds; trial runs have fewer hosts, so that windows still close. */
+/**
+ * Returns the numbers of hosts and rounds; trial runs have fewer hosts, so that windows still
+ * close.
+ */
 export function sizeOf(data: Data, scale: number): Written {
   const hosts = Math.max(
     Math.min(data.hosts, HOSTS_MIN),
@@ -72,8 +78,8 @@ export function feedsOf(
 }
 
 /**
- * The same data again and again with the times going on, for runs of any length: one feed for each connection. Bodies are
- * changed in place, which is right because a connection sends one at a time.
+ * The same data again and again with the times going on, for runs of any length: one feed for each
+ * connection. Bodies are changed in place, which is right because a connection sends one at a time.
  */
 export function endlessFeeds(data: Data, options: FeedOptions = {}): readonly Feed[] {
   const { hosts, measurements } = data;
@@ -173,10 +179,10 @@ interface Measured {
   readonly tasks: number;
   readonly alerts: number;
   readonly hosts: number;
-  /** Milliseconds of every write. */
+  /** The latency of each write, in ms. */
   readonly answers: readonly number[];
   readonly peakMiB: number;
-  /** Resident memory more than before the hosts were known. */
+  /** Growth of resident memory since before the hosts were known. */
   readonly grownMiB: number;
   /** CPU time of a point after every host has sent one. */
   readonly cpuPerKnown: number;
@@ -203,7 +209,7 @@ function figuresOf({ perTask, growsHosts, targets }: Scenario, measured: Measure
   };
 }
 
-/** A few hosts send long before the others, so that what any load costs is not counted as the series' memory. */
+/** Warms up with a few hosts, so that fixed overhead does not count as memory per series. */
 async function getGoing(daemon: BenchDaemon, data: Data, size: Written): Promise<number> {
   const hosts = Math.min(size.hosts, GOING_HOSTS);
   const few = { hosts, rounds: GOING_ROUNDS, each: hosts * GOING_ROUNDS };

@@ -1,7 +1,7 @@
 /**
- * More than the daemon can do: writers that do not wait for each other, and a receiver that takes its time.
+ * Overload benchmarks: many concurrent writers, and a slow receiver.
  *
- * Nothing may be lost in either: writers are slowed down or refused and try again, alerts wait.
+ * Nothing may be lost. Writers are throttled or retry, and alerts are queued.
  */
 
 import { drive } from "./bench-client.ts";

@@ -1,6 +1,6 @@
 /**
- * Measures the load that people put on the daemon when they look at the start page: one real browser shows the page's
- * requests and their times, and a hundred clients send exactly the same.
+ * Measures the load of open web UIs: records the start page's requests in a real browser, then
+ * replays them from 100 clients.
  */
 
 import { browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
@@ -11,18 +11,18 @@ import { Receiver } from "./bench-receiver.ts";
 
 const BROWSERS = 100;
 const ALERTS = 400;
-/** Longer than every interval of the page, so that each of its questions is there as often as it should be, ms. */
+/** Longer than every polling interval of the page, so that the request mix is representative. */
 const LOOK_MS = 60_000;
 const LOOK_MS_MIN = 2_500;
-/** Changes of the alert during one look, each of which all open pages have to show. */
+/** Alert changes during one measurement. Every open page must load each change. */
 const CHANGES = 6;
 
 interface Asked {
-  /** Since the page was there, ms. */
+  /** Time since the page loaded, in ms. */
   readonly at: number;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** The page had an answer and asked whether that still holds. */
+  /** True for a conditional request. */
   readonly isAgain: boolean;
 }
 
@@ -48,7 +48,7 @@ async function browsers(scale: number): Promise<Figures> {
   const clients = Array.from({ length: BROWSERS }, (_, i) =>
     look(daemon.url, asked, lookMs, (i * lookMs) / BROWSERS),
   );
-  // The first answers are whole: that is opening the page, not looking at it.
+  // The first responses are not cached, and are excluded from the measurement.
   await Promise.all(clients.map((client) => client(0)));
   const before = daemon.cpuSeconds();
   const start = performance.now();
@@ -65,14 +65,14 @@ async function browsers(scale: number): Promise<Figures> {
   };
 }
 
-/** All that a page of a real browser asks the API in this time. */
+/** Records the API requests of the page in a real browser. */
 async function questionsOfPage(url: string, lookMs: number): Promise<readonly Asked[]> {
   const browser = await openBrowser();
   try {
     const { page } = await openPage(browser, url);
     await page.goto(url);
     await page.locator(".event").first().waitFor();
-    // The requests that only opening the page needs are over.
+    // Waits for the initial requests to finish.
     await page.waitForLoadState("networkidle");
     const start = performance.now();
     const asked: Promise<Asked>[] = [];
@@ -98,7 +98,7 @@ function questionOf(at: number, path: string, all: Readonly<Record<string, strin
   return { at, path, headers, isAgain: "if-none-match" in all };
 }
 
-/** A client that goes round in what the page asked, from its own place on; it gives the number of its requests. */
+/** Replays the recorded requests in a loop from its own offset. Returns the number of requests. */
 function look(
   url: string,
   asked: readonly Asked[],

@@ -1,6 +1,4 @@
-/**
- * CPU time and memory of another process, as Linux counts them in /proc; and that no such process outlives this one.
- */
+/** Reads a child process's CPU time and memory from /proc, and cleans up at exit. */
 
 import { readFileSync, writeFileSync } from "node:fs";
 
@@ -13,7 +11,7 @@ export const CPU_TICK_SECONDS = 1 / TICKS_PER_SECOND;
 /** User and system time since the process began, seconds in steps of 10 ms. */
 export function cpuSeconds(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-  // The second word is the program's name in parentheses, which may contain blanks.
+  // The second field is the program's name in parentheses, which may contain spaces.
   const words = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return (Number(words[11]) + Number(words[12])) / TICKS_PER_SECOND;
 }
@@ -27,18 +25,18 @@ export function memoryMiB(pid: number, which: "now" | "peak"): number {
   return Number(line?.[1] ?? Number.NaN) / 1024;
 }
 
-/** Lets the peak begin anew. Where the kernel refuses, the peak is that of the whole life. */
+/** Resets the peak. If the kernel denies this, the peak covers the process's lifetime. */
 export function resetPeak(pid: number): void {
   try {
     writeFileSync(`/proc/${pid}/clear_refs`, "5");
   } catch {
-    // A container without the right to: the figure is then too high, never too low.
+    // Not permitted in some containers. The result is then too high, never too low.
   }
 }
 
 const undos = new Set<() => void>();
 
-/** Runs when this process ends, also by SIGINT and SIGTERM; the returned function takes it back. */
+/** Runs `undo` on exit, SIGINT and SIGTERM. Returns a function that unregisters it. */
 export function atExit(undo: () => void): () => void {
   listen();
   undos.add(undo);

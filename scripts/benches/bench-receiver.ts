@@ -1,9 +1,10 @@
 /**
- * The endpoint of a bench's alerts, in a process of its own, so that its work is nobody else's.
+ * The alert receiver of benchmarks. It runs in its own process, so that its CPU time is separate.
  *
- * As a program (`bench-receiver.ts [ms per answer]`) it counts what is posted to it and can probe: it writes points that
- * cross a threshold and takes the time until their alerts arrive; both times are of one clock then. `Receiver` is the handle
- * that a bench holds. Alerts whose message is a number are checked for order and repetition.
+ * As a program (`bench-receiver.ts [ms per response]`), it counts posts and can probe latency: it
+ * writes points that cross a threshold, and times their alerts on the same clock. Benchmarks
+ * control it through `Receiver`. Alerts with a numeric message are checked for order and
+ * duplicates.
  */
 
 import { until } from "../lab/lab.ts";
@@ -116,9 +117,9 @@ async function probe({ base, path, perSecond, seconds }: ProbeOrder): Promise<Pr
   };
   for (let seq = 0; seq < Math.ceil(perSecond * seconds); seq++) {
     await Bun.sleep(Math.max(0, start + (seq * 1000) / perSecond - performance.now()));
-    // In turn, so that all are as warm.
+    // Round-robin keeps all connections warm.
     const connection = free.shift();
-    // All wait for an answer: the server's delays of these are in the figures already.
+    // All connections are busy. Their pending requests already reflect the server's delay.
     if (connection === undefined) continue;
     const line = `probe,src=bench v=100,seq=${seq}i ${firstSecond + seq}000000000\n`;
     const { bytes } = post(path, new TextEncoder().encode(line), 1);

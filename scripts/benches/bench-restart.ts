@@ -1,9 +1,8 @@
 /**
- * `bench restart`: from the start of the daemon to its first answer to /ping, with much to remember.
+ * `bench restart`: measures the time from start to the first response to /ping, with a large state.
  *
- * 1,000 enabled tasks, a tenth of them made from a template, and the last states of 100,000 events in 100 topics
- * are put into the store file directly; the daemon then starts on it again and again, each time after kill -9, so
- * that nothing was tidied for the start.
+ * The store is filled directly with 1,000 enabled tasks, a tenth of them from a template, and
+ * 100,000 event states in 100 topics. Each start follows a SIGKILL.
  */
 
 import { join } from "node:path";
@@ -52,7 +51,7 @@ export async function restartRounds(rounds = ROUNDS): Promise<readonly number[]>
   return values;
 }
 
-/** Every task runs and every event is known, or the figure would say nothing. */
+/** Verifies that all tasks run and all events were restored. */
 async function check(daemon: BenchDaemon): Promise<void> {
   const tasks = await daemon.ask("/tasks?fields=executing&limit=-1");
   const running = listIn(tasks, "tasks").filter((task) => Reflect.get(Object(task), "executing"));

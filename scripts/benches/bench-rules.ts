@@ -1,11 +1,12 @@
 /**
- * `bench rules`: measures whether a point costs more when there are more rules, although only ten of them are for its
- * host.
+ * `bench rules`: measures whether a point costs more when there are more rules, although only ten
+ * of them are for its host.
  *
- * The tasks are made from one template and differ in their vars, or each has a text of its own that differs from the
- * others in its constants, as tools write them. They are put into the store file directly, so the start with them is
- * measured, too. There are two loads: points of one host, whose ten rules stay in the processor's caches, and points of
- * all hosts that have rules, which are never in the caches.
+ * The tasks are made from one template and differ in their vars, or each has a text of its own that
+ * differs from the others in its constants, as tools write them. They are put into the store file
+ * directly, so the start with them is measured, too. There are two loads: points of one host, whose
+ * ten rules stay in the processor's caches, and points of all hosts that have rules, which are
+ * never in the caches.
  */
 
 import { join } from "node:path";

@@ -1,9 +1,9 @@
 /**
- * `./scripts/bench`: rounds of every bench, one table of medians beside their targets, `bench/latest.json`, and the table
- * in the manual.
+ * `./scripts/bench`: rounds of every bench, one table of medians beside their targets,
+ * `bench/latest.json`, and the table in the manual.
  *
- * A run replaces what `bench/latest.json` says of the benches that it measured and keeps the others, so that a figure can be
- * measured again by itself. Trial runs (`--scale`) are not kept.
+ * A run replaces what `bench/latest.json` says of the benches that it measured and keeps the
+ * others, so that a figure can be measured again by itself. Trial runs (`--scale`) are not kept.
  */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -1,8 +1,9 @@
 /**
- * The loads of `./scripts/bench` and `./scripts/profile`: tasks, their data, and the results that must come out.
+ * The loads of `./scripts/bench` and `./scripts/profile`: tasks, their data, and the results that
+ * must come out.
  *
- * Hosts send once per round, a second of data time apart; a point is a host's line of one measurement. Targets are for
- * two cores of an ordinary server.
+ * Hosts send once per round, a second of data time apart; a point is a host's line of one
+ * measurement. Targets are for two cores of an ordinary server.
  */
 
 import type { SeededRandom } from "#lib/random.ts";

@@ -1,8 +1,9 @@
 /**
  * `bench soak`: half of the maximum load for an hour. Does memory stay flat, does latency drift?
  *
- * The maximum is measured first, unless a rate is given. Alerts are probed all the time; a line is printed for each minute.
- * The halves are compared at the end, without their extremes: a single slow minute on a shared machine is not a drift.
+ * The maximum is measured first, unless a rate is given. Alerts are probed all the time; a line is
+ * printed for each minute. The halves are compared at the end, without their extremes: a single
+ * slow minute on a shared machine is not a drift.
  */
 
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -21,9 +22,9 @@ const MAXIMUM_SECONDS = 15;
 /** Load while the daemon warms up, before the first minute counts, seconds. */
 const WARM_SECONDS = 10;
 const PROBES_PER_SECOND = 20;
-/** Between two collections memory is a saw: a minute's figure is the median of many looks. */
+/** Memory is a sawtooth between garbage collections, so each minute reports a median. */
 const MEMORY_SAMPLE_MS = 250;
-/** A quarter's memory over the quarter's before it, and a half's latency over the first half's. */
+/** Maximum growth of memory between quarters, and of latency between halves. */
 const MEMORY_GROWTH_MAX = 1.05;
 const LATENCY_DRIFT_MAX = 1.25;
 
@@ -36,7 +37,7 @@ interface Minute {
   readonly cores: number;
 }
 
-/** Resolves to the number of what did not hold. */
+/** Returns the number of failed checks. */
 export async function benchSoak(words: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...words],
@@ -74,7 +75,7 @@ export async function benchSoak(words: readonly string[]): Promise<number> {
     () => bodies++,
   );
   const window = Math.min(MINUTE_SECONDS, seconds / 4);
-  background.catch(() => {}); // It is awaited below; until then nobody listens.
+  background.catch(() => {}); // Prevents an unhandled rejection. The promise is awaited below.
   await minute(Math.min(window, WARM_SECONDS));
   const minutes: Minute[] = [];
   for (let at = 0; at < Math.round(seconds / window); at++) {
@@ -116,7 +117,7 @@ function unended<T>(iterator: Iterator<T>): Iterable<T> {
   return { [Symbol.iterator]: () => ({ next: () => iterator.next() }) };
 }
 
-/** Prints the halves side by side; how many of memory, latency and alerts are not as they must be. */
+/** Prints both halves side by side. Returns the number of failed checks. */
 function compare(minutes: readonly Minute[]): number {
   const part = (from: number, to: number, of: (minute: Minute) => number): number =>
     median(

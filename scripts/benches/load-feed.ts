@@ -1,11 +1,10 @@
 /**
- * A steady load of alerts on a test cluster, and what became of it: lost, sent twice, late.
+ * Writes a steady load of alerts to a test cluster, and reports lost, duplicate and late
+ * notifications.
  *
- * Every alert is an event ID of its own, written to all members at the same moment, as a client that feeds all of them
- * does. An alert counts when at least one member has taken its point: what nobody acknowledged may be lost.
- *
- * Members and feed share the cores of one machine, so what the feed works is part of every delay: its requests are
- * prepared, and go over connections that stay open.
+ * Each alert has its own event ID and is written to all members at once. It counts only if at least
+ * one member acknowledged the write. The feed shares cores with the members, so it uses prepared
+ * requests and keep-alive connections.
  */
 
 import { HANG_MS } from "#test/support/until.ts";
@@ -19,7 +18,7 @@ import {
 import { runWhileServing } from "../lab/lab.ts";
 import { ConnectionPool, post } from "./bench-client.ts";
 
-/** When the feed gives a write up, ms; unanswered ones would use up the connections of this process. */
+/** Write timeout. Hanging writes would exhaust this process's connections. */
 const WRITE_TIMEOUT_MS = 2_000;
 const WRITE_PATH = "/kapacitor/v1/write?db=telegraf&rp=autogen";
 const ENCODER = new TextEncoder();
@@ -28,7 +27,7 @@ export interface FeedOptions {
   readonly alerts: number;
   /** Alerts a second; `Infinity` writes them all in one body per member. */
   readonly perSecond: number;
-  /** Begins the event IDs. */
+  /** Prefix of the event IDs. */
   readonly name: string;
   /** Instead of `WRITE_TIMEOUT_MS`: a write that was given up may still be carried out. */
   readonly writeTimeoutMs?: number;
@@ -104,7 +103,7 @@ export class LoadFeed {
   }
 
   #write(member: ClusterMember, request: Uint8Array, keys: readonly string[]): void {
-    // A killed member refuses; a stopped one finds it in its sockets when it goes on.
+    // A killed member refuses the connection. A suspended one reads the request when it resumes.
     const write = this.#poolOf(member)
       .send(request)
       .then(
@@ -143,7 +142,9 @@ export interface Outcome {
   readonly repeats: readonly (readonly number[])[];
 }
 
-/** Waits until all have arrived, within the bound, and then for a while, so that repeats are seen. */
+/**
+ * Waits until all have arrived, within the bound, and then for a while, so that repeats are seen.
+ */
 export async function outcomeOf(
   cluster: TestCluster,
   feed: LoadFeed,
@@ -193,7 +194,9 @@ export async function warmUp(cluster: TestCluster, alerts = 200): Promise<void> 
   cluster.webhook.received.length = 0;
 }
 
-/** Between an endpoint's acceptance and the notice to the other owners, ms; generous for a busy machine. */
+/**
+ * Maximum time from a receiver's response until the other owners know, allowing for a busy machine.
+ */
 const IN_FLIGHT_MS = 300;
 
 /** Was the first send of an alert that came twice in flight when a member was killed? */
@@ -211,8 +214,8 @@ export async function addMember(cluster: TestCluster): Promise<void> {
 }
 
 /**
- * The first owner of the topic is taken out. Nothing is written to it any more: it is a cluster of its own then, which would
- * notify the endpoint of everything that it gets.
+ * The first owner of the topic is taken out. Nothing is written to it any more: it is a cluster of
+ * its own then, which would notify the endpoint of everything that it gets.
  */
 export async function removeFirstOwner(cluster: TestCluster, feed: LoadFeed): Promise<void> {
   const [first, other] = cluster.ranking();

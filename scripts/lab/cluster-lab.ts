@@ -1,8 +1,7 @@
 /**
- * Real members with the same task and one webhook: what scenarios and benches of an alert cluster start from.
+ * A cluster of real members with one task and one webhook, for end-to-end tests and benchmarks.
  *
- * Each point of `m` is one change of level, so that a test says exactly which events it raises and when. The delays are short by
- * default, so that a takeover is seen within a second or two.
+ * Each point of `m` changes the level, so a test controls exactly which events are raised and when.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -21,13 +20,13 @@ import {
 } from "./lab.ts";
 import type { NetLab } from "./net-lab.ts";
 
-/** `delay-per-member` where a test waits for its end, ms. */
+/** `delay-per-member` for tests that wait for a takeover. */
 export const DELAY_MS = 2_000;
-/** … and elsewhere: a member of a starved machine that has not sent within seconds is none to take over from. */
+/** `delay-per-member` for other tests. It is long, so that a busy machine causes no takeover. */
 const PATIENT_MS = 20_000;
 
 const HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"];
-/** Second 0 of the data, by the clock. */
+/** The data time of second 0. */
 export const BASE_SECONDS = 1_700_000_000;
 const VALUES = { OK: 0, WARNING: 2, CRITICAL: 3 } as const;
 
@@ -42,15 +41,17 @@ export interface ClusterOptions {
   readonly members?: number;
   /** The `[alert]` settings; empty for the defaults. */
   readonly alert?: string;
-  /** More of `[cluster]`, for every member. */
+  /** Extra `[cluster]` settings for every member. */
   readonly cluster?: string;
-  /** More of `[rpc]`, for every member. */
+  /** Extra `[rpc]` settings for every member. */
   readonly rpc?: string;
-  /** More sections, for every member; those that name an address are made from its host. */
+  /** Extra sections for every member, optionally built from the member's host. */
   readonly sections?: string | ((host: string) => string);
-  /** Hosts for the members; without it they share this one's loopback. */
+  /**
+   * Gives each member its own network namespace. Otherwise members share the loopback interface.
+   */
   readonly lab?: NetLab;
-  /** Words before the binary of a member. */
+  /** Returns the command prefix for a member's binary. */
   readonly launch?: (place: number) => readonly string[];
 }
 
@@ -66,7 +67,7 @@ export function sharing(delayMs = DELAY_MS): string {
   full-sync-interval = "2s"`;
 }
 
-/** The answer of `GET cluster`, as far as tests read it. */
+/** The fields of the `GET cluster` response that tests use. */
 export interface ClusterJson {
   readonly id: string;
   readonly state: string;
@@ -124,7 +125,10 @@ export class TestCluster {
     this.#sections = sections;
   }
 
-  /** Starts and joins the members, and runs the task for topic `t` on each; the webhook is handler `hook` of it. */
+  /**
+   * Starts and joins the members, and runs the task for topic `t` on each; the webhook is handler
+   * `hook` of it.
+   */
   static async open({
     members = 3,
     alert = sharing(PATIENT_MS),
@@ -222,7 +226,10 @@ export class TestCluster {
     return cli("kapacitor", "-url", process.url, "define-topic-handler", file);
   }
 
-  /** All members call all alive, and none holds back sends because something has just changed. */
+  /**
+   * Waits until all members see each other as alive, and none delays sends after a membership
+   * change.
+   */
   async settled(members: readonly ClusterMember[] = this.members): Promise<void> {
     await until("all members alive in every view", async () => {
       const views = await Promise.all(members.map((member) => this.view(member)));
@@ -237,7 +244,7 @@ export class TestCluster {
     return (await getJson(process, "cluster")) as ClusterJson;
   }
 
-  /** The answer of a member, or `undefined` when its status is 404. */
+  /** Returns a member's response, or `undefined` for a 404. */
   async tryRead({ process }: ClusterMember, path: string): Promise<unknown> {
     const answer = await fetch(`${process.url}/kapacitor/v1/${path}`);
     if (answer.status === 404) return undefined;
@@ -250,7 +257,10 @@ export class TestCluster {
     await Promise.all(members.map(({ process }) => writeTo(process, body)));
   }
 
-  /** Waits until everything expected has arrived, nothing waits any more, and then for a while: a repeat would be seen. */
+  /**
+   * Waits until the expected notifications have arrived and the queues are empty, then allows time
+   * for duplicates.
+   */
   async arrivals(keys: readonly string[], quietMs = 500): Promise<readonly string[]> {
     const { received } = this.webhook;
     const wanted = new Set(keys);
@@ -268,10 +278,7 @@ export class TestCluster {
     return received.map(keyOf).sort();
   }
 
-  /**
-   * Resolves when no member has anything left to do for the topic: those that could send a notification again know that it was
-   * sent.
-   */
+  /** Waits until no member has pending events for the topic, so no duplicate can follow. */
   async allTold(topic = "t"): Promise<void> {
     await until(`nothing of ${topic} waits anywhere`, async () => {
       const { members } = (await this.#anyAnswer(`cluster/owners/${topic}`)) as {
@@ -284,7 +291,7 @@ export class TestCluster {
     });
   }
 
-  /** Of the first member that answers: some may just have been killed. */
+  /** Returns the first successful response. Some members may have been killed. */
   async #anyAnswer(path: string): Promise<unknown> {
     const errors: unknown[] = [];
     for (const { process } of this.members) {
@@ -298,7 +305,7 @@ export class TestCluster {
     throw new AggregateError(errors, `no member answers ${path}`);
   }
 
-  /** A counter of the alert ownership of every member. */
+  /** Reads an ownership counter from every member. */
   async counters(name: string): Promise<readonly number[]> {
     return Promise.all(
       this.members.map(async ({ process }) => (await statistics(process, "alert"))[name] ?? 0),

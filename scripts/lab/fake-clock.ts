@@ -1,4 +1,4 @@
-/** Other wall clocks for real processes, by libfaketime of Debian's packages. Monotonic clocks stay. */
+/** Shifts the wall clock of real processes with libfaketime. Monotonic clocks are not affected. */
 
 import { existsSync, readdirSync } from "node:fs";
 
@@ -17,12 +17,12 @@ export function fakeClockProblem(): string | undefined {
   return library() === undefined ? "faketime is not installed" : undefined;
 }
 
-/** Words before a program's own that give it a wall clock off by so much: `+1h`, `-90m`, `+8d`. */
+/** The command prefix that shifts a program's wall clock by an offset such as `+1h` or `-90m`. */
 export function fakeClock(offset: string): readonly string[] {
   return [...preload(), `FAKETIME=${offset}`];
 }
 
-/** The same, with the offset in a file that is read again every second: clocks that jump while programs run. */
+/** Like `fakeClock`, but rereads the offset from a file every second, so the clock can jump. */
 export function fakeClockFile(path: string): readonly string[] {
   return [...preload(), `FAKETIME_TIMESTAMP_FILE=${path}`, "FAKETIME_CACHE_DURATION=1"];
 }

@@ -1,8 +1,9 @@
 /**
- * Members, a webhook and a data feed on this machine, for the demo, the benches and end-to-end tests.
+ * Members, a webhook and a data feed on this machine, for the demo, the benches and end-to-end
+ * tests.
  *
- * Every member is a real process of dist/kapacitor with its own directory and free ports. Everything is
- * stopped by pid; directories are removed by whoever made them.
+ * Every member is a real process of dist/kapacitor with its own directory and free ports.
+ * Everything is stopped by pid; directories are removed by whoever made them.
  */
 
 import {
@@ -27,13 +28,15 @@ export { until };
 /** `KAPACITOR_BINARY` names another build than the one in `dist/`. */
 export const BINARY = resolve(process.env["KAPACITOR_BINARY"] ?? "dist/kapacitor");
 
-/** Below the ports that systems deal out to outgoing connections: a member that is down keeps its own. */
+/**
+ * Below the ephemeral port range, so that no outgoing connection takes the port of a stopped
+ * member.
+ */
 const PORT_FIRST = 10_240;
 const PORT_COUNT = 20_000;
 
 /**
- * A port that is free for TCP and UDP on this host, and given to nobody else for as long as a test may last; so are those that
- * are as far from it as `others` says.
+ * Reserves a port that is free for TCP and UDP, along with the ports at the offsets in `others`.
  */
 export async function freePort(host: string, others: readonly number[] = []): Promise<number> {
   for (let attempt = 0; attempt < 200; attempt++) {
@@ -49,7 +52,10 @@ export async function freePort(host: string, others: readonly number[] = []): Pr
 const RESERVED = join(tmpdir(), `kapacitor-test-ports-${process.getuid?.() ?? 0}`);
 const RESERVED_MS = 10 * 60_000;
 
-/** Tests run in several processes, and a daemon takes its port only a moment later: false for whoever asks first. */
+/**
+ * Reserves a port across test processes, because a daemon binds it only later. Returns false for
+ * the first caller.
+ */
 function isReserved(port: number): boolean {
   const path = join(RESERVED, String(port));
   mkdirSync(RESERVED, { recursive: true });
@@ -85,22 +91,25 @@ export interface MemberOptions {
   readonly directory: string;
   /** Address of an InfluxDB to subscribe to; without it the member has none. */
   readonly influxUrl?: string;
-  /** More of its `[[influxdb]]`, as TOML lines. */
+  /** Extra `[[influxdb]]` settings, as TOML. */
   readonly influx?: string;
-  /** More of `[cluster]` and `[rpc]`, as TOML lines. */
+  /** Extra `[cluster]` and `[rpc]` settings, as TOML. */
   readonly cluster?: string;
   readonly rpc?: string;
   /** More TOML, appended. */
   readonly config?: string;
   /** Ports for gossip, RPC and API; free ones of this machine when absent. */
   readonly ports?: Ports;
-  /** Words before the binary: a network namespace to enter, an environment. */
+  /** Command prefix for the binary, for example to enter a network namespace. */
   readonly launch?: readonly string[];
 }
 
 export type Ports = readonly [gossip: number, rpc: number, api: number];
 
-/** One daemon process, in the environment that it has as a service. `kill` and `start` may alternate; ports and directory stay. */
+/**
+ * One daemon process, with the environment of a service. It keeps its ports and directory across
+ * restarts.
+ */
 export class Member {
   readonly name: string;
   readonly host: string;
@@ -109,7 +118,7 @@ export class Member {
   readonly rpcPort: number;
   readonly gossipPort: number;
   readonly logPath: string;
-  /** Words before the binary at the next start. */
+  /** Command prefix for the next start. */
   launch: readonly string[];
   #process: Bun.Subprocess | undefined;
   #options: MemberOptions;
@@ -134,7 +143,7 @@ export class Member {
     try {
       await member.start();
     } catch (error) {
-      // Nobody else has it to stop it.
+      // The caller never gets the member, so it must be stopped here.
       await member.kill("SIGKILL");
       throw error;
     }
@@ -196,14 +205,14 @@ export class Member {
     return readFileSync(this.logPath, "utf8").split("\n").slice(-lines).join("\n");
   }
 
-  /** Waits until the log holds the text: lines are written a few milliseconds after the events that they describe. */
+  /** Waits until the log contains the text. Log lines are flushed with a delay. */
   async logged(text: string): Promise<void> {
     await until(`${this.name} logs "${text}"`, () => this.logTail(200).includes(text));
   }
 
   async #answers(): Promise<boolean> {
     try {
-      // 401: it wants to know who asks.
+      // A 401 also shows that the API is up.
       return [204, 401].includes((await fetch(`${this.url}/kapacitor/v1/ping`)).status);
     } catch {
       return false;
@@ -261,14 +270,14 @@ export function cli(...words: string[]): CommandResult {
   return { stdout: run.stdout.toString(), stderr: run.stderr.toString(), code: run.exitCode };
 }
 
-/** The same, and throws with everything it printed when it fails. */
+/** Like `cli`, but throws with the output if the command fails. */
 export function mustRun(...words: string[]): string {
   const { stdout, stderr, code } = cli(...words);
   if (code !== 0) throw new Error(`kapacitor ${words.join(" ")}: exit ${code}\n${stdout}${stderr}`);
   return stdout;
 }
 
-/** The same without standing still meanwhile: endpoints of this process go on answering. */
+/** Runs the binary asynchronously, so that servers in this process keep responding. */
 export async function runWhileServing(...words: string[]): Promise<string> {
   const run = Bun.spawn([BINARY, ...words], { stdin: "ignore", stdout: "pipe", stderr: "pipe" });
   const [stdout, stderr, code] = await Promise.all([
@@ -282,7 +291,7 @@ export async function runWhileServing(...words: string[]): Promise<string> {
 
 /** A notification as the webhook saw it. */
 export interface Notification {
-  /** When it arrived, before any delay of the answer. */
+  /** Arrival time, before any response delay. */
   readonly at: number;
   readonly id: string;
   readonly level: string;
@@ -291,19 +300,19 @@ export interface Notification {
   readonly body: unknown;
 }
 
-/** An HTTP receiver that remembers everything posted to it. */
+/** An HTTP receiver that records every request. */
 export class Webhook {
   readonly received: Notification[] = [];
   readonly #server: Bun.Server<undefined>;
-  /** Answers with this status; 200 at first. */
+  /** The response status. */
   status = 200;
-  /** Waits this long before it answers. */
+  /** The delay before each response. */
   delayMs = 0;
-  /** Requests so far, refused ones too. */
+  /** The number of requests, including rejected ones. */
   requests = 0;
   /** Decides the status of the n-th request (from 1) instead of `status`. */
   statusOf: ((request: number) => number) | undefined;
-  /** Says which requests are never answered. */
+  /** Selects the requests that never get a response. */
   hangs: ((request: number) => boolean) | undefined;
 
   constructor(host: string, onReceive: (notification: Notification) => void = () => {}) {
@@ -369,14 +378,14 @@ const VALUES = [95, 80, 20];
 const LEVELS = ["CRITICAL", "WARNING", "OK"];
 
 /**
- * Rounds of one point per host whose level changes every time. A round's events are raised when the next
- * round's points close its windows, so `rounds` rounds raise `(rounds − 1) × hosts` events.
+ * Rounds of one point per host whose level changes every time. A round's events are raised when the
+ * next round's points close its windows, so `rounds` rounds raise `(rounds − 1) × hosts` events.
  */
 export class CpuFeed {
   readonly hosts: readonly string[];
   readonly #startMs: number;
   #round = 0;
-  /** Event key `id time level` → when the point that raises it was handed over. */
+  /** The time at which each event's point was written, by event key `id time level`. */
   readonly raised = new Map<string, number>();
 
   /** `startMs`: data time of the first round, a multiple of ten seconds. */
@@ -407,7 +416,7 @@ export function keyOf(notification: Notification): string {
   return `${notification.id} ${notification.time} ${notification.level}`;
 }
 
-/** Writes one body to one member, as a client would; throws unless it was taken. */
+/** Writes one body to a member. Throws unless the write is accepted. */
 export async function write(base: string, body: string): Promise<void> {
   const answer = await fetch(`${base}/write?db=telegraf&rp=autogen`, { method: "POST", body });
   if (answer.status !== 204) throw new Error(`write: ${answer.status} ${await answer.text()}`);

@@ -1,15 +1,16 @@
 /**
- * Hosts for members inside this machine: a network namespace each, joined by a bridge, with packet filters of their own.
+ * Simulates hosts with one network namespace per member, joined by a bridge, each with its own
+ * packet filter.
  *
- * Packets are dropped where they arrive, never where they leave: a filter on departure gives the sender an error that
- * no broken network gives. A namespace lives as long as the process that holds it, which ends when this process does,
- * however that ends; members started through `launch` end with it too. Nothing is left behind, and nothing has a name
- * that another run could meet. Addresses are from 198.18.0.0/15, which is set aside for tests of networks.
+ * Packets are dropped on ingress, because an egress filter returns an error to the sender that a
+ * broken network would not. Namespaces and members started through `launch` end with this process,
+ * however it exits, and parallel runs do not collide. Addresses are from 198.18.0.0/15, which is
+ * reserved for network tests.
  */
 
 const PROGRAMS = ["ip", "nft", "nsenter", "setpriv", "unshare"];
 const SUBNETS = 256;
-/** The last part of the first member's address; this process has 1. */
+/** The last octet of the first member's address. This process has 1. */
 const FIRST_HOST = 11;
 
 /** The reason why there can be no lab here, or `undefined`. */
@@ -53,7 +54,7 @@ export class NetLab {
     this.gateway = `198.18.${subnet}.1`;
   }
 
-  /** Throws `Error` with what the system said. Call it only where there is no `netLabProblem`. */
+  /** Throws if a system command fails. Check `netLabProblem` first. */
   static async open(members: number): Promise<NetLab> {
     const bridge = await hold();
     let lab: NetLab | undefined;
@@ -77,7 +78,9 @@ export class NetLab {
     return `198.18.${this.#subnet}.${FIRST_HOST + member}`;
   }
 
-  /** Words before a program's own that start it on a member's host. It ends when this process does. */
+  /**
+   * The command prefix that runs a program on a member's host. The program ends with this process.
+   */
   launch(member: number): readonly string[] {
     const { path } = this.#at(member);
     return ["nsenter", `--net=${path}`, "setpriv", "--pdeathsig", "KILL", "--"];
@@ -116,7 +119,7 @@ export class NetLab {
     }
   }
 
-  /** So many of 100 packets between members are lost, of every kind. */
+  /** Drops this percentage of all packets between members. */
   lose(percent: number): void {
     for (const [member, filter] of this.#filters.entries()) {
       filter.lostPercent = percent;
@@ -146,7 +149,7 @@ export class NetLab {
   /** Takes everything down; whatever still runs on these hosts ends. */
   async close(): Promise<void> {
     for (const namespace of [...this.#members, this.#bridge]) await release(namespace);
-    // The system takes the link down with its other end, a little later; here it is gone at once.
+    // The kernel removes the link asynchronously with its peer. Deleting it here is immediate.
     Bun.spawnSync(["ip", "link", "del", this.#link]);
   }
 
@@ -176,7 +179,7 @@ export class NetLab {
     return filter;
   }
 
-  /** Replaces a host's rules at once, so that no packet passes in between. */
+  /** Replaces a host's rules atomically. */
   #apply(member: number): void {
     const { from, ports, udp, lostPercent } = this.#filterOf(member);
     const set = (members: Iterable<number>): string =>
@@ -213,7 +216,7 @@ const linkName = (subnet: number): string => `kaplab${subnet}`;
 
 const words = (text: string): readonly string[] => text.split(" ");
 
-/** A name can be taken once on this machine, so whoever makes the link has the subnet. */
+/** Link names are unique on a machine, so creating the link reserves the subnet. */
 function takeSubnet(bridgePid: number): number {
   const start = Math.floor(Math.random() * SUBNETS);
   let last = "";

@@ -1,7 +1,8 @@
 /**
- * Makes the web pages of `src/ui/` into files for the binary: bundled, packed once, their content's hash in their names.
+ * Bundles and compresses `src/ui/` for embedding in the binary.
  *
- * The page's address never changes and is asked for anew each time; what it loads is kept by browsers for good.
+ * Asset names contain a content hash, so browsers cache them forever. Only the HTML page is
+ * revalidated.
  */
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -10,18 +11,21 @@ import type { BunPlugin } from "bun";
 
 const FOLDER = "src/ui";
 const OUT = ".cache/ui";
-/** The module with the pages that the daemon imports; it exists only in the binary (`src/http/static/embedded.d.ts`). */
+/**
+ * The virtual module through which the daemon imports the assets. See
+ * `src/http/static/embedded.d.ts`.
+ */
 const MODULE = /^kapacitor:pages$/;
 
 /** Characters of a hash; enough for a handful of files. */
 const HASH_LENGTH = 12;
 
-/** Styles that pages share, in the order in which they count; those of single pages come behind them. */
+/** Shared styles in cascade order. The styles of individual pages follow them. */
 const SHARED_STYLES = ["theme.css", "base.css", "parts.css", "components/pages.css"];
-/** They come with their page's script. */
+/** These styles are loaded with their page's script. */
 const STYLES_APART = ["editor/editor.css", "ack/ack.css"];
 
-/** Bundles the pages; returns the place below the page's address and the packed file of each. Throws what the bundler says. */
+/** Returns the URL path and the compressed file of each asset. Throws the bundler's errors. */
 export async function bundlePages(out = OUT): Promise<ReadonlyMap<string, string>> {
   rmSync(out, { recursive: true, force: true });
   mkdirSync(out, { recursive: true });
@@ -51,7 +55,7 @@ export async function bundlePages(out = OUT): Promise<ReadonlyMap<string, string
   }
   const [entry] = outputs;
   names["script"] = `ui/${basename(entry?.path ?? "")}`;
-  // Browsers request the other scripts of the first page at once, not only when its own script has come.
+  // Preloading lets browsers fetch the entry script and its imports in parallel.
   const needed = importsOf(await entry?.text());
   names["needed"] = needed
     .map((name) => `<link rel="modulepreload" href="ui/${name}">\n  `)
@@ -68,7 +72,7 @@ function styles(): readonly string[] {
   return [...SHARED_STYLES, ...own.sort()];
 }
 
-/** The first page's script, and parts that pages load when they are opened. */
+/** Bundles the entry script and the lazily loaded chunks. */
 async function scripts(): Promise<readonly Bun.BuildArtifact[]> {
   const result = await Bun.build({
     entrypoints: [`${FOLDER}/main.tsx`],
@@ -85,20 +89,20 @@ async function scripts(): Promise<readonly Bun.BuildArtifact[]> {
 
 const isEntry = ({ kind }: Bun.BuildArtifact): boolean => kind === "entry-point";
 
-/** Names of the parts that a script cannot begin without. */
+/** The chunks that a script imports statically. */
 function importsOf(script = ""): readonly string[] {
   const found = [...script.matchAll(/(?:\bfrom|\bimport)\s*"\.\/([^"]+)"/g)];
   return [...new Set(found.map(([, name = ""]) => name))];
 }
 
-/** Gives the daemon the files: place → path inside the binary. */
+/** Provides the virtual module, which maps URL paths to embedded files. */
 export function pagesPlugin(files: ReadonlyMap<string, string>): BunPlugin {
   const all = [...files];
   const imports = all.map(
     ([, path], i) => `import f${i} from ${JSON.stringify(path)} with { type: "file" };`,
   );
   const places = all.map(([name], i) => `${JSON.stringify(name)}: resolve(import.meta.dir, f${i})`);
-  // A file beside the bundle is named from there, one inside the binary by its whole path.
+  // Paths are relative to the bundle, or absolute inside the binary.
   imports.push('import { resolve } from "node:path";');
   const contents = `${imports.join("\n")}\nexport default { ${places.join(", ")} };`;
   return {

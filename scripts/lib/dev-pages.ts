@@ -1,16 +1,19 @@
-/** Loaded before a daemon that runs from source: gives it the web pages, bundled anew when one of their files changes. */
+/**
+ * Preloaded into a daemon that runs from source. It provides the web UI, and rebundles it on
+ * changes.
+ */
 
 import { watch } from "node:fs";
 import { plugin } from "bun";
 import { bundlePages } from "./bundle-pages.ts";
 
 const FOLDER = "src/ui";
-/** Its own: a build may run meanwhile. */
+/** A separate folder, because a build may run at the same time. */
 const OUT = ".cache/ui-dev";
-/** Editors write a file in several steps, ms. */
+/** Debounce interval. Editors write a file in several steps. */
 const REST_MS = 100;
 
-/** The daemon holds this very object. */
+/** The daemon keeps a reference to this object, so it is updated in place. */
 const files: Record<string, string> = {};
 
 async function bundle(): Promise<void> {

@@ -1,7 +1,6 @@
 /**
- * Takes the pictures of the web pages for the manual: the compiled program runs with made-up alerts, and Chromium shows its pages.
- *
- * Pictures that the program takes itself do not show pages of the past.
+ * Takes the manual's screenshots of the web UI with Chromium, from the compiled binary and sample
+ * alerts.
  */
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -50,9 +49,9 @@ export async function takePictures(): Promise<readonly string[]> {
   }
 }
 
-/** Playwright itself takes only kinds of pictures that are several times larger. */
+/** Playwright's own image formats are several times larger. */
 async function save(page: Page, name: string): Promise<string> {
-  // The list waits while the pointer is in it, and changes come in softly.
+  // The list does not update under the pointer, and changes are animated.
   await page.mouse.move(0, 0);
   await page.waitForTimeout(1_000);
   const session = await page.context().newCDPSession(page);
@@ -150,7 +149,7 @@ async function alerts(daemon: LoneDaemon): Promise<void> {
   });
 }
 
-/** Minute of the day at which the processor is busiest for some minutes, and how busy. */
+/** CPU peaks, as the minute of the day and the usage. */
 const PEAKS: readonly (readonly [minute: number, busy: number])[] = [
   ...([
     [118, 84],
@@ -166,7 +165,7 @@ const PEAK_MINUTES = 9;
 /** A point a minute for a day, busier by day, and with some peaks. */
 function yesterday(): Uint8Array<ArrayBuffer> {
   const begin = Date.now() - 24 * HOUR_MS;
-  // Noise that is the same each time.
+  // Deterministic noise.
   let seed = 7;
   const noise = (): number => {
     seed = (seed * 16_807) % 2_147_483_647;

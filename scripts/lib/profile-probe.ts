@@ -1,6 +1,7 @@
 /**
- * Preloaded into a daemon that is profiled (see profile.ts): SIGUSR2 starts the sampling profiler, the next one stops it
- * and writes the profile and what is on the heap. With `KAPACITOR_PROFILE_START` the profiler runs before the daemon does.
+ * Preloaded into a daemon by profile.ts. SIGUSR2 starts the sampling profiler, and the next SIGUSR2
+ * writes the profile and heap statistics. With `KAPACITOR_PROFILE_START`, profiling begins at
+ * startup.
  */
 
 import { heapStats } from "bun:jsc";
@@ -8,7 +9,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { Session } from "node:inspector/promises";
 
 const SAMPLE_US = 500;
-/** Where to; the heap's figures go beside it. */
+/** The profile's path. Heap statistics are written next to it. */
 const path = process.env["KAPACITOR_PROFILE"] ?? "kapacitor.cpuprofile";
 let session: Session | undefined;
 
@@ -32,7 +33,7 @@ async function finish(running: Session): Promise<void> {
   write(`${path}.heap`, JSON.stringify({ ...sizes, objectTypeCounts }));
 }
 
-/** Whole or not at all: somebody waits for the file. */
+/** Writes atomically, because the parent process polls for the file. */
 function write(to: string, text: string): void {
   writeFileSync(`${to}.part`, text);
   renameSync(`${to}.part`, to);

@@ -1,16 +1,16 @@
 /**
- * A CPU profile and a heap in a few lines of text.
+ * Summarizes a CPU profile and heap statistics as text.
  *
- * Shares are of all processor time of the process, so that what no function shows (the runtime itself, its collector and
- * compiler threads, the kernel) is seen beside the functions; time in which the process slept is left out. The profiler
- * goes by the clock: functions that wait, for the disk or because the machine is busy, may take more than there was; shares
- * are of what they took then.
+ * Percentages refer to the total CPU time of the process, so they also reveal time in the runtime,
+ * its GC and JIT threads, and the kernel. Idle time is excluded. The profiler samples wall time, so
+ * blocked functions can add up to more than the CPU time. In that case, percentages refer to their
+ * sum.
  */
 
 const TOP = 25;
 /** `src/engine/nodes`, `node_modules/elysia`. */
 const FOLDER_DEPTH = 3;
-/** A sample comes every half millisecond while there is work; what is longer the process slept, ms. */
+/** A busy process is sampled every 0.5 ms. A longer gap means that it was idle. */
 const GAP_MS_MAX = 2;
 
 export interface CpuProfile {
@@ -39,7 +39,7 @@ export interface Heap {
 
 type Frame = CpuProfile["nodes"][number]["callFrame"];
 
-/** Functions by the time that they took by themselves; paths are shown from `root` on. */
+/** Lists functions by self time, with paths relative to `root`. */
 export function profileLines(profile: CpuProfile, cpuSeconds: number, root: string): string[] {
   const frames = new Map(profile.nodes.map(({ id, callFrame }) => [id, callFrame]));
   const selfMs = summed(profile, (id) => {
@@ -49,7 +49,7 @@ export function profileLines(profile: CpuProfile, cpuSeconds: number, root: stri
   return shareLines(selfMs, cpuSeconds);
 }
 
-/** The same by folder of the sources; what the runtime does for a function counts as its own. */
+/** Lists self time by source folder. Time in the runtime counts for the calling function. */
 export function folderLines(profile: CpuProfile, cpuSeconds: number, root: string): string[] {
   const parents = new Map(
     profile.nodes.flatMap(({ id, children = [] }) => children.map((child) => [child, id] as const)),
@@ -76,7 +76,7 @@ function isOfSources(path: string): boolean {
   return path.startsWith("src/") || path.startsWith("node_modules/");
 }
 
-/** Milliseconds by what `keyOf` makes of a sample's node. */
+/** Sums sample times in ms, grouped by `keyOf`. */
 function summed(
   { nodes, samples, timeDeltas }: CpuProfile,
   keyOf: (id: number) => string | undefined,
@@ -119,7 +119,7 @@ function label(frame: Frame, root: string): string {
   return `${frame.functionName === "" ? "(anonymous)" : frame.functionName}${place}`;
 }
 
-/** Sizes, and the types of which there are most. */
+/** Lists heap sizes and the most common object types. */
 export function heapLines({ objectTypeCounts, ...sizes }: Heap): string[] {
   const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
   const head =

@@ -1,9 +1,9 @@
 /**
- * `build --record`: which functions a start of the daemon runs, for the order of the binary's bytecode.
+ * `build --record`: records the functions that run at startup, to order the binary's bytecode.
  *
- * The runtime writes the hashes of all functions, those that ran in their order first. Only these are kept: they
- * are a twentieth, and the gain is the same. Functions that change get other hashes and stand behind the recorded ones,
- * so a file of last month still does most of its work.
+ * The runtime lists the hashes of all functions, the executed ones first. Only those are kept,
+ * which is a twentieth of the list with the same benefit. A changed function gets a new hash and is
+ * placed after the recorded ones, so an old list remains mostly effective.
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -13,12 +13,12 @@ import { join, resolve } from "node:path";
 /** Hashes of functions; those that no longer exist do no harm. */
 export const ORDER_PATH = "scripts/lib/start.order";
 
-/** The form's version, functions, modules and names that were used; not those that were only there. */
+/** Matches the format version and the functions, modules and names that were used. */
 const USED = /^[vFMN]/;
 
 /** Starts and stops a daemon in an empty directory and writes `ORDER_PATH`. */
 export async function recordStart(binary: string): Promise<void> {
-  // lab.ts takes the program from the environment when it is loaded.
+  // lab.ts reads this variable on load.
   process.env["KAPACITOR_BINARY"] = resolve(binary);
   const { Member } = await import("../lab/lab.ts");
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-record-"));

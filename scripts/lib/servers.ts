@@ -1,7 +1,7 @@
 /**
- * Installs the real servers that tests talk to, from Debian's packages, when this user may.
+ * Installs the real servers that tests use from Debian packages, when running as root.
  *
- * Nothing is started here: tests start their own instances on free ports and stop them by pid.
+ * Nothing is started here. Tests start their own instances on free ports.
  */
 
 const PACKAGES: Readonly<Record<string, string>> = {
@@ -33,14 +33,16 @@ interface InstallOptions {
   readonly mayInstall?: boolean;
 }
 
-/** Installs what is missing; returns one line per server that is not there and why. */
+/**
+ * Installs missing packages. Returns a line of explanation for each server that is still missing.
+ */
 export function installServers({
   withHosts = false,
   mayInstall = true,
 }: InstallOptions = {}): readonly string[] {
   const packages = withHosts ? { ...PACKAGES, ...HOSTS } : PACKAGES;
   const absentNow = Object.keys(packages).filter((program) => Bun.which(program) === null);
-  // A machine has one mail server; to install another would take away the one that it uses.
+  // Installing a second mail server would remove the one that this machine uses.
   const hasMail = Bun.which("sendmail") !== null;
   const missing = absentNow.filter((program) => program !== "exim4" || !hasMail);
   if (missing.length === 0) return [];
@@ -67,7 +69,7 @@ export function installServers({
     .map((program) => `skip  ${program}: ${install.stderr.toString().trim().split("\n").at(-1)}`);
 }
 
-/** Tests use a whole Chromium where its headless shell is missing; they only take longer. */
+/** Tests fall back to the full Chromium, which is only slower. */
 function isNeeded(program: string): boolean {
   return program !== "chromium-headless-shell" || Bun.which("chromium") === null;
 }

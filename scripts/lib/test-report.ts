@@ -1,4 +1,4 @@
-/** The results of a test run, read from the runner's report (JUnit's XML). */
+/** Reads the results of a test run from its JUnit XML report. */
 
 import { readFileSync } from "node:fs";
 
@@ -32,7 +32,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
   "&#10;": "\n",
 };
 
-/** Throws `Error` when the report is not there or is none. */
+/** Throws if the report is missing or invalid. */
 export function readReport(path: string): TestReport {
   let text: string;
   try {

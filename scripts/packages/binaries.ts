@@ -1,4 +1,4 @@
-/** The compiled program for each processor; the runtime of the other one comes from npm, as the first does. */
+/** Compiles the binary for each architecture, with runtimes from npm. */
 
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { run } from "./run.ts";
 export const ARCHITECTURES = ["x64", "arm64"] as const;
 export type Architecture = (typeof ARCHITECTURES)[number];
 
-/** The names of each processor in npm and in the kinds of packages. */
+/** The name of each architecture in npm and in each package format. */
 export const NAMES = {
   x64: { npm: "x64", deb: "amd64", rpm: "x86_64", oci: "amd64" },
   arm64: { npm: "aarch64", deb: "arm64", rpm: "aarch64", oci: "arm64" },

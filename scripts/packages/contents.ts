@@ -1,4 +1,4 @@
-/** Lists the foreign packages in a release, as an SPDX document, and writes the checksums of its files. */
+/** Writes a release's SPDX document of third-party packages, and the checksums of its files. */
 
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -27,7 +27,7 @@ interface SpdxDocument {
   readonly relationships: readonly Relationship[];
 }
 
-/** npm knows packages, versions, licences and checksums of all that is installed; what only builds and tests need is left out. */
+/** Versions, licences and checksums come from npm. Build and test dependencies are omitted. */
 export function writeContents(folder: string): string {
   const all = JSON.parse(run(["npm", "sbom", "--sbom-format", "spdx"])) as SpdxDocument;
   const inside = packagesInside(all);
@@ -57,7 +57,7 @@ const DOCUMENT = "SPDXRef-DOCUMENT";
 const DEV = "DEV_DEPENDENCY_OF";
 const RUNTIME = "DEPENDENCY_OF";
 
-/** Dependencies, and what the web pages are bundled from, with all that these need. */
+/** Runtime dependencies and the packages bundled into the web UI, transitively. */
 function packagesInside({
   documentDescribes,
   packages,
@@ -70,7 +70,7 @@ function packagesInside({
     for (const { spdxElementId, relatedSpdxElement } of relationships) {
       if (relatedSpdxElement !== owner) continue;
       const name = names.get(spdxElementId) ?? "";
-      // Some dependencies name a compiler or types as theirs, of which nothing is in the program.
+      // Some packages depend on a compiler or on types, which are not in the binary.
       const isTool = name in manifest.devDependencies && !bundled.has(name);
       if (!isTool && !name.startsWith("@types/")) inside.add(spdxElementId);
     }
@@ -107,7 +107,7 @@ function libraryOfImages(): readonly SpdxPackage[] {
   }));
 }
 
-/** `sha256sum --check SHA256SUMS` shows whether a download is whole. */
+/** Writes the file for `sha256sum --check SHA256SUMS`. */
 export function writeChecksums(folder: string): string {
   const path = join(folder, "SHA256SUMS");
   const files = readdirSync(folder).filter((name) => name.includes(`${manifest.version}`));

@@ -1,4 +1,4 @@
-/** A package for Debian, Ubuntu and their kin. */
+/** Builds the deb package. */
 
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,7 +6,10 @@ import { HOST_SCRIPTS } from "#cli/host/scripts.ts";
 import { type Architecture, NAMES } from "./binaries.ts";
 import { run } from "./run.ts";
 
-/** The original's versions are higher numbers; a package manager shall not put it back as an upgrade. */
+/**
+ * Upstream's version numbers are higher. The epoch stops package managers from treating upstream as
+ * an upgrade.
+ */
 export const EPOCH = 1;
 
 export interface Parts {
@@ -15,7 +18,7 @@ export interface Parts {
   readonly architecture: Architecture;
   readonly version: string;
   readonly folder: string;
-  /** Made in seconds, for tests; half as large again. */
+  /** Uses fast compression, for tests. The package is 50% larger. */
   readonly isQuick: boolean;
 }
 
@@ -49,7 +52,8 @@ Description: alerting on time series, highly available
   script("postinst", "configure", makeUser + afterInstall);
   script("prerm", "remove", beforeRemove);
   const path = join(folder, `kapacitor_${version}_${deb}.deb`);
-  // Each further level of xz saves a fiftieth and takes twice as long; releases before Debian 12 know no zstd.
+  // Each further xz level saves 2% and takes twice as long. Debian supports zstd only from version
+  // 12.
   const packing = isQuick ? ["-Zgzip", "-z1"] : ["-Zxz", "-z1"];
   run(["dpkg-deb", "--root-owner-group", ...packing, "--build", root, path]);
   return path;

@@ -1,7 +1,7 @@
 /**
- * A container image as a file, made without an engine: what `docker save` writes, which `docker load` and `podman load` take.
+ * Builds a container image in the format of `docker save`, without a container engine.
  *
- * It holds the program, the C library out of Debian's package, and no shell.
+ * The image contains the binary and Debian's C library, and no shell.
  */
 
 import { createHash } from "node:crypto";
@@ -20,11 +20,11 @@ import { type Architecture, NAMES } from "./binaries.ts";
 import type { Parts } from "./deb.ts";
 import { run } from "./run.ts";
 
-/** Ours alone, so that a volume's owner is the same everywhere. */
+/** A fixed UID, so that a volume has the same owner on every host. */
 const USER = 9092;
 const DATA = "/var/lib/kapacitor";
 
-/** Of the C library the program names these; the others resolve host names and character sets. */
+/** The libraries that the binary links to, and those for name resolution and character sets. */
 const LIBRARIES = /^(ld-linux.*|lib(c|m|dl|pthread|rt|resolv|nss_dns|nss_files))\.so/;
 
 const SECOND_NS = 1e9;
@@ -55,7 +55,7 @@ export function makeImage({ root, architecture, version, folder, isQuick }: Part
 
   const layer = join(work, "layer.tar");
   const plain = ["--sort=name", "--numeric-owner"];
-  // The data's folder is the user's, the rest is root's.
+  // The user owns the data directory, and root owns everything else.
   run([
     "tar",
     ...plain,
@@ -98,7 +98,7 @@ function configOf(architecture: Architecture, layerId: string, version: string) 
       WorkingDir: DATA,
       Volumes: { [DATA]: {} },
       ExposedPorts: { "9092/tcp": {}, "9091/tcp": {}, "9090/tcp": {}, "9090/udp": {} },
-      // SIGTERM is answered by handing over, which takes up to ten seconds.
+      // SIGTERM starts a handoff, which takes up to ten seconds.
       StopSignal: "SIGTERM",
       Healthcheck: {
         Test: ["CMD", "/usr/bin/kapacitor", "ping"],
@@ -122,7 +122,10 @@ function digest(path: string): string {
   return createHash("sha256").update(readFileSync(path)).digest("hex");
 }
 
-/** Out of Debian's package for that processor, fetched beside the host's own package lists. */
+/**
+ * Extracts the libraries from Debian's package for the architecture, without changing the host's
+ * package lists.
+ */
 function takeLibraries(root: string, architecture: Architecture, work: string): void {
   const { deb } = NAMES[architecture];
   const cache = resolve(".cache/packages", `libc-${deb}`);

@@ -1,4 +1,4 @@
-/** Manual pages out of what the programs say about themselves. */
+/** Generates man pages from the help of the commands. */
 
 import { COMMANDS } from "#cli/commands/registry.ts";
 import { type CliEnvironment, processEnvironment } from "#cli/environment.ts";
@@ -46,7 +46,7 @@ export async function manPages(version: string): Promise<readonly ManPage[]> {
 
 const CTL_TOPICS = ["member", "doctor", "topic"];
 
-/** Made once: it listens to the streams of this process. */
+/** Created once, because it listens to this process's streams. */
 let surroundings: CliEnvironment | undefined;
 
 function said(program: (words: readonly string[], around: CliEnvironment) => Promise<number>) {
@@ -75,7 +75,7 @@ async function daemonSaid(words: readonly string[]): Promise<string> {
   return text;
 }
 
-/** Help is laid out already; a line must not begin with what roff obeys. */
+/** The help is already formatted. Lines must not start with a roff control character. */
 function shown({ title, text }: Section): string {
   const lines = text.trimEnd().replaceAll("\\", "\\e").replaceAll("-", "\\-").split("\n");
   const safe = lines.map((line) => (/^[.']/.test(line) ? `\\&${line}` : line)).join("\n");

@@ -1,4 +1,7 @@
-/** A package for npm and bun: our code in one bundle, run by the `bun` package that it depends on, on any platform. */
+/**
+ * A package for npm and bun: our code in one bundle, run by the `bun` package that it depends on,
+ * on any platform.
+ */
 
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

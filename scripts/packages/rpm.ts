@@ -1,4 +1,4 @@
-/** A package for Red Hat, SUSE and their kin. */
+/** Builds the rpm package. */
 
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ export function makeRpm({ root, architecture, version, folder, isQuick }: Parts)
   const { rpm } = NAMES[architecture];
   const work = `${root}.rpm`;
   mkdirSync(work);
-  // The original's package lists this file; one that left it out would take it away on the upgrade.
+  // Upstream's package owns this file, so an upgrade would delete it if ours did not list it.
   mkdirSync(join(root, "etc/kapacitor"), { recursive: true });
   renameSync(
     join(root, "usr/share/kapacitor/kapacitor.conf"),

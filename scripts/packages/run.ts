@@ -1,6 +1,6 @@
-/** Other programs that make packages. */
+/** Runs external packaging tools. */
 
-/** Runs a program to its end and gives what it printed; throws with what it said when it fails. */
+/** Runs a program and returns its output. Throws with its error output if it fails. */
 export function run(words: readonly string[], options: { readonly cwd?: string } = {}): string {
   const ran = Bun.spawnSync([...words], { stdout: "pipe", stderr: "pipe", ...options });
   if (!ran.success) throw new Error(`${words.join(" ")}\n${ran.stdout}${ran.stderr}`.trim());

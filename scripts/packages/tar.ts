@@ -1,4 +1,4 @@
-/** An archive for hosts without a package manager that we serve, with a script that installs it. */
+/** Builds a tar archive with an install script, for hosts without deb or rpm. */
 
 import { copyFileSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

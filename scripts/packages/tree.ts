@@ -1,4 +1,7 @@
-/** Lays out the files of an installed host below a folder: deb, rpm, tar and the image all carry them. */
+/**
+ * Lays out the files of an installed host below a folder: deb, rpm, tar and the image all carry
+ * them.
+ */
 
 import { copyFileSync, cpSync, linkSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,4 +1,7 @@
-/** Commands of the manual that a test's own shell is no place for: what puts the program onto a host, and what takes long. */
+/**
+ * Commands in the manual that cannot run in a test's shell, because they install the product or are
+ * slow.
+ */
 
 /** Run as printed by `./scripts/test --full`, and where. */
 export const ON_HOSTS = {
@@ -16,7 +19,7 @@ export const ON_HOSTS = {
   "npm install -g ./kapacitor-*.tgz": "test/packages/clone.test.ts",
 } as const;
 
-/** Run by no test as printed, and why. */
+/** Commands that no test runs verbatim, with the reason. */
 export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench": "takes 20 minutes; test/e2e/bench.test.ts runs each bench at a hundredth",
   "./scripts/bench --only filter,kafka,kafka-10 --scale 0.5": "takes five minutes; as above",
@@ -37,7 +40,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
     "wants an InfluxDB with a day of data; test/e2e/recordings/ has one with an hour",
 };
 
-/** The only printed command that starts so. */
+/** Returns the only documented command with this prefix. */
 export function printed(start: string): string {
   const [found = "", ...more] = Object.keys(ON_HOSTS).filter((line) => line.startsWith(start));
   if (found === "" || more.length > 0) throw new Error(`not one command starts with ${start}`);

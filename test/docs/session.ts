@@ -1,9 +1,10 @@
 /**
- * Runs a page of the manual as its reader would: writes the files that it shows, types its commands one after the other into
- * one shell, and compares what they print.
+ * Runs a manual page as a reader would: writes its files, runs its commands in one shell, and
+ * compares their output.
  *
- * A block whose fence names a file (`toml kapacitor.conf`) is that file. Blocks of kind `console` hold commands behind `$ `
- * and their output, where `…` stands for anything, as wide as it is. Printed addresses are those of this page's own servers.
+ * A block whose fence names a file (`toml kapacitor.conf`) is written to that file. `console`
+ * blocks hold commands after `$ ` and their output, in which `…` matches anything. Addresses are
+ * replaced with those of the page's test servers.
  */
 
 import { mkdirSync } from "node:fs";
@@ -12,7 +13,10 @@ import { join } from "node:path";
 export interface Surroundings {
   readonly directory: string;
   readonly environment: Readonly<Record<string, string>>;
-  /** Printed text and what it is here: `localhost:9092`, `127.0.0.1:12345`. */
+  /**
+   * Pairs of a documented address and its replacement, such as `localhost:9092` and
+   * `127.0.0.1:12345`.
+   */
   readonly addresses: readonly (readonly [printed: string, actual: string])[];
 }
 
@@ -41,7 +45,7 @@ export function stepsOf(page: string): readonly Step[] {
   );
 }
 
-/** Anything that leads away from this machine; the pages' own addresses were replaced before. */
+/** Matches external URLs. The page's own addresses have already been replaced. */
 const ELSEWHERE = /\bhttps?:\/\/(?!127\.0\.0\.1[:/]|\$)[^\s'"]+/;
 
 /** Between the outputs of commands. */
@@ -74,7 +78,7 @@ export async function runPage(
       typed.push({ text, expected });
       lines.push(text.startsWith("kapacitorctl doctor") ? again(here(text)) : here(text));
       lines.push("code=$?");
-      // A person needs longer for the next line than a daemon for its start.
+      // Waits for the daemon, which would be up before a person types the next command.
       if (text.startsWith("kapacitord")) lines.push(UP);
       lines.push(`printf '${CODE}%s${MARK}' $code`);
     }
@@ -100,7 +104,7 @@ const BEGUN = "$(cat ~/.kapacitor/kapacitord.pid)";
 
 const UP = 'until curl -s -o /dev/null "$KAPACITOR_URL/kapacitor/v1/ping"; do sleep 0.05; done';
 
-/** The doctor finds something wrong with members that get no processor; a person would ask once more. */
+/** Retries `doctor`, which reports members that are starved of CPU. */
 function again(command: string): string {
   const asked = `said=$(${command}); code=$?; [ $code = 0 ] && break; sleep 1`;
   return `for _ in {1..30}; do ${asked}; done; printf '%s\\n' "$said"; (exit $code)`;
@@ -116,7 +120,7 @@ function commandsOf(text: string): readonly Typed[] {
     });
 }
 
-/** Does it print what the page says? Spaces at the ends of lines count for nothing, nor does what a daemon says meanwhile. */
+/** True if the output matches the page, ignoring trailing spaces and the daemon's own output. */
 export function agrees({ text, printed, expected }: Omit<Command, "code">): boolean {
   if (text.endsWith("&")) return true;
   const trimmed = printed.replace(/[ \t\r]+$/gm, "");

@@ -1,4 +1,7 @@
-/** Where a reader of the manual types: programs on the PATH, servers of the page's own, and receivers that remember what they got. */
+/**
+ * The environment in which manual pages run: programs on the PATH, servers, and recording
+ * receivers.
+ */
 
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,14 +11,14 @@ import { SmtpSink } from "#test/support/smtp-sink.ts";
 import { BINARY, freePort, Member } from "../../scripts/lab/lab.ts";
 import { runPage } from "./session.ts";
 
-/** Takes the place of Telegraf, and sends points of a CPU as Telegraf does. */
+/** A stand-in for Telegraf that writes CPU points. */
 const TELEGRAF = `#!/bin/sh
 url=$(sed -n 's/.*urls = \\["\\(.*\\)"\\].*/\\1/p' telegraf.conf)
 curl -s "$url/write?db=telegraf" --data-binary 'cpu,cpu=cpu0,host=web1 usage_idle=90.1,usage_user=8.2
 cpu,cpu=cpu-total,host=web1 usage_idle=90.4,usage_user=8.1'
 `;
 
-/** Receivers of the pages: a chat and a mail server that remember what they got. And a Prometheus with a target that is down. */
+/** Starts recording chat and mail servers, and a Prometheus with a target that is down. */
 async function receivers() {
   const told: string[] = [];
   const mail = await SmtpSink.open();
@@ -38,7 +41,10 @@ async function receivers() {
   return { told, mail, chat, prometheus, close };
 }
 
-/** Runs the commands of a page, and returns what they printed and what receivers got. `more` is for the environment. */
+/**
+ * Runs a page's commands. Returns their output and what the receivers got. `more` adds environment
+ * variables.
+ */
 export async function runs(
   path: string,
   text: string,
@@ -93,7 +99,7 @@ export async function runs(
         KAPACITOR_RPC_BIND_ADDRESS: `127.0.0.1:${rpc}`,
         KAPACITOR_PAGERDUTY2_URL: `http://127.0.0.1:${chat.port}/`,
         KAPACITOR_SMTP_PORT: String(mail.port),
-        // A page that configures none would look for one of this machine.
+        // Otherwise a page without an InfluxDB section would contact one on this machine.
         KAPACITOR_INFLUXDB_0_ENABLED: "false",
         ...more,
       },

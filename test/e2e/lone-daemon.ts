@@ -1,6 +1,5 @@
 /**
- * One process of the compiled binary whose API may want credentials or speak TLS, so that nobody can just ping it:
- * it is up when something answers on its port.
+ * A single daemon whose API may require credentials or TLS. It counts as up once its port responds.
  */
 
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
@@ -10,7 +9,7 @@ import { BINARY, freePort, until } from "../../scripts/lab/lab.ts";
 
 export interface LoneOptions {
   readonly directory: string;
-  /** Lines below `[http]`. */
+  /** Extra `[http]` settings. */
   readonly http?: string;
   /** `host` part of `[http] bind-address`; default 127.0.0.1. */
   readonly host?: string;
@@ -19,7 +18,7 @@ export interface LoneOptions {
   readonly sections?: string;
   /** Where the database is; default `directory`. */
   readonly disk?: string;
-  /** Words before the program's name: where it runs. */
+  /** Command prefix for the binary. */
   readonly inside?: readonly string[];
 }
 
@@ -29,11 +28,11 @@ export interface LoneDaemon {
   readonly url: string;
   log(): string;
   hangUp(): void;
-  /** It stands still until it is closed. */
+  /** Suspends the process until it is closed. */
   pause(): void;
-  /** Kills it; the function that it gives starts it again on the same port. */
+  /** Kills the process. Returns a function that restarts it on the same port. */
   stop(): Promise<() => Promise<void>>;
-  /** Both at once. */
+  /** Kills and restarts the process. */
   restart(): Promise<void>;
   close(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** A real Chromium that opens nothing by itself, and a page that keeps what went wrong in it. */
+/** Opens pages in a real Chromium and records their errors. */
 
 import { readFileSync } from "node:fs";
 import { type Browser, chromium, type Page } from "playwright-core";
@@ -12,7 +12,7 @@ const FLAGS = [
   "--disable-sync",
 ];
 
-/** The shell has the same engine without the browser around it, and the tests take little more than half the time. */
+/** The headless shell has the same engine and runs the tests in about half the time. */
 export const CHROMIUM = Bun.which("chromium-headless-shell") ?? Bun.which("chromium");
 
 /** The reason why tests with a browser cannot run here, or `undefined`. */
@@ -20,7 +20,7 @@ export function browserMissing(): string | undefined {
   return CHROMIUM === null ? missingProgram("chromium") : undefined;
 }
 
-/** The font size of people who need letters twice as large; widths in `em` know it. */
+/** Doubles the default font size, which also affects widths in `em`. */
 export const LARGE_FONT = "--blink-settings=defaultFontSize=32";
 
 export function openBrowser(...flags: readonly string[]): Promise<Browser> {
@@ -29,11 +29,11 @@ export function openBrowser(...flags: readonly string[]): Promise<Browser> {
 
 export interface Watched {
   readonly page: Page;
-  /** Errors of scripts, of the console, and requests to anywhere else. */
+  /** Script errors, console errors, and requests to other origins. */
   readonly faults: string[];
 }
 
-/** `origin`: the only server that the page may ask. */
+/** `origin` is the only server that the page may contact. */
 export async function openPage(
   browser: Browser,
   origin: string,
@@ -59,7 +59,7 @@ interface Violation {
   readonly nodes: readonly { readonly html: string }[];
 }
 
-/** Serious faults that keep people with disabilities from using the page as it is now. */
+/** Returns the page's serious accessibility violations. */
 export async function barriers(page: Page): Promise<readonly string[]> {
   const isThere = await page.evaluate("typeof axe === 'object'");
   if (isThere !== true) {

@@ -1,6 +1,6 @@
 /**
- * Where the daemons of a test write their logs: by test file, outside the directories that tests remove, so that they
- * are still there when somebody reads of the failure. `./scripts/test` removes those of files that passed.
+ * Keeps daemon logs per test file, outside temporary directories, so that they survive a failure.
+ * `./scripts/test` deletes the logs of files that passed.
  */
 
 import { mkdirSync, rmSync } from "node:fs";
@@ -12,7 +12,7 @@ const LOGS = join(ROOT, ".cache/test/logs");
 const folder = logsOf(relative(ROOT, Bun.main));
 let daemons = 0;
 
-/** The folder of a test file's logs; `undefined` for what is no test. */
+/** The log folder of a test file, or `undefined` for any other file. */
 export function logsOf(file: string): string | undefined {
   const [, path] = /^test\/(.+)\.test\.ts$/.exec(file) ?? [];
   return path === undefined ? undefined : join(LOGS, path);
@@ -27,7 +27,7 @@ export function daemonLog(name: string): string | undefined {
   return join(folder, `${String(daemons).padStart(2, "0")}-${name}.log`);
 }
 
-/** Where to read on after a failure; empty when no daemon was started. */
+/** A pointer to the logs for failure messages. Empty if no daemon was started. */
 export function daemonLogs(): string {
   return daemons === 0 || folder === undefined ? "" : `\nlogs of the daemons: ${folder}`;
 }

@@ -1,4 +1,4 @@
-/** Lets the wait after the deletion of a task pass, in the database of a stopped daemon. */
+/** Backdates task deletions in a stopped daemon's database, to skip their grace period. */
 
 import { Database } from "bun:sqlite";
 import { DELETION_WAIT_MS } from "#tasks/limits.ts";
@@ -15,7 +15,10 @@ export function backdateDeletions(directory: string): void {
   database.close();
 }
 
-/** Waits until each member that ran one of so many deleted tasks is done. A task runs on two. */
+/**
+ * Waits until the members that ran the deleted tasks have resolved their alerts. Each task runs on
+ * two members.
+ */
 export async function deletionsResolved(members: readonly Member[], tasks: number): Promise<void> {
   await until("the members have resolved the alerts", () => {
     const logs = members.map((member) => member.logTail(10_000)).join("");

@@ -1,4 +1,4 @@
-/** An engine on a virtual clock with everything around it faked, and what it logged. */
+/** An engine with a virtual clock, fake ports and a recorded log. */
 
 import { InProcessEngine } from "#engine/engine-host.ts";
 import type { AnyNodeSpec } from "#engine/node.ts";
@@ -41,7 +41,7 @@ export interface TestEngineOptions {
   readonly backlogBytesMax?: number;
   readonly backlogWritesMax?: number;
   zoneOffsetMs?(ms: number): number;
-  /** In place of the virtual clock that `clock` is. */
+  /** Replaces the virtual clock. */
   readonly otherClock?: Clock;
   /** Where the virtual clock starts; 1970 when not given. */
   readonly start?: Time;

@@ -1,4 +1,4 @@
-/** An `AlertPort` that remembers what was published and answers from it. */
+/** An `AlertPort` that records published events and serves state from them. */
 
 import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
 import type { AlertPort, GlobalHandlers } from "#engine/ports.ts";
@@ -11,7 +11,7 @@ export class FakeAlerts implements AlertPort {
   readonly inline = new Map<string, readonly PropertyCall[]>();
   /** Last states by topic and ID; tests may put some in. */
   readonly states = new Map<string, EventState>();
-  /** Resolves `settled`; replace it to hold answers back. */
+  /** The result of `settled`. Replace it to delay responses. */
   safe: Promise<void> = Promise.resolve();
 
   publish(event: AlertEvent, scope: "cluster" | "local"): void {
@@ -37,7 +37,7 @@ export class FakeAlerts implements AlertPort {
     this.inline.set(topic, handlers);
   }
 
-  /** The answer of `globals`. */
+  /** The result of `globals`. */
   global: GlobalHandlers = { kinds: [], stateChangesOnly: false };
 
   globals(): GlobalHandlers {

@@ -1,7 +1,7 @@
 /**
- * The engine's outside in memory: answers to queries are put in, what nodes sent can be looked at.
+ * In-memory fakes of the engine's I/O ports. Tests queue query results and inspect what nodes sent.
  *
- * Queries are read and printed by the real parts, so their texts are the real ones.
+ * Queries are parsed and formatted by the real code.
  */
 
 import { BatchQuery } from "#clients/influx/batch-query.ts";
@@ -39,7 +39,7 @@ import { formatTime } from "#lib/time.ts";
 import type { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 
-/** One series of an answer; the first column is the time. */
+/** One series of a query result. The first column is the time. */
 export interface FakeSeries {
   readonly name: string;
   readonly tags?: Readonly<Record<string, string>>;
@@ -72,7 +72,7 @@ export function seriesOf({ name, tags = {}, columns, values }: FakeSeries): Colu
   return series;
 }
 
-/** The course of a query: it gives series, fails, or hangs. */
+/** A query's behaviour: it returns series, fails, or hangs. */
 export type FakeAnswer = (take: TakeSeries, signal: AbortSignal) => Promise<void>;
 
 export function giving(...series: readonly FakeSeries[]): FakeAnswer {
@@ -83,13 +83,13 @@ export function giving(...series: readonly FakeSeries[]): FakeAnswer {
 
 export class FakeQueries implements BatchSource {
   jitterMs = 0;
-  /** Texts asked, in order; of Flux scripts their `now`. */
+  /** The query texts in order. For Flux scripts, their `now`. */
   readonly asked: string[] = [];
-  /** Answers to come, in order; an empty result when there are none. */
+  /** Queued results. If there are none, a query returns an empty result. */
   readonly answers: FakeAnswer[] = [];
-  /** The ends of answers in PromQL, in order; answers are whole when there are none. */
+  /** How each PromQL result ends. If there are none, results are complete. */
   readonly ends: AnswerEnd[] = [];
-  /** Names of InfluxDBs that there are. */
+  /** The names of the configured InfluxDBs. */
   readonly clusters = new Set([""]);
 
   query({ text, dimensions, fill, cluster }: QuerySpec): OpenQuery {
@@ -136,7 +136,7 @@ export class FakeWriter implements PointWriter {
   /** Makes sinks refuse points. */
   full = false;
   closed = 0;
-  /** Holds the close of sinks back. */
+  /** Delays closing the sinks. */
   closing: Promise<void> = Promise.resolve();
 
   open(spec: PointSinkSpec): PointSink {
@@ -174,7 +174,7 @@ function targetText({ db, rp, precision, consistency }: PointTarget): string {
 export class FakePosts implements HttpPoster {
   readonly endpoints = new Map<string, PostEndpoint>();
   readonly requests: PostRequest[] = [];
-  /** Answers a request; any 2xx when not replaced. */
+  /** Responds to a request. The default is a 2xx. */
   answer: (request: PostRequest, signal: AbortSignal) => Promise<PostAnswer> = async () => ({
     status: 204,
     body: "",
@@ -211,7 +211,7 @@ export class FakeSideloads implements SideloadSource {
   }
 }
 
-/** Programs that a test plays: it sees what they are given and says what they give. */
+/** Fake UDFs. The test inspects their input and controls their output. */
 export class FakeUdfs implements UdfSource {
   readonly opened: { readonly spec: UdfSpec; readonly receiver: UdfReceiver }[] = [];
   /** `group: fields` of points, `group: begin …` of batches, `finish`, `close`. */
@@ -241,7 +241,7 @@ export class FakeUdfs implements UdfSource {
   }
 }
 
-/** A member alone. */
+/** The duties of a standalone member. */
 export const LONE_DUTIES = {
   share() {},
   end() {},
@@ -250,15 +250,15 @@ export const LONE_DUTIES = {
   times: () => Promise.resolve(new Map<string, number>()),
 };
 
-/** A cluster whose workloads a test plays. */
+/** Fake workloads for autoscale nodes. */
 export class FakeScalers implements ScalerSource {
   readonly opened: ScalerSpec[] = [];
-  /** By name; 1 for others. */
+  /** Replica counts by name. The default is 1. */
   readonly copies = new Map<string, number>();
   /** `size NAME`, `resize NAME COPIES`, `close`. */
   readonly asked: string[] = [];
   duty: ReturnType<Scaler["duty"]> = "alone";
-  /** When members last did what. */
+  /** The last run time of each action. */
   readonly times = new Map<string, number>();
   /** The error with which requests fail; they succeed when it is absent. */
   error: Error | undefined;

@@ -1,6 +1,6 @@
 /**
- * Property tests with a seed: CI sees the same inputs each time, `./scripts/test --full` new ones. A failure prints its
- * seed; `FC_SEED` runs it again.
+ * Property tests with a seed: CI sees the same inputs each time, `./scripts/test --full` new ones.
+ * A failure prints its seed; `FC_SEED` runs it again.
  */
 
 import fc from "fast-check";

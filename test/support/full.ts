@@ -1,4 +1,4 @@
-/** Two sizes of one test: CI's share, and the whole, which `./scripts/test --full` takes (`KAPACITOR_TEST_FULL=1`). */
+/** Selects between a test's CI size and its size under `./scripts/test --full`. */
 
 export const FULL = process.env["KAPACITOR_TEST_FULL"] === "1";
 

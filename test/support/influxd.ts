@@ -1,8 +1,8 @@
 /**
  * A real InfluxDB 1.x for tests: `influxd` on free loopback ports with a temporary directory.
  *
- * `startInfluxd` throws `InfluxdMissing` when there is no binary; tests then skip with that reason, or fail
- * when KAPACITOR_TEST_REQUIRE=1. The process is stopped by the handle that started it.
+ * `startInfluxd` throws `InfluxdMissing` when there is no binary; tests then skip with that reason,
+ * or fail when KAPACITOR_TEST_REQUIRE=1. The process is stopped by the handle that started it.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** An address where nobody answers: a port that is kept free for the test's process. */
+/**
+ * An address that refuses connections: a port that is reserved for the test process and never
+ * bound.
+ */
 
 import { freePort } from "../../scripts/lab/lab.ts";
 

@@ -1,4 +1,4 @@
-/** A network with nothing in it: programs may use their default ports there, and reach nobody. Root only. */
+/** An isolated network namespace in which programs can use their default ports. Requires root. */
 
 import { netLabProblem } from "../../scripts/lab/net-lab.ts";
 import { found } from "./until.ts";
@@ -7,7 +7,7 @@ import { found } from "./until.ts";
 export const ownNetworkProblem = netLabProblem;
 
 export class OwnNetwork {
-  /** Words before a program that start it there. */
+  /** The command prefix that runs a program in the namespace. */
   readonly launch: readonly string[];
   readonly #holder: Bun.Subprocess;
 

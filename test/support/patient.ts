@@ -1,4 +1,6 @@
-/** Loaded before programs that shells start in tests: on a starved machine a server of the test's may need seconds. */
+/**
+ * Preloaded into programs that test shells start, to allow for slow test servers on a busy machine.
+ */
 
 import { HANG_MS } from "./until.ts";
 

@@ -1,5 +1,6 @@
 /**
- * Starts a real server of Debian's for a test, in a temporary directory, and stops it by the handle that started it.
+ * Starts a real server of Debian's for a test, in a temporary directory, and stops it by the handle
+ * that started it.
  */
 
 import { mkdtempSync, rmSync } from "node:fs";
@@ -7,7 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "./until.ts";
 
-/** The reason why tests with this program cannot run here, or `undefined`. Throws when KAPACITOR_TEST_REQUIRE=1. */
+/**
+ * The reason why tests with this program cannot run here, or `undefined`. Throws when
+ * KAPACITOR_TEST_REQUIRE=1.
+ */
 export function missingProgram(program: string, needsRoot = false): string | undefined {
   const isThere = programPath(program) !== null;
   if (isThere && (!needsRoot || process.getuid?.() === 0)) return undefined;

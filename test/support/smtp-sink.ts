@@ -1,8 +1,7 @@
 /**
- * A small mail server for tests: takes mails, with STARTTLS, implicit TLS, AUTH PLAIN and LOGIN, and any answer a test
- * wants to any command.
+ * A test mail server with STARTTLS, implicit TLS, AUTH PLAIN and LOGIN, and configurable replies.
  *
- * STARTTLS hands the raw bytes on to an inner TLS server, which speaks the same protocol over them.
+ * STARTTLS forwards the raw bytes to an inner TLS server that speaks the same protocol.
  */
 
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
@@ -43,7 +42,9 @@ export class SmtpSink {
   connections = 0;
   /** Connections that have ended. */
   ended = 0;
-  /** Asked for each command, and `.` for the mail itself; `undefined` = the usual answer. */
+  /**
+   * Called for each command, and with `.` for the message. `undefined` selects the default reply.
+   */
   answer: (command: string) => SinkAnswer = () => undefined;
   readonly #options: SinkOptions;
   readonly #outer: Server;
@@ -74,7 +75,9 @@ export class SmtpSink {
     return portOf(this.#outer);
   }
 
-  /** Resolves when `condition` holds; looked at after every command and every end of a connection. */
+  /**
+   * Resolves when `condition` holds; looked at after every command and every end of a connection.
+   */
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }

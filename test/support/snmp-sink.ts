@@ -4,7 +4,9 @@ import { createSocket, type Socket } from "node:dgram";
 
 export interface SinkVariable {
   readonly oid: string;
-  /** As in SMIv2: `Integer32`, `OctetString`, `Null`, `ObjectIdentifier`, `TimeTicks`, `Counter64`. */
+  /**
+   * As in SMIv2: `Integer32`, `OctetString`, `Null`, `ObjectIdentifier`, `TimeTicks`, `Counter64`.
+   */
   readonly type: string;
   readonly value: string;
 }

@@ -1,4 +1,4 @@
-/** The error of a wait that ends in vain, and the report of a test run. */
+/** Tests the timeout error of `until`, and the parsing of test reports. */
 
 import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
- * Waiting for what can be observed. No test has a time limit of its own: how long a machine takes says nothing about the
- * product, so that one deadline, far beyond any of them, catches what hangs.
+ * Polls for observable conditions. Tests set no time limits of their own, and one generous timeout
+ * detects hangs.
  */
 
 import { daemonLogs } from "./daemon-log.ts";
@@ -9,7 +9,7 @@ import { HANG_MS } from "./time-limits.ts";
 
 export { HANG_MS };
 
-/** Looks follow each other at once for this time. Later ones are ever rarer, and leave the cores to the awaited programs. */
+/** Polls continuously for this long, then backs off to leave the CPU to the programs under test. */
 const EAGER_MS = 20;
 const STEP_SHARE = 0.05;
 const STEP_MS_MAX = 50;
@@ -17,14 +17,14 @@ const STEP_MS_MAX = 50;
 const SHOWN_CHARACTERS = 2_000;
 
 /**
- * Looks until `look` gives `true`. Whatever else it gives is what was seen so far, and stands in the failure:
- * `until("both arrived", () => received.length === 2 || received)`.
+ * Polls until `look` returns `true`. Any other value is shown in the timeout error: `until("both
+ * arrived", () => received.length === 2 || received)`.
  */
 export async function until(what: string, look: () => unknown, boundMs?: number): Promise<void> {
   await watch(what, look, (seen) => seen === true, boundMs);
 }
 
-/** Looks until there is something, and gives that. */
+/** Polls until `look` returns a value, and returns it. */
 export async function found<T>(
   what: string,
   look: () => T | undefined | false | Promise<T | undefined | false>,

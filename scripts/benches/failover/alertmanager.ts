@@ -1,8 +1,8 @@
 /**
- * Three Alertmanagers that inform each other of the alerts that they have sent; the cost of a member is compared with theirs.
+ * A cluster of three Alertmanagers, as the baseline for a member's CPU cost.
  *
- * The cost of a program differs between machines, and between days on a shared one, by more than a limit's width. The
- * figures beside ours are those of Debian's `prometheus-alertmanager`, so that is the one to install.
+ * Absolute cost varies too much between machines for a fixed limit. The reference figures are from
+ * Debian's `prometheus-alertmanager`.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,25 +1,29 @@
 /**
- * `bench failover`: what a process of an alert cluster costs, of ours and of Alertmanager's, under the same load.
+ * `bench failover`: compares the CPU cost of a member with that of an Alertmanager under the same
+ * load.
  */
 
 import { until, Webhook } from "../../lab/lab.ts";
 import { cpuSeconds } from "../bench-process.ts";
 import { Alertmanagers } from "./alertmanager.ts";
 
-/** Until the compiler and the collector of the runtime have come to rest, ms. */
+/** Time for the JIT compiler and the garbage collector to settle. */
 const SETTLED_MS = 60_000;
-/** Long enough that the steps in which Linux counts processor time are a small part of a quiet process's. */
+/** Long enough to make the granularity of Linux's CPU accounting negligible. */
 const QUIET_LOOK_MS = 60_000;
 
-/** The longest time until the last alerts of a load arrive, and the time after it in which repeats would arrive, ms. */
+/**
+ * The longest time until the last alerts of a load arrive, and the time after it in which repeats
+ * would arrive, ms.
+ */
 const ARRIVAL_BOUND_MS = 60_000;
 const REPEATS_MS = 1_000;
 
 const worst = (values: readonly number[]): number => Math.max(...values);
 
 /**
- * The processor time of a process in a cluster: at rest as a share of a core, and seconds per 1,000 alerts; `worst` is
- * the largest of all processes, `mean` their mean.
+ * The processor time of a process in a cluster: at rest as a share of a core, and seconds per 1,000
+ * alerts; `worst` is the largest of all processes, `mean` their mean.
  */
 export interface Cost {
   /** In the first seconds, and once the runtime's collector has come to rest. */
@@ -31,8 +35,8 @@ export interface Cost {
 }
 
 /**
- * Clusters whose costs are asked for at the same time are quiet at the same time, because a shared machine is faster now and
- * slower then; they are given alerts one after the other.
+ * Concurrent calls measure idle cost at the same time, because a shared machine's speed varies.
+ * They measure alert cost one after the other.
  */
 export async function costOf(
   pids: readonly number[],
@@ -71,7 +75,7 @@ function alone<T>(work: () => Promise<T>): Promise<T> {
   return result;
 }
 
-/** The cost of Alertmanager on the machine where the limits were set: they hold for machines as fast as that one. */
+/** Alertmanager's cost on the machine where the limits were set. */
 export const PEER_THERE = { quiet: 0.0028, warm: { mean: 0.9 } } as const;
 
 /** Measures the cost of three Alertmanagers on this machine, with the same load. */

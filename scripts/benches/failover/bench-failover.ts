@@ -1,9 +1,11 @@
 /**
- * `bench failover`: what faults cost in duplicate and late notifications, and what a member costs, on real members.
+ * `bench failover`: what faults cost in duplicate and late notifications, and what a member costs,
+ * on real members.
  *
- * One row per case of a table of peers measured on such a machine: three members with default settings, a webhook that
- * answers in 5 ms, everything between members sealed, 1,000 alerts at 50/s unless the row says otherwise. `must` is the
- * limit that has to hold, `should` the aim. Rows whose name contains the given text are run; cuts need network namespaces.
+ * One row per case of a table of peers measured on such a machine: three members with default
+ * settings, a webhook that answers in 5 ms, everything between members sealed, 1,000 alerts at 50/s
+ * unless the row says otherwise. `must` is the limit that has to hold, `should` the aim. Rows whose
+ * name contains the given text are run; cuts need network namespaces.
  */
 
 import { readFileSync } from "node:fs";
@@ -34,7 +36,7 @@ const SEALED = `encryption-keys = ["${Buffer.alloc(32, 7).toString("base64")}"]`
 const ALERTS = 1_000;
 const PER_SECOND = 50;
 const ANSWER_MS = 5;
-/** After the last expected one, how long repeats are waited for, ms: longer than the delay of two owners. */
+/** How long to wait for duplicates. Longer than the takeover delay of two owners. */
 const QUIET_MS = 22_000;
 const ARRIVAL_BOUND_MS = 60_000;
 /** The time after a cut in which repeats may still be on their way, ms. */
@@ -87,7 +89,8 @@ const ROWS: readonly Row[] = [
   },
   {
     name: "first owner paused 20 s",
-    // An owner that has just said that alerts wait for the receiver is given the time until it should say so again.
+    // An owner that has just said that alerts wait for the receiver is given the time until it
+    // should say so again.
     must: "≤ 3 extra, ≤ 13.4 s",
     should: "≤ 1, ≤ 10.1 s",
     run: () =>
@@ -202,12 +205,15 @@ interface Load {
   readonly settings?: string;
   /** Called when this share of the alerts is written; half without it. */
   readonly atShare?: number;
-  /** The number of runs, one after the other; the run whose longest delay is the median is judged. 1 without it. */
+  /**
+   * The number of runs, one after the other; the run whose longest delay is the median is judged. 1
+   * without it.
+   */
   readonly rounds?: number;
   readonly fault?: (scene: Scene) => Promise<void>;
 }
 
-/** Limits of an outcome: must and should. Nothing may ever be lost. */
+/** The limits of an outcome, `must` and `should`. No notification may be lost. */
 type Judge = (outcome: Outcome) => readonly [must: boolean, should: boolean];
 
 /** Runs all rows, or those whose name contains the text, and prints the table. */
@@ -215,7 +221,7 @@ export async function benchFailover(only = ""): Promise<void> {
   const widths = [32, 74, 36, 22, 10];
   const line = (cells: readonly string[]): string =>
     cells.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join("");
-  // Times mean something only while nothing else runs; the load of the last minute shows that.
+  // Prints the load average, because timings are only meaningful on an idle machine.
   console.log(line(["case", "ours", "must", "should", "verdict", "load"]));
   for (const { name, must, should, run } of ROWS) {
     if (!name.includes(only)) continue;
@@ -231,7 +237,7 @@ export async function benchFailover(only = ""): Promise<void> {
   }
 }
 
-/** A cluster for as long as the work takes. */
+/** Runs `work` with a temporary cluster. */
 async function withCluster<T>(
   options: ClusterOptions,
   work: (cluster: TestCluster) => Promise<T>,
@@ -263,7 +269,7 @@ function firstOf(cluster: TestCluster): ClusterMember {
   return first;
 }
 
-/** Feeds a cluster, does something to it meanwhile, and judges what arrived. */
+/** Loads a cluster, injects a fault, and evaluates the notifications. */
 function loaded(load: Load, judge: Judge): Promise<Figure> {
   const { alerts = ALERTS, perSecond = PER_SECOND, settings = "", atShare = 0.5, fault } = load;
   return withCluster({ alert: settings }, async (cluster) => {
@@ -286,7 +292,7 @@ function loaded(load: Load, judge: Judge): Promise<Figure> {
   });
 }
 
-/** The one whose longest delay is the middle one, with what was lost or came twice in any. */
+/** The run with the median maximum delay, combined with the losses and duplicates of all runs. */
 function middleOf(outcomes: readonly Outcome[]): Outcome {
   const sorted = outcomes.toSorted((a, b) => a.longestMs - b.longestMs);
   const middle = sorted[Math.floor(sorted.length / 2)];
@@ -457,8 +463,9 @@ async function resident(): Promise<Figure> {
 }
 
 /**
- * Measures the cost of a member in the long run: at rest, and per 1,000 alerts as a mean of the members once its code is
- * compiled. The limits are multiples of Alertmanager's cost on the same machine, where it is installed.
+ * Measures the cost of a member in the long run: at rest, and per 1,000 alerts as a mean of the
+ * members once its code is compiled. The limits are multiples of Alertmanager's cost on the same
+ * machine, where it is installed.
  */
 async function processorTime(): Promise<Figure> {
   const [ours, peer] = await withCluster({ alert: "" }, (cluster) =>

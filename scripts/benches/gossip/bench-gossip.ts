@@ -1,9 +1,11 @@
 /**
- * Membership side by side with Serf: `./scripts/bench gossip [--members 3,10,30] [--simulated 60,300,1000] [--no-busy]`.
+ * Membership side by side with Serf: `./scripts/bench gossip [--members 3,10,30] [--simulated
+ * 60,300,1000] [--no-busy]`.
  *
- * Small clusters are real members of the compiled binary, sealed, on addresses of the loopback network; what happened
- * when is read in their logs and counters. Large ones, and hosts that fall silent, are simulated, each size in a
- * process of its own. Every part has a time limit: what is not measured by then is said, and the rest goes on.
+ * Small clusters are real members of the compiled binary, sealed, on addresses of the loopback
+ * network; what happened when is read in their logs and counters. Large ones, and hosts that fall
+ * silent, are simulated, each size in a process of its own. Every part has a time limit: what is
+ * not measured by then is said, and the rest goes on.
  */
 
 import { resolve } from "node:path";
@@ -30,7 +32,9 @@ const LIVE_ROWS: readonly CaseName[] = [
 ];
 /** For all simulated sizes together, milliseconds. */
 const SIMULATED_LIMIT_MS = 600_000;
-/** Exit codes of simulated sizes are counts of missed musts up to this; a crash has a higher one. */
+/**
+ * Exit codes of simulated sizes are counts of missed musts up to this; a crash has a higher one.
+ */
 const MISSED_MAX = 100;
 
 export interface GossipBench {
@@ -63,7 +67,9 @@ function sizes(text = ""): number[] {
   return list;
 }
 
-/** Runs everything and prints the table; resolves to the number of "must" bounds that were missed. */
+/**
+ * Runs everything and prints the table; resolves to the number of "must" bounds that were missed.
+ */
 export async function benchGossip(bench: GossipBench): Promise<number> {
   printHeader();
   let missed = 0;
@@ -204,7 +210,10 @@ function most(rounds: Rounds<number>): number {
   return Math.max(...rounds.values);
 }
 
-/** One size in a process of its own, which is killed at the limit; its rows are on the way out by then. */
+/**
+ * One size in a process of its own, which is killed at the limit; its rows are on the way out by
+ * then.
+ */
 async function simulated(n: number, limitMs: number): Promise<number> {
   const began = performance.now();
   const script = resolve(import.meta.dir, "simulated-gossip.ts");

@@ -1,5 +1,6 @@
 /**
- * The table of `bench gossip`: every case with Serf's figure, what we must and should reach, and how a row is printed.
+ * The table of `bench gossip`: every case with Serf's figure, what we must and should reach, and
+ * how a row is printed.
  *
  * Serf's figures are those of its LAN profile; the bounds are ours.
  */
@@ -180,7 +181,7 @@ export function report(
   return value > must ? 1 : 0;
 }
 
-/** Prints that rows could not be filled, and why; a must that was not shown to hold counts as missed. */
+/** Reports rows that could not be measured. An unmeasured `must` counts as missed. */
 export function notMeasured(names: readonly CaseName[], n: number, why: string): number {
   let missed = 0;
   for (const name of names) {
@@ -218,7 +219,7 @@ export function middle(values: readonly number[]): number {
   return [...values].sort((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 }
 
-/** The 99th of a hundred; of fewer, the largest. */
+/** The 99th percentile, or the maximum of fewer than 100 values. */
 export function worst(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.ceil(sorted.length * 0.99) - 1] ?? Number.NaN;

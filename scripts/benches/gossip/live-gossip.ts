@@ -1,9 +1,10 @@
 /**
- * A cluster of real members on loopback addresses whose membership is watched from outside: through the lines that members log
- * when their view changes, and through their counters.
+ * A cluster of real members on loopback addresses whose membership is watched from outside: through
+ * the lines that members log when their view changes, and through their counters.
  *
- * Members are started two at a time, so that thirty of them fit on two cores. Whatever is waited for ends at the deadline
- * that `within` sets; a member that is in an unknown state then is given up, and the others go on without it.
+ * Members are started two at a time, so that thirty of them fit on two cores. Whatever is waited
+ * for ends at the deadline that `within` sets; a member that is in an unknown state then is given
+ * up, and the others go on without it.
  */
 
 import {
@@ -20,17 +21,17 @@ import { join } from "node:path";
 import { Member, until } from "../../lab/lab.ts";
 import { cpuSeconds } from "../bench-process.ts";
 
-/** For an answer of a member's API, milliseconds; an add may wait for the new member for 30 s. */
+/** API timeout. `member add` may wait up to 30 seconds for the new member. */
 const ANSWER_MS = 35_000;
 /** Members that start at once. */
 const STARTS_AT_ONCE = 2;
-/** Said when a deadline ends a wait of no particular kind. */
+/** The error text when the deadline ends an unnamed wait. */
 const OVER = "the time limit of this part is over";
-/** Between two looks at the logs, milliseconds. */
+/** Polling interval for logs. */
 const LOOK_EVERY_MS = 20;
-/** Between two questions to the members, milliseconds. */
+/** Polling interval for the members' APIs. */
 const ASK_EVERY_MS = 200;
-/** After a change, until nothing about it is under way any more, milliseconds. */
+/** Time for gossip about a change to die down. */
 const SETTLE_MS = 2_500;
 /** Adds of one member before the first failure counts. */
 const ADD_TRIES = 3;
@@ -76,7 +77,10 @@ export class LiveGossip {
   #deadline = Number.POSITIVE_INFINITY;
   #formed = false;
 
-  /** Starts that many members, each alone. Rejects, leaving nothing behind, when they are not all up in time. */
+  /**
+   * Starts that many members, each alone. Rejects, leaving nothing behind, when they are not all up
+   * in time.
+   */
   static async start(count: number, limitMs: number): Promise<LiveGossip> {
     const cluster = new LiveGossip();
     try {
@@ -93,7 +97,7 @@ export class LiveGossip {
     return this.#formed;
   }
 
-  /** Does something within a time. Rejects with what was waited for when it is over. */
+  /** Runs work with a deadline. On timeout, rejects with what it was waiting for. */
   async within<T>(limitMs: number, run: () => Promise<T>): Promise<T> {
     this.#deadline = performance.now() + limitMs;
     try {
@@ -104,7 +108,10 @@ export class LiveGossip {
     }
   }
 
-  /** Adds everybody through the first at once: milliseconds until all see all, and what it cost each, settling included. */
+  /**
+   * Adds everybody through the first at once: milliseconds until all see all, and what it cost
+   * each, settling included.
+   */
   async joinAll(): Promise<{ readonly seenMs: number; readonly cpuMs: number }> {
     const began = Date.now();
     const before = this.#processorMs();
@@ -145,8 +152,9 @@ export class LiveGossip {
   }
 
   /**
-   * Kills a member, removes it, and adds a new one in its place. Times until it is dead in every view, until all know of its
-   * removal after the first one did, and until the new one and all see each other.
+   * Kills a member, removes it, and adds a new one in its place. Times until it is dead in every
+   * view, until all know of its removal after the first one did, and until the new one and all see
+   * each other.
    */
   async replaceOne(): Promise<{ deadMs: number; removedMs: number; joinedMs: number }> {
     const victim = this.#pick();
@@ -171,7 +179,10 @@ export class LiveGossip {
     });
   }
 
-  /** Stops a member gracefully and starts it again; milliseconds until every other one knew that it left. */
+  /**
+   * Stops a member gracefully and starts it again; milliseconds until every other one knew that it
+   * left.
+   */
   async leaveAndReturn(): Promise<number> {
     const member = this.#pick();
     const others = this.#members.filter((other) => other !== member);
@@ -188,7 +199,7 @@ export class LiveGossip {
     });
   }
 
-  /** Stops a process for a while and lets it run on; marks of anybody in any view meanwhile and shortly after. */
+  /** Suspends a process temporarily, and counts the suspicions and deaths that any member logs. */
   async pause(forMs: number): Promise<Marks> {
     const member = this.#pick();
     const began = Date.now();
@@ -265,12 +276,15 @@ export class LiveGossip {
         await this.#startMember(place++);
       }
     };
-    // Each lane ends before any of them is believed: a member that starts late is stopped with the others.
+    // Waits for every worker, so that a member that starts late is stopped with the others.
     const ended = await Promise.allSettled(Array.from({ length: STARTS_AT_ONCE }, lane));
     for (const one of ended) if (one.status === "rejected") throw one.reason;
   }
 
-  /** A member that an interrupted piece of work leaves in an unknown state is killed and not watched any more. */
+  /**
+   * A member that an interrupted piece of work leaves in an unknown state is killed and not watched
+   * any more.
+   */
   async #orGiveUp<T>(member: Watched, run: () => Promise<T>): Promise<T> {
     try {
       return await run();
@@ -323,7 +337,7 @@ export class LiveGossip {
     return this.#members[place] ?? this.#first;
   }
 
-  /** Asks seldom, so as not to disturb: when it came about is read in the logs. */
+  /** Polls rarely to avoid adding load. The exact times come from the logs. */
   async #allSeeAll(): Promise<boolean> {
     await Bun.sleep(ASK_EVERY_MS);
     this.#look();
@@ -369,7 +383,10 @@ export class LiveGossip {
     return Math.min(...at);
   }
 
-  /** One suspicion or death is a line in every view: lines about one member soon after each other count once. */
+  /**
+   * One suspicion or death is a line in every view: lines about one member soon after each other
+   * count once.
+   */
   #marks(since: number): Marks {
     this.#look();
     const count = (status: string): number => {
@@ -385,7 +402,7 @@ export class LiveGossip {
     return { suspect: count("suspect"), dead: count("dead") };
   }
 
-  /** Reads what was logged since the last look. */
+  /** Reads new log lines. */
   #look(): void {
     for (const member of this.#members) {
       const { size } = statSync(member.process.logPath);

@@ -1,6 +1,7 @@
 /**
- * The rows of `bench gossip` that are simulated. As a program, `bun scripts/benches/gossip/simulated-gossip.ts N`: all rows of one
- * size, and the number of missed musts as exit code; in a process of its own, so that its memory is known and bounded.
+ * The rows of `bench gossip` that are simulated. As a program, `bun
+ * scripts/benches/gossip/simulated-gossip.ts N`: all rows of one size, and the number of missed
+ * musts as exit code; in a process of its own, so that its memory is known and bounded.
  */
 
 import { readFileSync } from "node:fs";
@@ -18,7 +19,10 @@ import {
 import type { Village } from "../../../test/sim/world/village.ts";
 import { mean, middle, report, worst } from "./gossip-table.ts";
 
-/** Up to this size as many silences are taken as a 99th of a hundred needs: 100 of each of three seeds. */
+/**
+ * Up to this size as many silences are taken as a 99th of a hundred needs: 100 of each of three
+ * seeds.
+ */
 const MANY_UP_TO = 100;
 const SEEDS = [1, 2, 3];
 

@@ -1,4 +1,4 @@
-/** Finds faults of the manual: links that lead nowhere, and parts of the program without a page. */
+/** Finds errors in the manual: broken links and undocumented features. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
@@ -59,7 +59,7 @@ function deadLinks(
 
 const withoutCode = (text: string): string => text.replace(/^ *```[\s\S]*?^ *```/gm, "");
 
-/** As GitHub and the program's own pages make them. */
+/** Heading anchors, as GitHub and the built-in manual generate them. */
 function anchorsOf(text: string): ReadonlySet<string> {
   const titles = [...withoutCode(text).matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) => title);
   return new Set(

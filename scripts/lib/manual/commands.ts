@@ -1,6 +1,6 @@
 /**
- * The help of every command, as the programs print it. The page says once what the programs add to many of them: `-dry-run` and
- * the form of `-output json`.
+ * Generates the CLI reference from each command's help. `-dry-run` and `-output json` are described
+ * only once.
  */
 
 import { COMMANDS } from "#cli/commands/registry.ts";

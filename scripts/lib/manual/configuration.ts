@@ -82,7 +82,7 @@ export function keysWithoutDoc(): readonly string[] {
     );
 }
 
-/** Sections that do nothing here: ignored ones, and those that are refused when they are switched on. */
+/** True for sections that are ignored, or rejected when enabled. */
 function isWithoutEffect(section: Section): boolean {
   const enabled = { ...valuesOf(section.fields, "initial"), enabled: true };
   return section.ignored !== undefined || section.unavailable([enabled]) !== undefined;

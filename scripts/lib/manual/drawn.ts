@@ -1,6 +1,6 @@
 /**
- * Parts of the manual that come from the program: they stand between `<!-- drawn: KIND NAME -->` and `<!-- /drawn -->` and
- * are written anew by `./scripts/tidy`.
+ * Generates the parts of the manual between `<!-- drawn: KIND NAME -->` and `<!-- /drawn -->`.
+ * `./scripts/tidy` updates them.
  */
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -17,7 +17,7 @@ import { recipeText } from "./recipes.ts";
 
 const MARKED = /(<!-- drawn: (\S+) ?(.*?) -->\n)[\s\S]*?(<!-- \/drawn -->)/g;
 
-/** The functions that draw the parts of each kind, by the name in the marker; `undefined` when nothing has that name. */
+/** The generator for each kind of marker. It returns `undefined` for an unknown name. */
 const DRAWN: Readonly<Record<string, (name: string) => string | undefined>> = {
   calls: callTable,
   case: caseText,
@@ -44,14 +44,14 @@ export function manualPages(): readonly string[] {
       if (entry.isDirectory()) return below(path);
       return entry.name.endsWith(".md") ? [path] : [];
     });
-  // As imports of them are sorted.
+  // Sorted like imports.
   return below("docs")
     .map((path) => path.replace(/\.md$/, ""))
     .toSorted((a, b) => (a.toLowerCase() < b.toLowerCase() ? -1 : 1))
     .map((path) => `${path}.md`);
 }
 
-/** Redraws the pages, or says which are not up to date. */
+/** Updates the pages, or reports the outdated ones. */
 export function drawManual(write: boolean): readonly string[] {
   const findings: string[] = [];
   // README last: it repeats parts of the manual.
@@ -70,7 +70,7 @@ export function drawManual(write: boolean): readonly string[] {
   return findings;
 }
 
-/** A golden case as it stands in its file: who reads it can run it. */
+/** The full text of a golden case, so that readers can run it. */
 function caseText(name: string): string | undefined {
   const path = `test/golden/${name}.case`;
   if (!existsSync(path)) return undefined;

@@ -1,4 +1,4 @@
-/** Draws the tables of functions that lambdas may call, and of InfluxQL functions that are nodes. */
+/** Generates the tables of lambda functions and InfluxQL functions. */
 
 import { INFLUXQL_FUNCTIONS } from "#engine/influxql/registry.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
@@ -25,7 +25,7 @@ const FAMILIES: Readonly<Record<string, readonly FunctionSpec[]>> = {
 /** Its functions need no example. */
 const KNOWN_FAMILY = "math";
 
-/** Names of the functions that no family of the page holds. */
+/** Functions that belong to no family on the page. */
 export function functionsWithoutFamily(): readonly string[] {
   const known = new Set(Object.values(FAMILIES).flatMap((specs) => specs.map(({ name }) => name)));
   return [...builtins.keys()].filter((name) => !known.has(name));
@@ -34,7 +34,7 @@ export function functionsWithoutFamily(): readonly string[] {
 export function functionTable(family: string): string | undefined {
   const specs = FAMILIES[family];
   if (specs === undefined) return undefined;
-  // The page says it once where all functions give the same.
+  // If all functions have the same result type, the page states it once.
   const results = new Set(
     specs.flatMap(({ signatures }) => signatures.map(({ result }) => result)),
   );
@@ -52,7 +52,7 @@ export function functionTable(family: string): string | undefined {
   );
 }
 
-/** Types that each place takes: `string, int|float`. */
+/** The accepted types of each parameter, such as `string, int|float`. */
 function signaturesText(signatures: FunctionSpec["signatures"]): string {
   const longest = Math.max(...signatures.map(({ params }) => params.length));
   return Array.from({ length: longest }, (_, i) => {
@@ -63,7 +63,7 @@ function signaturesText(signatures: FunctionSpec["signatures"]): string {
   }).join(", ");
 }
 
-/** More types than these are said to be any value. */
+/** A parameter that accepts more types is shown as accepting any value. */
 const TYPES_MAX = 4;
 
 const typesText = (types: ReadonlySet<string>): string =>

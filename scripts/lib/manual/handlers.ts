@@ -1,4 +1,4 @@
-/** Options of an alert handler, as a handler file and as a script write them. */
+/** Generates the option tables of alert handlers, for handler files and for scripts. */
 
 import { SECTIONS } from "#config/sections/registry.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
@@ -45,7 +45,10 @@ export function handlerIndex(): string {
 
 type Property = NonNullable<(typeof HANDLER_KINDS)[number]["tick"]>["property"];
 
-/** The property that adds the handler, and those of its options whose names do not follow from the options'. */
+/**
+ * The TICKscript property that adds the handler, and the properties whose names differ from their
+ * options.
+ */
 function inScripts(property: Property, options: readonly string[]): string {
   const known = new Set(options.map(propertyOf));
   const others = (property.opens?.properties ?? []).filter(({ name }) => !known.has(name));

@@ -1,6 +1,6 @@
-/** Tables of Markdown, whose cells may hold whatever texts the registries have. */
+/** Formats Markdown tables and escapes their cells. */
 
-/** Rows without the head; columns that are empty in all rows are left out. */
+/** Omits columns that are empty in all rows. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const used = head.map((_, i) => rows.some((row) => (row[i] ?? "") !== ""));
   const line = (cells: readonly string[]): string =>
@@ -18,12 +18,12 @@ export function splitDefault(doc: string): { readonly text: string; readonly ini
   return { text, initial };
 }
 
-/** Text as code, whatever it holds. */
+/** Formats any text as inline code. */
 export function code(text: string): string {
   return text.includes("`") ? `\`\` ${text} \`\`` : `\`${text}\``;
 }
 
-/** A text of a registry, which is no Markdown: marks that are meant as they stand, and code where it is plainly code. */
+/** Converts plain text to Markdown: escapes special characters and formats obvious code. */
 export function prose(text: string): string {
   return text
     .split(/(`[^`]*`)/)

@@ -1,4 +1,4 @@
-/** Examples of the manual's page on messages: each is rendered when the page is drawn. */
+/** Renders the examples of the manual's page on message templates. */
 
 import { encodeAlertData, handlerTemplateData } from "#alert/data.ts";
 import type { AlertEvent } from "#alert/event.ts";
@@ -45,7 +45,7 @@ const TEMPLATES: readonly string[] = [
   'https://wiki.example/{{ index .Tags "host" | urlquery }}',
 ];
 
-/** Template and what it gives. */
+/** Each template with its output. */
 export function templateExamples(): string {
   const data = handlerTemplateData(DELIVERY);
   return table(
@@ -54,7 +54,7 @@ export function templateExamples(): string {
   );
 }
 
-/** The event that they are rendered for. */
+/** The event used in the examples. */
 export function eventExample(): string {
   return `\`\`\`json\n${JSON.stringify(JSON.parse(encodeAlertData(DELIVERY)), undefined, 2)}\n\`\`\``;
 }

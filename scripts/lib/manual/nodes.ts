@@ -1,4 +1,4 @@
-/** Draws the inputs, outputs and properties of pipeline nodes. */
+/** Generates the tables of inputs, outputs and properties of pipeline nodes. */
 
 import { SCALING_PROPERTIES } from "#engine/autoscale/scaling-options.ts";
 import type { AnyNodeSpec } from "#engine/node.ts";
@@ -10,7 +10,7 @@ import { code, prose, splitDefault, table } from "./markdown.ts";
 const INPUT = { stream: "stream", batch: "batch", either: "stream or batch" } as const;
 const OUTPUT = { stream: "stream", batch: "batch", same: "same as input", none: "none" } as const;
 
-/** The input of nodes that refuse the other kind by a message of their own. */
+/** The input kind of nodes that validate it themselves. */
 const ONLY: Readonly<Record<string, "stream" | "batch">> = { trickle: "batch", window: "stream" };
 
 /** Parameters as a script writes them. */
@@ -29,7 +29,7 @@ const WORDS: Readonly<Record<ParamType, string>> = {
 /** Autoscale nodes whose pages leave the common properties to the page of `k8sAutoscale`. */
 const AS_FIRST: ReadonlySet<string> = new Set(["ec2Autoscale", "swarmAutoscale"]);
 
-/** Nodes with a page of their own: those of InfluxQL functions share one. */
+/** Nodes that have their own page. InfluxQL functions share one page. */
 export function shownNodes(): readonly AnyNodeSpec[] {
   const others = new Set(influxqlNodes);
   return [...NODE_SPECS.values()].filter((spec) => spec.hidden !== true && !others.has(spec));
@@ -43,7 +43,7 @@ export function nodeTable(method: string): string | undefined {
   const head = isSource
     ? prose(spec.doc)
     : `${prose(spec.doc)}\n\nSyntax: ${code(call)}. Input: ${INPUT[ONLY[method] ?? spec.wants]}. Output: ${OUTPUT[spec.provides]}.`;
-  // Every node has it; the page of the language says so.
+  // Common to all nodes, and documented on the TICKscript page.
   const elsewhere = new Set([
     "quiet",
     ...(AS_FIRST.has(method) ? SCALING_PROPERTIES.map(({ name }) => name) : []),

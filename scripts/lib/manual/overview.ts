@@ -1,4 +1,7 @@
-/** Generates the parts of the README that repeat the manual: the list of pages and the headline figures. */
+/**
+ * Generates the parts of the README that repeat the manual: the list of pages and the headline
+ * figures.
+ */
 
 import { readFileSync } from "node:fs";
 import { table } from "./markdown.ts";

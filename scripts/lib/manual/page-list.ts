@@ -1,4 +1,4 @@
-/** The list of pages that are built into the program, `src/manual/pages.ts`; written anew by `./scripts/tidy`. */
+/** Generates `src/manual/pages.ts`, the list of pages embedded in the binary. */
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";

@@ -1,4 +1,4 @@
-/** Draws the tables of messages and calls between members, from the registries and the headers of their files. */
+/** Generates the tables of gossip messages and RPC calls from their registries and file headers. */
 
 import { readFileSync } from "node:fs";
 import { messages } from "#cluster/messages/registry.ts";
@@ -40,7 +40,7 @@ function saidBy(path: string): string {
   return first.replace(/^[`A-Z-]+[a-z-]*`?: /, "").replace(/[.;]$/, "");
 }
 
-/** Tables of the database that the page on stored forms does not name. */
+/** Database tables that the given page does not mention. */
 export function kindsWithoutPage(page: string): readonly string[] {
   return STORED_KINDS.map(({ name }) => name).filter((name) => !page.includes(`\`${name}\``));
 }

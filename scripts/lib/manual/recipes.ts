@@ -1,4 +1,4 @@
-/** A recipe as people use it: the script and its handlers as files of their own, then its test in short. */
+/** Formats a recipe: its script and handlers as separate files, then a summary of its test. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { type CaseFile, parseCase, type Section } from "#tasks/test-runner/case-file.ts";
@@ -21,7 +21,7 @@ const sectionOf = ({ sections }: CaseFile, name: Section): string => sections.ge
 
 const handlerId = (handler: string): string => /^id: (\S+)$/m.exec(handler)?.[1] ?? "handler";
 
-/** A fence does not show the name that it gives a file. */
+/** The file name in a code fence is not rendered. */
 const fileBlock = (kind: string, file: string, text: string): string =>
   `\`${file}\`:\n\n\`\`\`${kind} ${file}\n${text.trimEnd()}\n\`\`\``;
 

@@ -1,4 +1,6 @@
-/** Clusters of one and three members, receivers that remember what they got, and definitions that are applied from files. */
+/**
+ * Clusters of one and three members, with recording receivers and definitions applied from files.
+ */
 
 import { expect } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -13,7 +15,7 @@ export type Files = Readonly<Record<string, string>>;
 export class ChangesLab {
   /** The notifications that receivers got, by path. */
   readonly told = new Map<string, string[]>();
-  /** Of each path the details of the last message. */
+  /** The details of the last notification, by path. */
   readonly details = new Map<string, string>();
   clusters: readonly TestCluster[] = [];
   readonly #hanging = new Set<string>();
@@ -44,7 +46,7 @@ export class ChangesLab {
     rmSync(this.#directory, { recursive: true });
   }
 
-  /** The receiver does not answer any more. */
+  /** Makes the receiver stop responding. */
   hang(receiver: string): void {
     this.#hanging.add(receiver);
   }
@@ -59,7 +61,7 @@ export class ChangesLab {
     return { [`handlers/${topic}.yaml`]: text };
   }
 
-  /** Has the cluster what the files say, and nothing else. */
+  /** Applies the files to the cluster, and deletes all other definitions. */
   async apply(cluster: TestCluster, files: Files): Promise<void> {
     const place = mkdtempSync(join(this.#directory, "files-"));
     for (const folder of ["tasks", "handlers"]) mkdirSync(join(place, folder));

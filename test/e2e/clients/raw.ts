@@ -37,7 +37,7 @@ export interface RawTranscript {
   readonly cases: readonly RawCase[];
 }
 
-/** An answer that takes longer is a hang, ms. */
+/** A slower response counts as a hang. */
 const ANSWER_MS_MAX = 10_000;
 
 export function readRaw(folder: string): RawTranscript[] {
@@ -98,7 +98,7 @@ export interface RawAnswer {
   readonly body: Buffer;
 }
 
-/** Sends the bytes over a connection of their own and reads one answer. */
+/** Sends the bytes over a new connection and reads one response. */
 export function exchange(port: number, bytes: Buffer, isStream = false): Promise<RawAnswer> {
   return new Promise((resolve, reject) => {
     let received = Buffer.alloc(0);
@@ -121,7 +121,7 @@ export function exchange(port: number, bytes: Buffer, isStream = false): Promise
   });
 }
 
-/** Undefined until all of it is there. */
+/** Returns `undefined` until the response is complete. */
 function completeAnswer(bytes: Buffer, isStream: boolean): RawAnswer | undefined {
   const split = bytes.indexOf("\r\n\r\n");
   if (split < 0) return undefined;

@@ -1,4 +1,7 @@
-/** The common parts of end-to-end tests with an InfluxDB: the database, members beside it, their tasks and counters. */
+/**
+ * The common parts of end-to-end tests with an InfluxDB: the database, members beside it, their
+ * tasks and counters.
+ */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -24,10 +24,10 @@ export interface ToldEvent {
 }
 
 export interface RuleSiteOptions {
-  /** Of a Prometheus. */
+  /** The URL of a Prometheus. */
   readonly url: string;
   readonly rules: string;
-  /** Takes what ends it. */
+  /** Collects cleanup functions. */
   readonly undo: (() => unknown)[];
 }
 

@@ -1,17 +1,18 @@
 /**
- * One local server that answers as the APIs of Kubernetes, Docker and Amazon's Auto Scaling do, and remembers how many copies
- * there are.
+ * One local server that answers as the APIs of Kubernetes, Docker and Amazon's Auto Scaling do, and
+ * remembers how many copies there are.
  *
  * Shapes of requests and answers are those of
  * https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/deployment-v1/ (scale),
  * https://docs.docker.com/reference/api/engine/ (ServiceInspect, ServiceUpdate) and
- * https://docs.aws.amazon.com/autoscaling/ec2/APIReference/ (DescribeAutoScalingGroups, SetDesiredCapacity).
+ * https://docs.aws.amazon.com/autoscaling/ec2/APIReference/ (DescribeAutoScalingGroups,
+ * SetDesiredCapacity).
  */
 
 export class CloudMock {
-  /** Copies by name. */
+  /** Replica counts by name. */
   readonly copies = new Map<string, number>();
-  /** `METHOD path`, of changes with what was wanted. */
+  /** Requests as `METHOD path`, with the requested count for changes. */
   readonly asked: string[] = [];
   /** The last `Authorization`. */
   authorization = "";
@@ -30,7 +31,7 @@ export class CloudMock {
     return `http://127.0.0.1:${this.#server.port}`;
   }
 
-  /** The requests that changed the number of copies. */
+  /** The requests that changed a replica count. */
   get changes(): readonly string[] {
     return this.asked.filter((line) => line.includes(" -> "));
   }

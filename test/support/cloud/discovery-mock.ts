@@ -1,9 +1,9 @@
 /**
- * One local server that answers as the APIs do in which scrapers find targets, and is itself the only target: `/metrics`.
+ * Mocks the service discovery APIs. The mock also serves `/metrics`, and is the only running target
+ * that it lists.
  *
- * Scrapers ask whatever it names, so all that it names as running is itself.
- *
- * Answers are shortened from the examples of the vendors' documentation; where each comes from stands beside it.
+ * Responses are shortened from the examples in the vendors' documentation, which is linked at each
+ * route.
  */
 
 import { generateKeyPairSync } from "node:crypto";
@@ -12,7 +12,7 @@ import { freePort } from "#test/handlers/support.ts";
 const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
 
 export class DiscoveryMock {
-  /** `METHOD path?query` with what stood in `Authorization`. */
+  /** Requests as `METHOD path?query`, with their `Authorization` header. */
   readonly asked: string[] = [];
   /** Answers 403 to requests for endpoint slices. */
   hidesSlices = false;
@@ -188,7 +188,8 @@ export class DiscoveryMock {
             { location: "eastus", properties: { ipConfigurations: [] } },
           ],
         };
-      // https://learn.microsoft.com/rest/api/compute/virtual-machine-scale-sets/list-all, in two pages
+      // https://learn.microsoft.com/rest/api/compute/virtual-machine-scale-sets/list-all, in two
+      // pages
       case `${SUBSCRIPTION}/providers/Microsoft.Compute/virtualMachineScaleSets`:
         return isSecond
           ? { value: [scaleSet("gone"), scaleSet("web", "Uniform")] }
@@ -249,7 +250,9 @@ function scaleSet(name: string, orchestrationMode?: string) {
   return { id, name, location: "westus", properties: { orchestrationMode } };
 }
 
-/** https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_DescribeInstances.html, in two pages. */
+/**
+ * https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_DescribeInstances.html, in two pages.
+ */
 function instances(call: string, port: number): string {
   const isSecond = call.includes("NextToken=more");
   const ip = isSecond ? "127.0.0.1" : "";

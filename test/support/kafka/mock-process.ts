@@ -1,9 +1,11 @@
 /**
- * The mock cluster of librdkafka as a process: real consumer groups, 5 MB kept of each partition. Debian's kcat comes with
- * the library but without the flag that starts one (`-M`), so its own functions are called.
+ * The mock cluster of librdkafka as a process: real consumer groups, 5 MB kept of each partition.
+ * Debian's kcat comes with the library but without the flag that starts one (`-M`), so its own
+ * functions are called.
  *
- * Arguments: delay of its answers in ms, then `TOPIC:PARTITIONS`. Prints its address, and ends with its input, each line of
- * which is `TOPIC:ERROR`, the number that it answers for the topic from then on.
+ * Arguments: delay of its answers in ms, then `TOPIC:PARTITIONS`. Prints its address, and ends with
+ * its input, each line of which is `TOPIC:ERROR`, the number that it answers for the topic from
+ * then on.
  */
 
 import { CString, dlopen, FFIType, ptr } from "bun:ffi";

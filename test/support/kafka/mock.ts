@@ -7,7 +7,7 @@ export interface KafkaMock {
   readonly address: string;
   /** Writes records with kcat: `KEY|VALUE` each, of one line or several. */
   produce(topic: string, records: readonly string[], ...flags: readonly string[]): Promise<void>;
-  /** Sets the error in answers about a topic: a number of Kafka's protocol, 0 = no error. */
+  /** Sets the Kafka error code in responses about a topic. 0 means no error. */
   answer(topic: string, error: number): Promise<void>;
   close(): Promise<void>;
 }
@@ -16,8 +16,9 @@ export interface KafkaMock {
 export const kafkaMissing = (): string | undefined => missingProgram("kcat");
 
 /**
- * Delay of its answers, ms. If the leader of a group assigns the partitions before another member has asked for its own, Kafka
- * answers that member when it asks, but the mock refuses it (INVALID_REQUEST).
+ * Delay of its answers, ms. If the leader of a group assigns the partitions before another member
+ * has asked for its own, Kafka answers that member when it asks, but the mock refuses it
+ * (INVALID_REQUEST).
  */
 const DELAY_MS = 20;
 

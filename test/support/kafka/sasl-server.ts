@@ -1,5 +1,6 @@
 /**
- * The broker's side of SASL, for one connection: SaslHandshake (v0, v1) and SaslAuthenticate (v0, v1).
+ * The broker's side of SASL, for one connection: SaslHandshake (v0, v1) and SaslAuthenticate (v0,
+ * v1).
  *
  * Source: the public protocol guide of Apache Kafka and RFC 5802 (SCRAM).
  */
@@ -12,7 +13,7 @@ export interface SaslAccount {
   readonly username?: string;
   readonly password?: string;
   readonly token?: string;
-  /** A client must show who it is again after this; 0 = never, ms. */
+  /** Session lifetime, after which a client must reauthenticate. 0 means unlimited. */
   readonly lifetimeMs?: number;
 }
 
@@ -21,7 +22,7 @@ const AUTHENTICATION_FAILED = 58;
 
 export class SaslServer {
   isKnown = false;
-  /** Its last answer was a refusal, after which a broker closes the connection. */
+  /** True after a rejection, which makes a broker close the connection. */
   isRefused = false;
   /** The message of an OAUTHBEARER client, with its separators as `|`. */
   bearer = "";

@@ -1,8 +1,8 @@
 /**
- * TLS and SASL in front of one broker of the mock cluster, which has neither.
+ * A proxy that adds TLS and SASL to a broker of the mock cluster.
  *
- * It authenticates clients itself, as a broker does, and passes on all else. Where answers name the broker, they name this
- * address instead; both are on 127.0.0.1, so that only the port behind the host differs.
+ * It authenticates clients and forwards all other requests. In responses, it replaces the broker's
+ * port with its own.
  */
 
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
@@ -64,7 +64,7 @@ export class SecureBroker {
     const [host = "", port = ""] = broker.split(":");
     const behind = connect(Number(port), host);
     const door = sasl === undefined ? undefined : new SaslServer(sasl);
-    /** Of requests whose answers are changed: correlation → key and version. */
+    /** API key and version by correlation ID, for requests whose responses are rewritten. */
     const asked = new Map<number, number>();
     for (const [one, other] of [
       [client, behind],
@@ -133,7 +133,10 @@ function noSasl(): Writer {
   return new Writer().int16(ILLEGAL_SASL_STATE).int32(0);
 }
 
-/** An answer to ApiVersions (v0 to v2) with the keys of SASL: behind correlation and error stand a count and the keys. */
+/**
+ * Adds the SASL APIs to an ApiVersions response (v0 to v2). The count and the APIs follow the
+ * correlation ID and error code.
+ */
 function withSasl(message: Buffer): Buffer {
   const count = message.readInt32BE(6);
   const more = new Writer().int32(count + SASL_VERSIONS.length);

@@ -1,9 +1,9 @@
 /**
- * A broker of one's own for tests: speaks enough of Kafka's protocol for a producer (ApiVersions, Metadata, Produce,
- * SASL), keeps what is produced and answers whatever errors a test wants.
+ * A broker of one's own for tests: speaks enough of Kafka's protocol for a producer (ApiVersions,
+ * Metadata, Produce, SASL), keeps what is produced and answers whatever errors a test wants.
  *
- * Source: the public protocol guide of Apache Kafka (message formats of ApiVersions v0, Metadata v1, Produce v3,
- * record batches of magic 2).
+ * Source: the public protocol guide of Apache Kafka (message formats of ApiVersions v0, Metadata
+ * v1, Produce v3, record batches of magic 2).
  */
 
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
@@ -51,7 +51,10 @@ export class KafkaSink {
   connections = 0;
   /** The message of the last OAUTHBEARER client, with its separators as `|`. */
   bearer = "";
-  /** Error code of each produce request; 0 = none. `hang` = no answer, `close` = the connection ends. */
+  /**
+   * Error code of each produce request; 0 = none. `hang` = no answer, `close` = the connection
+   * ends.
+   */
   produceError: () => number | "hang" | "close" = () => 0;
   /** Error code of each topic in metadata. */
   metadataError: () => number = () => 0;

@@ -1,11 +1,17 @@
-/** Kafka's protocol as bytes, as far as tests speak it. Source: the public protocol guide of Apache Kafka. */
+/**
+ * Kafka's protocol as bytes, as far as tests speak it. Source: the public protocol guide of Apache
+ * Kafka.
+ */
 
 import type { Socket } from "node:net";
 
 /** `socket.request.max.bytes` of a broker. */
 const MESSAGE_BYTES_MAX = 104_857_600;
 
-/** Calls `take` with each message of a connection, without its length, and ends one that speaks something else. */
+/**
+ * Calls `take` with each message of a connection, without its length, and ends one that speaks
+ * something else.
+ */
 export function eachFrame(
   socket: Socket,
   take: (message: Buffer) => void,

@@ -1,8 +1,10 @@
 /**
- * A real MQTT broker for tests: `mosquitto` on free loopback ports with a temporary directory, and a subscriber.
+ * A real MQTT broker for tests: `mosquitto` on free loopback ports with a temporary directory, and
+ * a subscriber.
  *
- * `startMosquitto` throws `MosquittoMissing` when there is no binary; tests then skip with that reason, or fail
- * when KAPACITOR_TEST_REQUIRE=1. The process is stopped by the handle that started it.
+ * `startMosquitto` throws `MosquittoMissing` when there is no binary; tests then skip with that
+ * reason, or fail when KAPACITOR_TEST_REQUIRE=1. The process is stopped by the handle that started
+ * it.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** A broker that refuses topics, or ends the connection when it is asked for them. mosquitto does neither without accounts. */
+/**
+ * A broker that rejects subscriptions or disconnects on them. mosquitto does neither without
+ * accounts.
+ */
 
 import { createServer, type Server, type Socket } from "node:net";
 import { freePort } from "../../../scripts/lab/lab.ts";
@@ -29,7 +32,7 @@ export class MqttBroker {
     return this;
   }
 
-  /** To everybody, in pieces of some bytes when they are given. */
+  /** Publishes to all clients, optionally in chunks of the given size. */
   publish(topic: string, payload: Uint8Array | string, id?: number, pieceBytes?: number): void {
     const message = publication(topic, Buffer.from(payload), id);
     for (const socket of this.#sockets) {

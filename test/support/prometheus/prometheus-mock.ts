@@ -1,8 +1,8 @@
 /**
- * A server that answers as the documentation of Prometheus' query API says.
+ * A mock of the Prometheus query API.
  *
- * It knows one sort of question, the name of a metric and perhaps a value that it equals; what a test wants to be answered otherwise
- * it says.
+ * It evaluates only a metric name, optionally compared with a value. Tests supply any other
+ * response.
  */
 
 export interface MockQuestion {
@@ -21,9 +21,9 @@ export class PrometheusMock {
   readonly questions: MockQuestion[] = [];
   /** The series that exist now. */
   series: readonly MockSeries[] = [];
-  /** Beside `status` and `data`: `warnings`, `isPartial` and others. */
+  /** Extra response properties, such as `warnings` and `isPartial`. */
   beside: Readonly<Record<string, unknown>> = {};
-  /** Answers in place of the usual one. */
+  /** Overrides the default response. */
   answer: ((question: MockQuestion) => Response | Promise<Response> | undefined) | undefined;
   readonly #server: Bun.Server<undefined>;
 

@@ -1,4 +1,7 @@
-/** Debian's Prometheus, which scrapes one node exporter each second; both on free ports of this machine. */
+/**
+ * Debian's Prometheus, which scrapes one node exporter each second; both on free ports of this
+ * machine.
+ */
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +18,7 @@ export function prometheusMissing(): string | undefined {
 
 export interface RealPrometheus {
   readonly url: string;
-  /** Ends the exporter; gives what starts it again. */
+  /** Stops the exporter. Returns a function that restarts it. */
   stopExporter(): Promise<() => Promise<void>>;
   /** Ends Prometheus itself. */
   stop(): Promise<void>;
@@ -23,8 +26,8 @@ export interface RealPrometheus {
 }
 
 /**
- * A Prometheus alone, which scrapes a server of the test each second and evaluates rules. `alertmanagers`: the addresses that get
- * its alerts.
+ * A Prometheus alone, which scrapes a server of the test each second and evaluates rules.
+ * `alertmanagers`: the addresses that get its alerts.
  */
 export async function startWithRules(
   target: string,
@@ -36,7 +39,7 @@ export async function startWithRules(
   return { url: `http://${HOST}:${port}`, close: () => server.close() };
 }
 
-/** A Prometheus that has samples of the past, as OpenMetrics writes them. */
+/** Starts a Prometheus with historical samples, given in the OpenMetrics format. */
 export async function startWithPast(
   openMetrics: string,
 ): Promise<Pick<RealPrometheus, "url" | "close">> {
@@ -81,7 +84,7 @@ function startOn(
         alerting: { alertmanagers: [{ static_configs: [{ targets: alertmanagers }] }] },
         rule_files: rules === undefined ? [] : ["rules.yml"],
       };
-      // YAML knows JSON.
+      // JSON is valid YAML.
       writeFileSync(config, JSON.stringify(text));
       if (rules !== undefined) writeFileSync(join(directory, "rules.yml"), rules);
       return [
