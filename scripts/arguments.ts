@@ -2,7 +2,7 @@
 
 export interface ScriptHelp {
   readonly name: string;
-  readonly does: string;
+  readonly description: string;
   /** Flag or positional → what it does. */
   readonly arguments: Readonly<Record<string, string>>;
 }
@@ -36,5 +36,5 @@ function helpText(help: ScriptHelp): string {
   const width = Math.max(6, ...names.map((name) => name.length)) + 2;
   const lines = names.map((name) => `  ${name.padEnd(width)}${help.arguments[name]}`);
   lines.push(`  ${"--help".padEnd(width)}this text`);
-  return `usage: ./scripts/${help.name} [arguments]\n\n${help.does}\n\n${lines.join("\n")}`;
+  return `usage: ./scripts/${help.name} [arguments]\n\n${help.description}\n\n${lines.join("\n")}`;
 }

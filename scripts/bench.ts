@@ -59,7 +59,8 @@ function print({ name, values, limit }: Figure): void {
 
 scriptArguments({
   name: "bench",
-  does: "Measures the compiled binary and prints tables. Without a word: every bench beside its target.",
+  description:
+    "Measures the compiled binary and prints tables. Without a word: every bench beside its target.",
   arguments: {
     ...RUN_ARGUMENTS,
     list: "the names of these benches",

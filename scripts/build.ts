@@ -103,7 +103,7 @@ function commit(): string {
 if (import.meta.main) {
   const { flags } = scriptArguments({
     name: "build",
-    does: "Builds dist/kapacitor.",
+    description: "Builds dist/kapacitor.",
     arguments: {
       "--record": `renews the list of functions that a start runs (${ORDER_PATH}); builds twice`,
       "--pictures": "then renews the pictures of web pages in docs/pictures/, with Chromium",
@@ -113,7 +113,7 @@ if (import.meta.main) {
   const built = await build();
   console.log(`${built.path} ${(built.bytes / 1e6).toFixed(1)} MB`);
   if (flags.has("--pictures")) {
-    const { takePictures } = await import("./lib/pictures.ts");
+    const { takeScreenshots: takePictures } = await import("./lib/pictures.ts");
     console.log((await takePictures()).join("\n"));
   }
 }

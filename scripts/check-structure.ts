@@ -8,13 +8,13 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { scriptArguments } from "./arguments.ts";
-import { manualFaults } from "./lib/manual/checks.ts";
-import { drawManual } from "./lib/manual/drawn.ts";
-import { drawPageList } from "./lib/manual/page-list.ts";
+import { manualErrors } from "./lib/manual/checks.ts";
+import { generateManual } from "./lib/manual/drawn.ts";
+import { generatePageList } from "./lib/manual/page-list.ts";
 
 const CORE = ["lib", "model", "template", "tick", "alert", "delivery", "oncall", "engine"];
 const BASE = ["config", "clients", "storage"];
-const RIM = ["health", "cluster", "tasks", "ingest", "handlers", "udf", "auth"];
+const FEATURES = ["health", "cluster", "tasks", "ingest", "handlers", "udf", "auth"];
 /** Modules that every other module may import. */
 const LOWER = ["lib", "model"];
 
@@ -32,7 +32,7 @@ const SHARED_WITH_PAGES = [
 ];
 
 /** Styles of the web UI, and the script of the server-rendered acknowledgement page. */
-const LOOK = ["theme.css", "base.css", "parts.css", "ack/ack.css", "ack/answer-page.ts"].map(
+const UI_ASSETS = ["theme.css", "base.css", "parts.css", "ack/ack.css", "ack/answer-page.ts"].map(
   (file) => `ui/${file}`,
 );
 
@@ -50,9 +50,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   delivery: [...LOWER, "template", "tick", "alert", "oncall", "storage", "cluster"],
   engine: [...LOWER, "template", "tick", "alert"],
   ...Object.fromEntries(
-    BASE.map((room) => [room, [...LOWER, ...CORE.map((core) => `type:${core}`)]]),
+    BASE.map((module) => [module, [...LOWER, ...CORE.map((core) => `type:${core}`)]]),
   ),
-  ...Object.fromEntries(RIM.map((room) => [room, [...CORE, ...BASE]])),
+  ...Object.fromEntries(FEATURES.map((module) => [module, [...CORE, ...BASE]])),
   cluster: ["lib", "storage"],
   tasks: [...CORE, ...BASE, "cluster"],
   ingest: [...CORE, ...BASE, "tasks"],
@@ -60,9 +60,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   migration: [...CORE, ...BASE, "cluster", "tasks", "auth"],
   // The manual uses the styles of the web UI.
   manual: ["ui"],
-  http: [...CORE, ...BASE, ...RIM, "lazy:manual", ...LOOK],
+  http: [...CORE, ...BASE, ...FEATURES, "lazy:manual", ...UI_ASSETS],
   ui: ["lib", ...SHARED_WITH_PAGES],
-  daemon: [...CORE, ...BASE, ...RIM, "migration", "http"],
+  daemon: [...CORE, ...BASE, ...FEATURES, "migration", "http"],
   cli: [
     ...LOWER,
     "config",
@@ -105,44 +105,48 @@ const REGISTRIES = [
 ];
 
 interface Ban {
-  readonly word: RegExp;
+  readonly pattern: RegExp;
   readonly where: (file: string) => boolean;
   readonly instead: string;
 }
 
 const inCore = (file: string): boolean =>
-  (CORE.some((room) => file.startsWith(`src/${room}/`)) && !file.includes("/replication/")) ||
+  (CORE.some((module) => file.startsWith(`src/${module}/`)) && !file.includes("/replication/")) ||
   file.startsWith("src/cluster/swim/") ||
   file.startsWith("src/cluster/messages/");
-const givesTime = (file: string): boolean => file === "src/daemon/process/system.ts";
+const isSystemAdapter = (file: string): boolean => file === "src/daemon/process/system.ts";
 /** The CLI and the web UI are API clients, and may use the real clock directly. */
-const isOutside = (file: string): boolean =>
-  givesTime(file) || file.startsWith("src/cli/") || file.startsWith("src/ui/");
+const mayUseRealTime = (file: string): boolean =>
+  isSystemAdapter(file) || file.startsWith("src/cli/") || file.startsWith("src/ui/");
 
 const BANS: readonly Ban[] = [
-  ban(/\b(setTimeout|setInterval)\(/, (f) => !isOutside(f), "Clock.after (lib/clock.ts)"),
+  ban(/\b(setTimeout|setInterval)\(/, (f) => !mayUseRealTime(f), "Clock.after (lib/clock.ts)"),
   ban(
     /\bDate\.now\(|\bnew Date\(\)|\bperformance\.now\(/,
-    (f) => !isOutside(f),
+    (f) => !mayUseRealTime(f),
     "Clock (lib/clock.ts)",
   ),
-  ban(/\bMath\.random\(|\bcrypto\.randomUUID\(/, (f) => !isOutside(f), "Random (lib/random.ts)"),
+  ban(
+    /\bMath\.random\(|\bcrypto\.randomUUID\(/,
+    (f) => !mayUseRealTime(f),
+    "Random (lib/random.ts)",
+  ),
   ban(/\bconsole\./, (f) => inCore(f), "Log (lib/log.ts)"),
-  ban(/\bfetch\(/, (f) => inCore(f), "a port, implemented in the rim"),
+  ban(/\bfetch\(/, (f) => inCore(f), "a port, implemented outside the core"),
   ban(/\bprocess\./, (f) => inCore(f), "a port or a constructor value"),
-  ban(/\bBun\./, (f) => inCore(f), "a port, implemented in the rim"),
-  ban(/from "(node:|bun:|bun")/, (f) => inCore(f), "a port, implemented in the rim"),
+  ban(/\bBun\./, (f) => inCore(f), "a port, implemented outside the core"),
+  ban(/from "(node:|bun:|bun")/, (f) => inCore(f), "a port, implemented outside the core"),
   ban(
     /\.\.\.\{/,
     (f) => f.endsWith(".ts"),
-    "the members themselves: a copy takes five times as long",
+    "the properties directly: spreading a literal is five times slower",
   ),
-  ban(/@ts-ignore|@ts-expect-error/, () => true, "a type that is right"),
-  ban(/\bFIXME\b/, () => true, "mend it"),
+  ban(/@ts-ignore|@ts-expect-error/, () => true, "a correct type"),
+  ban(/\bFIXME\b/, () => true, "a fix"),
 ];
 
-function ban(word: RegExp, where: (file: string) => boolean, instead: string): Ban {
-  return { word, where, instead };
+function ban(pattern: RegExp, where: (file: string) => boolean, instead: string): Ban {
+  return { pattern, where, instead };
 }
 
 const findings: string[] = [];
@@ -157,13 +161,13 @@ function filesBelow(folder: string): string[] {
   });
 }
 
-function roomOf(file: string): string {
+function moduleOf(file: string): string {
   const parts = file.split("/");
   return parts.length === 2 ? basename(parts[1] ?? "", ".ts") : (parts[1] ?? "");
 }
 
 interface Import {
-  readonly room: string;
+  readonly module: string;
   readonly typeOnly: boolean;
   readonly lazy: boolean;
   readonly path: string;
@@ -180,10 +184,11 @@ function importsOf(file: string, text: string): Import[] {
 
   function add(path: string, typeOnly: boolean, lazy: boolean): void {
     if (path.startsWith("#")) {
-      found.push({ room: path.slice(1).split("/")[0] ?? "", typeOnly, lazy, path });
+      found.push({ module: path.slice(1).split("/")[0] ?? "", typeOnly, lazy, path });
     } else if (path.startsWith(".")) {
       const target = join(dirname(file), path);
-      if (!target.startsWith("docs/")) found.push({ room: roomOf(target), typeOnly, lazy, path });
+      if (!target.startsWith("docs/"))
+        found.push({ module: moduleOf(target), typeOnly, lazy, path });
       if (!existsSync(target)) findings.push(`${file}: imports ${path}, which does not exist`);
     }
   }
@@ -194,7 +199,7 @@ const targetOf = (file: string, path: string): string =>
   path.startsWith("#") ? `src/${path.slice(1)}` : join(dirname(file), path);
 
 function checkImports(file: string, imports: readonly Import[]): Set<string> {
-  const from = roomOf(file);
+  const from = moduleOf(file);
   const isShared = SHARED_WITH_PAGES.includes(file.slice("src/".length));
   const extra = Object.entries(MAY_ALSO_IMPORT).flatMap(([prefix, modules]) =>
     file.startsWith(`src/${prefix}`) ? modules : [],
@@ -202,29 +207,29 @@ function checkImports(file: string, imports: readonly Import[]): Set<string> {
   const allowed = MAY_IMPORT[isShared ? "ui" : from]?.concat(extra);
   if (allowed === undefined) {
     findings.push(
-      `${file}: room "${from}" is not on the map (scripts/check-structure.ts, style rule of rooms)`,
+      `${file}: module "${from}" is missing from MAY_IMPORT in scripts/check-structure.ts`,
     );
     return new Set();
   }
   const used = new Set<string>();
-  for (const { room, typeOnly, lazy, path } of imports) {
-    if ((room === from && !isShared) || room === "test") continue;
-    if (room !== from) used.add(room);
+  for (const { module, typeOnly, lazy, path } of imports) {
+    if ((module === from && !isShared) || module === "test") continue;
+    if (module !== from) used.add(module);
     const fine =
-      allowed.includes(room) ||
+      allowed.includes(module) ||
       allowed.includes(targetOf(file, path).slice("src/".length)) ||
-      (typeOnly && allowed.includes(`type:${room}`)) ||
-      (lazy && allowed.includes(`lazy:${room}`));
-    if (!fine) findings.push(`${file}: ${from} may not import ${room} (${path})`);
+      (typeOnly && allowed.includes(`type:${module}`)) ||
+      (lazy && allowed.includes(`lazy:${module}`));
+    if (!fine) findings.push(`${file}: ${from} may not import ${module} (${path})`);
   }
   return used;
 }
 
-function checkWords(file: string, text: string): void {
+function checkBans(file: string, text: string): void {
   const lines = text.split("\n");
   lines.forEach((line, i) => {
     if (/^\s*(\*|\/\/|\/\*)/.test(line)) return;
-    for (const { word, where, instead } of BANS) {
+    for (const { pattern: word, where, instead } of BANS) {
       if (where(file) && word.test(line)) {
         findings.push(`${file}:${i + 1}: ${line.trim().slice(0, 60)} — use ${instead}`);
       }
@@ -232,7 +237,7 @@ function checkWords(file: string, text: string): void {
   });
 }
 
-function checkShape(file: string, text: string): void {
+function checkFile(file: string, text: string): void {
   if (!text.startsWith("/**") && !text.startsWith("#!"))
     findings.push(`${file}: no header comment`);
   if (!/^[a-z0-9]+(-[a-z0-9]+)*(\.d)?\.tsx?$/.test(basename(file))) {
@@ -269,7 +274,7 @@ function checkRpcCalls(): void {
 }
 
 /** Every file that a comment mentions must exist. A suffix of its path is enough. */
-function checkNames(): void {
+function checkCommentPaths(): void {
   const all = ["src", "test", "scripts", "docs"].flatMap(allBelow).concat(readdirSync("."));
   const ends = new Set(
     all.flatMap((path) => path.split("/").map((_, i, parts) => parts.slice(i).join("/"))),
@@ -297,7 +302,7 @@ function allBelow(folder: string): string[] {
  * Every file or folder that ARCHITECTURE.md cites must exist. Paths may be relative to `src/`, and
  * are checked up to the first placeholder.
  */
-function checkMap(): void {
+function checkCitedPaths(): void {
   const text = readFileSync("ARCHITECTURE.md", "utf8");
   for (const match of text.matchAll(/`((?:src|test|scripts)\/[\w./-]+)`/g)) {
     const path = match[1] ?? "";
@@ -305,13 +310,16 @@ function checkMap(): void {
   }
 }
 
-function redraw(arrows: ReadonlyMap<string, ReadonlySet<string>>, write: boolean): void {
+function updateImportTable(
+  dependencies: ReadonlyMap<string, ReadonlySet<string>>,
+  write: boolean,
+): void {
   const order = Object.keys(MAY_IMPORT);
   const lines = order
-    .filter((room) => arrows.has(room))
-    .map((room) => {
-      const to = order.filter((other) => arrows.get(room)?.has(other));
-      return `${room.padEnd(9)} → ${to.length === 0 ? "·" : to.join(" ")}`;
+    .filter((module) => dependencies.has(module))
+    .map((module) => {
+      const to = order.filter((other) => dependencies.get(module)?.has(other));
+      return `${module.padEnd(9)} → ${to.length === 0 ? "·" : to.join(" ")}`;
     });
   const text = readFileSync("ARCHITECTURE.md", "utf8");
   const drawn = text.replace(
@@ -320,30 +328,32 @@ function redraw(arrows: ReadonlyMap<string, ReadonlySet<string>>, write: boolean
   );
   if (drawn === text) return;
   if (write) writeFileSync("ARCHITECTURE.md", drawn);
-  else
-    findings.push("ARCHITECTURE.md: the drawing of imports is not up to date: run ./scripts/tidy");
+  else findings.push("ARCHITECTURE.md: the import table is outdated: run ./scripts/tidy");
 }
 
 /** Runs every check. With `write`, outdated generated text is updated instead of reported. */
-export function tidy(write: boolean): { findings: readonly string[]; remarks: readonly string[] } {
-  const arrows = new Map<string, Set<string>>();
+export function checkStructure(write: boolean): {
+  findings: readonly string[];
+  remarks: readonly string[];
+} {
+  const dependencies = new Map<string, Set<string>>();
   const imported = new Set<string>();
   for (const file of filesBelow("src")) {
     const text = readFileSync(file, "utf8");
     const imports = importsOf(file, text);
     const used = checkImports(file, imports);
     for (const { path } of imports) imported.add(targetOf(file, path));
-    const room = roomOf(file);
-    arrows.set(room, (arrows.get(room) ?? new Set()).union(used));
-    checkWords(file, text);
-    checkShape(file, text);
+    const module = moduleOf(file);
+    dependencies.set(module, (dependencies.get(module) ?? new Set()).union(used));
+    checkBans(file, text);
+    checkFile(file, text);
   }
   for (const folder of REGISTRIES) checkRegistry(folder, imported);
   checkRpcCalls();
-  checkMap();
-  checkNames();
-  redraw(arrows, write);
-  findings.push(...drawManual(write), ...drawPageList(write), ...manualFaults());
+  checkCitedPaths();
+  checkCommentPaths();
+  updateImportTable(dependencies, write);
+  findings.push(...generateManual(write), ...generatePageList(write), ...manualErrors());
   const lock = readFileSync("package-lock.json", "utf8");
   if (/"resolved": *"https?:/.test(lock)) findings.push("package-lock.json: names a registry host");
   for (const top of readdirSync(".")) {
@@ -364,10 +374,11 @@ const TOP = new Set(
 if (import.meta.main) {
   const { flags } = scriptArguments({
     name: "tidy",
-    does: "Checks import directions, registries, banned words, headers; redraws ARCHITECTURE.md's arrows.",
-    arguments: { "--check": "only report an outdated drawing" },
+    description:
+      "Checks imports, registries, banned APIs and cited paths, and updates generated text.",
+    arguments: { "--check": "report outdated generated text instead of updating it" },
   });
-  const found = tidy(!flags.has("--check"));
+  const found = checkStructure(!flags.has("--check"));
   for (const remark of found.remarks) console.log(`note: ${remark}`);
   for (const finding of found.findings) console.error(finding);
   if (found.findings.length > 0) process.exit(1);

@@ -14,7 +14,8 @@ import { CPU_TASK, CpuFeed, keyOf, Member, mustRun, until, Webhook, write } from
 
 const { flags } = scriptArguments({
   name: "demo",
-  does: "Forms a cluster of two, feeds it, kills the member that notifies, and counts every alert.",
+  description:
+    "Forms a cluster of two, feeds it, kills the member that notifies, and counts every alert.",
   arguments: {
     "--keep": "leave the cluster running and print its addresses",
     "--direct": "write to both members instead of through InfluxDB",

@@ -10,7 +10,8 @@ import { scriptArguments } from "./arguments.ts";
 
 scriptArguments({
   name: "dev",
-  does: "Runs kapacitord from source on 127.0.0.1:9092 with temporary data; restarts it on change.",
+  description:
+    "Runs kapacitord from source on 127.0.0.1:9092 with temporary data; restarts it on change.",
   arguments: {},
 });
 const directory = mkdtempSync(join(tmpdir(), "kapacitor-dev-"));

@@ -11,7 +11,7 @@ import manifest from "../package.json" with { type: "json" };
 import { scriptArguments } from "./arguments.ts";
 import { ARCHITECTURES, type Architecture, compile } from "./packages/binaries.ts";
 import { writeChecksums, writeContents } from "./packages/contents.ts";
-import { makeDeb, type Parts } from "./packages/deb.ts";
+import { makeDeb, type PackageInput } from "./packages/deb.ts";
 import { makeImage } from "./packages/image.ts";
 import { makeNpm } from "./packages/npm.ts";
 import { makeRpm } from "./packages/rpm.ts";
@@ -21,7 +21,7 @@ import { layOut } from "./packages/tree.ts";
 const FOLDER = "dist/packages";
 
 interface Maker {
-  make(parts: Parts): string | Promise<string>;
+  make(parts: PackageInput): string | Promise<string>;
   /** Required programs, and the Debian packages that provide them. */
   readonly needs: Readonly<Record<string, string>>;
 }
@@ -44,11 +44,11 @@ export interface PackageOptions {
   readonly isQuick?: boolean;
   readonly folder?: string;
   /** Called as soon as each package is built or has failed. */
-  readonly said?: (made: Made) => void;
+  readonly onDone?: (made: PackageResult) => void;
 }
 
 /** A package, or why there is none. */
-export interface Made {
+export interface PackageResult {
   readonly kind: string;
   /** Set for architecture-specific packages. */
   readonly architecture?: Architecture;
@@ -69,12 +69,12 @@ export function missingFor(kind: string): string | undefined {
 export async function makePackages(
   kinds: readonly string[],
   options: PackageOptions = {},
-): Promise<readonly Made[]> {
-  const { architectures = ARCHITECTURES, isQuick = false, folder = FOLDER, said } = options;
+): Promise<readonly PackageResult[]> {
+  const { architectures = ARCHITECTURES, isQuick = false, folder = FOLDER, onDone: said } = options;
   mkdirSync(folder, { recursive: true });
   const work = mkdtempSync(join(resolve(folder), ".work-"));
-  const all: Made[] = [];
-  const note = async (of: Made, make: () => string | Promise<string>): Promise<void> => {
+  const all: PackageResult[] = [];
+  const note = async (of: PackageResult, make: () => string | Promise<string>): Promise<void> => {
     const made = await Promise.try(make).then(
       (path) => ({ ...of, path }),
       (error: unknown) => ({ ...of, error: errorMessage(error) }),
@@ -117,7 +117,7 @@ async function release(wanted: readonly string[], isQuick: boolean): Promise<num
   const made = await makePackages(kinds, {
     isQuick,
     architectures: isQuick ? own : ARCHITECTURES,
-    said: ({ kind, architecture = "", path, error }) =>
+    onDone: ({ kind, architecture = "", path, error }) =>
       path === undefined
         ? console.error(`${kind} ${architecture} cannot be made: ${error}`)
         : console.log(sizeOf(path)),
@@ -131,7 +131,7 @@ async function release(wanted: readonly string[], isQuick: boolean): Promise<num
 if (import.meta.main) {
   const { flags, rest } = scriptArguments({
     name: "package",
-    does: `Makes packages in ${FOLDER}/ for x64 and arm64.`,
+    description: `Makes packages in ${FOLDER}/ for x64 and arm64.`,
     arguments: {
       "--quick": "packs fast instead of small, and for this processor only",
       [`[${KINDS.join("|")}|all]`]: "which; default all",

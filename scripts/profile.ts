@@ -55,7 +55,8 @@ const OTHER_NAMES = [...OTHERS.map(({ name }) => name), "restart"].join(", ");
 
 const { flags, rest } = scriptArguments({
   name: "profile",
-  does: "Profiles the daemon from source under a bench: CPU profiles in bench/, summary here.",
+  description:
+    "Profiles the daemon from source under a bench: CPU profiles in bench/, summary here.",
   arguments: {
     BENCH: `a load: ${SCENARIO_NAMES}; or another: ${OTHER_NAMES}`,
     "--seconds": `how many of a load (${SECONDS}); the others last as long as their bench`,

@@ -14,13 +14,14 @@ import { availableParallelism } from "node:os";
 import { logsOf } from "#test/support/daemon-log.ts";
 import { scriptArguments } from "./arguments.ts";
 import { build } from "./build.ts";
-import { tidy } from "./check-structure.ts";
+import { checkStructure } from "./check-structure.ts";
 import { installServers } from "./lib/servers.ts";
 import { readReport, slowest, type TestReport } from "./lib/test-report.ts";
 
 const { flags, rest } = scriptArguments({
   name: "test",
-  does: "Runs all checks and tests. Names of files or folders below test/ run only these tests.",
+  description:
+    "Runs all checks and tests. Names of files or folders below test/ run only these tests.",
   arguments: {
     "--times": "says at the end which files and tests took longest",
     "--full": "the full sizes of fuzz, simulation and crash tests instead of CI's share",
@@ -52,8 +53,8 @@ async function step(name: string, run: () => string | Promise<string>): Promise<
   }
 }
 
-async function command(...words: string[]): Promise<string> {
-  const run = Bun.spawn(words, { stdout: "pipe", stderr: "pipe" });
+async function command(...args: string[]): Promise<string> {
+  const run = Bun.spawn(args, { stdout: "pipe", stderr: "pipe" });
   const [printed, errors, code] = await Promise.all([
     new Response(run.stdout).text(),
     new Response(run.stderr).text(),
@@ -72,7 +73,7 @@ function finish(): never {
 
 if (rest.length === 0) {
   await step("structure", () => {
-    const { findings } = tidy(false);
+    const { findings } = checkStructure(false);
     if (findings.length > 0) throw new Error(findings.join("\n"));
     return "";
   });

@@ -166,7 +166,7 @@ export interface DriveOptions {
   readonly pointsPerSecond?: number;
   readonly stop?: () => boolean;
   /** Called for every response, with the request's latency in ms. */
-  readonly onAnswer?: (ms: number) => void;
+  readonly onResponse?: (ms: number) => void;
 }
 
 export interface Drive {
@@ -182,7 +182,7 @@ export async function drive(
   feeds: readonly Feed[],
   options: DriveOptions = {},
 ): Promise<Drive> {
-  const { pointsPerSecond, stop = () => false, onAnswer = () => {} } = options;
+  const { pointsPerSecond, stop = () => false, onResponse: onAnswer = () => {} } = options;
   const connections = await Promise.all(feeds.map(() => Connection.open(base)));
   let points = 0;
   let refused = 0;

@@ -97,17 +97,17 @@ export class BenchDaemon implements AsyncDisposable {
   /** Defines and enables a task. Throws if the daemon rejects it. */
   async define(id: string, script: string, type: "stream" | "batch" = "stream"): Promise<void> {
     const dbrps = [{ db: DATABASE, rp: "autogen" }];
-    await this.ask("/tasks", { id, type, dbrps, script, status: "enabled" });
+    await this.request("/tasks", { id, type, dbrps, script, status: "enabled" });
   }
 
   async counters(task: string): Promise<Counters> {
-    const answer = await this.ask(`/tasks/${task}?fields=stats`);
+    const answer = await this.request(`/tasks/${task}?fields=stats`);
     const stats: unknown = Reflect.get(Object(answer), "stats");
     return (Reflect.get(Object(stats), "node-stats") ?? {}) as Counters;
   }
 
   /** Sends a GET, or a POST if there is a body. Throws unless the status is 2xx. */
-  async ask(path: string, body?: object): Promise<unknown> {
+  async request(path: string, body?: object): Promise<unknown> {
     const request = body && { method: "POST", body: JSON.stringify(body) };
     const answer = await fetch(`${this.url}/kapacitor/v1${path}`, request);
     const text = await answer.text();

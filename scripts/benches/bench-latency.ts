@@ -34,7 +34,7 @@ async function latency(pointsPerSecond: number, scale: number): Promise<Figures>
   const background = drive(daemon.url, feeds, {
     pointsPerSecond,
     stop: () => isOver,
-    onAnswer: (ms) => isMeasured && answers.push(ms),
+    onResponse: (ms) => isMeasured && answers.push(ms),
   });
   background.catch(() => {}); // Prevents an unhandled rejection. The promise is awaited below.
   const probe = { base: daemon.url, path: WRITE_PATH, perSecond: PROBES_PER_SECOND };
@@ -66,15 +66,20 @@ const ENVIRONMENT = ["KAPACITOR_HTTP_AUTH_ENABLED=true", "KAPACITOR_AUTH_ENABLED
 async function logins(scale: number): Promise<Figures> {
   await using receiver = await Receiver.start();
   await using daemon = await BenchDaemon.start({ environment: ENVIRONMENT });
-  await daemon.ask("/users", { name: "root", password: "secret", type: "admin" });
+  await daemon.request("/users", { name: "root", password: "secret", type: "admin" });
   const agents = Array.from({ length: Math.ceil(AGENTS * scale) }, (_, i) => `agent${i}`);
   for (const name of agents) {
     const permissions = ["write_points"];
-    await daemon.ask(`/users?${ADMIN}`, { name, password: "secret", type: "normal", permissions });
+    await daemon.request(`/users?${ADMIN}`, {
+      name,
+      password: "secret",
+      type: "normal",
+      permissions,
+    });
   }
   const dbrps = [{ db: "bench", rp: "autogen" }];
   const probed = { id: "probe", type: "stream", dbrps, script: probeTask(receiver) };
-  await daemon.ask(`/tasks?${ADMIN}`, { ...probed, status: "enabled" });
+  await daemon.request(`/tasks?${ADMIN}`, { ...probed, status: "enabled" });
   const path = `${WRITE_PATH}&${ADMIN}`;
   const probe = { base: daemon.url, path, perSecond: PROBES_PER_SECOND };
   const seconds = Math.max(SECONDS_MIN, SECONDS * scale);

@@ -102,7 +102,7 @@ async function restarted(daemon: BenchDaemon, tasks: number): Promise<Figures> {
   await until(
     `${tasks} tasks run`,
     async () => {
-      const running = listIn(await daemon.ask("/tasks?fields=executing&limit=-1"), "tasks");
+      const running = listIn(await daemon.request("/tasks?fields=executing&limit=-1"), "tasks");
       return running.filter((task) => Reflect.get(Object(task), "executing")).length === tasks;
     },
     RUNNING_BOUND_MS,
@@ -141,7 +141,7 @@ async function states(count: number): Promise<Figures> {
   await daemon.stop("SIGTERM");
   const again = await restarted(daemon, tasks);
   for (const topic of ["topic0", `topic${tasks - 1}`]) {
-    const kept = listIn(await daemon.ask(`/alerts/topics/${topic}/events`), "events").length;
+    const kept = listIn(await daemon.request(`/alerts/topics/${topic}/events`), "events").length;
     if (kept !== IDS_PER_TASK) throw new Error(`${topic} has ${kept} states after the restart`);
   }
   return { "ms until stored": seconds * 1000, "MiB peak": peak, ...again };

@@ -137,7 +137,7 @@ export async function measureLoad(scenario: Scenario, scale: number): Promise<Fi
   const part = (from: number, to: number): Promise<Drive> => {
     const at = (feed: readonly Prepared[], share: number) => Math.floor(feed.length * share);
     const parts = feeds.map((feed) => feed.slice(at(feed, from), at(feed, to)));
-    return drive(daemon.url, parts, { onAnswer: (ms) => answers.push(ms) });
+    return drive(daemon.url, parts, { onResponse: (ms) => answers.push(ms) });
   };
   const warm = await part(0, WARM_SHARE);
   const some = tasks.length > SAMPLED_TASKS ? [...sample(tasks)] : tasks;

@@ -34,7 +34,10 @@ async function overload(scale: number): Promise<Figures> {
   };
   const end = performance.now() + Math.max(SECONDS_MIN, SECONDS * scale) * 1000;
   const stop = (): boolean => performance.now() > end;
-  const { points, seconds, refused } = await drive(daemon.url, feeds, { onAnswer, stop });
+  const { points, seconds, refused } = await drive(daemon.url, feeds, {
+    onResponse: onAnswer,
+    stop,
+  });
   clearInterval(sampler);
   memory.push(daemon.memoryMiB());
   const collected = counter(await daemon.counters(task), "http_out3", "collected");

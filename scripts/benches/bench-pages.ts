@@ -12,7 +12,7 @@ import { Receiver } from "./bench-receiver.ts";
 const BROWSERS = 100;
 const ALERTS = 400;
 /** Longer than every polling interval of the page, so that the request mix is representative. */
-const LOOK_MS = 60_000;
+const MEASURE_MS = 60_000;
 const LOOK_MS_MIN = 2_500;
 /** Alert changes during one measurement. Every open page must load each change. */
 const CHANGES = 6;
@@ -23,7 +23,7 @@ interface Asked {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   /** True for a conditional request. */
-  readonly isAgain: boolean;
+  readonly isConditional: boolean;
 }
 
 async function browsers(scale: number): Promise<Figures> {
@@ -43,8 +43,8 @@ async function browsers(scale: number): Promise<Figures> {
   for (let host = 0; host < ALERTS; host++) await write(host, host % 4 === 0 ? 1 : 7);
   await receiver.arrived(ALERTS);
 
-  const lookMs = Math.max(LOOK_MS_MIN, LOOK_MS * scale);
-  const asked = await questionsOfPage(daemon.url, lookMs);
+  const lookMs = Math.max(LOOK_MS_MIN, MEASURE_MS * scale);
+  const asked = await recordRequests(daemon.url, lookMs);
   const clients = Array.from({ length: BROWSERS }, (_, i) =>
     look(daemon.url, asked, lookMs, (i * lookMs) / BROWSERS),
   );
@@ -66,7 +66,7 @@ async function browsers(scale: number): Promise<Figures> {
 }
 
 /** Records the API requests of the page in a real browser. */
-async function questionsOfPage(url: string, lookMs: number): Promise<readonly Asked[]> {
+async function recordRequests(url: string, lookMs: number): Promise<readonly Asked[]> {
   const browser = await openBrowser();
   try {
     const { page } = await openPage(browser, url);
@@ -95,7 +95,7 @@ function questionOf(at: number, path: string, all: Readonly<Record<string, strin
   const headers = Object.fromEntries(
     Object.entries(all).filter(([name]) => !name.startsWith(":") && !OF_CONNECTION.has(name)),
   );
-  return { at, path, headers, isAgain: "if-none-match" in all };
+  return { at, path, headers, isConditional: "if-none-match" in all };
 }
 
 /** Replays the recorded requests in a loop from its own offset. Returns the number of requests. */
@@ -106,7 +106,7 @@ function look(
   shift: number,
 ): (forMs: number) => Promise<number> {
   const marks = new Map<string, string>();
-  const ask = async ({ path, headers, isAgain }: Asked): Promise<void> => {
+  const ask = async ({ path, headers, isConditional: isAgain }: Asked): Promise<void> => {
     const mark = isAgain ? marks.get(path) : undefined;
     const own = mark === undefined ? headers : { ...headers, "if-none-match": mark };
     const answer = await fetch(`${url}${path}`, { headers: own, decompress: false });

@@ -53,9 +53,9 @@ export async function restartRounds(rounds = ROUNDS): Promise<readonly number[]>
 
 /** Verifies that all tasks run and all events were restored. */
 async function check(daemon: BenchDaemon): Promise<void> {
-  const tasks = await daemon.ask("/tasks?fields=executing&limit=-1");
+  const tasks = await daemon.request("/tasks?fields=executing&limit=-1");
   const running = listIn(tasks, "tasks").filter((task) => Reflect.get(Object(task), "executing"));
-  const last = await daemon.ask(`/alerts/topics/topic-${TOPICS - 1}/events`);
+  const last = await daemon.request(`/alerts/topics/topic-${TOPICS - 1}/events`);
   const events = listIn(last, "events");
   if (running.length !== TASKS || events.length !== EVENTS_PER_TOPIC)
     throw new Error(`${running.length} tasks run, ${events.length} events in the last topic`);

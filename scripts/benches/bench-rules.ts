@@ -90,7 +90,7 @@ async function measure(count: number, hasTexts: boolean): Promise<string[]> {
 }
 
 async function isRunning(daemon: BenchDaemon, task: number): Promise<boolean> {
-  const answer = await daemon.ask(`/tasks/${idOf(task)}?fields=executing`);
+  const answer = await daemon.request(`/tasks/${idOf(task)}?fields=executing`);
   return Reflect.get(Object(answer), "executing") === true;
 }
 

@@ -55,7 +55,7 @@ export async function benchSoak(words: readonly string[]): Promise<number> {
     stop: () => boolean,
     pace: { readonly pointsPerSecond?: number },
     count: () => void,
-  ) => drive(daemon.url, feeds.map(unended), { ...pace, stop, onAnswer: count });
+  ) => drive(daemon.url, feeds.map(unended), { ...pace, stop, onResponse: count });
   const end = performance.now() + Math.min(MAXIMUM_SECONDS, seconds) * 1000;
   const maximum = await load(
     () => performance.now() > end,

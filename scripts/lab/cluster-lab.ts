@@ -23,7 +23,7 @@ import type { NetLab } from "./net-lab.ts";
 /** `delay-per-member` for tests that wait for a takeover. */
 export const DELAY_MS = 2_000;
 /** `delay-per-member` for other tests. It is long, so that a busy machine causes no takeover. */
-const PATIENT_MS = 20_000;
+const LONG_DELAY_MS = 20_000;
 
 const HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"];
 /** The data time of second 0. */
@@ -52,7 +52,7 @@ export interface ClusterOptions {
    */
   readonly lab?: NetLab;
   /** Returns the command prefix for a member's binary. */
-  readonly launch?: (place: number) => readonly string[];
+  readonly launch?: (index: number) => readonly string[];
 }
 
 type Places = Pick<ClusterOptions, "lab" | "launch" | "rpc">;
@@ -131,7 +131,7 @@ export class TestCluster {
    */
   static async open({
     members = 3,
-    alert = sharing(PATIENT_MS),
+    alert = sharing(LONG_DELAY_MS),
     cluster: clusterKeys = "",
     sections = "",
     ...places
@@ -150,16 +150,16 @@ export class TestCluster {
     }
   }
 
-  async startMember(place: number): Promise<ClusterMember> {
+  async startMember(index: number): Promise<ClusterMember> {
     const { lab, launch = () => [] } = this.#places;
-    const host = lab?.host(place) ?? HOSTS[place] ?? "127.0.0.9";
+    const host = lab?.host(index) ?? HOSTS[index] ?? "127.0.0.9";
     const sections = typeof this.#sections === "string" ? this.#sections : this.#sections(host);
     const process = await Member.create({
-      name: `member${place}`,
+      name: `member${index}`,
       host,
       ...(lab === undefined ? {} : { ports: USUAL_PORTS }),
-      launch: [...(lab?.launch(place) ?? []), ...launch(place)],
-      directory: join(this.#directory, `member${place}`),
+      launch: [...(lab?.launch(index) ?? []), ...launch(index)],
+      directory: join(this.#directory, `member${index}`),
       cluster: this.#cluster,
       rpc: this.#places.rpc ?? "",
       config: `[alert]\n  ${this.#alert}\n${sections}`,
@@ -180,9 +180,9 @@ export class TestCluster {
     mustRun("kapacitorctl", "member", "add", "-url", url, member.process.rpcAddress);
   }
 
-  at(place: number): ClusterMember {
-    const member = this.members[place];
-    if (member === undefined) throw new Error(`there is no member ${place}`);
+  at(index: number): ClusterMember {
+    const member = this.members[index];
+    if (member === undefined) throw new Error(`there is no member ${index}`);
     return member;
   }
 
@@ -268,7 +268,7 @@ export class TestCluster {
       const seen = new Set(received.map(keyOf));
       return [...wanted].every((key) => seen.has(key)) || received.map(keyOf);
     });
-    for (const topic of this.topics) await this.allTold(topic);
+    for (const topic of this.topics) await this.allSent(topic);
     let count = received.length;
     let since = performance.now();
     await until("quiet", () => {
@@ -279,7 +279,7 @@ export class TestCluster {
   }
 
   /** Waits until no member has pending events for the topic, so no duplicate can follow. */
-  async allTold(topic = "t"): Promise<void> {
+  async allSent(topic = "t"): Promise<void> {
     await until(`nothing of ${topic} waits anywhere`, async () => {
       const { members } = (await this.#anyAnswer(`cluster/owners/${topic}`)) as {
         readonly members: readonly { readonly pending: number | null; readonly status: string }[];

@@ -265,27 +265,27 @@ export interface CommandResult {
 }
 
 /** Runs the binary like a user would: `cli("kapacitor", "-url", …)`. */
-export function cli(...words: string[]): CommandResult {
-  const run = Bun.spawnSync([BINARY, ...words], { stdin: "ignore" });
+export function cli(...args: string[]): CommandResult {
+  const run = Bun.spawnSync([BINARY, ...args], { stdin: "ignore" });
   return { stdout: run.stdout.toString(), stderr: run.stderr.toString(), code: run.exitCode };
 }
 
 /** Like `cli`, but throws with the output if the command fails. */
-export function mustRun(...words: string[]): string {
-  const { stdout, stderr, code } = cli(...words);
-  if (code !== 0) throw new Error(`kapacitor ${words.join(" ")}: exit ${code}\n${stdout}${stderr}`);
+export function mustRun(...args: string[]): string {
+  const { stdout, stderr, code } = cli(...args);
+  if (code !== 0) throw new Error(`kapacitor ${args.join(" ")}: exit ${code}\n${stdout}${stderr}`);
   return stdout;
 }
 
 /** Runs the binary asynchronously, so that servers in this process keep responding. */
-export async function runWhileServing(...words: string[]): Promise<string> {
-  const run = Bun.spawn([BINARY, ...words], { stdin: "ignore", stdout: "pipe", stderr: "pipe" });
+export async function runWhileServing(...args: string[]): Promise<string> {
+  const run = Bun.spawn([BINARY, ...args], { stdin: "ignore", stdout: "pipe", stderr: "pipe" });
   const [stdout, stderr, code] = await Promise.all([
     new Response(run.stdout).text(),
     new Response(run.stderr).text(),
     run.exited,
   ]);
-  if (code !== 0) throw new Error(`kapacitor ${words.join(" ")}: exit ${code}\n${stdout}${stderr}`);
+  if (code !== 0) throw new Error(`kapacitor ${args.join(" ")}: exit ${code}\n${stdout}${stderr}`);
   return stdout;
 }
 

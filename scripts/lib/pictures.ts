@@ -20,7 +20,7 @@ const QUALITY = 75;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-export async function takePictures(): Promise<readonly string[]> {
+export async function takeScreenshots(): Promise<readonly string[]> {
   if (CHROMIUM === null) throw new Error("chromium is not installed");
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-pictures-"));
   const receiver = Bun.serve({ port: 0, hostname: "127.0.0.1", fetch: () => new Response("ok") });

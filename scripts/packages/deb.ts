@@ -12,7 +12,7 @@ import { run } from "./run.ts";
  */
 export const EPOCH = 1;
 
-export interface Parts {
+export interface PackageInput {
   /** The tree of an installed host; the package's own files are put into it. */
   readonly root: string;
   readonly architecture: Architecture;
@@ -22,7 +22,7 @@ export interface Parts {
   readonly isQuick: boolean;
 }
 
-export function makeDeb({ root, architecture, version, folder, isQuick }: Parts): string {
+export function makeDeb({ root, architecture, version, folder, isQuick }: PackageInput): string {
   const { deb } = NAMES[architecture];
   const { afterInstall, beforeRemove, makeUser } = HOST_SCRIPTS;
   const control = join(root, "DEBIAN");

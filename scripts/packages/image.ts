@@ -17,7 +17,7 @@ import {
 } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { type Architecture, NAMES } from "./binaries.ts";
-import type { Parts } from "./deb.ts";
+import type { PackageInput } from "./deb.ts";
 import { run } from "./run.ts";
 
 /** A fixed UID, so that a volume has the same owner on every host. */
@@ -29,7 +29,7 @@ const LIBRARIES = /^(ld-linux.*|lib(c|m|dl|pthread|rt|resolv|nss_dns|nss_files))
 
 const SECOND_NS = 1e9;
 
-export function makeImage({ root, architecture, version, folder, isQuick }: Parts): string {
+export function makeImage({ root, architecture, version, folder, isQuick }: PackageInput): string {
   const work = `${root}.image`;
   mkdirSync(work);
   takeLibraries(root, architecture, work);

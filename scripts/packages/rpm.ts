@@ -4,10 +4,10 @@ import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { HOST_SCRIPTS } from "#cli/host/scripts.ts";
 import { NAMES } from "./binaries.ts";
-import { EPOCH, type Parts } from "./deb.ts";
+import { EPOCH, type PackageInput } from "./deb.ts";
 import { run } from "./run.ts";
 
-export function makeRpm({ root, architecture, version, folder, isQuick }: Parts): string {
+export function makeRpm({ root, architecture, version, folder, isQuick }: PackageInput): string {
   const { rpm } = NAMES[architecture];
   const work = `${root}.rpm`;
   mkdirSync(work);

@@ -3,11 +3,11 @@
 import { copyFileSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { HOST_SCRIPTS } from "#cli/host/scripts.ts";
-import type { Parts } from "./deb.ts";
+import type { PackageInput } from "./deb.ts";
 import { run } from "./run.ts";
 import { SOURCES } from "./tree.ts";
 
-export function makeTar({ root, architecture, version, folder, isQuick }: Parts): string {
+export function makeTar({ root, architecture, version, folder, isQuick }: PackageInput): string {
   const name = `kapacitor-${version}-linux-${architecture}`;
   const top = join(dirname(root), name);
   mkdirSync(top);

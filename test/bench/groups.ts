@@ -12,7 +12,7 @@ import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { FakeAlerts } from "../support/fake-alerts.ts";
-import { FakeOutside } from "../support/fake-outside.ts";
+import { FakeIoPorts } from "../support/fake-outside.ts";
 
 const GROUPS = Number(process.argv[2] ?? 1_000_000);
 const GENERATIONS = 3;
@@ -36,7 +36,7 @@ const engine = new InProcessEngine(
     alerts: new FakeAlerts(),
     server: { hostname: "localhost", clusterId: "", serverId: "" },
     taskFailed: (task, error) => console.log(`task ${task} failed: ${error}`),
-    ...new FakeOutside(),
+    ...new FakeIoPorts(),
   },
   new SeriesTable(),
   { environment, specs: NODE_SPECS, name: "main", groupIdleMs: IDLE_MS },

@@ -18,7 +18,7 @@ import { SeededRandom } from "#lib/random.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { POST } from "../support/engine.ts";
 import { FakeAlerts } from "../support/fake-alerts.ts";
-import { FakeOutside } from "../support/fake-outside.ts";
+import { FakeIoPorts } from "../support/fake-outside.ts";
 import { bodies } from "./scenario-data.ts";
 
 interface Scenario {
@@ -214,7 +214,7 @@ function makeEngine(): InProcessEngine {
       alerts: new DeafAlerts(),
       server: { hostname: "localhost", clusterId: "", serverId: "" },
       taskFailed: (task, error) => console.error(`task ${task} failed: ${error}`),
-      ...new FakeOutside(),
+      ...new FakeIoPorts(),
     },
     new SeriesTable(),
     { environment: makeTickEnvironment({ handlers: [POST] }), specs: NODE_SPECS, name: "main" },

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { manualPages } from "../../scripts/lib/manual/drawn.ts";
-import { agrees, stepsOf } from "./session.ts";
+import { matchesPage, stepsOf } from "./session.ts";
 import { runs } from "./surroundings.ts";
 
 const PAGES = ["README.md", ...manualPages()]
@@ -23,7 +23,8 @@ describe("commands print what the page says", () => {
     const { commands, told, mails } = await runs(path, text);
     expect(commands.length).toBeGreaterThan(0);
     for (const command of commands) {
-      if (!agrees(command)) expect(`$ ${command.text}\n${command.printed}`).toBe(command.expected);
+      if (!matchesPage(command))
+        expect(`$ ${command.text}\n${command.printed}`).toBe(command.expected);
     }
     for (const expected of NOTIFICATIONS[path] ?? []) expect(told.join("\n")).toContain(expected);
     if (path === "docs/getting-started.md") expect(mails).not.toBeEmpty();

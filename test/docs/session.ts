@@ -121,7 +121,7 @@ function commandsOf(text: string): readonly Typed[] {
 }
 
 /** True if the output matches the page, ignoring trailing spaces and the daemon's own output. */
-export function agrees({ text, printed, expected }: Omit<Command, "code">): boolean {
+export function matchesPage({ text, printed, expected }: Omit<Command, "code">): boolean {
   if (text.endsWith("&")) return true;
   const trimmed = printed.replace(/[ \t\r]+$/gm, "");
   const pattern = expected

@@ -12,15 +12,15 @@ import {
   bodyOf,
   bytesOf,
   exchange,
+  formatResponse,
   type RawCase,
   readRaw,
-  shownAnswer,
   writeRaw,
 } from "./clients/raw.ts";
 
 async function answerTo(member: Member, item: RawCase) {
   const isStream = item.title.endsWith("(stream)");
-  const ask = async () => shownAnswer(await exchange(member.apiPort, bytesOf(item), isStream));
+  const ask = async () => formatResponse(await exchange(member.apiPort, bytesOf(item), isStream));
   let shown = await ask();
   if (item.title.endsWith("(ended)"))
     await until(`${item.title}: an end`, async () => {

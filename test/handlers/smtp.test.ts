@@ -7,7 +7,7 @@ import { SmtpClient, type SmtpSettings } from "#clients/smtp.ts";
 import { smtp } from "#handlers/kinds/smtp.ts";
 import { handlerTests } from "#handlers/self-test.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { type SinkAnswer, type SinkOptions, SmtpSink } from "../support/smtp-sink.ts";
+import { type SinkOptions, type SinkReply, SmtpSink } from "../support/smtp-sink.ts";
 import { SELF_SIGNED_CERT, SELF_SIGNED_KEY } from "./self-signed.ts";
 import { freePort, HttpReceiver, open, send, services } from "./support.ts";
 
@@ -441,7 +441,7 @@ describe("TLS and AUTH", () => {
 });
 
 describe("outcomes", () => {
-  const at = (verb: string, said: SinkAnswer) => (line: string) =>
+  const at = (verb: string, said: SinkReply) => (line: string) =>
     line.toUpperCase().startsWith(verb) ? said : undefined;
 
   test.each([

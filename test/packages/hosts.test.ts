@@ -24,7 +24,7 @@ import { OwnNetwork } from "#test/support/own-network.ts";
 import { missingProgram } from "#test/support/real-server.ts";
 import { found, until } from "#test/support/until.ts";
 import manifest from "../../package.json" with { type: "json" };
-import { makeDeb, type Parts } from "../../scripts/packages/deb.ts";
+import { makeDeb, type PackageInput } from "../../scripts/packages/deb.ts";
 import { makeRpm } from "../../scripts/packages/rpm.ts";
 import { run } from "../../scripts/packages/run.ts";
 import { describeFull } from "./describe-full.ts";
@@ -67,7 +67,7 @@ const begin = ({ root }: FreshHost): Promise<string> =>
   });
 
 /** The same files as a version to come. */
-function later(make: (parts: Parts) => string): string {
+function later(make: (parts: PackageInput) => string): string {
   const root = mkdtempSync(join(work, "later-"));
   run(["dpkg-deb", "-x", made["deb"] ?? "", root]);
   const architecture = process.arch === "arm64" ? "arm64" : "x64";

@@ -60,7 +60,7 @@ interface Violation {
 }
 
 /** Returns the page's serious accessibility violations. */
-export async function barriers(page: Page): Promise<readonly string[]> {
+export async function accessibilityViolations(page: Page): Promise<readonly string[]> {
   const isThere = await page.evaluate("typeof axe === 'object'");
   if (isThere !== true) {
     await page.evaluate(readFileSync(Bun.resolveSync(AXE, import.meta.dir), "utf8"));

@@ -20,7 +20,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import type { PropertySpec, TaskType, TickValue } from "#tick/environment.ts";
 import { FakeAlerts } from "./fake-alerts.ts";
-import { FakeOutside } from "./fake-outside.ts";
+import { FakeIoPorts } from "./fake-outside.ts";
 
 /** A handler property as `handlers/kinds/post.ts` has one. */
 export const POST: PropertySpec = {
@@ -62,7 +62,7 @@ export class TestEngine {
   readonly clock: VirtualClock;
   readonly alerts = new FakeAlerts();
   readonly log: LogEntry[] = [];
-  readonly outside = new FakeOutside();
+  readonly outside = new FakeIoPorts();
   readonly failed: { readonly task: string; readonly error: string }[] = [];
   readonly environment;
   readonly engine: InProcessEngine;

@@ -73,9 +73,9 @@ export function seriesOf({ name, tags = {}, columns, values }: FakeSeries): Colu
 }
 
 /** A query's behaviour: it returns series, fails, or hangs. */
-export type FakeAnswer = (take: TakeSeries, signal: AbortSignal) => Promise<void>;
+export type FakeResult = (take: TakeSeries, signal: AbortSignal) => Promise<void>;
 
-export function giving(...series: readonly FakeSeries[]): FakeAnswer {
+export function giving(...series: readonly FakeSeries[]): FakeResult {
   return async (take) => {
     for (const one of series) await take(seriesOf(one));
   };
@@ -86,7 +86,7 @@ export class FakeQueries implements BatchSource {
   /** The query texts in order. For Flux scripts, their `now`. */
   readonly asked: string[] = [];
   /** Queued results. If there are none, a query returns an empty result. */
-  readonly answers: FakeAnswer[] = [];
+  readonly answers: FakeResult[] = [];
   /** How each PromQL result ends. If there are none, results are complete. */
   readonly ends: AnswerEnd[] = [];
   /** The names of the configured InfluxDBs. */
@@ -284,7 +284,7 @@ export class FakeScalers implements ScalerSource {
   }
 }
 
-export class FakeOutside implements OutsidePorts {
+export class FakeIoPorts implements OutsidePorts {
   readonly queries = new FakeQueries();
   readonly points = new FakeWriter();
   readonly posts = new FakePosts();

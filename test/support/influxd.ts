@@ -20,7 +20,7 @@ export interface Influxd {
   /** Of the process that was started first. */
   readonly pid: number;
   /** Runs a statement and returns the parsed JSON; throws InfluxDB's error. */
-  query(statement: string, db?: string): Promise<InfluxdAnswer>;
+  query(statement: string, db?: string): Promise<InfluxdResponse>;
   /** Writes line protocol with ns times. */
   write(db: string, lines: string): Promise<void>;
   /** Kills the process, keeping its data and ports for `restart`. */
@@ -29,7 +29,7 @@ export interface Influxd {
   close(): Promise<void>;
 }
 
-export interface InfluxdAnswer {
+export interface InfluxdResponse {
   readonly results: readonly {
     readonly series?: readonly {
       readonly name?: string;
@@ -78,7 +78,7 @@ export async function startInfluxd(options: InfluxdOptions = {}): Promise<Influx
     rmSync(dir, { recursive: true, force: true });
   };
   const credentials = options.admin;
-  const query = async (statement: string, db = ""): Promise<InfluxdAnswer> => {
+  const query = async (statement: string, db = ""): Promise<InfluxdResponse> => {
     const target = new URL("/query", url);
     target.searchParams.set("q", statement);
     target.searchParams.set("db", db);
@@ -89,7 +89,7 @@ export async function startInfluxd(options: InfluxdOptions = {}): Promise<Influx
       headers["Authorization"] = `Basic ${Buffer.from(pair).toString("base64")}`;
     }
     const response = await fetch(target, { method: "POST", headers });
-    const answer = (await response.json()) as InfluxdAnswer & { error?: string };
+    const answer = (await response.json()) as InfluxdResponse & { error?: string };
     const failed = answer.results?.find((result) => "error" in result);
     if (answer.error !== undefined || failed !== undefined) {
       throw new Error(`${statement}: ${JSON.stringify(answer)}`);

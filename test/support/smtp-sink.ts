@@ -33,7 +33,7 @@ export interface SinkOptions {
 }
 
 /** `hang` = no answer at all, `close` = the connection ends. */
-export type SinkAnswer = string | "hang" | "close" | undefined;
+export type SinkReply = string | "hang" | "close" | undefined;
 
 export class SmtpSink {
   readonly mails: SinkMail[] = [];
@@ -45,7 +45,7 @@ export class SmtpSink {
   /**
    * Called for each command, and with `.` for the message. `undefined` selects the default reply.
    */
-  answer: (command: string) => SinkAnswer = () => undefined;
+  answer: (command: string) => SinkReply = () => undefined;
   readonly #options: SinkOptions;
   readonly #outer: Server;
   readonly #inner: Server | undefined;

@@ -17,20 +17,20 @@ const STEP_MS_MAX = 50;
 const SHOWN_CHARACTERS = 2_000;
 
 /**
- * Polls until `look` returns `true`. Any other value is shown in the timeout error: `until("both
+ * Polls until `check` returns `true`. Any other value is shown in the timeout error: `until("both
  * arrived", () => received.length === 2 || received)`.
  */
-export async function until(what: string, look: () => unknown, boundMs?: number): Promise<void> {
-  await watch(what, look, (seen) => seen === true, boundMs);
+export async function until(what: string, check: () => unknown, boundMs?: number): Promise<void> {
+  await watch(what, check, (seen) => seen === true, boundMs);
 }
 
-/** Polls until `look` returns a value, and returns it. */
+/** Polls until `check` returns a value, and returns it. */
 export async function found<T>(
   what: string,
-  look: () => T | undefined | false | Promise<T | undefined | false>,
+  check: () => T | undefined | false | Promise<T | undefined | false>,
 ): Promise<T> {
   const isThere = (seen: T | undefined | false): seen is T => seen !== undefined && seen !== false;
-  return watch(what, look, isThere);
+  return watch(what, check, isThere);
 }
 
 /**
@@ -43,13 +43,13 @@ export function quietPeriod(ms: number): Promise<void> {
 
 async function watch<Seen, Wanted extends Seen>(
   what: string,
-  look: () => Seen | Promise<Seen>,
+  check: () => Seen | Promise<Seen>,
   isWanted: (seen: Seen) => seen is Wanted,
   boundMs = HANG_MS,
 ): Promise<Wanted> {
   const start = performance.now();
   for (;;) {
-    const seen = await look();
+    const seen = await check();
     if (isWanted(seen)) return seen;
     const waited = performance.now() - start;
     if (waited > boundMs) {

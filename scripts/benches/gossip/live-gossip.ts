@@ -22,15 +22,15 @@ import { Member, until } from "../../lab/lab.ts";
 import { cpuSeconds } from "../bench-process.ts";
 
 /** API timeout. `member add` may wait up to 30 seconds for the new member. */
-const ANSWER_MS = 35_000;
+const API_TIMEOUT_MS = 35_000;
 /** Members that start at once. */
 const STARTS_AT_ONCE = 2;
 /** The error text when the deadline ends an unnamed wait. */
 const OVER = "the time limit of this part is over";
 /** Polling interval for logs. */
-const LOOK_EVERY_MS = 20;
+const LOG_POLL_MS = 20;
 /** Polling interval for the members' APIs. */
-const ASK_EVERY_MS = 200;
+const API_POLL_MS = 200;
 /** Time for gossip about a change to die down. */
 const SETTLE_MS = 2_500;
 /** Adds of one member before the first failure counts. */
@@ -339,7 +339,7 @@ export class LiveGossip {
 
   /** Polls rarely to avoid adding load. The exact times come from the logs. */
   async #allSeeAll(): Promise<boolean> {
-    await Bun.sleep(ASK_EVERY_MS);
+    await Bun.sleep(API_POLL_MS);
     this.#look();
     for (const member of this.#members) {
       const view = (await this.#call(member, "GET", "cluster")) as {
@@ -362,7 +362,7 @@ export class LiveGossip {
     await until(
       `${status} in every view`,
       async () => {
-        await Bun.sleep(LOOK_EVERY_MS);
+        await Bun.sleep(LOG_POLL_MS);
         this.#look();
         for (const change of this.#changes) {
           if (change.member !== member || change.status !== status || change.at < since) continue;
@@ -432,7 +432,7 @@ export class LiveGossip {
   async #call(member: Watched, method: string, path: string, body?: unknown): Promise<unknown> {
     const answer = await fetch(`${member.process.url}/kapacitor/v1/${path}`, {
       method,
-      signal: AbortSignal.timeout(Math.ceil(Math.min(ANSWER_MS, this.#left))),
+      signal: AbortSignal.timeout(Math.ceil(Math.min(API_TIMEOUT_MS, this.#left))),
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
     const text = await answer.text();

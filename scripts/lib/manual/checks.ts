@@ -22,7 +22,7 @@ const NODE_INDEX = "docs/tickscript.md";
 const EMPTY_TABLE_HEADING = /^(.*[^\\])?\| *\|.*\n *\| ?---/m;
 const STORAGE = "docs/storage.md";
 
-export function manualFaults(): readonly string[] {
+export function manualErrors(): readonly string[] {
   const texts = new Map(
     [...manualPages(), ...OTHER_PAGES].map((path) => [path, readFileSync(path, "utf8")]),
   );

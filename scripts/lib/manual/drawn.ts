@@ -18,7 +18,7 @@ import { recipeText } from "./recipes.ts";
 const MARKED = /(<!-- drawn: (\S+) ?(.*?) -->\n)[\s\S]*?(<!-- \/drawn -->)/g;
 
 /** The generator for each kind of marker. It returns `undefined` for an unknown name. */
-const DRAWN: Readonly<Record<string, (name: string) => string | undefined>> = {
+const GENERATORS: Readonly<Record<string, (name: string) => string | undefined>> = {
   calls: callTable,
   case: caseText,
   commands: commandPages,
@@ -52,13 +52,13 @@ export function manualPages(): readonly string[] {
 }
 
 /** Updates the pages, or reports the outdated ones. */
-export function drawManual(write: boolean): readonly string[] {
+export function generateManual(write: boolean): readonly string[] {
   const findings: string[] = [];
   // README last: it repeats parts of the manual.
   for (const page of [...manualPages(), "README.md"]) {
     const text = readFileSync(page, "utf8");
     const drawn = text.replace(MARKED, (whole, before: string, kind: string, name: string) => {
-      const inside = DRAWN[kind]?.(name);
+      const inside = GENERATORS[kind]?.(name);
       if (inside !== undefined) return `${before}${inside.trimEnd()}\n<!-- /drawn -->`;
       findings.push(`${page}: there is no ${kind} ${name} to draw`);
       return whole;

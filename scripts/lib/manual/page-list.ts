@@ -6,7 +6,7 @@ import { manualPages } from "./drawn.ts";
 
 const LIST = "src/manual/pages.ts";
 
-export function drawPageList(write: boolean): readonly string[] {
+export function generatePageList(write: boolean): readonly string[] {
   const pages = manualPages().map((path) => ({ path, name: variableOf(path) }));
   const imports = pages.map(
     ({ path, name }) => `import ${name} from "../../${path}" with { type: "text" };`,

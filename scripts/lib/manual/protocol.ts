@@ -25,12 +25,12 @@ export function callTable(): string {
 function purposeTable(entries: readonly (readonly [name: string, file: string])[]): string {
   return table(
     ["Name", "Purpose"],
-    entries.map(([name, file]) => [code(name), saidBy(file)]),
+    entries.map(([name, file]) => [code(name), summaryOf(file)]),
   );
 }
 
 /** The first sentence of a file's header, without the name in front. */
-function saidBy(path: string): string {
+function summaryOf(path: string): string {
   const [, header = ""] = /^\/\*\*([\s\S]*?)\*\//.exec(readFileSync(path, "utf8")) ?? [];
   const text = header
     .replace(/\n \* ?/g, " ")

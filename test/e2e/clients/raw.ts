@@ -38,7 +38,7 @@ export interface RawTranscript {
 }
 
 /** A slower response counts as a hang. */
-const ANSWER_MS_MAX = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 export function readRaw(folder: string): RawTranscript[] {
   return readdirSync(folder)
@@ -93,27 +93,27 @@ export function bytesOf(item: RawCase): Buffer {
   return Buffer.concat([head, size, body, Buffer.from("\r\n0\r\n\r\n")]);
 }
 
-export interface RawAnswer {
+export interface RawResponse {
   readonly head: readonly string[];
   readonly body: Buffer;
 }
 
 /** Sends the bytes over a new connection and reads one response. */
-export function exchange(port: number, bytes: Buffer, isStream = false): Promise<RawAnswer> {
+export function exchange(port: number, bytes: Buffer, isStream = false): Promise<RawResponse> {
   return new Promise((resolve, reject) => {
     let received = Buffer.alloc(0);
     const socket = connect(port, "127.0.0.1", () => socket.write(bytes));
-    const end = (answer: RawAnswer): void => {
+    const end = (answer: RawResponse): void => {
       socket.destroy();
       resolve(answer);
     };
-    socket.setTimeout(ANSWER_MS_MAX, () => {
+    socket.setTimeout(RESPONSE_TIMEOUT_MS, () => {
       socket.destroy();
-      reject(new Error(`no complete answer within ${ANSWER_MS_MAX} ms: ${received}`));
+      reject(new Error(`no complete answer within ${RESPONSE_TIMEOUT_MS} ms: ${received}`));
     });
     socket.on("data", (part) => {
       received = Buffer.concat([received, part]);
-      const answer = completeAnswer(received, isStream);
+      const answer = completeResponse(received, isStream);
       if (answer !== undefined) end(answer);
     });
     socket.on("error", reject);
@@ -122,7 +122,7 @@ export function exchange(port: number, bytes: Buffer, isStream = false): Promise
 }
 
 /** Returns `undefined` until the response is complete. */
-function completeAnswer(bytes: Buffer, isStream: boolean): RawAnswer | undefined {
+function completeResponse(bytes: Buffer, isStream: boolean): RawResponse | undefined {
   const split = bytes.indexOf("\r\n\r\n");
   if (split < 0) return undefined;
   const head = bytes.subarray(0, split).toString("latin1").split("\r\n");
@@ -137,7 +137,7 @@ function chunkedAnswer(
   head: readonly string[],
   rest: Buffer,
   isStream: boolean,
-): RawAnswer | undefined {
+): RawResponse | undefined {
   const parts: Buffer[] = [];
   for (let at = 0; ; ) {
     const line = rest.indexOf("\r\n", at);
@@ -151,7 +151,7 @@ function chunkedAnswer(
 }
 
 /** Head and body as a transcript shows them. */
-export function shownAnswer({ head, body }: RawAnswer): { head: string[]; answer: string } {
+export function formatResponse({ head, body }: RawResponse): { head: string[]; answer: string } {
   const isPacked = head.includes("Content-Encoding: gzip") && body.length > 0;
   const isBinary = head.includes("Content-Type: application/octet-stream");
   const text = isBinary ? "<bytes>" : (isPacked ? gunzipSync(body) : body).toString();

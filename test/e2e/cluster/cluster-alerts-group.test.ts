@@ -92,7 +92,7 @@ test.each(FULL ? [...CASES, ...MORE] : CASES)(
       () => new Set(receiver.named).size === ALERTS || receiver.named.length,
       BOUND_MS,
     );
-    await cluster.allTold();
+    await cluster.allSent();
     const { digests, named } = receiver;
     if (FULL) console.log(`${members} members${killed}: ${digests.length} messages`);
     expect(digests.length).toBeLessThanOrEqual(MESSAGES_MAX);

@@ -77,7 +77,7 @@ test("people hear of their turn and of a swap once, and members that die or come
   const [owner, ...others] = cluster.ranking("kapacitor:oncall");
   if (owner === undefined) throw new Error("an owner");
   // A notification that is under way at a kill may come twice, so all must have ended before.
-  await cluster.allTold("kapacitor:oncall");
+  await cluster.allSent("kapacitor:oncall");
   await owner.process.kill("SIGKILL");
   const [from, end] = [5, 9].map((hours) => new Date(now + hours * 60 * minute).toISOString());
   const { url } = (others[0] ?? owner).process;

@@ -87,7 +87,7 @@ told("every trouble is told once, and its end", async () => {
   await cluster.write(["a", "b", "c", "d"].map((host) => point(host, "CRITICAL", 1)).join(""));
   await until("alerts for the machines", raised(machines));
   // A notification that is under way at a kill may come twice, so all must have ended before.
-  await cluster.allTold("kapacitor");
+  await cluster.allSent("kapacitor");
   // Of two clocks nobody could say which one is wrong.
   writeFileSync(clock, "+0\n");
   await third.kill("SIGKILL");

@@ -75,7 +75,7 @@ async function cutFirstOwner(cutMs: number, name: string) {
   await cluster.settled();
   const unitedAt = performance.now();
   await feed.settled();
-  await cluster.allTold();
+  await cluster.allSent();
   const told = cluster.webhook.received.length;
   // Longer than it takes until members compare all they know.
   const outcome = await outcomeOf(cluster, feed, { quietMs: 2_500 });
@@ -157,7 +157,7 @@ describe.skipIf(problem !== undefined)(
           lab.heal();
           await cluster.settled();
           await feed.settled();
-          await cluster.allTold();
+          await cluster.allSent();
           const outcome = await outcomeOf(cluster, feed, { quietMs: 2_500 });
           expect(outcome).toMatchObject({ lost: 0, extra: 0 });
         },
@@ -191,7 +191,7 @@ describe.skipIf(problem !== undefined)(
         );
         return states.every((state) => JSON.stringify(state).includes('"WARNING"')) || states;
       });
-      await cluster.allTold();
+      await cluster.allSent();
       expect(await cluster.arrivals([critical, warning], 1_000)).toEqual(told);
     });
   },

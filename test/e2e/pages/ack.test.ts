@@ -8,7 +8,12 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
-import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
+import {
+  accessibilityViolations,
+  browserMissing,
+  openBrowser,
+  openPage,
+} from "#test/support/browser.ts";
 import { found, until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
@@ -118,12 +123,12 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     await page.getByRole("link", { name: "answer" }).tap();
     const take = page.getByRole("button", { name: "Acknowledge" });
     await take.waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     const place = await take.boundingBox();
     await take.tap();
     const fact = page.getByText(/^You acknowledged this at \d\d:\d\d\.$/);
     await fact.waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     // The confirmation has replaced the button, so a second tap does nothing.
     if (place === null) throw new Error("the button has no place");
     await page.touchscreen.tap(place.x + place.width / 2, place.y + place.height / 2);
@@ -141,7 +146,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     await page.getByRole("button", { name: "Hand to …" }).tap();
     await page.getByRole("button", { name: "second" }).tap();
     await page.getByText("second is notified.").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -154,7 +159,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     isCutOff = true;
     await page.getByRole("button", { name: "Acknowledge" }).tap();
     await page.getByText("No response yet.").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     isCutOff = false;
     await page.getByRole("button", { name: "Try now" }).tap();
     await page.getByText(/You acknowledged this/).waitFor();
@@ -170,7 +175,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
       await page.goto(wrong);
       await page.getByRole("heading", { name: "This link is not valid" }).waitFor();
       expect(await page.content()).not.toContain("db3");
-      expect(await barriers(page)).toEqual([]);
+      expect(await accessibilityViolations(page)).toEqual([]);
       await fetch(wrong, { method: "POST", body: new URLSearchParams({ do: "take" }) });
     }
     expect(await api("GET", "/alerts/acks")).not.toContain("db3");
@@ -184,7 +189,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     const { page } = await openPhone();
     await page.goto(address);
     await page.getByText("No action is needed.").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await fetch(address, { method: "POST", body: new URLSearchParams({ do: "take" }) });
     expect(await api("GET", "/alerts/acks")).not.toContain("db3");
     await page.close();

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
+import { accessibilityViolations, browserMissing, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 
@@ -69,7 +69,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     expect(await line.textContent()).toContain("db1 is full is unacknowledged.");
     await line.getByRole("button", { name: "Acknowledge", exact: true }).click();
     await page.getByRole("textbox", { name: "Your name" }).fill("Anna");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.keyboard.press("Enter");
     await line.waitFor({ state: "detached" });
     const row = page.locator(".event", { hasText: "db1 is full" });
@@ -96,7 +96,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     await page.getByText("1 selected").waitFor();
     expect(await link.boundingBox()).toEqual(before);
     await page.getByRole("checkbox", { name: "Select: db3 is full" }).check();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Acknowledge all" }).click();
     const ofBen = async () => (await holders()).filter((one) => one.endsWith(" Ben"));
     await until("both are taken", async () => (await ofBen()).length === 2);
@@ -122,7 +122,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     const row = page.locator(".event", { hasText: "db4 is full" });
     await row.getByRole("button", { name: "Acknowledge", exact: true }).click();
     await page.getByText("db-7:9092 may still send notifications.").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -141,7 +141,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     await page.getByText(/^Acknowledged by you at/).waitFor();
     await page.getByText("pager will not be notified unless the level increases.").waitFor();
     await page.getByRole("button", { name: "Reassign…" }).click();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "pager" }).click();
     await page.getByText(/^Reassigned to pager at/).waitFor();
     await page.getByRole("button", { name: "Keep assigned to me" }).click();
@@ -185,7 +185,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     expect(await page.getByText("Orphaned alert").count()).toBe(0);
     await fetch(`${url}/kapacitor/v1/tasks/tape`, { method: "DELETE" });
     await page.getByText("No task will resolve this alert: task tape is gone.").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Resolve" }).click();
     await page.getByText("Resolved at").waitFor();
     expect(faults).toEqual([]);

@@ -6,7 +6,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
-import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
+import {
+  accessibilityViolations,
+  browserMissing,
+  openBrowser,
+  openPage,
+} from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
 
@@ -85,7 +90,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.getByRole("link", { name: "Tasks" }).click();
     await page.getByRole("link", { name: "New task" }).click();
     await page.getByRole("heading", { name: "Create a threshold rule" }).waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     await page.getByLabel("Field").fill("usage");
     await page.getByLabel("Threshold").fill("90");
@@ -94,7 +99,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     expect(await page.locator("#try-title").textContent()).toBe(
       "In the recording yesterday this rule would have fired",
     );
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     // Moving the threshold in the chart updates the script.
     const threshold = page.getByRole("slider", { name: "critical above" });
@@ -108,7 +113,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: "Save", exact: true }).click();
     await page.getByText("yesterday this rule would have fired 5 times.").waitFor();
     await page.getByLabel("Task ID").fill("cpu_busy");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Create task" }).click();
     await page.getByRole("heading", { name: "cpu_busy" }).waitFor();
     await page.getByText("no data yet", { exact: true }).waitFor();
@@ -152,7 +157,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await rewrite(page, script);
     await page.getByText("unknown method or property: mesage").waitFor();
     await page.getByText("Line 6 has an error. Showing the previous result.").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "1 error" }).click();
     await page.keyboard.press("Control+.");
     await page.getByRole("button", { name: "Save", exact: true }).waitFor();

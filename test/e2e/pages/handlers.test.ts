@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
+import { accessibilityViolations, browserMissing, openPage } from "#test/support/browser.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 
 const missing = browserMissing();
@@ -50,7 +50,7 @@ describe.skipIf(missing !== undefined)(`handlers ${missing ?? ""}`, () => {
     expect(await page.locator(".handler .go code").textContent()).toEndWith(
       "> ops.json\nkapacitor define-topic-handler ops.json",
     );
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Create handler" }).click();
     await page.getByText("1 handler", { exact: true }).waitFor();
     expect(JSON.parse(await api("/alerts/topics/disk/handlers/ops"))).toMatchObject({

@@ -5,7 +5,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
+import {
+  accessibilityViolations,
+  browserMissing,
+  openBrowser,
+  openPage,
+} from "#test/support/browser.ts";
 import { type Influxd, influxdMissing, startInfluxd } from "#test/support/influxd.ts";
 import { until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
@@ -108,7 +113,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await lane.getByText("critical > 90").waitFor();
     // The chart covers the time since the alert fired.
     expect((await lane.locator("path").getAttribute("d"))?.split("L")).toHaveLength(5);
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -142,7 +147,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     await page.getByRole("button", { name: "New mark" }).click();
     await page.getByLabel("Description").fill("outage <b>");
     await page.getByLabel("Author", { exact: true }).fill("ann");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Create mark" }).click();
     await page.locator(".moment", { hasText: "outage <b>" }).waitFor();
     await page.locator(".happened", { hasText: "outage <b>" }).waitFor();
@@ -163,7 +168,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     });
     await page.getByRole("radio", { name: "custom" }).check();
     await page.getByLabel("To", { exact: true }).waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
   });

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import {
-  barriers,
+  accessibilityViolations,
   browserMissing,
   LARGE_FONT,
   openBrowser,
@@ -93,7 +93,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     await page.goto(`${url}/#oncall`);
     await page.getByRole("heading", { name: "No on-call schedules yet" }).waitFor();
     await page.getByRole("link", { name: "New person" }).waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -111,7 +111,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
       // Only the current user's shifts are highlighted.
       const mine = await page.locator(".turn.mine:not([aria-hidden])").allTextContents();
       expect(new Set(mine)).toEqual(new Set(["Anna"]));
-      expect(await barriers(page)).toEqual([]);
+      expect(await accessibilityViolations(page)).toEqual([]);
       expect(await isWide(page)).toBe(true);
       expect(faults).toEqual([]);
       await page.close();
@@ -134,7 +134,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     const { page, faults } = await openOnCall("Ben", { viewport: PHONE });
     await page.getByRole("button", { name: "Take over storage" }).click();
     await page.getByText("Also assign the alert db1 from Anna to me").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(await isWide(page)).toBe(true);
     await page.getByRole("button", { name: "Assign to me" }).click();
     await page
@@ -180,7 +180,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     expect(await whoHas("search")).toBe("anna");
     const { page: other, faults } = await openOnCall("Ben", { colorScheme: "dark" });
     await other.getByText("Anna asks you to cover search").waitFor();
-    expect(await barriers(other)).toEqual([]);
+    expect(await accessibilityViolations(other)).toEqual([]);
     await other.getByRole("button", { name: "Accept" }).focus();
     await other.keyboard.press("Enter");
     await other.getByText("Anna asks you to cover search").waitFor({ state: "detached" });
@@ -199,7 +199,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     expect(await page.locator(".rota").count()).toBe(ROTAS.length);
     expect(await page.locator("main button").allTextContents()).toEqual([]);
     expect(await page.getByRole("link", { name: /^New/ }).count()).toBe(0);
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     const changing: string[] = [];
     page.on("request", (request) => request.method() !== "GET" && changing.push(request.url()));
     await page.goto(`${url}/#rota?id=storage`);
@@ -232,7 +232,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
         await page.goto(`${url}/#${name}?id=${long.id}`);
         await page.getByRole("button", { name: "Save" }).waitFor();
         expect([name, await isWide(page)]).toEqual([name, true]);
-        expect(await barriers(page)).toEqual([]);
+        expect(await accessibilityViolations(page)).toEqual([]);
       }
       expect(faults).toEqual([]);
       await page.close();
@@ -248,7 +248,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
     const shown = await nav.getByRole("link").allTextContents();
     expect(shown).toEqual(["Alerts", "On call", "Silences", "History"]);
     await nav.getByText("More").click();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await nav.getByRole("link", { name: "Handlers" }).click();
     await page.getByRole("heading", { name: "Handlers", exact: true }).waitFor();
     expect(await nav.getByRole("link").count()).toBe(4);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
+import { accessibilityViolations, browserMissing, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 
@@ -83,7 +83,7 @@ describe.skipIf(missing !== undefined)(`the on-call report ${missing ?? ""}`, ()
     await page.getByRole("link", { name: "On-call report" }).click();
     await page.getByRole("heading", { name: "Everybody slept" }).waitFor();
     expect(await page.getByRole("heading", { name: "Alerts", exact: true }).count()).toBe(0);
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -115,7 +115,7 @@ describe.skipIf(missing !== undefined)(`the on-call report ${missing ?? ""}`, ()
     expect(await page.locator(".night-lanes .awake").count()).toBe(1);
     expect(await page.getByText("for 2 min would leave 1 of 4").count()).toBe(1);
     expect(await page.locator(".ticks i.stays").count()).toBe(1);
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.setViewportSize({ width: 390, height: 844 });
     expect(await page.evaluate("document.documentElement.scrollWidth <= innerWidth")).toBe(true);
     await page.setViewportSize({ width: 1440, height: 900 });

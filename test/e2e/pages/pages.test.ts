@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
+import { accessibilityViolations, browserMissing, openPage } from "#test/support/browser.ts";
 import { until } from "#test/support/until.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 
@@ -69,7 +69,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     const row = page.locator(".event", { hasText: "db1: /var is full" });
     await row.getByText("oncall-phone").waitFor();
     expect(await row.locator(".outcomes li.refused").textContent()).toContain("oncall-phone");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     await row.getByRole("link", { name: "db1: /var is full" }).click();
     await page.getByRole("heading", { name: "Notification problem" }).waitFor();
@@ -77,7 +77,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     expect(answer).toContain("Notification to oncall-phone failed");
     expect(answer).toContain("status 400");
     expect(answer).toContain("ops-channel was notified");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     await page.getByRole("button", { name: "Silence" }).click();
     await page.getByLabel("Comment").fill("new disk is ordered");
@@ -156,7 +156,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: "New silence" }).click();
     await page.getByLabel("Matchers").fill("topic=disk tag:host=~db.*");
     await page.getByText("Matches 1 firing alert.").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: /^Silence 1 alert until/ }).click();
     await page.getByRole("heading", { name: "Active 1" }).waitFor();
     const ends = async () => {
@@ -168,7 +168,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     const [before = 0] = await ends();
     await page.getByRole("button", { name: /^Extend / }).click();
     await page.getByRole("radio", { name: "1 day" }).check();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     // Delay the response, to check that Expire only reappears for the extended silence.
     await page.route("**/alerts/silences/*", async (route) => {
       const response = await route.fetch();
@@ -191,7 +191,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
       "from",
       "http_out",
     ]);
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Disable last" }).click();
     await page.getByRole("button", { name: "Yes, disable" }).click();
     await page.getByText("disabled", { exact: true }).waitFor();
@@ -200,11 +200,11 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     const line = page.locator("li", { hasText: "oncall-phone" });
     await line.getByRole("button", { name: "Send test" }).click();
     await line.getByText("Test failed: post answered with status 400").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     await page.getByRole("link", { name: "Cluster" }).click();
     await page.getByText("No problems found").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     // The endpoint may have been polled just as its task was disabled.
     expect(faults.filter((fault) => !fault.endsWith("/tasks/last/newest"))).toEqual([]);
     await page.close();
@@ -275,7 +275,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     const { page } = await openPage(browser, daemon.url, { colorScheme: "dark" });
     await page.goto(`${daemon.url}/`);
     await page.locator(".event").first().waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     const back = daemon.stop();
     await page.getByText("Kapacitor is not responding").waitFor();
     expect(await page.locator(".event").count()).toBeGreaterThan(0);
@@ -343,7 +343,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
 
     await page.goto(`${daemon.url}/#tasks`);
     await page.getByRole("heading", { name: "Sign in to Kapacitor" }).waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     const signIn = async (password: string): Promise<void> => {
       await page.getByLabel("Username").fill("ann");
       await page.getByLabel("Password").fill(password);

@@ -5,7 +5,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { barriers, browserMissing, openPage } from "#test/support/browser.ts";
+import { accessibilityViolations, browserMissing, openPage } from "#test/support/browser.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 
 const missing = browserMissing();
@@ -67,7 +67,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: "Add time off" }).click();
     await page.getByLabel("First day", { exact: true }).fill("2031-04-02");
     await page.getByLabel("Last day", { exact: true }).fill("2031-04-09");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await save(page).click();
     await page.getByRole("heading", { name: "Anna Berg", exact: true }).waitFor();
     expect(await api("GET", "/people/anna-berg")).toMatchObject({
@@ -84,7 +84,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await tests.last().click();
     await page.getByText(/^Failed: .*400/).waitFor();
     expect(await page.locator(".ladder .refused").count()).toBeGreaterThan(0);
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults.filter((fault) => !fault.includes("status of 400"))).toEqual([]);
     await page.close();
   });
@@ -104,7 +104,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     expect(await page.locator(".command code").textContent()).toContain(
       "people: [ben, anna, chris]\nturn: weekly, monday 09:00",
     );
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(await isWide(page)).toBe(true);
     await save(page).click();
     await page.getByRole("heading", { name: "night", exact: true }).waitFor();
@@ -122,7 +122,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
       .locator(".rota-sentence")
       .getByText(/"at" is not a weekday/)
       .waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults.filter((fault) => !fault.includes("status of 400"))).toEqual([]);
     await page.close();
   });
@@ -141,7 +141,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await address.waitFor();
     const calendar = await fetch((await address.textContent()) ?? "");
     expect(await calendar.text()).toContain("BEGIN:VCALENDAR");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Revoke calendar link" }).click();
     await page.getByRole("button", { name: "Yes, revoke" }).click();
     await page.getByRole("button", { name: "Create link" }).waitFor();
@@ -167,7 +167,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await save(page).click();
     await page.getByText("Someone else saved changes while you were editing.").waitFor();
     expect(await page.locator(".theirs pre").textContent()).toContain("turn: weekly, friday 10:00");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(await api("GET", "/rotas/web")).toMatchObject({ people });
     await page.getByRole("button", { name: "Overwrite" }).click();
     await page.getByText("Saved.").waitFor();

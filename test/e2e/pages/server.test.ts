@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import {
-  barriers,
+  accessibilityViolations,
   browserMissing,
   openBrowser,
   openPage,
@@ -80,7 +80,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await api("POST", "/write?db=t&rp=a", "cpu v=1");
     await lines.filter({ hasText: SHOWN }).first().waitFor();
     expect(await page.locator("img").count()).toBe(0);
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     await page.keyboard.press("p");
     await page.getByRole("status").getByText("Paused").waitFor();
@@ -114,7 +114,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await page.getByRole("button", { name: "New recording" }).click();
     await page.getByRole("radio", { name: "1 min" }).check();
     await page.getByText("kapacitor record stream -task logs -duration 1m").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Start recording" }).click();
     const [recordings, replays] = [0, 1].map((i) => page.locator(".recordings").nth(i));
     await recordings?.getByText("running").waitFor();
@@ -126,7 +126,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await recordings?.getByRole("button", { name: "Replay" }).click();
     await page.getByRole("button", { name: "Start replay" }).click();
     await replays?.getByText("finished").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     await recordings?.getByRole("button", { name: "Delete" }).click();
     await page.getByRole("button", { name: "Cancel" }).click();
@@ -154,7 +154,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await page.getByLabel("Search sections and options").fill("embed-title");
     await page.locator("summary", { hasText: "discord" }).click();
     await page.getByText("(overridden)", { exact: true }).waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Reset discord" }).click();
     await page.getByRole("button", { name: "Yes, reset" }).click();
     await until("one change is left", async () => (await changes.count()) === 1);
@@ -171,7 +171,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await page.getByLabel("Username", { exact: true }).fill("bob");
     await page.getByLabel("Password").fill("secret too");
     await page.getByText("kapacitor user add bob -admin=false -permissions read").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Create user" }).click();
     const line = page.locator(".users li", { hasText: "bob" });
     await line.getByText("Can view tasks and alerts", { exact: true }).waitFor();
@@ -192,7 +192,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await line.getByText(`write to ${SHOWN}`).waitFor();
     expect(await page.locator("img").count()).toBe(0);
     expect(await api("GET", "/users/bob")).toContain('"write_points:telegraf"');
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     await line.getByRole("button", { name: "Remove" }).click();
     await line.getByRole("button", { name: "Yes, remove" }).click();

@@ -2,7 +2,12 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Browser } from "playwright-core";
-import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
+import {
+  accessibilityViolations,
+  browserMissing,
+  openBrowser,
+  openPage,
+} from "#test/support/browser.ts";
 import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 import { cli } from "../../../scripts/lab/lab.ts";
 
@@ -52,7 +57,7 @@ describe.skipIf(missing !== undefined)(`services ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: "Save and test" }).click();
     await page.getByText("Saved on all members.").waitFor();
     await page.getByText("Test of slack failed:").waitFor();
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     const gone = cluster.at(2).process;
     await gone.kill("SIGKILL");

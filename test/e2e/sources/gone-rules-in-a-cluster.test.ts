@@ -32,7 +32,7 @@ test("a member deletes rules with open alerts", async () => {
   await define("named", ".topic('down')");
   await define("own", `.post('${url}')`);
   const allTold = async (): Promise<void> => {
-    for (const topic of ["down", "main:own:alert2"]) await cluster.allTold(topic);
+    for (const topic of ["down", "main:own:alert2"]) await cluster.allSent(topic);
   };
   await until("the alerts", () => received.length >= 6);
   await allTold();
@@ -42,7 +42,7 @@ test("a member deletes rules with open alerts", async () => {
   for (const member of cluster.members) backdateDeletions(member.process.directory);
   await Promise.all(cluster.members.map((member) => member.process.start()));
   await until("the recoveries", () => received.length >= 12);
-  await cluster.allTold("down");
+  await cluster.allSent("down");
   await deletionsResolved(
     cluster.members.map((member) => member.process),
     1,

@@ -5,7 +5,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { barriers, browserMissing, openBrowser, openPage } from "#test/support/browser.ts";
+import {
+  accessibilityViolations,
+  browserMissing,
+  openBrowser,
+  openPage,
+} from "#test/support/browser.ts";
 import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 import { type LoneDaemon, startLone } from "../lone-daemon.ts";
@@ -50,7 +55,7 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
     await until("its labels", async () => (await offered("tags")).join() === "host");
     await page.getByLabel("Threshold").fill("90");
     await page.getByLabel("Group by").fill("host");
-    expect(await barriers(page)).toEqual([]);
+    expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Generate script" }).click();
     await page.getByText("max by (host) (disk_used)").waitFor();
     await until("the count of the engine", async () => {

@@ -13,10 +13,10 @@ export interface RuleSite {
   /** Restarts the daemon as if the deletions so far were ten minutes old. */
   outwaitDeletions(): Promise<void>;
   /** The events of the handler of all rules, in order. */
-  events(): readonly ToldEvent[];
+  events(): readonly SentEvent[];
 }
 
-export interface ToldEvent {
+export interface SentEvent {
   readonly time: string;
   readonly level: string;
   readonly message: string;
@@ -53,7 +53,7 @@ export async function ruleSite({ url, rules, undo }: RuleSiteOptions): Promise<R
   const sections = `[[prometheus]]\n  url = "${url}"\n${load}`;
   const daemon = await startLone({ directory, sections });
   undo.push(() => daemon.close());
-  const events = (): readonly ToldEvent[] => {
+  const events = (): readonly SentEvent[] => {
     try {
       return readFileSync(log, "utf8")
         .trim()

@@ -9,7 +9,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { FULL } from "#test/support/full.ts";
 import { prometheusMissing, startWithRules } from "#test/support/prometheus/real-prometheus.ts";
 import { found, until } from "#test/support/until.ts";
-import { ruleSite, type ToldEvent } from "./rule-site.ts";
+import { ruleSite, type SentEvent } from "./rule-site.ts";
 
 const undo: (() => unknown)[] = [];
 afterEach(async () => {
@@ -144,7 +144,7 @@ async function spansOf(url: string): Promise<Spans> {
   );
 }
 
-function spansIn(events: readonly ToldEvent[]): Spans {
+function spansIn(events: readonly SentEvent[]): Spans {
   const all: Record<string, [number, number][]> = {};
   for (const { time, level, data } of events) {
     const key = keyOf(data.series[0]?.tags ?? {});

@@ -13,7 +13,7 @@ import { FULL } from "#test/support/full.ts";
 import {
   prometheusMissing,
   promtool,
-  startWithPast,
+  startWithHistory,
 } from "#test/support/prometheus/real-prometheus.ts";
 import { ruleSite } from "./rule-site.ts";
 
@@ -131,7 +131,7 @@ if (FULL) {
     test.each([1, 2, 3])("fires the same alerts at each evaluation of hour %d", async (seed) => {
       const all = stories(new SeededRandom(seed));
       const startMs = Math.floor(Date.now() / MINUTE_MS - 3 * MINUTES) * MINUTE_MS;
-      const prometheus = await startWithPast(openMetrics(all, startMs));
+      const prometheus = await startWithHistory(openMetrics(all, startMs));
       undo.push(() => prometheus.close());
       const { daemon } = await ruleSite({ url: prometheus.url, rules: FILE, undo });
       const api = async (path: string, init: RequestInit = {}) =>

@@ -63,6 +63,6 @@ test("a member that does not run a rule shows its alerts, too", async () => {
   expect(runners.filter((runs) => !runs)).toHaveLength(1);
   mock.series = [];
   await until("both messages", () => cluster.webhook.received.length >= 2);
-  await cluster.allTold("prometheus");
+  await cluster.allSent("prometheus");
   expect(cluster.webhook.received.map(({ level }) => level)).toEqual(["CRITICAL", "OK"]);
 });

@@ -47,7 +47,7 @@ describe.skipIf(missing !== undefined)(`Debian's Prometheus ${missing ?? ""}`, (
     await until("the alert", () => cluster.webhook.received.length > 0);
     used = 50;
     await until("its end", () => cluster.webhook.received.length > 1);
-    await cluster.allTold("prometheus");
+    await cluster.allSent("prometheus");
     expect(cluster.webhook.received.map(({ message }) => message)).toEqual([
       "CRITICAL: /var is 95 % full",
       "OK: /var is 95 % full",

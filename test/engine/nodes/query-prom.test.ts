@@ -5,7 +5,7 @@ import type { SnapshotStore } from "#engine/ports.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
 import type { FakeAlerts } from "#test/support/fake-alerts.ts";
-import { type FakeAnswer, type FakeSeries, giving } from "#test/support/fake-outside.ts";
+import { type FakeResult, type FakeSeries, giving } from "#test/support/fake-outside.ts";
 
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 50; i++) await Promise.resolve();
@@ -25,7 +25,7 @@ class World {
   }
 
   /** The next question is answered so; gives the events that come of it. */
-  async answers(answer: FakeAnswer, isWhole = true, remarks: readonly string[] = []) {
+  async answers(answer: FakeResult, isWhole = true, remarks: readonly string[] = []) {
     const { alerts, outside, clock } = this.t;
     const before = alerts.events.length;
     outside.queries.answers.push(answer);

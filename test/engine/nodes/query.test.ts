@@ -11,7 +11,7 @@ import { Forwarding } from "#engine/receiver.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
-import { type FakeAnswer, giving } from "#test/support/fake-outside.ts";
+import { type FakeResult, giving } from "#test/support/fake-outside.ts";
 
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 50; i++) await Promise.resolve();
@@ -183,7 +183,7 @@ describe("an answer", () => {
 });
 
 describe("a query that fails", () => {
-  const failing: FakeAnswer = async () => {
+  const failing: FakeResult = async () => {
     throw new Error("no such thing");
   };
 
@@ -200,7 +200,7 @@ describe("a query that fails", () => {
     expect(seen).toEqual(["begin  20000", '{"v":1}', "end "]);
   });
 
-  const away: FakeAnswer = async () => {
+  const away: FakeResult = async () => {
     throw Object.assign(new Error("connection refused"), { retryable: true });
   };
 

@@ -5,7 +5,7 @@
  * response.
  */
 
-export interface MockQuestion {
+export interface MockQuery {
   readonly path: string;
   readonly params: URLSearchParams;
   readonly headers: Headers;
@@ -18,13 +18,13 @@ export interface MockSeries {
 }
 
 export class PrometheusMock {
-  readonly questions: MockQuestion[] = [];
+  readonly questions: MockQuery[] = [];
   /** The series that exist now. */
   series: readonly MockSeries[] = [];
   /** Extra response properties, such as `warnings` and `isPartial`. */
   beside: Readonly<Record<string, unknown>> = {};
   /** Overrides the default response. */
-  answer: ((question: MockQuestion) => Response | Promise<Response> | undefined) | undefined;
+  answer: ((question: MockQuery) => Response | Promise<Response> | undefined) | undefined;
   readonly #server: Bun.Server<undefined>;
 
   constructor() {
@@ -50,7 +50,7 @@ export class PrometheusMock {
     await this.#server.stop(true);
   }
 
-  #usual({ path, params }: MockQuestion): Response {
+  #usual({ path, params }: MockQuery): Response {
     if (path.startsWith("/api/v1/label")) return this.#names(params.get("match[]"));
     const asked = params.get("query") ?? "";
     const time = Number(params.get("time") ?? params.get("end"));

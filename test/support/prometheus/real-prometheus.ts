@@ -40,7 +40,7 @@ export async function startWithRules(
 }
 
 /** Starts a Prometheus with historical samples, given in the OpenMetrics format. */
-export async function startWithPast(
+export async function startWithHistory(
   openMetrics: string,
 ): Promise<Pick<RealPrometheus, "url" | "close">> {
   const port = await freePort(HOST);
@@ -54,8 +54,8 @@ export async function startWithPast(
 }
 
 /** Throws `Error` with what it prints when it fails. */
-export function promtool(...words: readonly string[]): void {
-  const { exitCode, stdout, stderr } = Bun.spawnSync(["promtool", ...words]);
+export function promtool(...args: readonly string[]): void {
+  const { exitCode, stdout, stderr } = Bun.spawnSync(["promtool", ...args]);
   if (exitCode !== 0) throw new Error(`${stdout.toString()}${stderr.toString()}`);
 }
 
