@@ -3,7 +3,7 @@
 import { BODY_SAMPLE, templateFlaws } from "#alert/handler-templates.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { HttppostConfig } from "#config/sections/transports.ts";
-import { rowTemplateFlaws } from "#engine/nodes/http-post.ts";
+import { rowTemplateErrors } from "#engine/nodes/http-post.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
@@ -12,7 +12,7 @@ import { readTemplate } from "./adapters/outside-posts.ts";
 const CHECKS = {
   "alert-template": (name: string, text: string): readonly string[] =>
     templateFlaws({ [name]: { text, sees: BODY_SAMPLE, functions: JSON_FUNCTIONS } }),
-  "row-template": rowTemplateFlaws,
+  "row-template": rowTemplateErrors,
 } as const;
 
 /** These are warnings: a broken template must not keep the other alerts from being sent. */

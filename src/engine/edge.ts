@@ -15,14 +15,14 @@ import type { TaskTicks } from "./groups/group-expiry.ts";
 import { type EdgeType, outputType } from "./node.ts";
 import { NodeError } from "./node-error.ts";
 import type { PointRing } from "./points/point-ring.ts";
-import { type BatchBegin, nextTimeOf, type Receiver, sendRun } from "./receiver.ts";
+import { type BatchBegin, type NodeInput, nextTimeOf, sendRun } from "./receiver.ts";
 import type { RunningNode } from "./runtime/pipeline/running-node.ts";
 import type { MessageTimer } from "./runtime/timer.ts";
 
 export interface EdgeOptions {
   readonly from: RunningNode;
   readonly into: RunningNode;
-  readonly to: Receiver;
+  readonly to: NodeInput;
   /** Shared by all tasks of the engine; says which messages are timed. */
   readonly timer: MessageTimer;
   /** Counts per group, when a `stats` node watches this edge. */
@@ -31,10 +31,10 @@ export interface EdgeOptions {
   readonly ticks: TaskTicks;
 }
 
-export class Edge implements Receiver {
+export class Edge implements NodeInput {
   readonly #from: RunningNode;
   readonly #into: RunningNode;
-  readonly #to: Receiver;
+  readonly #to: NodeInput;
   readonly #timer: MessageTimer;
   readonly #groups: GroupCounts | undefined;
   #ticks: TaskTicks | undefined;
@@ -210,9 +210,9 @@ export class Edge implements Receiver {
     }
   }
 
-  answered(ms: number, ns: number): void {
+  endResult(ms: number, ns: number): void {
     try {
-      this.#to.answered?.(ms, ns);
+      this.#to.endResult?.(ms, ns);
     } catch (error) {
       throw this.#failure(error);
     }

@@ -19,14 +19,14 @@ import type { Series } from "#model/series.ts";
 import type { KnownMeasurement, SeriesTable } from "#model/series-table.ts";
 import type { ScriptResult } from "#tick/environment.ts";
 import { type Evictions, IdleGroups } from "./groups/idle-groups.ts";
-import { PartSeries } from "./groups/partition-series.ts";
+import { PartitionSeries } from "./groups/partition-series.ts";
 import { SeriesRenewal } from "./groups/series-renewal.ts";
 import {
   BACKLOG_BYTES_MAX,
   BACKLOG_WRITES_MAX,
   EVICTION_REPORTED_MS,
   EXPIRED_SERIES_MIN,
-  JOB_TURNS_MAX,
+  JOB_SLICES_MAX,
   LOOPBACK_ROUNDS_AWAITED,
   SLICE_CHECK_LINES,
   SLICE_MS,
@@ -34,11 +34,11 @@ import {
 } from "./limits.ts";
 import type {
   AlertPort,
-  DividedEngine,
   EngineHost,
   EngineServices,
   IngressCount,
   NodeErrors,
+  PartitionedEngine,
   SentChunk,
   StartOutcome,
   TaskDefinition,
@@ -51,8 +51,8 @@ import { RULE_REPORT } from "./prometheus/rule-report.ts";
 import { RunLength } from "./runtime/batch-size.ts";
 import { dotOfTask } from "./runtime/dot.ts";
 import type { ForkTarget } from "./runtime/fork.ts";
-import { arrivalsOf, waitsInVain } from "./runtime/no-data-diagnosis.ts";
-import { UnsafeLines } from "./runtime/retried-writes.ts";
+import { arrivalsOf, diagnoseNoData } from "./runtime/no-data-diagnosis.ts";
+import { RetriedWrites } from "./runtime/retried-writes.ts";
 import { type EdgeCount, edgeCountsOf, nodeErrorsOf, RateMeter, statsOf } from "./runtime/stats.ts";
 import type { Task, TaskBatch } from "./runtime/task.ts";
 import { TaskMaster, type TaskMasterOptions } from "./runtime/task-master.ts";
@@ -72,7 +72,7 @@ interface Job {
   readonly sent: SentChunk | WriteChunk;
   /** Bytes. */
   readonly size: number;
-  readonly answer: (outcome: WriteOutcome) => void;
+  readonly resolve: (outcome: WriteOutcome) => void;
   readonly fail: (error: unknown) => void;
   /** Also used to parse deferred fields while the points are pushed. */
   cursor: PointCursor | undefined;
@@ -87,7 +87,7 @@ interface Job {
   readonly eventsBefore: number;
 }
 
-export class InProcessEngine implements EngineHost, DividedEngine {
+export class InProcessEngine implements EngineHost, PartitionedEngine {
   readonly #services: EngineServices;
   readonly #master: TaskMaster;
   readonly #reader: LineProtocolReader;
@@ -115,8 +115,8 @@ export class InProcessEngine implements EngineHost, DividedEngine {
   #stepsLeft = 0;
   #working = false;
   #closed = false;
-  readonly #parts = new PartSeries();
-  readonly #unsafe = new UnsafeLines();
+  readonly #parts = new PartitionSeries();
+  readonly #retriedWrites = new RetriedWrites();
   readonly #idleGroups: IdleGroups<Task> | undefined;
   #evictions: Evictions | undefined;
   /** True while points are being reprocessed whose alerts have already been sent. */
@@ -194,13 +194,13 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     const full = waiting >= this.#writesMax || (waiting > 0 && this.#bytes + size > this.#bytesMax);
     if (this.#closed || full) return Promise.resolve({ kind: "overloaded" });
     this.#services.written?.(size);
-    return new Promise((answer, fail) => {
+    return new Promise((resolve, fail) => {
       this.#bytes += size;
       this.#queue.push({
-        chunk: this.#unsafe.without(chunk),
+        chunk: this.#retriedWrites.without(chunk),
         sent: chunk,
         size,
-        answer,
+        resolve,
         fail,
         cursor: undefined,
         points: undefined,
@@ -243,8 +243,8 @@ export class InProcessEngine implements EngineHost, DividedEngine {
   /**
    * Signals that the batches pushed for a query are its complete result for `time`. Never throws.
    */
-  endAnswer(task: string, query: number, time: Time): void {
-    this.#master.get(task)?.endAnswer(query, time);
+  endResult(task: string, query: number, time: Time): void {
+    this.#master.get(task)?.endResult(query, time);
     this.#work();
   }
 
@@ -270,7 +270,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
   forget(part: number): void {
     const isOver = this.#parts.take(part);
     for (const task of this.#master.tasks()) {
-      if (!this.#master.isDivided(task)) continue;
+      if (!this.#master.isPartitioned(task)) continue;
       task.betweenMessages(() => void task.pipeline.forgetGroups(isOver));
     }
   }
@@ -283,7 +283,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
 
   /** True if the task's input is partitioned among the members. */
   isDivided(task: Pick<TaskDefinition, "dbrps">): boolean {
-    return this.#master.isDivided(task);
+    return this.#master.isPartitioned(task);
   }
 
   memoryMs(dbrp: Dbrp): number {
@@ -307,12 +307,12 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     return running === undefined ? undefined : nodeErrorsOf(running);
   }
 
-  emptiness(task: string): string {
+  noDataReason(task: string): string {
     const running = this.#master.get(task);
     if (running === undefined || running.received > 0) return "";
     const { measurements, received, definition } = running;
     const work = { measurements, received, dbrps: definition.dbrps };
-    return waitsInVain(work, arrivalsOf(this.ingress()));
+    return diagnoseNoData(work, arrivalsOf(this.ingress()));
   }
 
   *works(): Generator<TaskWork> {
@@ -331,9 +331,9 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     }
   }
 
-  trouble(task: string): string {
+  failure(task: string): string {
     for (const node of this.#master.get(task)?.pipeline.nodes ?? []) {
-      const { currentTrouble, name } = node;
+      const { currentFailure: currentTrouble, name } = node;
       if (currentTrouble !== undefined) return `${name}: ${currentTrouble.message}`;
     }
     return "";
@@ -373,7 +373,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     if (this.#closed) return;
     this.#closed = true;
     this.#idleGroups?.close();
-    for (const job of this.#queue.splice(0)) job?.answer({ kind: "overloaded" });
+    for (const job of this.#queue.splice(0)) job?.resolve({ kind: "overloaded" });
     this.#head = 0;
     this.#bytes = 0;
     await this.#master.suspendAll();
@@ -459,15 +459,15 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     clock.after(0, () => {
       this.#turnOpen = false;
       if (!this.#hasWork()) return;
-      this.#letOthersPass();
+      this.#rotateQueue();
       this.#work();
     });
   }
 
   /** Moves a long-running write to the back of the queue. */
-  #letOthersPass(): void {
+  #rotateQueue(): void {
     const job = this.#queue[this.#head];
-    if (job === undefined || ++job.turns < JOB_TURNS_MAX) return;
+    if (job === undefined || ++job.turns < JOB_SLICES_MAX) return;
     job.turns = 0;
     if (this.#head + 1 === this.#queue.length) return;
     this.#leaveHead();
@@ -570,17 +570,17 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     const hasRaised = isRepeated || this.#events !== job.eventsBefore;
     const behind = this.caughtUp();
     if (!hasRaised && behind === undefined) {
-      job.answer(outcome);
+      job.resolve(outcome);
       return;
     }
     const safe = hasRaised ? this.#services.alerts.settled() : undefined;
     Promise.all([safe, behind]).then(
       () => {
-        if (isRepeated) this.#unsafe.forget(job.sent);
-        job.answer(outcome);
+        if (isRepeated) this.#retriedWrites.forget(job.sent);
+        job.resolve(outcome);
       },
       (cause: unknown) => {
-        this.#unsafe.add(job.sent);
+        this.#retriedWrites.add(job.sent);
         const what =
           "the alerts of these points are sent, but not safe yet; write the points again";
         job.fail(new Error(`${what}: ${errorMessage(cause)}`, { cause }));
@@ -592,7 +592,7 @@ export class InProcessEngine implements EngineHost, DividedEngine {
     return {
       publish: (event, scope, behind) => {
         const task = this.#master.get(event.taskName);
-        const isDivided = task !== undefined && this.#master.isDivided(task);
+        const isDivided = task !== undefined && this.#master.isPartitioned(task);
         const raised = isDivided ? { ...event, isDivided } : event;
         if (this.#isRepeated) {
           alerts.repeated?.(raised, scope);

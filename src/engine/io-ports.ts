@@ -71,7 +71,7 @@ export interface Retryable {
 }
 
 /** The status of a finished query. */
-export interface AnswerEnd {
+export interface QueryStatus {
   /** True if the result is complete, so that alerts of missing series can be resolved. */
   readonly isWhole: boolean;
   /** Notes and warnings of the database about the result. */
@@ -127,7 +127,7 @@ export interface OpenPromQuery {
    * Rejects when it failed; the series taken until then are complete. `undefined`: no query was
    * sent.
    */
-  run(range: PromRange, take: TakeSeries, signal: AbortSignal): Promise<AnswerEnd | undefined>;
+  run(range: PromRange, take: TakeSeries, signal: AbortSignal): Promise<QueryStatus | undefined>;
 }
 
 export interface BatchSource {
@@ -214,7 +214,7 @@ export interface PostRequest {
   readonly timeoutMs: number;
 }
 
-export interface PostAnswer {
+export interface PostResponse {
   readonly status: number;
   /** The beginning of the body. */
   readonly body: string;
@@ -229,7 +229,7 @@ export interface HttpPoster {
   /**
    * Resolves for any HTTP status, and rejects if there is no response. Errors contain no secrets.
    */
-  post(request: PostRequest, signal: AbortSignal): Promise<PostAnswer>;
+  post(request: PostRequest, signal: AbortSignal): Promise<PostResponse>;
 }
 
 /** A value in a sideload file. It is not necessarily a scalar. */
@@ -374,7 +374,7 @@ export interface ScalerSource {
 }
 
 /** All I/O ports that nodes can use. */
-export interface OutsidePorts {
+export interface IoPorts {
   readonly queries: BatchSource;
   readonly points: PointWriter;
   readonly posts: HttpPoster;

@@ -12,7 +12,7 @@ export const SLICE_MS = 5;
  * Number of consecutive slices that one write may use while others wait, so that a large write does
  * not delay their alerts.
  */
-export const JOB_TURNS_MAX = 10;
+export const JOB_SLICES_MAX = 10;
 
 /**
  * Maximum steps per slice. It ends a slice when a fake clock does not advance, as in `kapacitor
@@ -75,7 +75,7 @@ export const DERIVED_SERIES_MAX = 1_024;
  * Points and batches a node may hold back for one group (join, union, combine, flatten, groupBy on
  * batches).
  */
-export const HELD_MESSAGES_MAX = 10_000_000;
+export const BUFFERED_MESSAGES_MAX = 10_000_000;
 
 /**
  * Maximum points queued by `kapacitorLoopback`. Further points are dropped and counted as errors.
@@ -100,7 +100,7 @@ export const DRAIN_MS_MAX = 10_000;
 export const SCHEDULE_WAIT_MS_MAX = 60_000;
 
 /** Maximum concurrent requests of one httpPost node. Each group has at most one. */
-export const POSTS_UNDER_WAY_MAX = 16;
+export const POSTS_IN_FLIGHT_MAX = 16;
 
 /**
  * Messages one httpPost node holds until their post was answered. Beyond that, a message is dropped
@@ -120,23 +120,23 @@ export const ALERT_TEMPLATES_MAX = 1_024;
 export const EXPIRY_SLICE_GROUPS = 10_000;
 
 /** The interval between sweeps for idle groups, in ms. */
-export const LOOK_MS = 60_000;
+export const SWEEP_MS = 60_000;
 
 /**
  * A group expires after `IDLE_GAPS` times its longest gap, but no sooner than `IDLE_SWEEPS_MIN`
  * sweeps, so that a host can reboot. A group that was seen only once expires after
  * `IDLE_SWEEPS_UNKNOWN` sweeps. Durations in the script are added.
  */
-export const SILENT_GAPS = 10;
-export const SILENT_LOOKS_MIN = 10;
-export const SILENT_LOOKS_UNKNOWN = 15 * 24 * 60;
+export const IDLE_GAPS = 10;
+export const IDLE_SWEEPS_MIN = 10;
+export const IDLE_SWEEPS_UNKNOWN = 15 * 24 * 60;
 
 /**
  * Maximum number of idle groups across all tasks, at 0.5 to 3 KB each. Beyond that, the
  * longest-idle groups are evicted once they have missed `IDLE_SWEEPS_SOON` of their gaps.
  */
-export const SILENT_GROUPS_MAX = 100_000;
-export const SILENT_LOOKS_SOON = 3;
+export const IDLE_GROUPS_MAX = 100_000;
+export const IDLE_SWEEPS_SOON = 3;
 
 /** How long the health alert about evictions keeps firing after the last eviction, in ms. */
 export const EVICTION_REPORTED_MS = 15 * 60_000;
@@ -146,7 +146,7 @@ export const EVICTION_REPORTED_MS = 15 * 60_000;
  * are those seen in the first `SERIES_SWEEPS` sweeps.
  */
 export const SERIES_SPARE = 20_000;
-export const SERIES_LOOKS = 5;
+export const SERIES_SWEEPS = 5;
 
 /**
  * Groups of one task in a snapshot. A task with more is not saved, which is logged once: writing it
@@ -185,8 +185,8 @@ export const TASK_MEMORY_MIN_MS = 60_000;
 export const TEXT_QUERY_ROUNDS_MAX = 10;
 
 /** Initial and maximum backoff before retrying a query that got no response, in ms. */
-export const QUERY_AGAIN_FIRST_MS = 1_000;
-export const QUERY_AGAIN_MAX_MS = 60_000;
+export const QUERY_RETRY_FIRST_MS = 1_000;
+export const QUERY_RETRY_MAX_MS = 60_000;
 
 /**
  * Maximum steps per range query in a recording (Prometheus allows 11,000), and maximum buffered

@@ -28,9 +28,9 @@ import type { GroupCounts } from "./groups/group-counts.ts";
 import type { GroupState } from "./groups/group-state.ts";
 import type { GroupTable } from "./groups/group-table.ts";
 import type { EngineServices } from "./ports.ts";
-import type { Receiver } from "./receiver.ts";
+import type { NodeInput } from "./receiver.ts";
 import type { FieldNeeds } from "./runtime/projection.ts";
-import type { HeldPoints } from "./runtime/task-budget.ts";
+import type { BufferedPoints } from "./runtime/task-budget.ts";
 import type { SavedPart, StateCodec } from "./snapshots/snapshot.ts";
 
 export type EdgeType = "stream" | "batch";
@@ -52,7 +52,7 @@ export type Expiring = "passed on" | ((group: Group) => void);
 export interface GroupKeeper {
   needs(group: Group): boolean;
   /** True if `id` is the event ID of the group's alert. */
-  calls?(group: Group, id: string): boolean;
+  hasAlertId?(group: Group, id: string): boolean;
 }
 
 /** The data and functions that a running node may use. Made per node and task. */
@@ -69,9 +69,9 @@ export interface NodeContext {
   /** Type of the incoming edges; sources see their own. */
   readonly input: EdgeType;
   /** Where the node's output goes; every child receives every message. */
-  readonly out: Receiver;
+  readonly out: NodeInput;
   /** The first child alone (trickle). */
-  readonly firstOut: Receiver;
+  readonly firstOut: NodeInput;
   /** The names of the parents, in link order. */
   readonly parents: readonly string[];
   /**
@@ -89,7 +89,7 @@ export interface NodeContext {
   /** Keeps a group from expiring although no message of it is emitted yet. */
   touch(group: Group): void;
   /** Registers a keeper, whose needed groups are not evicted when idle. */
-  keeps(keeper: GroupKeeper): void;
+  addKeeper(keeper: GroupKeeper): void;
   /**
    * True if a node needs the group or the group had a recent message. Used by nodes that derive
    * groups from other groups.
@@ -103,21 +103,21 @@ export interface NodeContext {
    */
   whole(point: Point): Point;
   /** Counts points that the node buffers, against the task's limit. */
-  readonly held: HeldPoints;
+  readonly buffered: BufferedPoints;
   /** A slot number for `Series.slots`, released when the task stops. */
   seriesSlot(): number;
   counter(name: string): Counter;
   /** Registers an object of counters that the node increments directly, and returns it. */
   counts<C extends CountsByName<C>>(counts: C): C;
   /** Registers a statistic whose value is read on demand. */
-  figure(name: string, read: () => number): void;
+  gauge(name: string, read: () => number): void;
   /**
    * A point could not be handled: counts it, and logs it unless the node is quiet. The caller drops
    * it.
    */
   error(message: string, error: unknown, fields?: Readonly<Record<string, unknown>>): void;
   /** Marks the task as failing until this is called with `undefined`. */
-  trouble(error: Error | undefined): void;
+  setFailure(error: Error | undefined): void;
   log(
     level: "debug" | "info" | "error",
     message: string,
@@ -208,7 +208,7 @@ export interface NodeSpec<Options> {
    * True if the node forwards its input points unchanged and without buffering. Later nodes can
    * then fetch deferred fields.
    */
-  handsOn?(options: Options): boolean;
+  forwardsUnchanged?(options: Options): boolean;
   /**
    * Returns an error if the call itself is invalid, regardless of its properties. The error is
    * reported with the call's position.
@@ -217,7 +217,7 @@ export interface NodeSpec<Options> {
   /** Reads and checks the definition; throws `Error` with the node's text. */
   options(definition: NodeDefinition): Options;
   /** Builds the running node: one input per incoming edge, or one for all edges. */
-  start(options: Options, context: NodeContext): Receiver | readonly Receiver[];
+  start(options: Options, context: NodeContext): NodeInput | readonly NodeInput[];
 }
 
 /** A node spec with its options type erased. */

@@ -12,7 +12,7 @@ import type { PointCursor, PointReading } from "#model/line-protocol/point-curso
 import type { Result } from "#model/result.ts";
 import type { KnownMeasurement } from "#model/series-table.ts";
 import type { PropertyCall, TaskType, TickValue } from "#tick/environment.ts";
-import type { OutsidePorts } from "./io-ports.ts";
+import type { IoPorts } from "./io-ports.ts";
 import type { TaskSnapshot } from "./snapshots/snapshot.ts";
 
 /** The part of a task's definition that is kept while the task runs. */
@@ -148,12 +148,12 @@ export interface EngineHost {
   /** The work of every running task so far. */
   works(): Iterable<TaskWork>;
   /** The current failure of a running task, prefixed with the node's name, or "". */
-  trouble(task: string): string;
+  failure(task: string): string;
   /**
    * The reason why a running task has got no points so far; "" when it has got some, or no reason
    * is known.
    */
-  emptiness(task: string): string;
+  noDataReason(task: string): string;
   /** The pipeline in Graphviz form: running tasks with numbers, `labels` or `attributes`. */
   dot(task: string, view: "attributes" | "labels"): string | undefined;
   /** Points received per (db, rp, measurement). */
@@ -166,7 +166,7 @@ export interface EngineHost {
 }
 
 /** The engine's interface for sources that are partitioned among members. */
-export interface DividedEngine extends Pick<EngineHost, "take" | "write"> {
+export interface PartitionedEngine extends Pick<EngineHost, "take" | "write"> {
   /** Deletes the groups of a partition that another member has taken over. */
   forget(part: number): void;
   /**
@@ -236,7 +236,7 @@ export interface SnapshotStore {
   save(task: string, snapshot: TaskSnapshot): Promise<void>;
 }
 
-export interface EngineServices extends OutsidePorts {
+export interface EngineServices extends IoPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;

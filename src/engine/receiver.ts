@@ -28,7 +28,7 @@ export interface BatchBegin {
   readonly askedMs?: number;
 }
 
-export interface Receiver {
+export interface NodeInput {
   /** One stream point. */
   point(group: Group, point: Point): void;
   /**
@@ -70,7 +70,7 @@ export interface Receiver {
    * Signals that the query result for this time is complete, so alerts of missing series can
    * resolve. A node forwards it only after it has emitted all data of that result.
    */
-  answered?(ms: number, ns: number): void;
+  endResult?(ms: number, ns: number): void;
   /** No earlier time will follow in this group. */
   barrier(group: Group, ms: number, ns: number): void;
   /** Drops all state of the group. */
@@ -86,7 +86,7 @@ export interface Receiver {
  * Sends a batch that is ready, in one call if the receiver takes it so. The ring is not changed
  * meanwhile.
  */
-export function sendBatch(to: Receiver, group: Group, begin: BatchBegin, points: PointRing): void {
+export function sendBatch(to: NodeInput, group: Group, begin: BatchBegin, points: PointRing): void {
   if (to.batch !== undefined) {
     to.batch(group, begin, points);
     return;
@@ -97,13 +97,18 @@ export function sendBatch(to: Receiver, group: Group, begin: BatchBegin, points:
 }
 
 /** Sends a run of one group, in one call if the receiver takes it so. */
-export function sendRun(to: Receiver, group: Group, points: readonly Point[], count: number): void {
+export function sendRun(
+  to: NodeInput,
+  group: Group,
+  points: readonly Point[],
+  count: number,
+): void {
   if (to.run !== undefined) to.run(group, points, count);
   else for (let i = 0; i < count; i++) to.point(group, points[i] as Point);
 }
 
 /** The earliest time at which a `progress` call matters, in ms, or −∞ if unknown. */
-export function nextTimeOf(to: Receiver): number {
+export function nextTimeOf(to: NodeInput): number {
   if (to.wantsProgress !== true) return Number.POSITIVE_INFINITY;
   return to.nextTime?.() ?? Number.NEGATIVE_INFINITY;
 }
@@ -111,7 +116,7 @@ export function nextTimeOf(to: Receiver): number {
 /**
  * Takes everything and passes nothing on; nodes that end a chain override what they make use of.
  */
-export class Ending implements Receiver {
+export class TerminalNode implements NodeInput {
   point(_group: Group, _point: Point): void {}
 
   points(groups: readonly Group[], points: readonly Point[], count: number): void {
@@ -132,13 +137,13 @@ export class Ending implements Receiver {
 }
 
 /** The output of a node without children. */
-export const NOWHERE: Receiver = new Ending();
+export const NOWHERE: NodeInput = new TerminalNode();
 
 /** Passes every message on unchanged; nodes override what they treat differently. */
-export class Forwarding implements Receiver {
-  protected readonly out: Receiver;
+export class ForwardingNode implements NodeInput {
+  protected readonly out: NodeInput;
 
-  constructor(out: Receiver) {
+  constructor(out: NodeInput) {
     this.out = out;
   }
 
@@ -184,11 +189,11 @@ export class Forwarding implements Receiver {
  * wait for time to pass also get the time of dropped points: a filter that lets nothing through
  * would hold up a union forever.
  */
-export class Immediate extends Forwarding {
+export class ImmediateNode extends ForwardingNode {
   readonly wantsProgress: boolean;
 
   /** Set `keepsGroups` to false if the node can change a point's group. */
-  constructor(out: Receiver, keepsGroups = true) {
+  constructor(out: NodeInput, keepsGroups = true) {
     super(out);
     this.wantsProgress = keepsGroups && out.wantsProgress === true;
   }
@@ -201,13 +206,13 @@ export class Immediate extends Forwarding {
     return nextTimeOf(this.out);
   }
 
-  answered(ms: number, ns: number): void {
-    this.out.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    this.out.endResult?.(ms, ns);
   }
 }
 
 /** Hands batches over when they are complete, for nodes that evaluate or pass on whole ones. */
-export abstract class Collecting extends Forwarding {
+export abstract class BatchCollectingNode extends ForwardingNode {
   #begin: BatchBegin | undefined;
   #points: Point[] = [];
 
@@ -236,11 +241,11 @@ export abstract class Collecting extends Forwarding {
  * brings the branches together again (join, union) must see each point on all of them before the
  * next one.
  */
-export class FanOut implements Receiver {
-  readonly #receivers: readonly Receiver[];
+export class FanOut implements NodeInput {
+  readonly #receivers: readonly NodeInput[];
   readonly wantsProgress: boolean;
 
-  constructor(receivers: readonly Receiver[]) {
+  constructor(receivers: readonly NodeInput[]) {
     this.#receivers = receivers;
     this.wantsProgress = receivers.some((receiver) => receiver.wantsProgress === true);
   }
@@ -277,8 +282,8 @@ export class FanOut implements Receiver {
     for (const receiver of this.#receivers) receiver.progress?.(group, ms, ns);
   }
 
-  answered(ms: number, ns: number): void {
-    for (const receiver of this.#receivers) receiver.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    for (const receiver of this.#receivers) receiver.endResult?.(ms, ns);
   }
 
   deleteGroup(group: Group): void {

@@ -50,7 +50,7 @@ export interface TaskServices {
   readonly store: Store;
   readonly engine: Pick<
     EngineHost,
-    "start" | "stop" | "isRunning" | "stats" | "trouble" | "dot"
+    "start" | "stop" | "isRunning" | "stats" | "failure" | "dot"
   > & {
     /** Starts a task by what its script was evaluated to just now; absent where the engine is not in this process. */
     startScript?(task: TaskDefinition, script: ScriptResult): StartOutcome;

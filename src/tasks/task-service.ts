@@ -124,7 +124,7 @@ export class TaskService {
   inspect(task: StoredTask, view: "attributes" | "labels"): Inspection {
     const running = this.#services.engine.dot(task.id, view);
     if (running !== undefined) {
-      return { dot: running, error: task.error || this.#services.engine.trouble(task.id) };
+      return { dot: running, error: task.error || this.#services.engine.failure(task.id) };
     }
     try {
       const result = this.#services.language.evaluate(task.script, this.#vars(task));

@@ -6,7 +6,7 @@
 import { describe, expect, test } from "bun:test";
 import { type AnyNodeSpec, defineNode } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
-import type { Receiver } from "#engine/receiver.ts";
+import type { NodeInput } from "#engine/receiver.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
@@ -127,7 +127,7 @@ function rig(call: string): { readonly t: TestEngine; readonly seen: Seen } {
   return { t, seen };
 }
 
-function simple(method: string, make: (out: Receiver) => Receiver): AnyNodeSpec {
+function simple(method: string, make: (out: NodeInput) => NodeInput): AnyNodeSpec {
   return defineNode({
     method,
     goType: `*test.${method}`,
@@ -139,7 +139,7 @@ function simple(method: string, make: (out: Receiver) => Receiver): AnyNodeSpec 
   });
 }
 
-function forwarding(out: Receiver): Receiver {
+function forwarding(out: NodeInput): NodeInput {
   return {
     point: (group, point) => out.point(group, point),
     points(groups, points, count) {

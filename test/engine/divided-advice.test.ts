@@ -1,14 +1,14 @@
 /** Advice about nodes that do not fit a source whose points members divide among them. */
 
 import { expect, test } from "bun:test";
-import { dividedAdvice } from "#engine/runtime/partition-lint.ts";
+import { partitionWarnings } from "#engine/runtime/partition-lint.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 
 const environment = makeTickEnvironment({ handlers: [] });
 
 const adviceFor = (script: string, tags: readonly string[] = ["host"]): readonly string[] =>
-  dividedAdvice(evaluateScript(script, { environment }).nodes, tags);
+  partitionWarnings(evaluateScript(script, { environment }).nodes, tags);
 
 test.each([
   "stream|from().groupBy('host')|window().period(1m).every(10s).align()|mean('v')|alert().crit(lambda: \"mean\" > 1.0)",

@@ -7,7 +7,7 @@ import { expect, test } from "bun:test";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { TestEngine } from "#test/support/engine.ts";
 
-const DIVIDED = [{ db: "db", rp: "rp" }];
+const PARTITIONED = [{ db: "db", rp: "rp" }];
 
 const ALERT = `stream|from().measurement('m').groupBy('host')
   |alert().id('{{ index .Tags "host" }}').crit(lambda: "v" > 1.0).stateChangesOnly().topic('t')`;
@@ -26,7 +26,7 @@ function write(
 }
 
 test("what is read again is told to nobody, and what changes after it is", async () => {
-  const world = new TestEngine({ divided: DIVIDED });
+  const world = new TestEngine({ partitioned: PARTITIONED });
   world.start("task", ALERT);
   await write(world, "m,host=a v=5 1\nm,host=b v=5 1", { part: 1, isRepeated: true });
   expect(world.alerts.events).toEqual([]);
@@ -44,12 +44,12 @@ test("after a start nothing is taken up that will be read again", async () => {
     load: (task: string) => saved.get(task),
     save: async (task: string, snapshot: TaskSnapshot) => void saved.set(task, snapshot),
   };
-  const before = new TestEngine({ divided: DIVIDED, snapshots });
+  const before = new TestEngine({ partitioned: PARTITIONED, snapshots });
   before.start("task", WINDOW);
   await write(before, "m,host=a v=1 1\nm,host=a v=1 2", { part: 1 });
   await before.engine.close();
   expect(saved.size).toBe(1);
-  const after = new TestEngine({ divided: DIVIDED, snapshots });
+  const after = new TestEngine({ partitioned: PARTITIONED, snapshots });
   after.start("task", WINDOW);
   await write(after, "m,host=a v=1 1\nm,host=a v=1 2", { part: 1, isRepeated: true });
   await write(after, "m,host=a v=1 11", { part: 1 });
@@ -58,7 +58,7 @@ test("after a start nothing is taken up that will be read again", async () => {
 });
 
 test("groups of a part that is read elsewhere are forgotten, the others stay", async () => {
-  const world = new TestEngine({ divided: DIVIDED });
+  const world = new TestEngine({ partitioned: PARTITIONED });
   world.start("task", WINDOW);
   await write(world, "m,host=a v=1 1\nm,host=b v=1 1", { part: 1 });
   await write(world, "m,host=c v=1 1\nm,host=c v=1 2", { part: 2 });
@@ -69,7 +69,7 @@ test("groups of a part that is read elsewhere are forgotten, the others stay", a
 });
 
 test("who takes over reads as much as windows hold, one behind the other", async () => {
-  const world = new TestEngine({ divided: DIVIDED });
+  const world = new TestEngine({ partitioned: PARTITIONED });
   world.start("short", ALERT);
   expect(world.engine.memoryMs({ db: "db", rp: "rp" })).toBe(60_000);
   world.start(

@@ -3,7 +3,7 @@ import { BACKLOG_WRITES_MAX, SLICE_CHECK_LINES, SLICE_MS } from "#engine/limits.
 import { defineNode } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import type { WriteOutcome } from "#engine/ports.ts";
-import { Forwarding } from "#engine/receiver.ts";
+import { ForwardingNode } from "#engine/receiver.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import {
@@ -435,7 +435,7 @@ describe("a node that fails", () => {
         context.after(1_000, () => {
           throw new Error("boom");
         });
-        return new Forwarding(context.out);
+        return new ForwardingNode(context.out);
       },
     });
     const t = new TestEngine({ specs: new Map([...NODE_SPECS, ["bomb", bomb]]) });

@@ -60,7 +60,7 @@ test("a budget counts groups and has the last word", () => {
     take() {
       if (left-- === 0) throw new Error("full");
     },
-    giveBack() {
+    releaseGroup() {
       left++;
     },
   };

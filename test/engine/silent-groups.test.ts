@@ -4,12 +4,12 @@ import { describe, expect, test } from "bun:test";
 import { SeriesRenewal } from "#engine/groups/series-renewal.ts";
 import {
   EVICTION_REPORTED_MS,
-  LOOK_MS,
-  SERIES_LOOKS,
+  IDLE_GAPS,
+  IDLE_GROUPS_MAX,
+  IDLE_SWEEPS_MIN,
   SERIES_SPARE,
-  SILENT_GAPS,
-  SILENT_GROUPS_MAX,
-  SILENT_LOOKS_MIN,
+  SERIES_SWEEPS,
+  SWEEP_MS,
 } from "#engine/limits.ts";
 import { evictionIssues } from "#health/checks/evictions.ts";
 import { SeriesTable } from "#model/series-table.ts";
@@ -32,7 +32,7 @@ class Hosts {
   }
 
   /** Looks pass, in each of which the hosts send once. */
-  async go(looks: number, hosts: readonly string[], stepMs = LOOK_MS): Promise<void> {
+  async go(looks: number, hosts: readonly string[], stepMs = SWEEP_MS): Promise<void> {
     for (let i = 0; i < looks; i++) {
       await this.send(hosts);
       this.t.clock.advance(stepMs);
@@ -57,7 +57,7 @@ describe("with forget-silent, groups that are gone", () => {
   test("are forgotten when they were silent for many times their gap, and begin anew", async () => {
     const hosts = new Hosts(COUNT);
     await hosts.go(5, ["gone", "stays"]);
-    await hosts.go(SILENT_LOOKS_MIN - 2, ["stays"]);
+    await hosts.go(IDLE_SWEEPS_MIN - 2, ["stays"]);
     expect(hosts.groups).toBe(2);
     await hosts.go(4, ["stays"]);
     expect(hosts.groups).toBe(1);
@@ -72,7 +72,7 @@ describe("with forget-silent, groups that are gone", () => {
       await hosts.send(["hourly"]);
       await hosts.go(60, ["stays"]);
     }
-    await hosts.go(60 * (SILENT_GAPS - 2), ["stays"]);
+    await hosts.go(60 * (IDLE_GAPS - 2), ["stays"]);
     expect(hosts.groups).toBe(2);
     await hosts.go(2 * 60, ["stays"]);
     expect(hosts.groups).toBe(1);
@@ -111,13 +111,13 @@ describe("with forget-silent, groups that are gone", () => {
     );
     await hosts.go(5, ["open", "fine", "stays"]);
     await hosts.send(["open"], 9);
-    await hosts.go(5 * SILENT_LOOKS_MIN, ["stays"]);
+    await hosts.go(5 * IDLE_SWEEPS_MIN, ["stays"]);
     expect(hosts.groups).toBe(2);
     await hosts.send(["open"], 1);
     expect(hosts.t.alerts.events.map(({ level }) => level)).toEqual([3, 0]);
     // The long silence is usual for it until it has come for a while.
     await hosts.go(100, ["open", "stays"]);
-    await hosts.go(5 * SILENT_LOOKS_MIN, ["stays"]);
+    await hosts.go(5 * IDLE_SWEEPS_MIN, ["stays"]);
     expect(hosts.groups).toBe(1);
   });
 
@@ -128,7 +128,7 @@ describe("with forget-silent, groups that are gone", () => {
     await hosts.go(5, ["gone", "stays"]);
     await hosts.go(2 * 2 * 60, ["stays"]);
     expect(hosts.groups).toBe(2);
-    await hosts.go(2 * SILENT_LOOKS_MIN, ["stays"]);
+    await hosts.go(2 * IDLE_SWEEPS_MIN, ["stays"]);
     expect(hosts.groups).toBe(1);
   });
 
@@ -153,14 +153,14 @@ describe("with forget-silent, groups that are gone", () => {
     const hosts = new Hosts(script);
     const lines = ["m,h=a,k=1", "n,h=a,k=2", "m,h=b,k=1"];
     let sent = 0;
-    for (let look = 0; look < 4 * SILENT_LOOKS_MIN; look++) {
+    for (let look = 0; look < 4 * IDLE_SWEEPS_MIN; look++) {
       for (const line of look < 5 ? lines : lines.slice(1)) {
         await hosts.t.write(`${line} v=1 ${hosts.t.clock.now().ms + sent}000000\n`);
         sent++;
       }
-      hosts.t.clock.advance(LOOK_MS);
+      hosts.t.clock.advance(SWEEP_MS);
     }
-    expect(Number(hosts.shown["a"])).toBeGreaterThan(3 * SILENT_LOOKS_MIN);
+    expect(Number(hosts.shown["a"])).toBeGreaterThan(3 * IDLE_SWEEPS_MIN);
   });
 
   test.each([
@@ -168,11 +168,11 @@ describe("with forget-silent, groups that are gone", () => {
     ["union", `${TWO} a|union(b)|httpOut('x')`],
   ])("go where several inputs have fed them, below %s", async (_name, script) => {
     const hosts = new Hosts(script);
-    for (let look = 0; look < 5 + 2 * SILENT_LOOKS_MIN; look++) {
+    for (let look = 0; look < 5 + 2 * IDLE_SWEEPS_MIN; look++) {
       const there = look < 5 ? ["gone", "stays"] : ["stays"];
       await hosts.send(there, 1, "m");
       await hosts.send(there, 1, "n");
-      hosts.t.clock.advance(LOOK_MS);
+      hosts.t.clock.advance(SWEEP_MS);
     }
     expect(hosts.groups).toBe(1);
   });
@@ -194,7 +194,7 @@ describe("with forget-silent, groups that are gone", () => {
 
   test("are bounded where each comes once, and the longest silent go first", async () => {
     const hosts = new Hosts("stream|from().groupBy('h')|sample(2)");
-    const perLook = SILENT_GROUPS_MAX / 5;
+    const perLook = IDLE_GROUPS_MAX / 5;
     const most: number[] = [];
     for (let look = 0; look < 16; look++) {
       await hosts.go(
@@ -204,7 +204,7 @@ describe("with forget-silent, groups that are gone", () => {
       most.push(hosts.groups);
     }
     expect(Math.max(...most.slice(10))).toBe(Math.max(...most.slice(13)));
-    expect(Math.max(...most)).toBeLessThan(2.5 * SILENT_GROUPS_MAX);
+    expect(Math.max(...most)).toBeLessThan(2.5 * IDLE_GROUPS_MAX);
   });
 });
 
@@ -214,7 +214,7 @@ describe("by default, an idle group", () => {
   const groupsAfterPause = async (nodes: string): Promise<number> => {
     const hosts = new Hosts(FROM + nodes, () => false, false);
     await hosts.go(5, ["pauses", "stays"]);
-    await hosts.go(3 * SILENT_LOOKS_MIN, ["stays"]);
+    await hosts.go(3 * IDLE_SWEEPS_MIN, ["stays"]);
     expect(hosts.t.engine.evictions()).toBeUndefined();
     return hosts.groups;
   };
@@ -260,7 +260,7 @@ describe("by default, an idle group", () => {
     expect(issues().map(({ message }) => message)).toEqual([
       expect.stringContaining("the state of 1 idle groups was evicted, most recently in task a"),
     ]);
-    await hosts.go(EVICTION_REPORTED_MS / LOOK_MS, ["stays"]);
+    await hosts.go(EVICTION_REPORTED_MS / SWEEP_MS, ["stays"]);
     expect(issues()).toEqual([]);
   });
 });
@@ -272,7 +272,7 @@ test("the table of series starts anew when most of it is gone, not when it is la
     for (let i = from; i < from + count; i++) table.intern("d", "r", "m", { h: `${i}` });
   };
   add(0, SERIES_SPARE);
-  for (let look = 0; look < 2 * SERIES_LOOKS; look++) expect(renewal.isDue()).toBe(false);
+  for (let look = 0; look < 2 * SERIES_SWEEPS; look++) expect(renewal.isDue()).toBe(false);
   add(SERIES_SPARE, 2 * SERIES_SPARE - 10);
   expect(renewal.isDue()).toBe(false);
   add(3 * SERIES_SPARE, 20);
@@ -290,7 +290,7 @@ test("where series come and go it starts anew as soon as those that live are the
     for (let i = 0; i < perLook; i++) table.intern("d", "r", "m", { h: `${looks} ${i}` });
     looks++;
   } while (!renewal.isDue());
-  expect(looks).toBe(SERIES_LOOKS + 2);
+  expect(looks).toBe(SERIES_SWEEPS + 2);
 });
 
 describe("an alert that somebody has ended", () => {

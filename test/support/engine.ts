@@ -54,7 +54,7 @@ export interface TestEngineOptions {
   readonly name?: string;
   readonly takesBatches?: boolean;
   readonly isReplay?: boolean;
-  readonly divided?: readonly Dbrp[];
+  readonly partitioned?: readonly Dbrp[];
   taskFailed?(task: string, error: string): void;
 }
 

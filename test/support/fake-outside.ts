@@ -7,23 +7,23 @@
 import { BatchQuery } from "#clients/influx/batch-query.ts";
 import { ColumnSeries } from "#clients/influx/column-series.ts";
 import type {
-  AnswerEnd,
   BatchSource,
   FluxSpec,
   HttpPoster,
+  IoPorts,
   OpenPromQuery,
   OpenQuery,
   OpenUdf,
-  OutsidePorts,
   PointSink,
   PointSinkSpec,
   PointTarget,
   PointWriter,
-  PostAnswer,
   PostEndpoint,
   PostRequest,
+  PostResponse,
   PromSpec,
   QuerySpec,
+  QueryStatus,
   ResultSeries,
   Scaler,
   ScalerSource,
@@ -88,7 +88,7 @@ export class FakeQueries implements BatchSource {
   /** Queued results. If there are none, a query returns an empty result. */
   readonly answers: FakeResult[] = [];
   /** How each PromQL result ends. If there are none, results are complete. */
-  readonly ends: AnswerEnd[] = [];
+  readonly ends: QueryStatus[] = [];
   /** The names of the configured InfluxDBs. */
   readonly clusters = new Set([""]);
 
@@ -175,7 +175,7 @@ export class FakePosts implements HttpPoster {
   readonly endpoints = new Map<string, PostEndpoint>();
   readonly requests: PostRequest[] = [];
   /** Responds to a request. The default is a 2xx. */
-  answer: (request: PostRequest, signal: AbortSignal) => Promise<PostAnswer> = async () => ({
+  answer: (request: PostRequest, signal: AbortSignal) => Promise<PostResponse> = async () => ({
     status: 204,
     body: "",
   });
@@ -184,7 +184,7 @@ export class FakePosts implements HttpPoster {
     return this.endpoints.get(name);
   }
 
-  post(request: PostRequest, signal: AbortSignal): Promise<PostAnswer> {
+  post(request: PostRequest, signal: AbortSignal): Promise<PostResponse> {
     this.requests.push(request);
     return this.answer(request, signal);
   }
@@ -284,7 +284,7 @@ export class FakeScalers implements ScalerSource {
   }
 }
 
-export class FakeIoPorts implements OutsidePorts {
+export class FakeIoPorts implements IoPorts {
   readonly queries = new FakeQueries();
   readonly points = new FakeWriter();
   readonly posts = new FakePosts();

@@ -143,7 +143,7 @@ export class RecordingWorld {
       start: (task) => engine.start(task),
       push: (point) => engine.push(point),
       pushBatch: (task, query, batch) => engine.pushBatch(task, query, batch),
-      endAnswer: (task, query, time) => engine.endAnswer(task, query, time),
+      endResult: (task, query, time) => engine.endResult(task, query, time),
       caughtUp: () => engine.caughtUp(),
       stats: (task) => engine.stats(task),
       dot: (task, view) => engine.dot(task, view),

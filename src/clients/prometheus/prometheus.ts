@@ -6,7 +6,7 @@
  * timeout counts time spent waiting for the server, not time spent processing series.
  */
 
-import type { AnswerEnd, ResultSeries, Retryable, TakeSeries } from "#engine/io-ports.ts";
+import type { QueryStatus, ResultSeries, Retryable, TakeSeries } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
@@ -46,7 +46,7 @@ export function queryPrometheus(
   { path, params }: PrometheusRequest,
   take: TakeSeries,
   context: QueryContext,
-): Promise<AnswerEnd> {
+): Promise<QueryStatus> {
   const { headers, timeoutMs } = access;
   const request = {
     method: "POST",
@@ -149,7 +149,7 @@ async function readResponse(
   take: TakeSeries,
   limit: TimeLimit,
   clock: Clock,
-): Promise<AnswerEnd> {
+): Promise<QueryStatus> {
   const splitter = new SeriesSplitter();
   const pace = new Pace(clock);
   const decoder = new TextDecoder();
@@ -174,7 +174,7 @@ function readSeries(json: string): ResultSeries {
   }
 }
 
-async function endOf(splitter: SeriesSplitter, take: TakeSeries): Promise<AnswerEnd> {
+async function endOf(splitter: SeriesSplitter, take: TakeSeries): Promise<QueryStatus> {
   let envelope: unknown;
   try {
     envelope = splitter.end();

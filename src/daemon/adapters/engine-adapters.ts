@@ -22,10 +22,10 @@ import {
   type BatchSource,
   type FluxSpec,
   type HttpPoster,
+  type IoPorts,
   type OpenFluxQuery,
   type OpenPromQuery,
   type OpenQuery,
-  type OutsidePorts,
   type PointSink,
   type PointSinkSpec,
   type PointWriter,
@@ -64,7 +64,7 @@ export interface OutsideOptions {
   readonly duties: SharedDuties;
 }
 
-export class Outside implements OutsidePorts {
+export class Outside implements IoPorts {
   readonly queries: BatchSource & RawQueries;
   readonly prometheus: PrometheusQueries;
   readonly points: PointWriter;

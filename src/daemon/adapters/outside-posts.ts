@@ -7,7 +7,7 @@
 
 import { readFileSync, statSync } from "node:fs";
 import type { HttppostConfig } from "#config/sections/transports.ts";
-import type { HttpPoster, PostAnswer, PostEndpoint, PostRequest } from "#engine/io-ports.ts";
+import type { HttpPoster, PostEndpoint, PostRequest, PostResponse } from "#engine/io-ports.ts";
 import type { AddressGuard } from "#handlers/http/allowed-address.ts";
 import { connectionError, fetchGuarded } from "#handlers/http/http-sender.ts";
 import { redactSecrets, secretsOfUrl } from "#handlers/options/secrets.ts";
@@ -43,7 +43,7 @@ export class OutsidePosts implements HttpPoster {
     return known;
   }
 
-  async post(request: PostRequest, signal: AbortSignal): Promise<PostAnswer> {
+  async post(request: PostRequest, signal: AbortSignal): Promise<PostResponse> {
     const { url, headers, body } = request;
     const { protocol } = URL.parse(url) ?? { protocol: "" };
     const secrets = [...secretsOfUrl(url), ...Object.values(headers).filter((v) => v.length >= 6)];

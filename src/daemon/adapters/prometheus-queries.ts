@@ -13,7 +13,7 @@ import {
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { defaultPrometheus, type PrometheusConfig } from "#config/sections/prometheus.ts";
-import type { AnswerEnd, OpenPromQuery, PromRange, PromSpec } from "#engine/io-ports.ts";
+import type { OpenPromQuery, PromRange, PromSpec, QueryStatus } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { Semaphore } from "#lib/semaphore.ts";
 import { addDuration, type Time } from "#lib/time.ts";
@@ -42,7 +42,7 @@ export class PrometheusQueries {
     return {
       run: (range, take, signal) => {
         const element = prometheusOf(this.#options.config(), cluster);
-        const ask = async (): Promise<AnswerEnd> => {
+        const ask = async (): Promise<QueryStatus> => {
           const { clock } = this.#options;
           const access = await accessOf(element);
           return queryPrometheus(access, questionOf(text, range), take, { clock, signal });

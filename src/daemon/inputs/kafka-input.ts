@@ -9,7 +9,7 @@ import { KafkaConsumer } from "#clients/kafka/consumer.ts";
 import { type KafkaCluster, kafkaOptions } from "#clients/kafka/options.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { KafkaInputConfig } from "#config/sections/inputs.ts";
-import type { DividedEngine } from "#engine/ports.ts";
+import type { PartitionedEngine } from "#engine/ports.ts";
 import { kafkaSasl } from "#handlers/kinds/kafka-sasl.ts";
 import { SectionReader } from "#handlers/options/section-reader.ts";
 import { tlsFiles } from "#handlers/options/tls-file-names.ts";
@@ -25,7 +25,7 @@ export interface KafkaInputParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly rp: string;
-  readonly engine: DividedEngine;
+  readonly engine: PartitionedEngine;
   /** Is this member to take part in groups? */
   readonly takesPart: () => boolean;
 }

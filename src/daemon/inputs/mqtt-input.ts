@@ -2,7 +2,7 @@
 
 import { MqttSubscription } from "#clients/mqtt-subscription.ts";
 import type { MqttInputConfig } from "#config/sections/inputs.ts";
-import type { DividedEngine } from "#engine/ports.ts";
+import type { PartitionedEngine } from "#engine/ports.ts";
 import { Batches } from "#ingest/batches.ts";
 import { type InputProblem, InputProblems } from "#ingest/input-problems.ts";
 import { MQTT_MESSAGE_BYTES_MAX, MQTT_WRITE_BYTES } from "#ingest/limits.ts";
@@ -18,7 +18,7 @@ export interface MqttInputParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly rp: string;
-  readonly engine: DividedEngine;
+  readonly engine: PartitionedEngine;
   /** For elements that name none. */
   readonly clientId: string;
 }

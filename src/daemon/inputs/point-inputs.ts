@@ -8,7 +8,7 @@
 import { readFileSync } from "node:fs";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
-import type { DividedEngine } from "#engine/ports.ts";
+import type { PartitionedEngine } from "#engine/ports.ts";
 import type { Statistic } from "#http/services.ts";
 import { GraphiteTemplates } from "#ingest/graphite/templates.ts";
 import type { InputProblem } from "#ingest/input-problems.ts";
@@ -23,7 +23,7 @@ export interface PointInputParts {
   readonly memberId: string;
   readonly clock: Clock;
   readonly log: Log;
-  readonly engine: DividedEngine;
+  readonly engine: PartitionedEngine;
   /** Is this member to take its share of what members divide among them? */
   readonly takesPart: () => boolean;
 }

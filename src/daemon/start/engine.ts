@@ -99,7 +99,7 @@ export function openEngine(
     {
       ...options,
       name: "main",
-      divided: dividedDatabases(config),
+      partitioned: dividedDatabases(config),
       idleGroups: {
         forgetsSilent: config.task["forget-silent"],
         isMemoryShort: () => isMemoryShort(byteSize(config.task["memory-limit"]) || Infinity),

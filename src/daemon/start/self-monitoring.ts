@@ -108,7 +108,7 @@ function taskTroubles({ base, engine, tasks }: WatchedParts): TaskTroubles {
   return new TaskTroubles(
     {
       works: () => host.works(),
-      trouble: (task) => host.trouble(task),
+      trouble: (task) => host.failure(task),
       ingress: () => host.ingress(),
       failing: () => tasks.tasks.failing(TROUBLES_MAX),
     },

@@ -23,20 +23,20 @@ import type { AlertEvents, Occurrence } from "./alert-events.ts";
 import { AlertGroup } from "./alert-history.ts";
 
 /** The alert's previous notification. */
-type Before = Pick<EventState, "message" | "level">;
+type PreviousNotification = Pick<EventState, "message" | "level">;
 
-interface Last {
+interface TrackedSeries {
   readonly name: string;
   readonly series: Series;
   readonly point: Point;
   /** Set when the field values of the last point are no longer known. */
-  readonly before?: Before | undefined;
+  readonly before?: PreviousNotification | undefined;
   /** True if the current query result contains the series. */
-  isThere: boolean;
+  isPresent: boolean;
 }
 
 /** The PromQL query that feeds the alert node. */
-interface Question {
+interface PromQuery {
   readonly byName: boolean;
   /** All identifiers in the query. They include its metric names. */
   readonly names: readonly string[];
@@ -47,16 +47,16 @@ const NAMELESS = "prometheus";
 const NO_FIELDS = internShape([], []);
 
 export class AbsentSeries {
-  readonly #question: Question;
+  readonly #query: PromQuery;
   readonly #events: AlertEvents;
   readonly #task: string;
-  readonly #known = new Map<AlertGroup, Last>();
+  readonly #known = new Map<AlertGroup, TrackedSeries>();
   /** True once the firing alerts have been loaded from the topics. */
-  #hasAsked = false;
+  #hasLoaded = false;
 
-  private constructor(question: Question, events: AlertEvents, task: string) {
+  private constructor(query: PromQuery, events: AlertEvents, task: string) {
     this.#task = task;
-    this.#question = question;
+    this.#query = query;
     this.#events = events;
   }
 
@@ -65,26 +65,26 @@ export class AbsentSeries {
    * does not resolve an alert.
    */
   static of({ task, definition }: NodeContext, events: AlertEvents): AbsentSeries | undefined {
-    const question = task.type === "batch" ? questionAbove(definition) : undefined;
-    return question && new AbsentSeries(question, events, task.id);
+    const query = task.type === "batch" ? promQueryAbove(definition) : undefined;
+    return query && new AbsentSeries(query, events, task.id);
   }
 
   /** Records that the current result has data for the group. */
-  saw(known: AlertGroup, name: string, series: Series, point: Point): void {
-    this.#known.set(known, { name, series, point, isThere: true });
+  recordData(known: AlertGroup, name: string, series: Series, point: Point): void {
+    this.#known.set(known, { name, series, point, isPresent: true });
   }
 
   /** Tracks a group restored from a snapshot, which does not contain the group's last point. */
-  loaded(known: AlertGroup, before: Before | undefined): void {
+  restore(known: AlertGroup, before: PreviousNotification | undefined): void {
     const { name, series } = known.group;
     const point = new Point(series, NO_FIELDS, [], known.lastMs, known.lastNs);
-    this.#known.set(known, { name, series, point, before, isThere: false });
+    this.#known.set(known, { name, series, point, before, isPresent: false });
   }
 
   /** Records that the group is in the current result, although its batch is empty. */
-  stays(known: AlertGroup): void {
+  markPresent(known: AlertGroup): void {
     const last = this.#known.get(known);
-    if (last !== undefined) last.isThere = true;
+    if (last !== undefined) last.isPresent = true;
   }
 
   forget(known: AlertGroup): void {
@@ -96,13 +96,14 @@ export class AbsentSeries {
    * tracking groups that have already resolved.
    */
   missing(): readonly AlertGroup[] {
-    if (!this.#hasAsked) this.#ask();
+    if (!this.#hasLoaded) this.#loadFiring();
     const missing: AlertGroup[] = [];
     for (const [known, last] of this.#known) {
-      const isOver = known.level === OK && known.told === undefined && known.hold?.isIdle !== false;
-      if (isOver) this.#known.delete(known);
-      else if (!last.isThere) missing.push(known);
-      last.isThere = false;
+      const isResolved =
+        known.level === OK && known.publishedLevel === undefined && known.delay?.isIdle !== false;
+      if (isResolved) this.#known.delete(known);
+      else if (!last.isPresent) missing.push(known);
+      last.isPresent = false;
     }
     return missing;
   }
@@ -115,9 +116,9 @@ export class AbsentSeries {
   /** The firing and pending alerts. */
   active(): readonly ActiveAlert[] {
     return [...this.#known].flatMap(([known, { series, point }]) => {
-      const { level, hold, firstMs, firstNs } = known;
-      if (level === OK && hold?.isIdle !== false) return [];
-      const since = hold?.since ?? { ms: firstMs, ns: firstNs };
+      const { level, delay, firstMs, firstNs } = known;
+      if (level === OK && delay?.isIdle !== false) return [];
+      const since = delay?.since ?? { ms: firstMs, ns: firstNs };
       return [{ tags: series.tags(), fields: point.fields(), level, since }];
     });
   }
@@ -132,23 +133,23 @@ export class AbsentSeries {
     return { name, series, point, before, rows: () => [rowOfPoint(point)] };
   }
 
-  #ask(): void {
-    this.#hasAsked = true;
+  #loadFiring(): void {
+    this.#hasLoaded = true;
     const { own, named } = this.#events.open();
     if (own.length === 0 && named.length === 0) return;
     const seen = new Set([...this.#known].map(([known, last]) => this.#events.idOf(known, last)));
-    for (const state of own) if (!seen.has(state.id)) this.#takeUp(state, true);
-    for (const state of named) if (!seen.has(state.id)) this.#takeUp(state, false);
+    for (const state of own) if (!seen.has(state.id)) this.#track(state, true);
+    for (const state of named) if (!seen.has(state.id)) this.#track(state, false);
   }
 
   /**
    * Tracks a firing alert found in a topic. Other tasks can publish to a named topic too, and older
    * releases did not store the task, so the event ID has to match there.
    */
-  #takeUp(state: EventState, isOwn: boolean): void {
+  #track(state: EventState, isOwn: boolean): void {
     const { tags, task = this.#task } = state;
     if (tags === undefined || task !== this.#task) return;
-    const { byName, names } = this.#question;
+    const { byName, names } = this.#query;
     const tagNames = Object.keys(tags).sort(compareBytes);
     const tagValues = tagNames.map((key) => tags[key] ?? "");
     const groups = names.map((name) => new Group(name, { byName, tagNames }, tagValues));
@@ -158,19 +159,19 @@ export class AbsentSeries {
     const { ms, ns } = toldTimeOf(state);
     const series = makeSeries("", "", group.name, tags);
     const known = new AlertGroup(group, 0, ms, ns);
-    known.takeUp(state);
+    known.resumeFrom(state);
     known.id = state.id;
     known.idSeries = series;
     const point = new Point(series, NO_FIELDS, [], ms, ns);
-    this.#known.set(known, { name: group.name, series, point, before: state, isThere: false });
+    this.#known.set(known, { name: group.name, series, point, before: state, isPresent: false });
   }
 }
 
-function questionAbove(definition: NodeDefinition): Question | undefined {
+function promQueryAbove(definition: NodeDefinition): PromQuery | undefined {
   for (const parent of definition.parents) {
     const { type, args, calls } = parent;
     if (type.method !== "queryProm") {
-      const above = questionAbove(parent);
+      const above = promQueryAbove(parent);
       if (above !== undefined) return above;
       continue;
     }

@@ -70,7 +70,9 @@ export class AlertEvents {
   #typesShape: Shape | undefined;
   #types = NO_TYPES;
   /** Caches the last ID that `stateOf` rendered. */
-  #asked: { readonly group: Group; readonly series: Series; readonly id: string } | undefined;
+  #lastRendered:
+    | { readonly group: Group; readonly series: Series; readonly id: string }
+    | undefined;
 
   constructor(options: AlertOptions, context: NodeContext, topics: AlertTopics) {
     this.#options = options;
@@ -93,7 +95,7 @@ export class AlertEvents {
     if (this.#topics.areBlank) return undefined;
     try {
       const id = this.#texts.id(name, group, series.tags());
-      this.#asked = { group, series, id };
+      this.#lastRendered = { group, series, id };
       return this.#topics.lastState(id);
     } catch (error) {
       this.#context.error("failed to render the event ID", errorMessage(error));
@@ -121,14 +123,14 @@ export class AlertEvents {
   }
 
   /** Returns the group's alert if it is firing under the given ID template and topics. */
-  openAs(names: AlertNames, what: Named): EventState | undefined {
+  firingAs(names: AlertNames, what: Named): EventState | undefined {
     const id = this.#idAs(names, what);
     const [, ...topics] = names;
     return topics.map((topic) => this.#topics.openIn(topic, id)).find((one) => one !== undefined);
   }
 
   /** Resolves the group's alert from an alert node that was removed from the script. */
-  endAs(names: AlertNames, at: Time, what: Named): void {
+  resolveAs(names: AlertNames, at: Time, what: Named): void {
     const id = this.#idAs(names, what);
     const why = `The task ${this.#context.task.id} does not have this alert any more.`;
     for (const topic of names.slice(1)) this.#topics.end(topic, id, { at, why });
@@ -137,7 +139,7 @@ export class AlertEvents {
   /**
    * Resolves the alert of a group that cannot receive data any more, because the grouping changed.
    */
-  endGroup({ id, movedFrom = [] }: AlertGroup, at: Time): void {
+  resolveGroup({ id, movedFrom = [] }: AlertGroup, at: Time): void {
     if (this.#options.noRecoveries) return;
     const why = `The task ${this.#context.task.id} groups its data by other tags now.`;
     const topics = new Set([...movedFrom, ...this.#topics.names]);
@@ -156,7 +158,7 @@ export class AlertEvents {
   }
 
   /** True if the task has a firing alert in any of these topics. */
-  areOpen([, ...topics]: AlertNames): boolean {
+  hasFiring([, ...topics]: AlertNames): boolean {
     return topics.some((topic) => this.#topics.hasOpen(topic));
   }
 
@@ -165,16 +167,16 @@ export class AlertEvents {
    * alert yet will get an event, and the old alert is resolved, because nothing else would resolve
    * it.
    */
-  moved(known: AlertGroup, at: Time, what: Pick<Occurrence, "name" | "series">): void {
+  migrate(known: AlertGroup, at: Time, what: Pick<Occurrence, "name" | "series">): void {
     const { id: before, lastMs: ms, lastNs: ns, movedFrom = [] } = known;
     known.movedFrom = undefined;
     // Members load the new script at different times. Reusing the time of the last event lets them
     // deduplicate the migration event.
-    if (known.told === known.level) known.movedAt = { ms, ns };
+    if (known.publishedLevel === known.level) known.movedAt = { ms, ns };
     const id = this.idOf(known, what);
     // Check this first, because `lastState` syncs the two topics without notifying their handlers.
     known.isOwnTold = this.#topics.isNewsToNamed(id, known.level);
-    known.told = known.isOwnTold ? OK : (this.#topics.lastState(id)?.level ?? OK);
+    known.publishedLevel = known.isOwnTold ? OK : (this.#topics.lastState(id)?.level ?? OK);
     if (this.#options.noRecoveries) return;
     const [named, own] = this.#topics.names;
     const task = `The task ${this.#context.task.id}`;
@@ -226,7 +228,7 @@ export class AlertEvents {
         time,
         duration,
       };
-      return { level, id, duration, message: this.#tell(known, subject, what) };
+      return { level, id, duration, message: this.#publish(known, subject, what) };
     } catch (error) {
       this.#counters.events_dropped++;
       this.#context.error("failed to create event", error);
@@ -249,21 +251,21 @@ export class AlertEvents {
     const isStream = this.#context.input === "stream";
     const { series } = what;
     if (known.idSeries !== series) {
-      const asked = this.#asked;
-      const isAsked = isStream && asked?.series === series && asked.group === known.group;
-      known.id = isAsked ? asked.id : this.#texts.id(what.name, known.group, series.tags());
+      const cached = this.#lastRendered;
+      const isCached = isStream && cached?.series === series && cached.group === known.group;
+      known.id = isCached ? cached.id : this.#texts.id(what.name, known.group, series.tags());
       known.idSeries = series;
     }
     return known.id;
   }
 
   /** Counts and publishes the event, and returns its message. */
-  #tell(known: AlertGroup, subject: AlertSubject, what: Occurrence): string {
+  #publish(known: AlertGroup, subject: AlertSubject, what: Occurrence): string {
     const { category, messageField } = this.#options;
     const { inhibitors } = this.#context;
     const { tags, id, time, level } = subject;
     if (category !== "" && inhibitors.isInhibited(category, (key) => tags[key])) {
-      known.told ??= known.previous;
+      known.publishedLevel ??= known.previous;
       this.#counters.alerts_inhibited++;
       this.#topics.inhibited({ id, time, level, category });
       return messageField === "" ? "" : this.#texts.message(subject);

@@ -25,15 +25,15 @@ import type { AbsentSeries } from "./absent-series.ts";
 import type { AlertEvents, AlertNames } from "./alert-events.ts";
 import { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
-import { LevelHold } from "./for-duration.ts";
+import { LevelDelay } from "./for-duration.ts";
 import type { InhibitingGroups } from "./inhibiting-groups.ts";
-import { EarlierNames, successors } from "./previous-ids.ts";
+import { PreviousNames, successors } from "./previous-ids.ts";
 
 const NO_GROUP = new Group("", NO_DIMENSIONS, []);
 /** The state shared by all groups that have always been OK. Do not modify it. */
 export const FRESH = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
 /** Replaces `FRESH` after a restart, until the group has been looked up in the topics. */
-const UNASKED = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
+const UNCHECKED = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
 
 /** Optional components that track the groups' levels. */
 export interface GroupWatchers {
@@ -55,15 +55,15 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   /** Groups that were firing when the script changed their ID or topics. */
   readonly #moved = new Set<AlertGroup>();
   /** Previous IDs and topics of this node, and those of alert nodes removed from the script. */
-  readonly #earlier = new EarlierNames();
-  readonly #gone = new EarlierNames();
+  readonly #earlier = new PreviousNames();
+  readonly #gone = new PreviousNames();
 
   /** The measurement in the script's `from()`. Set only if the ID template uses `.Name`. */
   readonly #measurement: string | undefined;
   /** The script's `groupBy` tags. Set only if the ID template uses `.Group`. */
   readonly #groupedBy: readonly string[] | undefined;
   /** Firing groups from an older script that grouped by different tags. */
-  #unreached: readonly AlertGroup[] = [];
+  #orphaned: readonly AlertGroup[] = [];
 
   constructor(
     options: AlertOptions,
@@ -72,7 +72,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     { inhibiting, absent }: GroupWatchers,
   ) {
     this.#history = options.flapping?.history ?? 0;
-    this.#holds = options.hold !== undefined;
+    this.#holds = options.forRule !== undefined;
     this.#events = events;
     this.#inhibiting = inhibiting;
     this.#absent = absent;
@@ -84,7 +84,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.isDisposable =
       options.flapping === undefined && !options.noRecoveries && hasIdPerGroup(id, context);
     this.#states = context.groupState(this);
-    context.keeps(this);
+    context.addKeeper(this);
     context.saved(this.#names(events.names));
   }
 
@@ -101,7 +101,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           ...movedFrom,
         ]);
         const [earlier, gone] = [this.#earlier, this.#gone].map((all) =>
-          all.keep((one) => this.#events.areOpen(one)),
+          all.keep((one) => this.#events.hasFiring(one)),
         );
         if (earlier?.length || gone?.length) return [...names, moved, earlier, gone];
         return moved.length === 0 ? names : [...names, moved];
@@ -124,9 +124,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           }),
         );
         for (const known of loaded) {
-          this.#renamed(known, [...(earlier.get(known.group) ?? []), ...topics]);
+          this.#markRenamed(known, [...(earlier.get(known.group) ?? []), ...topics]);
         }
-        this.#unreached = loaded.filter(({ group }) => !this.#isGroupedSo(group));
+        this.#orphaned = loaded.filter(({ group }) => !this.#hasCurrentGrouping(group));
       },
       takeOver: (saved, place, now) => {
         const read = (one: unknown): AlertNames =>
@@ -157,14 +157,14 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
    * `movedFrom` lists the topics that have the alert under an old name. It is empty if the ID
    * template and topics are unchanged.
    */
-  #renamed(known: AlertGroup, movedFrom: readonly string[]): void {
+  #markRenamed(known: AlertGroup, movedFrom: readonly string[]): void {
     if (movedFrom.length > 0) known.movedFrom = [...new Set(movedFrom)];
     else {
       const { name = this.#measurement } = this.#events.lastState(known.id) ?? {};
       if (this.#measurement === undefined || name === this.#measurement) return;
       known.movedFrom = this.#events.names.slice(1).filter((topic) => topic !== "");
     }
-    known.told ??= known.level;
+    known.publishedLevel ??= known.level;
     this.#moved.add(known);
   }
 
@@ -180,19 +180,19 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   /** Returns `undefined` if the group must be initialized with `open` first. */
   get(group: Group): AlertGroup | undefined {
     const known = this.#states.get(group);
-    return known === UNASKED ? undefined : known;
+    return known === UNCHECKED ? undefined : known;
   }
 
   /** Initializes a new group from the state that its topic has stored. */
   open(group: Group, name: string, series: Series, at: Time): AlertGroup {
-    if (this.#unreached.length > 0 && this.#isGroupedSo(group)) {
-      for (const known of this.#unreached) {
-        this.#events.endGroup(known, at);
+    if (this.#orphaned.length > 0 && this.#hasCurrentGrouping(group)) {
+      for (const known of this.#orphaned) {
+        this.#events.resolveGroup(known, at);
         this.delete(known.group);
       }
-      this.#unreached = [];
+      this.#orphaned = [];
     }
-    for (const names of this.#gone) this.#events.endAs(names, at, { group, name, series });
+    for (const names of this.#gone) this.#events.resolveAs(names, at, { group, name, series });
     const state = this.#events.stateOf(group, name, series);
     if (state !== undefined && state.level !== OK) {
       const known = this.#resume(group, state);
@@ -200,10 +200,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       return known;
     }
     for (const names of this.#earlier) {
-      const open = this.#events.openAs(names, { group, name, series });
+      const open = this.#events.firingAs(names, { group, name, series });
       if (open === undefined) continue;
       const known = this.#resume(group, open);
-      this.#renamed(
+      this.#markRenamed(
         known,
         names.slice(1).filter((topic) => topic !== ""),
       );
@@ -217,7 +217,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
    */
   #resume(group: Group, state: EventState): AlertGroup {
     const known = this.begin(group);
-    known.takeUp(state);
+    known.resumeFrom(state);
     known.id = state.id;
     this.#inhibiting?.follow(known);
     return known;
@@ -227,16 +227,18 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   needs(group: Group): boolean {
     const known = this.#states.get(group);
     if (known === undefined) return false;
-    const isPending = known.hold?.isIdle === false;
-    return known.level !== OK || known.told !== undefined || known.isFlapping || isPending;
+    const isPending = known.delay?.isIdle === false;
+    return (
+      known.level !== OK || known.publishedLevel !== undefined || known.isFlapping || isPending
+    );
   }
 
-  calls(group: Group, id: string): boolean {
+  hasAlertId(group: Group, id: string): boolean {
     return this.#states.get(group)?.id === id;
   }
 
   /** True if the group has the script's `groupBy` tags, or if those tags are unknown. */
-  #isGroupedSo({ dimensions }: Group): boolean {
+  #hasCurrentGrouping({ dimensions }: Group): boolean {
     const names = this.#groupedBy ?? dimensions.tagNames;
     return (
       names.length === dimensions.tagNames.length &&
@@ -262,30 +264,30 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
 
   save(known: AlertGroup): unknown {
     if (isShared(known)) return 0;
-    const { id, hold } = known;
+    const { id, delay: hold } = known;
     return hold === undefined ? [id, known.save()] : [id, known.save(), hold.save()];
   }
 
   /** Restores the saved state, unless the topic has a newer event. */
   load(saved: unknown, group: Group): AlertGroup {
-    if (saved === 0) return UNASKED;
+    if (saved === 0) return UNCHECKED;
     const parts = savedList(saved);
     const [id, numbers, hold] = savedTuple(parts, parts.length === 3 ? 3 : 2);
     const known = this.#make(group);
     known.load(savedList(numbers).map(savedNumber));
     if (this.#holds && hold !== undefined) {
-      known.hold = new LevelHold(known.level);
-      known.hold.load(savedList(hold).map((part) => (part === null ? null : savedNumber(part))));
+      known.delay = new LevelDelay(known.level);
+      known.delay.load(savedList(hold).map((part) => (part === null ? null : savedNumber(part))));
     }
     known.id = savedText(id);
     const state = known.id === "" ? undefined : this.#events.savedState(known.id);
     if (state !== undefined && isLater(state, known)) {
-      known.takeUp(state);
-      known.hold = undefined;
+      known.resumeFrom(state);
+      known.delay = undefined;
     }
     // A flapping group raises no events, so its alert has the level that the topics know.
     this.#inhibiting?.follow(known, known.isFlapping ? state?.level : known.level);
-    this.#absent?.loaded(known, state);
+    this.#absent?.restore(known, state);
     if (known.level !== OK && known.id !== "") this.#loaded.push(known);
     return known;
   }
@@ -312,5 +314,5 @@ function hasIdPerGroup(template: string, { definition }: NodeContext): boolean {
 }
 
 function isShared(known: AlertGroup): boolean {
-  return known === FRESH || known === UNASKED;
+  return known === FRESH || known === UNCHECKED;
 }

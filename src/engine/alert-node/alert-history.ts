@@ -12,7 +12,7 @@ import { compareTime, type Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Series } from "#model/series.ts";
 
-import type { LevelHold } from "./for-duration.ts";
+import type { LevelDelay } from "./for-duration.ts";
 
 export interface FlappingRule {
   readonly low: number;
@@ -38,7 +38,7 @@ export class AlertGroup {
    * The last level published to the topics, while newer levels are inhibited. `undefined` if the
    * topics are up to date.
    */
-  told: Level | undefined;
+  publishedLevel: Level | undefined;
   /**
    * The topics that had the alert before the script changed. Cleared by the group's next point; see
    * `AlertEvents.migrate`.
@@ -54,7 +54,7 @@ export class AlertGroup {
   /** True if the inline topic already has the event, and only the newly named topic needs it. */
   isOwnTold = false;
   /** Set only with `.for()` or `.keepFiringFor()`. */
-  hold: LevelHold | undefined;
+  delay: LevelDelay | undefined;
   /** The rendered event ID, and the series it was rendered for. */
   id = "";
   idSeries: Series | undefined;
@@ -73,9 +73,9 @@ export class AlertGroup {
   /** Plain numbers, for snapshots; the event ID is saved beside them. */
   save(): readonly number[] {
     const { level, previous, lastMs, lastNs, firstMs, firstNs } = this;
-    const told = this.told === undefined ? 0 : 4 * (this.told + 1);
+    const publishedLevel = this.publishedLevel === undefined ? 0 : 4 * (this.publishedLevel + 1);
     // Only earlier releases read bit 2, which makes the group inhibit others.
-    const flags = (this.isFlapping ? 1 : 0) + (level === OK ? 0 : 2) + told;
+    const flags = (this.isFlapping ? 1 : 0) + (level === OK ? 0 : 2) + publishedLevel;
     const times = [lastMs, lastNs, firstMs, firstNs];
     return [level, previous, flags, ...times, this.#newest, ...(this.#ring ?? [])];
   }
@@ -87,7 +87,7 @@ export class AlertGroup {
     this.level = levelOf(level);
     this.previous = levelOf(previous);
     this.isFlapping = (flags & 1) !== 0;
-    this.told = flags < 4 ? undefined : levelOf((flags >> 2) - 1);
+    this.publishedLevel = flags < 4 ? undefined : levelOf((flags >> 2) - 1);
     this.lastMs = lastMs;
     this.lastNs = lastNs;
     this.firstMs = firstMs;
@@ -111,20 +111,20 @@ export class AlertGroup {
   }
 
   /** Records that an event is raised at this time. */
-  triggered(ms: number, ns: number): void {
+  recordTrigger(ms: number, ns: number): void {
     if (compareTime(ms, ns, this.lastMs, this.lastNs) > 0) {
       this.lastMs = ms;
       this.lastNs = ns;
     }
     if (this.previous === OK && this.level !== OK) {
-      const since = this.hold?.since ?? { ms, ns };
+      const since = this.delay?.since ?? { ms, ns };
       this.firstMs = since.ms;
       this.firstNs = since.ns;
     }
   }
 
   /** Resumes from the state stored in a topic. */
-  takeUp(state: Pick<EventState, "level" | "time" | "toldTime">): void {
+  resumeFrom(state: Pick<EventState, "level" | "time" | "toldTime">): void {
     const { ms, ns } = toldTimeOf(state);
     this.push(state.level);
     this.lastMs = ms;
@@ -134,7 +134,7 @@ export class AlertGroup {
   }
 
   /** Updates `isFlapping`. Call after `push`. */
-  watchFlapping(rule: FlappingRule): void {
+  updateFlapping(rule: FlappingRule): void {
     const share = this.#changeShare();
     if (this.isFlapping) {
       if (share < rule.low) this.isFlapping = false;

@@ -27,10 +27,10 @@ const SPECIAL = /[\u0000-\u001f"\\<>&'+\u2028\u2029\ud800-\udfff]/;
 interface Heads {
   /** In the order of the values. */
   readonly names: readonly string[];
-  readonly members: readonly Member[];
+  readonly properties: readonly Property[];
 }
 
-interface Member {
+interface Property {
   readonly slot: number;
   readonly head: string;
 }
@@ -79,7 +79,7 @@ export class JsonDetails {
 
 /** Shared by all nodes, because many tasks alert on the same points. */
 const fieldHeads = new WeakMap<Shape, Heads>();
-let lastTagHeads: Heads = { names: [], members: [] };
+let lastTagHeads: Heads = { names: [], properties: [] };
 
 function fieldsText({ shape, values }: Point): string {
   let heads = fieldHeads.get(shape);
@@ -87,10 +87,10 @@ function fieldsText({ shape, values }: Point): string {
     heads = headsOf(shape.names);
     fieldHeads.set(shape, heads);
   }
-  const { members } = heads;
+  const { properties: members } = heads;
   let text = "";
   for (let i = 0; i < members.length; i++) {
-    const { slot, head } = members[i] as Member;
+    const { slot, head } = members[i] as Property;
     const value = values[slot];
     text += head + (typeof value === "number" ? numberText(value) : valueText(value));
   }
@@ -100,10 +100,10 @@ function fieldsText({ shape, values }: Point): string {
 function tagsText(tags: AlertSubject["tags"]): string {
   const names = Object.keys(tags);
   if (!sameStrings(names, lastTagHeads.names)) lastTagHeads = headsOf(names);
-  const { members } = lastTagHeads;
+  const { properties: members } = lastTagHeads;
   let text = "";
   for (let i = 0; i < members.length; i++) {
-    const { slot, head } = members[i] as Member;
+    const { slot, head } = members[i] as Property;
     text += head + quoted(tags[names[slot] as string] ?? "");
   }
   return text;
@@ -144,11 +144,11 @@ function escaped(text: string): string {
 function headsOf(names: readonly string[]): Heads {
   const ordered = names.map((name, slot) => ({ name, slot }));
   ordered.sort((a, b) => compareBytes(a.name, b.name));
-  const members = ordered.map(({ name, slot }, i) => ({
+  const properties = ordered.map(({ name, slot }, i) => ({
     slot,
     head: piece(i === 0 ? "" : ",", key(name)),
   }));
-  return { names, members };
+  return { names, properties };
 }
 
 /** Numbers of this size and above are printed with an exponent: `1e+21`. */

@@ -11,7 +11,7 @@ import type { Point } from "#model/point.ts";
 import type { BatchBegin } from "../receiver.ts";
 
 /** A batch with its evaluated level. */
-export interface JudgedBatch {
+export interface EvaluatedBatch {
   readonly group: Group;
   readonly begin: BatchBegin;
   readonly points: readonly Point[];
@@ -20,29 +20,29 @@ export interface JudgedBatch {
   readonly point: Point;
 }
 
-export class AnswerLimit {
+export class AlertLimit {
   readonly count: number;
-  #held: JudgedBatch[] = [];
+  #buffered: EvaluatedBatch[] = [];
 
   constructor(count: number) {
     this.count = count;
   }
 
   /** Buffers a batch. Returns the batches of an earlier, incomplete result, if any. */
-  hold(batch: JudgedBatch): readonly JudgedBatch[] {
-    const [first] = this.#held;
+  buffer(batch: EvaluatedBatch): readonly EvaluatedBatch[] {
+    const [first] = this.#buffered;
     const { tmaxMs, tmaxNs } = batch.begin;
     const isSame =
       first === undefined || (first.begin.tmaxMs === tmaxMs && first.begin.tmaxNs === tmaxNs);
     const earlier = isSame ? [] : this.end();
-    this.#held.push(batch);
+    this.#buffered.push(batch);
     return earlier;
   }
 
   /** Returns and clears the buffered batches when the result is complete. */
-  end(): readonly JudgedBatch[] {
-    const held = this.#held;
-    this.#held = [];
-    return held;
+  end(): readonly EvaluatedBatch[] {
+    const buffered = this.#buffered;
+    this.#buffered = [];
+    return buffered;
   }
 }

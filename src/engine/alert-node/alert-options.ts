@@ -13,8 +13,8 @@ import { argument, Calls, strings } from "../calls.ts";
 import { QUIET } from "../node.ts";
 import { flag, list, method, value } from "../properties.ts";
 import type { FlappingRule } from "./alert-history.ts";
-import { type AlertTemplates, DEFAULT_TEMPLATES, textFlaws } from "./alert-texts.ts";
-import type { HoldRule } from "./for-duration.ts";
+import { type AlertTemplates, DEFAULT_TEMPLATES, templateDiagnostics } from "./alert-texts.ts";
+import type { ForRule } from "./for-duration.ts";
 import type { InhibitRule } from "./inhibitors.ts";
 import type { LevelExpressions } from "./level-evaluator.ts";
 
@@ -36,7 +36,7 @@ export interface AlertOptions {
   readonly stateChangesOnly: DurationNs | undefined;
   readonly flapping: FlappingRule | undefined;
   /** `undefined` means that level changes apply immediately. */
-  readonly hold: HoldRule | undefined;
+  readonly forRule: ForRule | undefined;
   /** Maximum number of alerts per PromQL result. 0 means no limit. */
   readonly limit: number;
   readonly levelTag: string;
@@ -64,7 +64,8 @@ export const ALERT_PROPERTIES: readonly PropertySpec[] = [
     ] as const
   ).map(([name, doc]) => ({
     ...value(name, "string", doc),
-    flaws: ({ args }: PropertyCall) => strings(args).flatMap((text) => textFlaws(name, text)),
+    flaws: ({ args }: PropertyCall) =>
+      strings(args).flatMap((text) => templateDiagnostics(name, text)),
   })),
   value("info", "lambda", "Condition for INFO."),
   value("warn", "lambda", "Condition for WARNING."),
@@ -144,7 +145,7 @@ export function readAlertOptions(definition: NodeDefinition): AlertOptions {
       // Only `deadman` sets an ID before the script does. That first ID is the fallback.
       ...(first === undefined || others.length === 0
         ? {}
-        : { idOfNobody: argument(first, 0, "string").value }),
+        : { fallbackId: argument(first, 0, "string").value }),
     },
     levels: [undefined, calls.lambda("info"), calls.lambda("warn"), calls.lambda("crit")],
     resets: [
@@ -164,7 +165,7 @@ export function readAlertOptions(definition: NodeDefinition): AlertOptions {
     noRecoveries: calls.flag("noRecoveries"),
     stateChangesOnly: readStateChangesOnly(calls),
     flapping: readFlapping(calls),
-    hold: readHold(calls),
+    forRule: readForRule(calls),
     limit: readLimit(calls),
     levelTag: text("levelTag"),
     levelField: text("levelField"),
@@ -195,7 +196,7 @@ function readFlapping(calls: Calls): FlappingRule | undefined {
   };
 }
 
-function readHold(calls: Calls): HoldRule | undefined {
+function readForRule(calls: Calls): ForRule | undefined {
   const [before = 0, after = 0] = [calls.duration("for"), calls.duration("keepFiringFor")];
   if (before < 0) throw new Error("'for' must not be negative");
   if (after < 0) throw new Error("'keepFiringFor' must not be negative");

@@ -36,7 +36,7 @@ export interface AlertTemplates {
    * The fallback ID template, used when `id` renders empty, as for a `deadman` that has seen no
    * group yet.
    */
-  readonly idOfNobody?: string;
+  readonly fallbackId?: string;
 }
 
 /** The data of an event for its message and details. */
@@ -54,7 +54,7 @@ export interface AlertSubject {
 
 type TextName = "id" | "message" | "details";
 
-type SeenByTexts = Readonly<Record<string, unknown>>;
+type TemplateData = Readonly<Record<string, unknown>>;
 
 /** The templates used when the script sets none. */
 export const DEFAULT_TEMPLATES: AlertTemplates = {
@@ -83,19 +83,21 @@ const checked = new WeakSet<AlertTemplates>();
 export function checkTemplates(templates: AlertTemplates): void {
   if (checked.has(templates)) return;
   const { id, message, details } = templates;
-  const parsedId = advised(id, () => sharedTemplate("id", id));
-  advised(message, () => sharedTemplate("message", message));
-  advised(details, () => sharedTemplate("details", details));
+  const parsedId = withHints(id, () => sharedTemplate("id", id));
+  withHints(message, () => sharedTemplate("message", message));
+  withHints(details, () => sharedTemplate("details", details));
   if (id !== DEFAULT_TEMPLATES.id) {
     const nothing = { hostname: "", clusterId: "", serverId: "" };
     const seen = commonFields("", "", NO_GROUP, {}, serverInfo(nothing));
-    advised(id, () => refuseHopeless(id, () => parsedId.render(new GoStruct(ID_TYPE, seen))));
+    withHints(id, () =>
+      rejectUnknownFields(id, () => parsedId.render(new GoStruct(ID_TYPE, seen))),
+    );
   }
   checked.add(templates);
 }
 
 /** Adds advice to the error, for the person who enables the task. */
-function advised<T>(source: string, run: () => T): T {
+function withHints<T>(source: string, run: () => T): T {
   try {
     return run();
   } catch (error) {
@@ -106,13 +108,13 @@ function advised<T>(source: string, run: () => T): T {
 }
 
 /** Finds template errors that would occur for every event. Such events get the default text. */
-export function textFlaws(name: TextName, source: string): readonly string[] {
-  return mistakesIn(name, source).map((error) => withTemplateHint(error, source));
+export function templateDiagnostics(name: TextName, source: string): readonly string[] {
+  return staticErrorsIn(name, source).map((error) => withTemplateHint(error, source));
 }
 
-function mistakesIn(name: TextName, source: string): readonly TemplateError[] {
-  const nobody = serverInfo({ hostname: "", clusterId: "", serverId: "" });
-  const common = commonFields("", "", NO_GROUP, {}, nobody);
+function staticErrorsIn(name: TextName, source: string): readonly TemplateError[] {
+  const noServer = serverInfo({ hostname: "", clusterId: "", serverId: "" });
+  const common = commonFields("", "", NO_GROUP, {}, noServer);
   if (name === "id") return staticTemplateErrors(source, new GoStruct(ID_TYPE, common), { name });
   const time = { ms: 0, ns: 0 };
   const seen = {
@@ -141,8 +143,8 @@ const ANY_GROUP = "\u0000";
  * True if an alert node with this template could have produced the ID. The group is unknown, so
  * ambiguous cases return true.
  */
-export function mayBeCalled(
-  { id: template, idOfNobody }: AlertTemplates,
+export function mayProduceId(
+  { id: template, fallbackId }: AlertTemplates,
   {
     id,
     task,
@@ -150,9 +152,9 @@ export function mayBeCalled(
     tags,
   }: Readonly<Record<"id" | "task" | "name", string>> & Pick<AlertSubject, "tags">,
 ): boolean {
-  if (idOfNobody === id || template.includes("ServerInfo")) return true;
-  const nobody = serverInfo({ hostname: "", clusterId: "", serverId: "" });
-  const seen = { ...commonFields(task, name, NO_GROUP, tags, nobody), Group: ANY_GROUP };
+  if (fallbackId === id || template.includes("ServerInfo")) return true;
+  const noServer = serverInfo({ hostname: "", clusterId: "", serverId: "" });
+  const seen = { ...commonFields(task, name, NO_GROUP, tags, noServer), Group: ANY_GROUP };
   try {
     const called = sharedTemplate("id", template).render(new GoStruct(ID_TYPE, seen));
     const parts = called.split(ANY_GROUP);
@@ -198,7 +200,7 @@ export class AlertTexts {
   readonly #names: ServerNames;
   #server: GoStruct | undefined;
   readonly #id: Template;
-  readonly #idOfNobody: Template | undefined;
+  readonly #fallbackId: Template | undefined;
   readonly #message: Template;
   readonly #details: Template;
   readonly #hasDefaultId: boolean;
@@ -208,7 +210,7 @@ export class AlertTexts {
   readonly #jsonDetails: JsonDetails;
   readonly #addressOf: (id: string) => string;
   /** Caches the template data of the last event. */
-  #seen: { readonly of: AlertSubject; readonly fields: SeenByTexts } | undefined;
+  #seen: { readonly of: AlertSubject; readonly fields: TemplateData } | undefined;
 
   /**
    * `server` has the server's names when the task started. `addressOf` returns the URL of an
@@ -225,8 +227,8 @@ export class AlertTexts {
     this.#task = context.task.id;
     this.#names = server;
     this.#id = sharedTemplate("id", templates.id);
-    const { idOfNobody } = templates;
-    this.#idOfNobody = idOfNobody === undefined ? undefined : sharedTemplate("id", idOfNobody);
+    const { fallbackId } = templates;
+    this.#fallbackId = fallbackId === undefined ? undefined : sharedTemplate("id", fallbackId);
     this.#message = sharedTemplate("message", templates.message);
     this.#details = sharedTemplate("details", templates.details);
     this.#hasDefaultId = templates.id === DEFAULT_TEMPLATES.id;
@@ -240,8 +242,8 @@ export class AlertTexts {
     if (this.#hasDefaultId) return cut(plain());
     const seen = new GoStruct(ID_TYPE, this.#common(name, group, tags));
     const id = this.#render(this.#id, seen, plain);
-    if (id !== "" || this.#idOfNobody === undefined) return id;
-    return this.#render(this.#idOfNobody, seen, plain);
+    if (id !== "" || this.#fallbackId === undefined) return id;
+    return this.#render(this.#fallbackId, seen, plain);
   }
 
   message(subject: AlertSubject): string {
@@ -276,7 +278,7 @@ export class AlertTexts {
   }
 
   /** Builds the template data once for both the message and the details. */
-  #seenOf(subject: AlertSubject): SeenByTexts {
+  #seenOf(subject: AlertSubject): TemplateData {
     if (this.#seen?.of === subject) return this.#seen.fields;
     const fields = {
       ...this.#common(subject.name, subject.group, subject.tags),
@@ -303,7 +305,7 @@ export class AlertTexts {
 /**
  * `URL` and `AckURL` are lazy getters instead of fields, so they do not appear in `{{ json . }}`.
  */
-function seenAs(type: string, fields: SeenByTexts, address: () => string): GoStruct {
+function seenAs(type: string, fields: TemplateData, address: () => string): GoStruct {
   const methods = {
     get URL() {
       return address();
@@ -347,7 +349,7 @@ const BRANCHES = /\{\{-?\s*(if|with|range|template|block)\b/;
  * Throws if the ID template refers to a field that does not exist, because no event would ever get
  * the intended ID. Upstream fails such a task at its first point.
  */
-function refuseHopeless(source: string, render: () => string): void {
+function rejectUnknownFields(source: string, render: () => string): void {
   if (BRANCHES.test(source)) return;
   try {
     render();

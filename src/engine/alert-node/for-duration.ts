@@ -9,7 +9,7 @@ import { type Level, OK } from "#alert/level.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import { type Time, timeDifference } from "#lib/time.ts";
 
-export interface HoldRule {
+export interface ForRule {
   /** The `.for()` duration. */
   readonly before: DurationNs;
   /** The `.keepFiringFor()` duration. */
@@ -18,9 +18,9 @@ export interface HoldRule {
 
 const RAISED: readonly Exclude<Level, 0>[] = [1, 2, 3];
 
-export class LevelHold {
+export class LevelDelay {
   /** The level of the latest data, before any delay. */
-  judged: Level;
+  evaluated: Level;
   /** The effective level, after the delays. */
   level: Level;
   /** For each pending level, the time when its condition became true. */
@@ -32,22 +32,22 @@ export class LevelHold {
 
   /** `level` is effective immediately. */
   constructor(level: Level) {
-    this.judged = level;
+    this.evaluated = level;
     this.level = level;
   }
 
   /** True if the alert is neither pending nor firing. */
   get isIdle(): boolean {
-    return this.level === OK && this.judged === OK;
+    return this.level === OK && this.evaluated === OK;
   }
 
   /** Records the evaluated level at `time`, and returns the effective level. */
-  step(judged: Level, time: Time, { before, after }: HoldRule): Level {
-    if (judged !== OK && this.isIdle) this.since = time;
+  step(evaluated: Level, time: Time, { before, after }: ForRule): Level {
+    if (evaluated !== OK && this.isIdle) this.since = time;
     let { level } = this;
     for (const raised of RAISED) {
       const counts = raised <= this.level;
-      const holds = raised <= judged;
+      const holds = raised <= evaluated;
       const waits = counts ? this.#left : this.#reached;
       const others = counts ? this.#reached : this.#left;
       others[raised] = undefined;
@@ -63,13 +63,13 @@ export class LevelHold {
       if (!counts) level = raised;
       else if (level >= raised) level = lower(raised);
     }
-    this.judged = judged;
+    this.evaluated = evaluated;
     this.level = level;
     return level;
   }
 
   /** True if `.keepFiringFor()` would keep the alert firing when the data at `time` is OK. */
-  lasts(time: Time, { after }: HoldRule): boolean {
+  lasts(time: Time, { after }: ForRule): boolean {
     return RAISED.some((raised) => {
       const left = this.#left[raised] ?? time;
       return raised <= this.level && timeDifference(time.ms, time.ns, left.ms, left.ns) < after;
@@ -83,7 +83,7 @@ export class LevelHold {
       ...RAISED.flatMap((level) => [this.#reached[level], this.#left[level]]),
     ];
     return [
-      this.judged,
+      this.evaluated,
       this.level,
       ...times.flatMap((time) => [time?.ms ?? null, time?.ns ?? null]),
     ];
@@ -91,12 +91,12 @@ export class LevelHold {
 
   /** Restores the output of `save`. */
   load(saved: readonly (number | null)[]): void {
-    const [judged, level, ...times] = saved;
+    const [evaluated, level, ...times] = saved;
     const timeAt = (place: number): Time | undefined => {
       const [ms, ns] = [times[2 * place], times[2 * place + 1]];
       return typeof ms === "number" && typeof ns === "number" ? { ms, ns } : undefined;
     };
-    this.judged = levelOf(judged);
+    this.evaluated = levelOf(evaluated);
     this.level = levelOf(level);
     this.since = timeAt(0);
     for (const [i, raised] of RAISED.entries()) {

@@ -22,7 +22,7 @@ import type { SavedPart } from "../snapshots/snapshot.ts";
 export type LevelExpressions = readonly (Expression | undefined)[];
 
 /** The script's expressions for levels. */
-export interface JudgedBy {
+export interface LevelConditions {
   readonly levels: LevelExpressions;
   readonly resets: LevelExpressions;
   readonly startWhen: Expression | undefined;
@@ -38,7 +38,7 @@ function savedFilter(filter: PointFilter): SavedPart {
 
 const LEVELS: readonly Level[] = [0, 1, 2, 3];
 
-export class AlertJudge {
+export class LevelEvaluator {
   readonly #levels: readonly (PointFilter | undefined)[];
   readonly #resets: readonly (PointFilter | undefined)[];
   readonly #start: PointFilter | undefined;
@@ -46,7 +46,7 @@ export class AlertJudge {
   /** Set if the node has exactly one condition and that condition is a shared filter. */
   readonly #sole: PointFilter | undefined;
 
-  constructor({ levels, resets, startWhen }: JudgedBy, context: NodeContext) {
+  constructor({ levels, resets, startWhen }: LevelConditions, context: NodeContext) {
     this.#context = context;
     const compile = (expression: Expression | undefined): PointFilter | undefined => {
       if (expression === undefined) return undefined;
@@ -66,21 +66,22 @@ export class AlertJudge {
   /**
    * Counts the leading points, among the first `count`, that match no level. Returns 0 if unknown.
    */
-  calm(points: readonly Point[], count: number): number {
-    let calm = count;
+  leadingOk(points: readonly Point[], count: number): number {
+    let leadingOk = count;
     for (let level = 3; level >= 1; level--) {
       const filter = this.#levels[level];
-      if (filter !== undefined) calm = Math.min(calm, filter.misses?.(points, count) ?? 0);
+      if (filter !== undefined)
+        leadingOk = Math.min(leadingOk, filter.misses?.(points, count) ?? 0);
     }
-    return calm;
+    return leadingOk;
   }
 
   /**
    * Returns the cached results of the node's only condition by `runIndex`, valid until the run
    * ends. Returns `undefined` if there are several conditions or the points are not part of a run.
    */
-  answers(points: readonly Point[], count: number): Uint8Array | undefined {
-    return this.#sole?.answers(points, count);
+  results(points: readonly Point[], count: number): Uint8Array | undefined {
+    return this.#sole?.results(points, count);
   }
 
   levelOf(point: Point, current: Level): Level {

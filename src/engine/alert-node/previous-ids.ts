@@ -11,7 +11,7 @@ import type { AlertNames } from "./alert-events.ts";
 /** Number of script changes that a firing alert can survive without receiving data. */
 const EARLIER_MAX = 4;
 
-export class EarlierNames {
+export class PreviousNames {
   #all: readonly AlertNames[] = [];
 
   [Symbol.iterator](): Iterator<AlertNames> {

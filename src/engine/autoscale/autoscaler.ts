@@ -21,7 +21,7 @@ import { SCALE_KNOWN_MS, SCALE_RETRY_FIRST_MS, SCALE_RETRY_MAX_MS } from "../lim
 import type { Counter, NodeContext } from "../node.ts";
 import { FieldWriter } from "../points/field-writer.ts";
 import { PostQueue } from "../points/post-queue.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import { savedList, savedNumber } from "../snapshots/snapshot.ts";
 import type { ScalingOptions } from "./scaling-options.ts";
 
@@ -32,7 +32,7 @@ export interface Named {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-interface Copies {
+interface ReplicaState {
   readonly resource: ScaledResource;
   /** The cached replica count, or `undefined` if it must be fetched. */
   current: number | undefined;
@@ -43,7 +43,7 @@ interface Copies {
   decreasedAt: number;
   /** End of the backoff after a failure, in monotonic ms. */
   retryAt: number;
-  waitMs: number;
+  backoffMs: number;
 }
 
 interface Change {
@@ -54,7 +54,7 @@ interface Change {
 const EVENT_SHAPE = internShape(["new", "old"], ["int", "int"]);
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 
-export class Autoscaler extends Forwarding {
+export class Autoscaler extends ForwardingNode {
   readonly wantsProgress: boolean;
   readonly #options: ScalingOptions;
   readonly #context: NodeContext;
@@ -66,7 +66,7 @@ export class Autoscaler extends Forwarding {
   readonly #writer: FieldWriter | undefined;
   readonly #queue: PostQueue;
   readonly #stop = new AbortController();
-  readonly #copies = new Map<string, Copies>();
+  readonly #replicas = new Map<string, ReplicaState>();
   readonly #increases: Counter;
   readonly #decreases: Counter;
   readonly #dropped: Counter;
@@ -97,7 +97,7 @@ export class Autoscaler extends Forwarding {
     this.#decreases = context.counter("decrease_events");
     this.#dropped = context.counter("cooldown_drops");
     context.saved({
-      save: () => [...this.#copies].flatMap(saveCopies),
+      save: () => [...this.#replicas].flatMap(saveReplicaState),
       load: (saved) => {
         for (const one of savedList(saved)) this.#restore(savedList(one));
       },
@@ -166,28 +166,28 @@ export class Autoscaler extends Forwarding {
 
   /** Evaluates the point immediately if possible. Returns true if work was queued. */
   #mayChange(group: Group, point: Point, name: string, named: Named): boolean {
-    const copies = this.#copiesOf(named.resource);
-    if (this.#isResting(copies)) return false;
-    this.#doubt(copies);
-    const isKnown = copies.current !== undefined && this.#queue.waiting === 0;
-    const change = isKnown ? this.#judge(group, point, copies) : undefined;
+    const replicas = this.#replicasOf(named.resource);
+    if (this.#isBackingOff(replicas)) return false;
+    this.#expireCount(replicas);
+    const isKnown = replicas.current !== undefined && this.#queue.waiting === 0;
+    const change = isKnown ? this.#desiredChange(group, point, replicas) : undefined;
     if (isKnown && change === undefined) return false;
-    this.#enqueue(copies, change, { group, point, name, named });
+    this.#enqueue(replicas, change, { group, point, name, named });
     return true;
   }
 
   #enqueue(
-    copies: Copies,
-    judged: Change | undefined,
+    replicas: ReplicaState,
+    desired: Change | undefined,
     { group, point, name, named }: { group: Group; point: Point; name: string; named: Named },
   ): void {
-    const { held } = this.#context;
+    const { buffered: held } = this.#context;
     let done: Change | undefined;
     const taken = this.#queue.add({
-      lane: copies,
+      lane: replicas,
       points: 1,
       run: async () => {
-        done = await this.#scale(group, point, copies, judged);
+        done = await this.#scale(group, point, replicas, desired);
       },
       deliver: () => {
         held.release(1);
@@ -207,7 +207,7 @@ export class Autoscaler extends Forwarding {
       return false;
     }
     if (this.#followed) {
-      for (const copies of this.#copies.values()) copies.current = undefined;
+      for (const replicas of this.#replicas.values()) replicas.current = undefined;
       this.#changes = duty === "first" ? this.#scaler.times() : undefined;
     }
     this.#followed = false;
@@ -240,39 +240,39 @@ export class Autoscaler extends Forwarding {
     return undefined;
   }
 
-  #copiesOf(resource: ScaledResource): Copies {
+  #replicasOf(resource: ScaledResource): ReplicaState {
     const key = keyOf(resource);
-    let copies = this.#copies.get(key);
-    if (copies === undefined) {
-      copies = freshCopies(resource);
-      this.#copies.set(key, copies);
+    let replicas = this.#replicas.get(key);
+    if (replicas === undefined) {
+      replicas = newReplicaState(resource);
+      this.#replicas.set(key, replicas);
     }
-    return copies;
+    return replicas;
   }
 
   #restore([namespace, kind, name, increasedAt, decreasedAt]: readonly unknown[]): void {
     const resource = { namespace: String(namespace), kind: String(kind), name: String(name) };
     const at = (saved: unknown): number => (saved === null ? LONG_AGO : savedNumber(saved));
     const times = { increasedAt: at(increasedAt), decreasedAt: at(decreasedAt) };
-    this.#copies.set(keyOf(resource), { ...freshCopies(resource), ...times });
+    this.#replicas.set(keyOf(resource), { ...newReplicaState(resource), ...times });
   }
 
   /**
    * Expires the cached replica count, which an operator or a manifest may have changed. A replay
    * keeps its simulated count.
    */
-  #doubt(copies: Copies): void {
-    if (this.#isReplay || this.#context.services.clock.monoMs() < copies.knownUntil) return;
-    copies.current = undefined;
+  #expireCount(replicas: ReplicaState): void {
+    if (this.#isReplay || this.#context.services.clock.monoMs() < replicas.knownUntil) return;
+    replicas.current = undefined;
   }
 
-  #isResting({ retryAt }: Copies): boolean {
+  #isBackingOff({ retryAt }: ReplicaState): boolean {
     return this.#context.services.clock.monoMs() < retryAt;
   }
 
   /** Returns the desired change, or `undefined` if there is none or a cooldown applies. */
-  #judge(group: Group, point: Point, copies: Copies): Change | undefined {
-    const { current: old } = copies;
+  #desiredChange(group: Group, point: Point, replicas: ReplicaState): Change | undefined {
+    const { current: old } = replicas;
     if (old === undefined) return undefined;
     const { min, max, increaseCooldownMs, decreaseCooldownMs } = this.#options;
     let wanted: number;
@@ -285,8 +285,8 @@ export class Autoscaler extends Forwarding {
     if (wanted === old) return undefined;
     const [last, cooldownMs] =
       wanted > old
-        ? [copies.increasedAt, increaseCooldownMs]
-        : [copies.decreasedAt, decreaseCooldownMs];
+        ? [replicas.increasedAt, increaseCooldownMs]
+        : [replicas.decreasedAt, decreaseCooldownMs];
     if (point.timeMs < last + cooldownMs) {
       this.#dropped.value++;
       return undefined;
@@ -312,50 +312,50 @@ export class Autoscaler extends Forwarding {
   async #scale(
     group: Group,
     point: Point,
-    copies: Copies,
-    judged: Change | undefined,
+    replicas: ReplicaState,
+    desired: Change | undefined,
   ): Promise<Change | undefined> {
-    if (this.#isResting(copies)) return undefined;
-    const { resource } = copies;
+    if (this.#isBackingOff(replicas)) return undefined;
+    const { resource } = replicas;
     const { signal } = this.#stop;
     try {
-      if (copies.current === undefined) {
-        await this.#catchUp(copies);
-        copies.current = await this.#scaler.size(resource, signal);
-        copies.knownUntil = this.#context.services.clock.monoMs() + SCALE_KNOWN_MS;
+      if (replicas.current === undefined) {
+        await this.#catchUp(replicas);
+        replicas.current = await this.#scaler.size(resource, signal);
+        replicas.knownUntil = this.#context.services.clock.monoMs() + SCALE_KNOWN_MS;
       }
-      const change = judged ?? this.#judge(group, point, copies);
+      const change = desired ?? this.#desiredChange(group, point, replicas);
       if (change === undefined) return undefined;
       if (!this.#isReplay) await this.#scaler.resize(resource, change.wanted, signal);
-      this.#changed(copies, change, point.timeMs);
+      this.#recordChange(replicas, change, point.timeMs);
       return change;
     } catch (error) {
-      if (!signal.aborted) this.#failed(copies, error);
+      if (!signal.aborted) this.#recordFailure(replicas, error);
       return undefined;
     }
   }
 
   /** Adds the changes that other members made to the cool-downs. */
-  async #catchUp(copies: Copies): Promise<void> {
+  async #catchUp(replicas: ReplicaState): Promise<void> {
     const changes = await this.#changes;
     if (changes === undefined) return;
-    const name = nameOf(copies.resource);
+    const name = nameOf(replicas.resource);
     const last = (what: string): number => changes.get(`${what} ${name}`) ?? LONG_AGO;
-    copies.increasedAt = Math.max(copies.increasedAt, last("increase"));
-    copies.decreasedAt = Math.max(copies.decreasedAt, last("decrease"));
+    replicas.increasedAt = Math.max(replicas.increasedAt, last("increase"));
+    replicas.decreasedAt = Math.max(replicas.decreasedAt, last("decrease"));
   }
 
-  #changed(copies: Copies, { old, wanted }: Change, atMs: number): void {
-    copies.current = wanted;
-    copies.waitMs = 0;
+  #recordChange(replicas: ReplicaState, { old, wanted }: Change, atMs: number): void {
+    replicas.current = wanted;
+    replicas.backoffMs = 0;
     if (wanted > old) {
-      copies.increasedAt = atMs;
+      replicas.increasedAt = atMs;
       this.#increases.value++;
     } else {
-      copies.decreasedAt = atMs;
+      replicas.decreasedAt = atMs;
       this.#decreases.value++;
     }
-    const name = nameOf(copies.resource);
+    const name = nameOf(replicas.resource);
     this.#scaler.done(`${wanted > old ? "increase" : "decrease"} ${name}`, atMs);
     this.#context.log("info", "scaled", { resource: name, old, new: wanted });
   }
@@ -363,17 +363,20 @@ export class Autoscaler extends Forwarding {
   /**
    * A failed request may still have taken effect, so the count is fetched again after a backoff.
    */
-  #failed(copies: Copies, error: unknown): void {
-    copies.current = undefined;
-    copies.waitMs = Math.min(SCALE_RETRY_MAX_MS, 2 * copies.waitMs || SCALE_RETRY_FIRST_MS);
-    copies.retryAt = this.#context.services.clock.monoMs() + copies.waitMs;
-    this.#context.error("failed to scale", error, { resource: nameOf(copies.resource) });
+  #recordFailure(replicas: ReplicaState, error: unknown): void {
+    replicas.current = undefined;
+    replicas.backoffMs = Math.min(
+      SCALE_RETRY_MAX_MS,
+      2 * replicas.backoffMs || SCALE_RETRY_FIRST_MS,
+    );
+    replicas.retryAt = this.#context.services.clock.monoMs() + replicas.backoffMs;
+    this.#context.error("failed to scale", error, { resource: nameOf(replicas.resource) });
   }
 }
 
-function freshCopies(resource: ScaledResource): Copies {
+function newReplicaState(resource: ScaledResource): ReplicaState {
   const times = { increasedAt: LONG_AGO, decreasedAt: LONG_AGO, retryAt: LONG_AGO };
-  return { resource, current: undefined, knownUntil: LONG_AGO, ...times, waitMs: 0 };
+  return { resource, current: undefined, knownUntil: LONG_AGO, ...times, backoffMs: 0 };
 }
 
 const keyOf = ({ namespace, kind, name }: ScaledResource): string =>
@@ -383,7 +386,10 @@ const nameOf = ({ namespace, kind, name }: ScaledResource): string =>
   [namespace, kind, name].filter((part) => part !== "").join("/");
 
 /** Saves only the cooldown times. The replica count is fetched again after a restart. */
-function saveCopies([, { resource, increasedAt, decreasedAt }]: [string, Copies]): unknown[] {
+function saveReplicaState([, { resource, increasedAt, decreasedAt }]: [
+  string,
+  ReplicaState,
+]): unknown[] {
   if (increasedAt === LONG_AGO && decreasedAt === LONG_AGO) return [];
   const { namespace, kind, name } = resource;
   const at = (ms: number): number | null => (ms === LONG_AGO ? null : ms);

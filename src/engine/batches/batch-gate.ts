@@ -11,7 +11,7 @@ import type { Clock } from "#lib/clock.ts";
 import type { Group } from "#model/group.ts";
 import type { PointCursor } from "../io-ports.ts";
 import { SLICE_CHECK_POINTS, SLICE_MS, SLICE_STEPS_MAX } from "../limits.ts";
-import type { BatchBegin, Receiver } from "../receiver.ts";
+import type { BatchBegin, NodeInput } from "../receiver.ts";
 import type { MessageTimer } from "../runtime/timer.ts";
 
 export interface OutgoingBatch {
@@ -22,17 +22,17 @@ export interface OutgoingBatch {
 }
 
 interface Sending {
-  readonly to: Receiver;
+  readonly to: NodeInput;
   readonly batch: OutgoingBatch;
-  readonly answer: () => void;
+  readonly done: () => void;
 }
 
 /** The batch in progress. */
 interface Open {
-  readonly to: Receiver;
+  readonly to: NodeInput;
   readonly group: Group;
   readonly points: PointCursor;
-  readonly answer: () => void;
+  readonly done: () => void;
 }
 
 export interface BatchGateOptions {
@@ -64,10 +64,10 @@ export class BatchGate {
   /**
    * Sends a batch after those before it. Resolves when it ran through, or when the gate was closed.
    */
-  send(to: Receiver, batch: OutgoingBatch): Promise<void> {
+  send(to: NodeInput, batch: OutgoingBatch): Promise<void> {
     if (this.#closed) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#waiting.push({ to, batch, answer: resolve });
+    this.#waiting.push({ to, batch, done: resolve });
     if (this.#open === undefined) this.#work();
     return promise;
   }
@@ -94,7 +94,7 @@ export class BatchGate {
     const left = this.#open === undefined ? this.#waiting : [this.#open, ...this.#waiting];
     this.#open = undefined;
     this.#deferred = [];
-    for (const { answer } of left) answer();
+    for (const { done: answer } of left) answer();
     this.#waiting.length = 0;
   }
 
@@ -128,9 +128,9 @@ export class BatchGate {
   #begin(): boolean {
     const next = this.#waiting.shift();
     if (next === undefined) return false;
-    const { to, batch, answer } = next;
+    const { to, batch, done: answer } = next;
     const group = batch.group();
-    this.#open = { to, group, points: batch.points(group), answer };
+    this.#open = { to, group, points: batch.points(group), done: answer };
     to.beginBatch(group, batch.begin);
     return true;
   }
@@ -157,7 +157,7 @@ export class BatchGate {
     timer.done();
     this.#open = undefined;
     this.#stepsLeft--;
-    sent.answer();
+    sent.done();
     const deferred = this.#deferred;
     this.#deferred = [];
     for (const run of deferred) run();

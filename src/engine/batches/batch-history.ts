@@ -14,14 +14,14 @@ import type { BatchSource } from "../io-ports.ts";
 import { recordingPlan } from "../nodes/query.ts";
 import { fluxRecordingPlan } from "../nodes/query-flux.ts";
 import { promRecordingPlan } from "../nodes/query-prom.ts";
-import type { BatchAsk } from "./batch-runner.ts";
+import type { BatchQuery } from "./batch-runner.ts";
 import { dueBetween } from "./batch-schedule.ts";
 
 export interface QueryHistory {
   /** True if the batches are also grouped by measurement. */
   readonly byName: boolean;
   /** Yields the queries in time order, and stops before any query about the future. */
-  asks(): Generator<BatchAsk>;
+  queries(): Generator<BatchQuery>;
 }
 
 export interface HistoryRange {
@@ -44,11 +44,11 @@ export function queryHistory(
     if (plan === undefined) return [];
     return {
       byName: plan.byName,
-      *asks() {
+      *queries() {
         for (const due of dueBetween(plan.schedule, start, stop)) {
           const end = addDuration(due.ms, due.ns, neg(plan.offset));
           if (compareTime(end.ms, end.ns, now.ms, now.ns) > 0) return;
-          yield plan.ask(due);
+          yield plan.queryAt(due);
         }
       },
     };

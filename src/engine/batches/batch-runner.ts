@@ -13,21 +13,21 @@ import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
 import { groupSeries } from "../groups/series-edit.ts";
-import type { AnswerEnd, ResultSeries, Retryable, TakeSeries } from "../io-ports.ts";
-import { QUERY_AGAIN_FIRST_MS, QUERY_AGAIN_MAX_MS } from "../limits.ts";
+import type { QueryStatus, ResultSeries, Retryable, TakeSeries } from "../io-ports.ts";
+import { QUERY_RETRY_FIRST_MS, QUERY_RETRY_MAX_MS } from "../limits.ts";
 import type { Counter, NodeContext } from "../node.ts";
 import type { Evaluation } from "../prometheus/rule-report.ts";
-import { Forwarding, type Receiver } from "../receiver.ts";
+import { ForwardingNode, type NodeInput } from "../receiver.ts";
 import { BatchGroups } from "./batch-groups.ts";
 import { makeSchedule, type Schedule, type ScheduleSpec } from "./batch-schedule.ts";
 
 /** One execution of a query. */
-export interface BatchAsk {
+export interface BatchQuery {
   run(take: TakeSeries, signal: AbortSignal): Promise<void>;
   /** Upper time bound of the batch that a series becomes. */
   tmax(series: ResultSeries): Time;
   /** The result's status and evaluation time. Absent for databases that do not report them. */
-  end?(): (AnswerEnd & Time) | undefined;
+  end?(): (QueryStatus & Time) | undefined;
 }
 
 export interface BatchPlan {
@@ -35,10 +35,10 @@ export interface BatchPlan {
   /** Groups batches also by their name. */
   readonly byName: boolean;
   /** The query for a tick. */
-  ask(tick: Time): BatchAsk;
+  queryAt(tick: Time): BatchQuery;
 }
 
-export class BatchRunner extends Forwarding {
+export class BatchRunner extends ForwardingNode {
   readonly #context: NodeContext;
   readonly #plan: BatchPlan;
   readonly #schedule: Schedule;
@@ -59,7 +59,7 @@ export class BatchRunner extends Forwarding {
    * `out`: where batches go, the node's output when not given. Throws `Error` when the schedule is
    * wrong.
    */
-  constructor(plan: BatchPlan, context: NodeContext, out: Receiver = context.out) {
+  constructor(plan: BatchPlan, context: NodeContext, out: NodeInput = context.out) {
     super(out);
     this.#context = context;
     this.#plan = plan;
@@ -99,17 +99,17 @@ export class BatchRunner extends Forwarding {
   async #work(first: Time): Promise<void> {
     this.#busy = true;
     for (let tick: Time | undefined = first; tick !== undefined; tick = this.#takePending()) {
-      await this.#askUntilNext(tick);
+      await this.#queryWithRetries(tick);
     }
     this.#busy = false;
   }
 
-  async #askUntilNext(tick: Time): Promise<void> {
-    let waitMs = QUERY_AGAIN_FIRST_MS;
-    for (let isFirst = true; await this.#ask(tick, isFirst); isFirst = false) {
+  async #queryWithRetries(tick: Time): Promise<void> {
+    let waitMs = QUERY_RETRY_FIRST_MS;
+    for (let isFirst = true; await this.#query(tick, isFirst); isFirst = false) {
       if (this.#pending === undefined) await this.#pause(waitMs);
       if (this.#pending !== undefined || this.#stop.signal.aborted) return;
-      waitMs = Math.min(2 * waitMs, QUERY_AGAIN_MAX_MS);
+      waitMs = Math.min(2 * waitMs, QUERY_RETRY_MAX_MS);
     }
   }
 
@@ -130,29 +130,29 @@ export class BatchRunner extends Forwarding {
   }
 
   /** Runs the query. Returns true if it failed and can be retried. */
-  async #ask(tick: Time, isFirst: boolean): Promise<boolean> {
+  async #query(tick: Time, isFirst: boolean): Promise<boolean> {
     const { signal } = this.#stop;
     const { clock } = this.#context.services;
     const sinceMs = clock.monoMs();
     const { value: before } = this.#batches;
     let failure = "";
-    let isUnanswered = false;
+    let canRetry = false;
     try {
-      const ask = this.#plan.ask(tick);
+      const ask = this.#plan.queryAt(tick);
       await ask.run((series) => this.#take(series, ask.tmax(series), tick.ms), signal);
       const end = ask.end?.();
-      if (end !== undefined) this.#ended(end);
-      this.#context.trouble(undefined);
+      if (end !== undefined) this.#finishQuery(end);
+      this.#context.setFailure(undefined);
     } catch (error) {
       if (signal.aborted) return false;
       failure = errorMessage(error);
       // Do not retry after a partial result, because its batches would be processed twice.
-      isUnanswered = isRetryable(error) && this.#batches.value === before;
+      canRetry = isRetryable(error) && this.#batches.value === before;
       if (isFirst) this.#context.error("error executing query", failure);
-      this.#context.trouble(new Error(`error executing query: ${failure}`));
+      this.#context.setFailure(new Error(`error executing query: ${failure}`));
     }
     this.#last = { time: tick, seconds: (clock.monoMs() - sinceMs) / 1000, error: failure };
-    return isUnanswered;
+    return canRetry;
   }
 
   /** The time, duration and error of the last query. */
@@ -160,19 +160,19 @@ export class BatchRunner extends Forwarding {
     return this.#last;
   }
 
-  #ended({ isWhole, remarks, ms, ns }: AnswerEnd & Time): void {
-    const said = remarks.join("; ");
+  #finishQuery({ isWhole, remarks, ms, ns }: QueryStatus & Time): void {
+    const joined = remarks.join("; ");
     if (!isWhole) {
-      this.#context.error("the answer is partial: no alert ends because of what it lacks", said);
-    } else if (said !== "" && said !== this.#remarks) {
-      this.#context.log("info", "the database remarks on the query", { remarks: said });
+      this.#context.error("the answer is partial: no alert ends because of what it lacks", joined);
+    } else if (joined !== "" && joined !== this.#remarks) {
+      this.#context.log("info", "the database remarks on the query", { remarks: joined });
     }
-    this.#remarks = said;
-    if (isWhole) this.#context.resume(() => this.answered(ms, ns));
+    this.#remarks = joined;
+    if (isWhole) this.#context.resume(() => this.endResult(ms, ns));
   }
 
-  answered(ms: number, ns: number): void {
-    this.out.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    this.out.endResult?.(ms, ns);
   }
 
   async #take(series: ResultSeries, tmax: Time, askedMs: number): Promise<void> {

@@ -14,8 +14,8 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { NodeContext } from "../node.ts";
-import { Forwarding } from "../receiver.ts";
-import type { HeldPoints } from "../runtime/task-budget.ts";
+import { ForwardingNode } from "../receiver.ts";
+import type { BufferedPoints } from "../runtime/task-budget.ts";
 import { type SnapshotReader, savedList, savedNumber, savedText } from "../snapshots/snapshot.ts";
 import { type BatchFold, FoldedBatch } from "./batch-fold.ts";
 
@@ -45,19 +45,19 @@ class Span extends FoldedBatch {
   }
 }
 
-export class TumblingWindow extends Forwarding {
+export class TumblingWindow extends ForwardingNode {
   readonly #options: TumblingOptions;
   readonly #fold: BatchFold;
   readonly #spans: GroupState<Span>;
   readonly #minusEvery: DurationNs;
-  readonly #held: HeldPoints;
+  readonly #held: BufferedPoints;
 
   constructor(options: TumblingOptions, fold: BatchFold, context: NodeContext) {
     super(context.out);
     this.#options = options;
     this.#fold = fold;
     this.#minusEvery = neg(options.every);
-    this.#held = context.held;
+    this.#held = context.buffered;
     this.#spans = context.groupState({
       save: (span, out) => {
         const folded = fold.saveFolded(span, out);

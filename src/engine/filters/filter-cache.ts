@@ -4,7 +4,7 @@
  */
 
 /** Not evaluated yet. */
-export const ASK = 0;
+export const UNEVALUATED = 0;
 export const HOLDS = 1;
 export const HOLDS_NOT = 2;
 /** Evaluating the condition threw an error. */

@@ -11,10 +11,10 @@ import type { LambdaServices } from "#tick/functions/spec.ts";
 import { compileLambda, type Lambda } from "#tick/lambda/lambda.ts";
 import type { LambdaState } from "#tick/lambda/state.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
-import { lambdaServices, loadState, refuseImpossible } from "../groups/group-lambdas.ts";
+import { lambdaServices, loadState, rejectStaticErrors } from "../groups/group-lambdas.ts";
 import { RUN_POINTS_MAX } from "../limits.ts";
 import type { EngineServices } from "../ports.ts";
-import { ASK, FAILS, HOLDS, HOLDS_NOT } from "./filter-cache.ts";
+import { FAILS, HOLDS, HOLDS_NOT, UNEVALUATED } from "./filter-cache.ts";
 
 /** Points of a run for which a condition holds. */
 export interface KeptPoints {
@@ -32,7 +32,7 @@ export interface PointFilter {
    * Evaluates the first `count` points of a run, and returns the results by `runIndex`, valid until
    * the run ends. If it returns `undefined`, call `test` for each point instead.
    */
-  answers(points: readonly Point[], count: number): Uint8Array | undefined;
+  results(points: readonly Point[], count: number): Uint8Array | undefined;
   /**
    * Returns the matching points among the first `count`. The result is computed once per list and
    * run for all tasks, and is valid until the next call. Only shared filters have this method.
@@ -65,7 +65,7 @@ export class PointFilters {
 
   /** A filter for this condition; give it back with `release`. */
   take(expression: Expression): PointFilter {
-    refuseImpossible(expression);
+    rejectStaticErrors(expression);
     const lambda = compileLambda(expression);
     if (!lambda.isPure) return new OwnFilter(lambda, this.#services);
     let filter = this.#shared.get(lambda);
@@ -73,12 +73,12 @@ export class PointFilters {
       filter = new SharedFilter(lambda, this.#services, this.#run);
       this.#shared.set(lambda, filter);
     }
-    filter.holders++;
+    filter.references++;
     return filter;
   }
 
   release(filter: PointFilter): void {
-    if (filter instanceof SharedFilter && --filter.holders === 0) {
+    if (filter instanceof SharedFilter && --filter.references === 0) {
       this.#shared.delete(filter.lambda);
     }
   }
@@ -97,7 +97,7 @@ class OwnFilter implements PointFilter {
     return this.#lambda.test(point, this.#state);
   }
 
-  answers(): undefined {
+  results(): undefined {
     return undefined;
   }
 
@@ -139,15 +139,15 @@ interface Missed {
 
 const NO_POINTS: readonly Point[] = [];
 /** A shared empty array, so that thousands of idle tasks allocate nothing. */
-const NO_ANSWERS = new Uint8Array(0);
+const NO_RESULTS = new Uint8Array(0);
 
 class SharedFilter implements PointFilter {
   readonly lambda: Lambda;
-  holders = 0;
+  references = 0;
   readonly #state: LambdaState;
   readonly #now: RunCount;
   /** The cached results for run number `#run`. */
-  #answers = NO_ANSWERS;
+  #results = NO_RESULTS;
   #run = -1;
   /** The evaluation errors of the current run, by `runIndex`. */
   readonly #errors: unknown[] = [];
@@ -174,25 +174,25 @@ class SharedFilter implements PointFilter {
   test(point: Point): boolean {
     const { runIndex } = point;
     if (runIndex < 0) return this.lambda.test(point, this.#state);
-    this.#attend();
-    const answer = this.#answers[runIndex];
-    if (answer === HOLDS) return true;
-    if (answer === HOLDS_NOT) return false;
-    if (answer === FAILS) throw this.#errors[runIndex];
-    return this.#judge(point, runIndex);
+    this.#syncRun();
+    const result = this.#results[runIndex];
+    if (result === HOLDS) return true;
+    if (result === HOLDS_NOT) return false;
+    if (result === FAILS) throw this.#errors[runIndex];
+    return this.#evaluate(point, runIndex);
   }
 
-  answers(points: readonly Point[], count: number): Uint8Array | undefined {
-    this.#attend();
-    const answers = this.#answers;
+  results(points: readonly Point[], count: number): Uint8Array | undefined {
+    this.#syncRun();
+    const results = this.#results;
     for (let i = 0; i < count; i++) {
-      i = this.lambda.testRun(points, [i, count], this.#state, answers);
+      i = this.lambda.testRun(points, [i, count], this.#state, results);
       if (i === count) break;
       const point = points[i] as Point;
       if (point.runIndex < 0) return undefined;
-      this.#answer(point, point.runIndex);
+      this.#cacheResult(point, point.runIndex);
     }
-    return answers;
+    return results;
   }
 
   kept(points: readonly Point[], count: number): KeptPoints {
@@ -221,26 +221,26 @@ class SharedFilter implements PointFilter {
     }
     const known = this.#missed.get(points);
     if (known !== undefined && known.of === count) return known.misses;
-    const answers = this.answers(points, count);
-    if (answers === undefined) return 0;
+    const results = this.results(points, count);
+    if (results === undefined) return 0;
     let misses = 0;
-    while (misses < count && answers[(points[misses] as Point).runIndex] === HOLDS_NOT) misses++;
+    while (misses < count && results[(points[misses] as Point).runIndex] === HOLDS_NOT) misses++;
     this.#missed.set(points, { of: count, misses });
     return misses;
   }
 
   #choose(points: readonly Point[], count: number): void {
-    this.answers(points, count);
+    this.results(points, count);
     const kept = this.#kept;
-    const answers = this.#answers;
+    const results = this.#results;
     if (kept.failures.length > 0) kept.failures.length = 0;
     let size = 0;
     for (let i = 0; i < count; i++) {
       const point = points[i] as Point;
       const { runIndex } = point;
-      const answer = runIndex < 0 ? ASK : answers[runIndex];
-      if (answer === FAILS) kept.failures.push(this.#errors[runIndex]);
-      else if (answer === HOLDS || (answer === ASK && this.#holdsLoose(point))) {
+      const result = runIndex < 0 ? UNEVALUATED : results[runIndex];
+      if (result === FAILS) kept.failures.push(this.#errors[runIndex]);
+      else if (result === HOLDS || (result === UNEVALUATED && this.#holdsLoose(point))) {
         kept.points[size++] = point;
       }
     }
@@ -262,16 +262,16 @@ class SharedFilter implements PointFilter {
   }
 
   /** Clears the cached results of an earlier run. */
-  #attend(): void {
+  #syncRun(): void {
     if (this.#run === this.#now.number) return;
     this.#run = this.#now.number;
-    if (this.#answers === NO_ANSWERS) this.#answers = new Uint8Array(RUN_POINTS_MAX);
-    else this.#answers.fill(ASK);
+    if (this.#results === NO_RESULTS) this.#results = new Uint8Array(RUN_POINTS_MAX);
+    else this.#results.fill(UNEVALUATED);
   }
 
-  #answer(point: Point, seat: number): void {
+  #cacheResult(point: Point, runIndex: number): void {
     try {
-      this.#judge(point, seat);
+      this.#evaluate(point, runIndex);
     } catch {
       // `#evaluate` caches the error for tasks that test this point.
     }
@@ -283,14 +283,14 @@ class SharedFilter implements PointFilter {
 
   load(): void {}
 
-  #judge(point: Point, seat: number): boolean {
+  #evaluate(point: Point, runIndex: number): boolean {
     try {
       const holds = this.lambda.test(point, this.#state);
-      this.#answers[seat] = holds ? HOLDS : HOLDS_NOT;
+      this.#results[runIndex] = holds ? HOLDS : HOLDS_NOT;
       return holds;
     } catch (error) {
-      this.#answers[seat] = FAILS;
-      this.#errors[seat] = error;
+      this.#results[runIndex] = FAILS;
+      this.#errors[runIndex] = error;
       throw error;
     }
   }

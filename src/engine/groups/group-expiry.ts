@@ -61,12 +61,12 @@ export class GroupExpiry {
     this.start();
     if (this.#walk !== undefined) return;
     this.#walk = this.#walkAll();
-    this.#goOn();
+    this.#resume();
   }
 
-  #goOn(): void {
+  #resume(): void {
     if (this.#walk?.next().done === true) this.#walk = undefined;
-    else this.#options.after(0, () => this.#goOn());
+    else this.#options.after(0, () => this.#resume());
   }
 
   /** Yields where a slice ends. */

@@ -13,7 +13,7 @@ import { compileLambda, type Lambda } from "#tick/lambda/lambda.ts";
 import type { LambdaState } from "#tick/lambda/state.ts";
 import { findStaticError } from "#tick/lint/static-errors.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
-import { ASK, HOLDS, HOLDS_NOT } from "../filters/filter-cache.ts";
+import { HOLDS, HOLDS_NOT, UNEVALUATED } from "../filters/filter-cache.ts";
 import type { KeptPoints, PointFilter } from "../filters/point-filters.ts";
 import type { NodeContext } from "../node.ts";
 import type { EngineServices } from "../ports.ts";
@@ -33,7 +33,7 @@ export class GroupLambdas {
   #lastStates: readonly LambdaState[];
 
   constructor(expressions: readonly Expression[], context: NodeContext) {
-    expressions.forEach(refuseImpossible);
+    expressions.forEach(rejectStaticErrors);
     this.lambdas = expressions.map((expression) => compileLambda(expression));
     const services = lambdaServices(context.services);
     this.#roots = this.lambdas.map((lambda) => lambda.newState(services));
@@ -76,7 +76,7 @@ export function loadState(state: LambdaState, saved: unknown): void {
 }
 
 /** Throws when an expression can never have a value because of its constant types. */
-export function refuseImpossible(expression: Expression, index = 0): void {
+export function rejectStaticErrors(expression: Expression, index = 0): void {
   const problem = findStaticError(expression);
   if (problem === undefined) return;
   const hint = problem.hint === undefined ? "" : `; ${problem.hint}`;
@@ -113,7 +113,7 @@ export class GroupLambda {
   #lastState: LambdaState;
 
   constructor(expression: Expression, context: NodeContext) {
-    refuseImpossible(expression);
+    rejectStaticErrors(expression);
     this.lambda = compileLambda(expression);
     if (this.lambda.isPure) this.#shared = context.filter(expression);
     this.#root = this.lambda.newState(lambdaServices(context.services));
@@ -137,7 +137,7 @@ export class GroupLambda {
 
   /** Evaluates a whole run in one loop, so that the following `test` calls hit the cache. */
   prepare(points: readonly Point[], count: number): void {
-    this.#shared?.answers(points, count);
+    this.#shared?.results(points, count);
   }
 
   /**
@@ -145,8 +145,8 @@ export class GroupLambda {
    * their number. `failed` gets the error of each point that cannot be evaluated.
    */
   keep(groups: Group[], points: Point[], count: number, failed: (error: unknown) => void): number {
-    const answers = this.#shared?.answers(points, count);
-    const shared = answers !== undefined;
+    const results = this.#shared?.results(points, count);
+    const shared = results !== undefined;
     let kept = 0;
     for (let i = 0; i < count; i++) {
       const group = groups[i] as Group;
@@ -155,9 +155,9 @@ export class GroupLambda {
       if (group !== this.#lastGroup && !(shared && this.#states.get(group) !== undefined)) {
         this.#of(group);
       }
-      const answer = answers === undefined ? ASK : (answers[point.runIndex] as number);
-      if (answer === HOLDS_NOT) continue;
-      if (answer !== HOLDS && !this.#holds(group, point, failed)) continue;
+      const result = results === undefined ? UNEVALUATED : (results[point.runIndex] as number);
+      if (result === HOLDS_NOT) continue;
+      if (result !== HOLDS && !this.#holds(group, point, failed)) continue;
       groups[kept] = group;
       points[kept++] = point;
     }

@@ -13,7 +13,7 @@ import type { Expiring } from "../node.ts";
 export interface GroupBudget {
   /** Counts one more group. Throws if the limit is exceeded. */
   take(): void;
-  giveBack(): void;
+  releaseGroup(): void;
 }
 
 /** Bounded by the budget given. */
@@ -49,7 +49,7 @@ export class GroupTable {
     if (group.owner !== this) return;
     this.#index(group.dimensions).remove(group);
     group.owner = undefined;
-    this.#budget?.giveBack();
+    this.#budget?.releaseGroup();
   }
 
   /** The group of these tag values, made when missing. The values are kept, not copied. */

@@ -14,19 +14,19 @@ import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Group } from "#model/group.ts";
 import {
   EXPIRY_SLICE_GROUPS,
-  LOOK_MS,
-  SILENT_GAPS,
-  SILENT_GROUPS_MAX,
-  SILENT_LOOKS_MIN,
-  SILENT_LOOKS_SOON,
-  SILENT_LOOKS_UNKNOWN,
+  IDLE_GAPS,
+  IDLE_GROUPS_MAX,
+  IDLE_SWEEPS_MIN,
+  IDLE_SWEEPS_SOON,
+  IDLE_SWEEPS_UNKNOWN,
+  SWEEP_MS,
 } from "../limits.ts";
 import type { TaskTicks } from "./group-expiry.ts";
 
 export interface AgingTask {
   readonly ticks: TaskTicks;
   /** The longest gap in the data that the script's durations allow for, in ms. */
-  readonly patienceMs: number;
+  readonly graceMs: number;
   /** Number of its groups. */
   readonly groups: number;
   /** Number of points and batches that the task has received. */
@@ -34,7 +34,7 @@ export interface AgingTask {
   /** True when evicting a group that no node needs cannot change a result. */
   readonly isEvictionLossless: boolean;
   /** Groups that may be evicted. */
-  mortal(): Iterable<Group>;
+  evictableGroups(): Iterable<Group>;
   isNeeded(group: Group): boolean;
   /** After the current message, evicts the groups that are still idle and that no node needs. */
   forget(groups: readonly Group[], isOver: (group: Group) => boolean): void;
@@ -73,7 +73,7 @@ export class IdleGroups<T extends AgingTask> {
 
   constructor(deps: IdleGroupsDeps<T>) {
     this.#deps = deps;
-    this.#stop = everyAligned(deps.clock, LOOK_MS, () => this.#start());
+    this.#stop = everyAligned(deps.clock, SWEEP_MS, () => this.#start());
   }
 
   close(): void {
@@ -107,7 +107,7 @@ export class IdleGroups<T extends AgingTask> {
       const isExpendable = forgetsSilent || task.isEvictionLossless;
       yield* this.#age(task, isExpendable ? expendable : stateful, isExpendable);
     }
-    const expendableCut = cutOf(expendable, isShort ? 0 : SILENT_GROUPS_MAX);
+    const expendableCut = cutOf(expendable, isShort ? 0 : IDLE_GROUPS_MAX);
     const statefulCount = stateful.values().reduce((sum, count) => sum + count, 0);
     const statefulCut = isShort ? cutOf(stateful, Math.floor(statefulCount / 2)) : Infinity;
     for (const task of active) {
@@ -143,7 +143,7 @@ export class IdleGroups<T extends AgingTask> {
   ): Generator<undefined, number> {
     let over: Group[] = [];
     let count = 0;
-    for (const group of task.mortal()) {
+    for (const group of task.evictableGroups()) {
       visit?.(group);
       if (isOver(group)) {
         over.push(group);
@@ -167,13 +167,13 @@ export class IdleGroups<T extends AgingTask> {
 }
 
 /** Number of sweeps without a message, minus the gap that the script allows for. */
-function idleOf({ ticks, patienceMs }: AgingTask, group: Group): number {
-  return ticks.now - group.seen - Math.ceil(patienceMs / LOOK_MS);
+function idleOf({ ticks, graceMs: patienceMs }: AgingTask, group: Group): number {
+  return ticks.now - group.seen - Math.ceil(patienceMs / SWEEP_MS);
 }
 
 /** A group is never evicted before it has missed several of its usual gaps. */
 function isEvictable(task: AgingTask, group: Group): boolean {
-  return idleOf(task, group) > SILENT_LOOKS_SOON * Math.max(1, group.gap) && !task.isNeeded(group);
+  return idleOf(task, group) > IDLE_SWEEPS_SOON * Math.max(1, group.gap) && !task.isNeeded(group);
 }
 
 /** Tracks the longest gap between two messages, with a slow decay. */
@@ -186,7 +186,7 @@ function learn(group: Group): void {
 
 /** The idle sweeps after which a group expires. */
 function longestOf({ gap }: Group): number {
-  return gap === 0 ? SILENT_LOOKS_UNKNOWN : Math.max(SILENT_LOOKS_MIN, gap * SILENT_GAPS);
+  return gap === 0 ? IDLE_SWEEPS_UNKNOWN : Math.max(IDLE_SWEEPS_MIN, gap * IDLE_GAPS);
 }
 
 /** The idle time from which groups have to go so that at most `kept` are left. */

@@ -7,7 +7,7 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 
-export class PartSeries {
+export class PartitionSeries {
   /** Keyed by partition. */
   readonly #series = new Map<number, Set<Series>>();
 

@@ -7,7 +7,7 @@
 
 import type { Dimensions, Group } from "#model/group.ts";
 import type { GroupKeeper, NodeContext } from "../node.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import type { GroupState } from "./group-state.ts";
 import type { GroupTable } from "./group-table.ts";
 
@@ -18,7 +18,7 @@ export interface Regrouped {
 }
 
 /** A forwarding node that maps groups; subclasses map points. */
-export abstract class Regrouping extends Forwarding implements GroupKeeper {
+export abstract class Regrouping extends ForwardingNode implements GroupKeeper {
   readonly #context: NodeContext;
   readonly #mapped: GroupState<Group>;
   readonly #table: GroupTable;
@@ -30,7 +30,7 @@ export abstract class Regrouping extends Forwarding implements GroupKeeper {
     this.#context = context;
     this.#mapped = context.groupMemo();
     this.#table = context.groupTable();
-    context.keeps(this);
+    context.addKeeper(this);
   }
 
   /** Keeps the last input group of an output group for as long as the output group is alive. */
@@ -59,8 +59,8 @@ export abstract class Regrouping extends Forwarding implements GroupKeeper {
     this.out.endBatch(this.groupOf(group));
   }
 
-  answered(ms: number, ns: number): void {
-    this.out.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    this.out.endResult?.(ms, ns);
   }
 
   override barrier(group: Group, ms: number, ns: number): void {

@@ -7,12 +7,12 @@
  */
 
 import type { SeriesTable } from "#model/series-table.ts";
-import { SERIES_LOOKS, SERIES_SPARE } from "../limits.ts";
+import { SERIES_SPARE, SERIES_SWEEPS } from "../limits.ts";
 
 export class SeriesRenewal {
   readonly #table: SeriesTable;
   #restarts = 0;
-  #looks = 0;
+  #sweeps = 0;
   /** Number of series keys after the first sweeps. */
   #first = 0;
   /**
@@ -34,15 +34,15 @@ export class SeriesRenewal {
     const { keys, restarts } = this.#table;
     if (restarts !== this.#restarts) {
       this.#restarts = restarts;
-      this.#looks = 0;
+      this.#sweeps = 0;
       this.#fresh = Number.POSITIVE_INFINITY;
     }
-    this.#looks++;
-    if (this.#looks <= SERIES_LOOKS) this.#first = keys;
+    this.#sweeps++;
+    if (this.#sweeps <= SERIES_SWEEPS) this.#first = keys;
     else this.#fresh = Math.min(this.#fresh, keys - this.#last);
     this.#last = keys;
     // A single sample could be a burst, so wait for two.
-    const gone = this.#looks < SERIES_LOOKS + 2 ? 0 : this.#fresh * SERIES_LOOKS;
+    const gone = this.#sweeps < SERIES_SWEEPS + 2 ? 0 : this.#fresh * SERIES_SWEEPS;
     return keys > (isShort ? 1 : 2) * Math.max(0, this.#first - gone) + SERIES_SPARE;
   }
 }

@@ -127,7 +127,7 @@ function fit(grid: readonly number[], season: number): Parameters {
       for (const gamma of GUESSES) {
         for (const phi of GUESSES) {
           const guess = [alpha, beta, gamma, phi, ...start];
-          const found = minimize((p) => judge(p, grid), guess, EPSILON);
+          const found = minimize((p) => squaredError(p, grid), guess, EPSILON);
           if (best === undefined || found.value < best.value) best = found;
         }
       }
@@ -154,7 +154,7 @@ function firstGuess(grid: readonly number[], season: number): readonly number[] 
 }
 
 /** Returns the squared error of a curve, with the parameters as `draw` has adjusted them. */
-function judge(p: Parameters, grid: readonly number[]): Vertex {
+function squaredError(p: Parameters, grid: readonly number[]): Vertex {
   const { curve, left } = draw(p, grid[0] as number, grid.length);
   let value = 0;
   grid.forEach((seen, i) => {

@@ -22,17 +22,17 @@ const CONTRACT = 0.5;
 
 /** Searches from `start` until the values of the simplex deviate by less than `epsilon`. */
 export function minimize(
-  judge: (at: readonly number[]) => Vertex,
+  objective: (at: readonly number[]) => Vertex,
   start: readonly number[],
   epsilon: number,
 ): Vertex {
-  const simplex = regularSimplex(start).map(judge);
+  const simplex = regularSimplex(start).map(objective);
   for (let step = 0; step < STEPS_MAX; step++) {
-    improve(simplex, judge);
+    improve(simplex, objective);
     if (deviation(simplex) < epsilon) break;
   }
   const { at } = simplex[indexOfLeast(simplex)] as Vertex;
-  return { at, value: judge(at).value };
+  return { at, value: objective(at).value };
 }
 
 /** Returns `start` and one point per dimension, all at distance 1 from each other. */
@@ -44,7 +44,7 @@ function regularSimplex(start: readonly number[]): readonly (readonly number[])[
 }
 
 /** One step: replaces the worst vertex by a better one, or shrinks the simplex towards the best. */
-function improve(simplex: Vertex[], judge: (at: readonly number[]) => Vertex): void {
+function improve(simplex: Vertex[], objective: (at: readonly number[]) => Vertex): void {
   const least = indexOfLeast(simplex);
   const most = simplex.reduce((at, { value }, i) => (value > valueAt(simplex, at) ? i : at), 0);
   const next = simplex.reduce(
@@ -59,7 +59,7 @@ function improve(simplex: Vertex[], judge: (at: readonly number[]) => Vertex): v
   });
   /** From the centre, `scale` times as far as `to`. */
   const towards = (to: readonly number[], scale: number): Vertex =>
-    judge(centre.map((c, i) => c + scale * ((to[i] as number) - c)));
+    objective(centre.map((c, i) => c + scale * ((to[i] as number) - c)));
 
   const reflected = towards(worst.at, -REFLECT);
   if (reflected.value < valueAt(simplex, least)) {
@@ -82,7 +82,7 @@ function improve(simplex: Vertex[], judge: (at: readonly number[]) => Vertex): v
     const closer = at.map((x, j) => (best[j] as number) + (x - (best[j] as number)) / 2);
     simplex[i] = { at: closer, value };
   });
-  for (const i of [most, next]) simplex[i] = judge((simplex[i] as Vertex).at);
+  for (const i of [most, next]) simplex[i] = objective((simplex[i] as Vertex).at);
 }
 
 function valueAt(simplex: readonly Vertex[], i: number): number {

@@ -13,7 +13,7 @@ import { Point } from "#model/point.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { GroupTable } from "../groups/group-table.ts";
-import { HELD_MESSAGES_MAX } from "../limits.ts";
+import { BUFFERED_MESSAGES_MAX } from "../limits.ts";
 import type { GroupKeeper, NodeContext } from "../node.ts";
 import {
   readTime,
@@ -100,7 +100,7 @@ export class JoinGroups implements GroupKeeper {
   /** Keys of scopes by incoming group, with `on`. */
   readonly #scopeKeys = new WeakMap<Group, string>();
   readonly #outputs: GroupTable;
-  #held = 0;
+  #buffered = 0;
   #unfinished: number;
 
   constructor(options: JoinOptions, context: NodeContext) {
@@ -113,8 +113,8 @@ export class JoinGroups implements GroupKeeper {
     this.#byGroup = context.groupState();
     this.#outputs = context.groupTable();
     // Several inputs may bring the same group.
-    context.figure("working_cardinality", () => this.#groups.size);
-    context.keeps(this);
+    context.gauge("working_cardinality", () => this.#groups.size);
+    context.addKeeper(this);
     context.saved({
       save: (out) => this.#save(out),
       load: (saved, from) => this.#load(saved, from),
@@ -187,7 +187,7 @@ export class JoinGroups implements GroupKeeper {
     joinGroup.isGone = true;
     scope.groups--;
     scope.members.delete(joinGroup);
-    for (const { sets } of moments) for (const set of sets) this.#letGo(set);
+    for (const { sets } of moments) for (const set of sets) this.#releaseSet(set);
     moments.length = 0;
     this.#forgetHeads(scope, source);
   }
@@ -203,7 +203,7 @@ export class JoinGroups implements GroupKeeper {
     for (const group of this.#groups.values()) {
       for (const moment of group.moments.splice(0)) {
         for (const set of moment.sets) {
-          this.#letGo(set);
+          this.#releaseSet(set);
           this.#output.emit(group.out, set, moment.ms, moment.ns);
         }
       }
@@ -216,7 +216,7 @@ export class JoinGroups implements GroupKeeper {
     if (this.#options.deleteAll) scope.heads.fill(undefined);
     else scope.heads[source] = undefined;
     const kept = scope.matches.filter((match) => match.source !== source);
-    for (const match of scope.matches) if (match.source === source) this.#letGoOf(match.item);
+    for (const match of scope.matches) if (match.source === source) this.#releaseItem(match.item);
     scope.matches.splice(0, scope.matches.length, ...kept);
     if (scope.groups > 0 || kept.length > 0) return;
     // With `on`, the times of the other inputs are still needed.
@@ -302,7 +302,7 @@ export class JoinGroups implements GroupKeeper {
   /** Adds an `on` match to every pending set of its time, and buffers it for later sets. */
   #addMatch(scope: Scope, match: Match): void {
     this.#count();
-    this.#context.held.add(sizeOf(match.item));
+    this.#context.buffered.add(sizeOf(match.item));
     scope.matches.push(match);
     for (const member of scope.members) {
       const moment = member.moments.find(({ ms, ns }) => ms === match.ms && ns === match.ns);
@@ -311,25 +311,26 @@ export class JoinGroups implements GroupKeeper {
   }
 
   #count(): void {
-    if (++this.#held > HELD_MESSAGES_MAX) throw new Error("too many messages held for the join");
+    if (++this.#buffered > BUFFERED_MESSAGES_MAX)
+      throw new Error("too many messages held for the join");
   }
 
   #place(set: Joined, source: number, item: Point | JoinBatch): void {
     if (set.items[source] !== undefined) return;
-    this.#context.held.add(sizeOf(item));
+    this.#context.buffered.add(sizeOf(item));
     set.items[source] = item;
     set.count++;
   }
 
   /** Subtracts a set from the buffer counts. */
-  #letGo(set: Joined): void {
-    this.#held--;
-    for (const item of set.items) this.#context.held.release(sizeOf(item));
+  #releaseSet(set: Joined): void {
+    this.#buffered--;
+    for (const item of set.items) this.#context.buffered.release(sizeOf(item));
   }
 
-  #letGoOf(item: Point | JoinBatch): void {
-    this.#held--;
-    this.#context.held.release(sizeOf(item));
+  #releaseItem(item: Point | JoinBatch): void {
+    this.#buffered--;
+    this.#context.buffered.release(sizeOf(item));
   }
 
   #momentOf(group: JoinGroup, ms: number, ns: number): Moment {
@@ -359,7 +360,7 @@ export class JoinGroups implements GroupKeeper {
       for (const set of sets) {
         if (set.count < this.#inputs && !hasPassed(scope, ms, ns)) break;
         gone++;
-        this.#letGo(set);
+        this.#releaseSet(set);
         this.#output.emit(out, set, ms, ns);
       }
       if (gone < sets.length) {
@@ -378,7 +379,7 @@ export class JoinGroups implements GroupKeeper {
       const [oldest] = matches;
       if (oldest === undefined || !hasPassed(scope, oldest.ms, oldest.ns)) break;
       matches.shift();
-      this.#letGoOf(oldest.item);
+      this.#releaseItem(oldest.item);
     }
   }
 

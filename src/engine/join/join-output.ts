@@ -14,7 +14,7 @@ import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape, type Shape } from "#model/shape.ts";
 import { groupSeries } from "../groups/series-edit.ts";
-import type { Receiver } from "../receiver.ts";
+import type { NodeInput } from "../receiver.ts";
 import type { JoinOptions } from "./join-groups.ts";
 
 /** A whole batch waiting to be joined. */
@@ -36,14 +36,14 @@ interface Timed extends Time {
 
 export class JoinOutput {
   readonly #options: JoinOptions;
-  readonly #out: Receiver;
+  readonly #out: NodeInput;
   readonly #prefixes: readonly string[];
   readonly #series = new WeakMap<Group, Series>();
   #shapes: readonly (Shape | undefined)[] = [];
   #filler: Shape | undefined;
   #shape: Shape | undefined;
 
-  constructor(options: JoinOptions, out: Receiver) {
+  constructor(options: JoinOptions, out: NodeInput) {
     this.#options = options;
     this.#out = out;
     this.#prefixes = options.as.map((name) => name + options.delimiter);

@@ -17,7 +17,7 @@ import { argument, Calls, timerMs } from "../calls.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { method, value } from "../properties.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import { savedNumber, savedTuple } from "../snapshots/snapshot.ts";
 
 interface Options {
@@ -78,7 +78,7 @@ class Watch {
   }
 }
 
-class Barrier extends Forwarding {
+class Barrier extends ForwardingNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #watches: GroupState<Watch>;

@@ -12,7 +12,7 @@ import type { FieldValue, Shape } from "#model/shape.ts";
 import { strings } from "../calls.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
-import { type BatchBegin, Immediate } from "../receiver.ts";
+import { type BatchBegin, ImmediateNode } from "../receiver.ts";
 import { unionOf } from "../runtime/projection.ts";
 
 export const changeDetect = defineNode<readonly string[]>({
@@ -42,7 +42,7 @@ class Kept {
   }
 }
 
-class ChangeDetect extends Immediate {
+class ChangeDetect extends ImmediateNode {
   readonly #fields: readonly string[];
   readonly #context: NodeContext;
   readonly #kept: GroupState<Kept>;

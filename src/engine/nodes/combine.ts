@@ -18,10 +18,10 @@ import type { Expression } from "#tick/syntax/ast.ts";
 import { Calls, lambdas, strings } from "../calls.ts";
 import { GroupLambdas } from "../groups/group-lambdas.ts";
 import type { GroupState } from "../groups/group-state.ts";
-import { HELD_MESSAGES_MAX } from "../limits.ts";
+import { BUFFERED_MESSAGES_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { list, value } from "../properties.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import { savedList, savedNumber, savedText, savedTuple } from "../snapshots/snapshot.ts";
 
 interface Options {
@@ -82,7 +82,7 @@ interface Candidate {
   readonly accepted: readonly boolean[];
 }
 
-class Held {
+class Pending {
   readonly name: string;
   readonly candidates: Candidate[] = [];
   ms: number;
@@ -95,11 +95,11 @@ class Held {
   }
 }
 
-class Combine extends Forwarding {
+class Combine extends ForwardingNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #lambdas: GroupLambdas;
-  readonly #held: GroupState<Held>;
+  readonly #held: GroupState<Pending>;
 
   constructor(options: Options, context: NodeContext) {
     super(context.out);
@@ -114,12 +114,12 @@ class Combine extends Forwarding {
       ],
       load: (saved, _group, from) => {
         const [name, ms, ns, candidates] = savedTuple(saved, 4);
-        const held = new Held(savedText(name), savedNumber(ms), savedNumber(ns));
+        const held = new Pending(savedText(name), savedNumber(ms), savedNumber(ns));
         for (const candidate of savedList(candidates)) {
           const [point, accepted] = savedTuple(candidate, 2);
           const judged = savedList(accepted).map((answer) => answer === true);
           held.candidates.push({ point: from.point(point), accepted: judged });
-          context.held.add(1);
+          context.buffered.add(1);
         }
         return held;
       },
@@ -133,7 +133,7 @@ class Combine extends Forwarding {
 
   override beginBatch(group: Group, begin: BatchBegin): void {
     this.#release(this.#held.get(group));
-    this.#held.set(group, new Held(begin.name, 0, 0));
+    this.#held.set(group, new Pending(begin.name, 0, 0));
   }
 
   override batchPoint(group: Group, point: Point): void {
@@ -151,25 +151,26 @@ class Combine extends Forwarding {
     if (this.#held.delete(group)) this.out.deleteGroup(group);
   }
 
-  #release(held: Held | undefined): void {
-    this.#context.held.release(held?.candidates.length ?? 0);
+  #release(held: Pending | undefined): void {
+    this.#context.buffered.release(held?.candidates.length ?? 0);
   }
 
   #add(group: Group, point: Point, name: string): void {
     const time = roundTime(point.timeMs, point.timeNs, this.#options.tolerance);
-    const held = this.#held.get(group) ?? this.#held.set(group, new Held(name, time.ms, time.ns));
+    const held =
+      this.#held.get(group) ?? this.#held.set(group, new Pending(name, time.ms, time.ns));
     if (held.ms !== time.ms || held.ns !== time.ns) {
       this.#combineAll(group, held);
       held.ms = time.ms;
       held.ns = time.ns;
     }
-    if (held.candidates.length >= HELD_MESSAGES_MAX)
+    if (held.candidates.length >= BUFFERED_MESSAGES_MAX)
       throw new Error("too many points held to combine");
-    this.#context.held.add(1);
-    held.candidates.push({ point, accepted: this.#judge(group, point) });
+    this.#context.buffered.add(1);
+    held.candidates.push({ point, accepted: this.#evaluate(group, point) });
   }
 
-  #judge(group: Group, point: Point): readonly boolean[] {
+  #evaluate(group: Group, point: Point): readonly boolean[] {
     const states = this.#lambdas.of(group);
     return this.#lambdas.lambdas.map((lambda, i) => {
       const state = states[i];
@@ -182,9 +183,9 @@ class Combine extends Forwarding {
     });
   }
 
-  #combineAll(group: Group, held: Held): void {
+  #combineAll(group: Group, held: Pending): void {
     const candidates = held.candidates.splice(0);
-    this.#context.held.release(candidates.length);
+    this.#context.buffered.release(candidates.length);
     const n = candidates.length;
     const k = this.#options.lambdas.length;
     if (n < k || k === 0) return;
@@ -201,7 +202,7 @@ class Combine extends Forwarding {
     } while (nextCombination(chosen, n));
   }
 
-  #merged(group: Group, held: Held, points: readonly Point[]): Point {
+  #merged(group: Group, held: Pending, points: readonly Point[]): Point {
     const { as, delimiter } = this.#options;
     const { tagNames } = group.dimensions;
     const tags: Record<string, string> = {};

@@ -17,7 +17,7 @@ import type { Expression } from "#tick/syntax/ast.ts";
 import { argument, lambdas } from "../calls.ts";
 import { type AnyNodeSpec, defineNode } from "../node.ts";
 import { NOWHERE } from "../receiver.ts";
-import { NOBODY_ABOVE } from "./stats.ts";
+import { UNGROUPED_THRESHOLD } from "./stats.ts";
 
 /** The part of the `[deadman]` section that scripts need. */
 export interface DeadmanTexts {
@@ -58,7 +58,7 @@ function expand(call: ExpandCall, texts: DeadmanTexts): NodeDefinition {
   const interval = argument(call.args, 1, "duration");
   const extra = lambdas(call.args.slice(2));
   const dead = extra.reduce((left, right) => binary("AND", left, right), tooFew(threshold));
-  const above = made(NOBODY_ABOVE, { kind: "float", value: threshold });
+  const above = made(UNGROUPED_THRESHOLD, { kind: "float", value: threshold });
   const stats = call.add("stats", call.parent, [interval], [made("align"), above]);
   const rate = call.add(
     "derivative",

@@ -16,7 +16,7 @@ import type { GroupState } from "../groups/group-state.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { FieldReader, FieldWriter } from "../points/field-writer.ts";
 import { flag, value } from "../properties.ts";
-import { type BatchBegin, Immediate } from "../receiver.ts";
+import { type BatchBegin, ImmediateNode } from "../receiver.ts";
 import { unionOf } from "../runtime/projection.ts";
 import { loadValue, savedNumber, savedTuple, saveValue } from "../snapshots/snapshot.ts";
 
@@ -68,7 +68,7 @@ class Previous {
   }
 }
 
-class Derivative extends Immediate {
+class Derivative extends ImmediateNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #previous: GroupState<Previous>;

@@ -19,7 +19,7 @@ import { DERIVED_SERIES_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { EvalScope } from "../points/eval-scope.ts";
 import { list } from "../properties.ts";
-import { Immediate } from "../receiver.ts";
+import { ImmediateNode } from "../receiver.ts";
 import { withReferences } from "../runtime/projection.ts";
 
 interface Options {
@@ -89,7 +89,7 @@ interface Plan {
   readonly sources: readonly number[];
 }
 
-class Eval extends Immediate {
+class Eval extends ImmediateNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #scope: EvalScope;

@@ -19,7 +19,7 @@ import { SeriesMemo } from "../groups/series-memo.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { FieldMerger, type Fields } from "../points/merged-fields.ts";
 import { list, value } from "../properties.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import {
   loadValue,
   savedList,
@@ -97,7 +97,7 @@ class Pending {
   }
 }
 
-class Flatten extends Forwarding {
+class Flatten extends ForwardingNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #pending: GroupState<Pending>;

@@ -19,7 +19,7 @@ import { Grouping, type GroupingRule, groupingRule, readDimensions } from "../gr
 import { OwnedMemo } from "../groups/series-memo.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag, list, method, value } from "../properties.ts";
-import { Forwarding, sendRun } from "../receiver.ts";
+import { ForwardingNode, sendRun } from "../receiver.ts";
 import { withReferences } from "../runtime/projection.ts";
 
 interface Options {
@@ -89,7 +89,7 @@ export const from = defineNode<Options>({
   },
 
   needs: ({ where }, below) => withReferences(below, where),
-  handsOn: ({ truncate, round }) => truncate === 0 && round === 0,
+  forwardsUnchanged: ({ truncate, round }) => truncate === 0 && round === 0,
   start: (options, context) => new From(options, context),
 });
 
@@ -107,7 +107,7 @@ const NO_PLACES: never[] = [];
 /** `#places` grows only while at least one in this many entries is used. */
 const PLACES_PER_SERIES = 16;
 
-class From extends Forwarding {
+class From extends ForwardingNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #grouping: Grouping;
@@ -133,7 +133,7 @@ class From extends Forwarding {
   readonly #changesTime: boolean;
   readonly #isGrouped: boolean;
   /** True if a later node needs the timestamps of filtered points. */
-  readonly #tells: boolean;
+  readonly #sendsProgress: boolean;
   #last: Series | undefined;
   #lastChoice: Group | Misfit;
   /** True when the node takes the points of a run together, and so checks their names only once. */
@@ -154,8 +154,8 @@ class From extends Forwarding {
     this.#isGrouped = byName || tagNames.length > 0;
     this.#changesTime = options.truncate > 0 || options.round > 0;
     const areShared = this.#filters.every(({ kept }) => kept !== undefined);
-    this.#tells = options.where.length > 0 && this.out.wantsProgress === true;
-    this.takesRuns = !this.#isGrouped && !this.#changesTime && areShared && !this.#tells;
+    this.#sendsProgress = options.where.length > 0 && this.out.wantsProgress === true;
+    this.takesRuns = !this.#isGrouped && !this.#changesTime && areShared && !this.#sendsProgress;
   }
 
   override point(_group: Group, point: Point): void {
@@ -163,11 +163,11 @@ class From extends Forwarding {
     if (choice === this.#misfit) return;
     const timed = this.#changesTime ? this.#retimed(point) : point;
     if (this.#filters.length === 0 || this.#passes(point)) this.out.point(choice as Group, timed);
-    else if (this.#tells) this.out.progress?.(choice as Group, timed.timeMs, timed.timeNs);
+    else if (this.#sendsProgress) this.out.progress?.(choice as Group, timed.timeMs, timed.timeNs);
   }
 
   override points(groups: Group[], points: Point[], count: number): void {
-    if (this.#tells) {
+    if (this.#sendsProgress) {
       super.points(groups, points, count);
       return;
     }

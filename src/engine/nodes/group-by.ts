@@ -13,11 +13,11 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import { Calls, strings } from "../calls.ts";
 import { Grouping, type GroupingRule, readDimensions } from "../groups/grouping.ts";
-import { HELD_MESSAGES_MAX } from "../limits.ts";
+import { BUFFERED_MESSAGES_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag, list } from "../properties.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
-import type { HeldPoints } from "../runtime/task-budget.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
+import type { BufferedPoints } from "../runtime/task-budget.ts";
 import {
   readBegin,
   type SnapshotReader,
@@ -49,7 +49,7 @@ export const groupBy = defineNode<GroupingRule>({
   },
 
   needs: (_options, below) => below,
-  handsOn: () => true,
+  forwardsUnchanged: () => true,
   start: (rule, context) => new GroupBy(rule, context),
 });
 
@@ -58,7 +58,7 @@ interface Collected {
   readonly points: Point[];
 }
 
-class GroupBy extends Forwarding {
+class GroupBy extends ForwardingNode {
   readonly #grouping: Grouping;
   /** New group → what was collected for the current end time, in first-seen order. */
   readonly #collected = new Map<Group, Collected>();
@@ -66,7 +66,7 @@ class GroupBy extends Forwarding {
   /** Input groups seen in the current result. Used only when the query time is unknown. */
   readonly #seen = new Set<Group>();
   #points = 0;
-  readonly #held: HeldPoints;
+  readonly #held: BufferedPoints;
 
   constructor(rule: GroupingRule, context: NodeContext) {
     super(context.out);
@@ -75,8 +75,8 @@ class GroupBy extends Forwarding {
       context.seriesSlot(),
       context.groupTable((group) => this.#expire(group)),
     );
-    this.#held = context.held;
-    context.figure("working_cardinality", () => this.#collected.size);
+    this.#held = context.buffered;
+    context.gauge("working_cardinality", () => this.#collected.size);
     context.saved({
       save: (out) => this.#save(out),
       load: (saved, from) => this.#load(saved, from),
@@ -88,7 +88,7 @@ class GroupBy extends Forwarding {
   }
 
   override beginBatch(group: Group, begin: BatchBegin): void {
-    if (this.#begin !== undefined && !this.#isSameAnswer(this.#begin, group, begin)) this.#flush();
+    if (this.#begin !== undefined && !this.#isSameResult(this.#begin, group, begin)) this.#flush();
     this.#begin = begin;
     if (begin.askedMs === undefined) this.#seen.add(group);
   }
@@ -97,7 +97,7 @@ class GroupBy extends Forwarding {
    * Consecutive results grouped by time can have the same end time, so the query time is compared.
    * If that is unknown, as in a recording, a repeated group marks the next result.
    */
-  #isSameAnswer(last: BatchBegin, group: Group, next: BatchBegin): boolean {
+  #isSameResult(last: BatchBegin, group: Group, next: BatchBegin): boolean {
     if (last.askedMs !== next.askedMs) return false;
     if (last.askedMs !== undefined) return true;
     return last.tmaxMs === next.tmaxMs && last.tmaxNs === next.tmaxNs && !this.#seen.has(group);
@@ -112,7 +112,8 @@ class GroupBy extends Forwarding {
       collected = { begin, points: [] };
       this.#collected.set(target, collected);
     }
-    if (++this.#points > HELD_MESSAGES_MAX) throw new Error("too many points held for grouping");
+    if (++this.#points > BUFFERED_MESSAGES_MAX)
+      throw new Error("too many points held for grouping");
     this.#held.add(1);
     collected.points.push(point);
   }
@@ -124,9 +125,9 @@ class GroupBy extends Forwarding {
     this.out.barrier(group, ms, ns);
   }
 
-  answered(ms: number, ns: number): void {
+  endResult(ms: number, ns: number): void {
     this.#flush();
-    this.out.answered?.(ms, ns);
+    this.out.endResult?.(ms, ns);
   }
 
   #flush(): void {

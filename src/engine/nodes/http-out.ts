@@ -10,7 +10,7 @@ import { type Result, type Row, rowOfBatch, rowOfPoint } from "#model/result.ts"
 import { argument } from "../calls.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import {
   type SnapshotReader,
   type SnapshotWriter,
@@ -50,7 +50,7 @@ class Latest {
   }
 }
 
-class HttpOut extends Forwarding {
+class HttpOut extends ForwardingNode {
   readonly #latest: GroupState<Latest>;
   readonly #all = new Set<Latest>();
   #name = "";
@@ -91,8 +91,8 @@ class HttpOut extends Forwarding {
     this.out.endBatch(group);
   }
 
-  answered(ms: number, ns: number): void {
-    this.out.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    this.out.endResult?.(ms, ns);
   }
 
   override deleteGroup(group: Group): void {

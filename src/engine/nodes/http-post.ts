@@ -22,7 +22,7 @@ import { type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { FieldWriter } from "../points/field-writer.ts";
 import { PostQueue } from "../points/post-queue.ts";
 import { flag, method, value } from "../properties.ts";
-import { type BatchBegin, Collecting } from "../receiver.ts";
+import { type BatchBegin, BatchCollectingNode } from "../receiver.ts";
 
 interface Options {
   /** Template; "" when an endpoint is named. */
@@ -105,7 +105,7 @@ interface Content {
 /** Templates in use at a time: one URL, one body. Older ones belong to an earlier configuration. */
 const TEMPLATES_MAX = 4;
 
-class HttpPost extends Collecting {
+class HttpPost extends BatchCollectingNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #queue: PostQueue;
@@ -121,7 +121,7 @@ class HttpPost extends Collecting {
     this.#code = options.codeField === "" ? undefined : new FieldWriter(options.codeField, "int");
     this.#dropped = context.counter("posts_dropped");
     this.#queue = new PostQueue({ resume: (run) => context.resume(run) });
-    context.figure("posts_waiting", () => this.#queue.waiting);
+    context.gauge("posts_waiting", () => this.#queue.waiting);
     const { url, rowTemplate } = this.#target();
     this.#template(url);
     if (rowTemplate !== "") this.#template(rowTemplate);
@@ -178,7 +178,7 @@ class HttpPost extends Collecting {
     content: () => Content,
     forward: (code: number) => void,
   ): void {
-    const { held } = this.#context;
+    const { buffered: held } = this.#context;
     let code = 0;
     const taken = this.#queue.add({
       lane: group,
@@ -205,7 +205,7 @@ class HttpPost extends Collecting {
       const { services } = this.#context;
       const target = this.#target();
       const made = content();
-      const answer = await services.posts.post(
+      const response = await services.posts.post(
         {
           url: this.#render(target.url, made),
           ...this.#body(target, made),
@@ -213,8 +213,9 @@ class HttpPost extends Collecting {
         },
         this.#stop.signal,
       );
-      if (answer.status < 200 || answer.status > 299) this.#refused(answer.status, answer.body);
-      return answer.status;
+      if (response.status < 200 || response.status > 299)
+        this.#refused(response.status, response.body);
+      return response.status;
     } catch (error) {
       if (!this.#stop.signal.aborted) {
         this.#context.error("failed to POST data", errorMessage(error));
@@ -272,7 +273,7 @@ class HttpPost extends Collecting {
 }
 
 /** Finds errors in an endpoint's `row-template` that show with any data. */
-export function rowTemplateFlaws(name: string, source: string): readonly string[] {
+export function rowTemplateErrors(name: string, source: string): readonly string[] {
   const sample = templateData({ row: {}, name: "", tags: {}, points: [] });
   return staticTemplateErrors(source, sample, { name, functions: JSON_FUNCTIONS }).map(
     (error) => error.message,

@@ -18,7 +18,7 @@ import { SeriesMemo } from "../groups/series-memo.ts";
 import type { PointSink, PointSinkCounters, PointTarget } from "../io-ports.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag, method, value } from "../properties.ts";
-import { type BatchBegin, Ending } from "../receiver.ts";
+import { type BatchBegin, TerminalNode } from "../receiver.ts";
 
 interface Options {
   readonly cluster: string;
@@ -120,7 +120,7 @@ interface Destination {
   readonly problem: string | undefined;
 }
 
-class InfluxOut extends Ending {
+class InfluxOut extends TerminalNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #sink: PointSink;
@@ -145,7 +145,7 @@ class InfluxOut extends Ending {
       node: context.definition.name,
     });
     const { counters } = this.#sink;
-    for (const name of COUNTERS) context.figure(name, () => counters[name]);
+    for (const name of COUNTERS) context.gauge(name, () => counters[name]);
     context.onStop(() => this.#sink.close());
   }
 

@@ -4,7 +4,7 @@ import { type InfluxqlFunction, methodOf } from "../influxql/function.ts";
 import { INFLUXQL_FUNCTIONS } from "../influxql/registry.ts";
 import { type AnyNodeSpec, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag, value } from "../properties.ts";
-import type { Receiver } from "../receiver.ts";
+import type { NodeInput } from "../receiver.ts";
 import { AggregateNode } from "../reduce/aggregate-node.ts";
 import { type FunctionCall, readFunctionCall } from "../reduce/function-call.ts";
 import { MultiNode } from "../reduce/multi-node.ts";
@@ -39,7 +39,7 @@ function makeNode(fn: InfluxqlFunction): AnyNodeSpec {
   });
 }
 
-function startNode(fn: InfluxqlFunction, call: FunctionCall, context: NodeContext): Receiver {
+function startNode(fn: InfluxqlFunction, call: FunctionCall, context: NodeContext): NodeInput {
   switch (fn.kind) {
     case "aggregate":
       return new AggregateNode(fn, call, context);

@@ -18,7 +18,7 @@ import { Calls, strings } from "../calls.ts";
 import { type JoinFill, JoinGroups, type JoinOptions } from "../join/join-groups.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { list, method, value } from "../properties.ts";
-import type { BatchBegin, Receiver } from "../receiver.ts";
+import type { BatchBegin, NodeInput } from "../receiver.ts";
 
 export const join = defineNode<JoinOptions>({
   method: "join",
@@ -123,11 +123,11 @@ function readFill(calls: Calls): JoinFill {
 }
 
 /** One incoming edge. */
-class Input implements Receiver {
+class Input implements NodeInput {
   readonly #groups: JoinGroups;
   readonly #source: number;
   readonly #tolerance: DurationNs;
-  readonly #out: Receiver;
+  readonly #out: NodeInput;
   #begin: BatchBegin | undefined;
   #points: Point[] = [];
 

@@ -14,7 +14,7 @@ import { Calls } from "../calls.ts";
 import { SeriesMemo } from "../groups/series-memo.ts";
 import { type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { method, value } from "../properties.ts";
-import { type BatchBegin, Ending } from "../receiver.ts";
+import { type BatchBegin, TerminalNode } from "../receiver.ts";
 
 interface Options {
   readonly db: string;
@@ -61,7 +61,7 @@ export const kapacitorLoopback = defineNode<Options>({
   },
 });
 
-class Loopback extends Ending {
+class Loopback extends TerminalNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #series: SeriesMemo<Series>;

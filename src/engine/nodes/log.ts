@@ -7,7 +7,7 @@ import type { Point } from "#model/point.ts";
 import { Calls } from "../calls.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { value } from "../properties.ts";
-import { type BatchBegin, Immediate } from "../receiver.ts";
+import { type BatchBegin, ImmediateNode } from "../receiver.ts";
 
 type Level = "debug" | "info" | "error";
 type Fields = Record<string, unknown>;
@@ -45,7 +45,7 @@ export const log = defineNode<Options>({
   start: (options, context) => new LogNode(options, context),
 });
 
-class LogNode extends Immediate {
+class LogNode extends ImmediateNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   /** Fields that the lines of all points of the current batch have in common. */

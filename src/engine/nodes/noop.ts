@@ -6,7 +6,7 @@
  */
 
 import { defineNode } from "../node.ts";
-import { Forwarding } from "../receiver.ts";
+import { ForwardingNode } from "../receiver.ts";
 
 export const noop = defineNode({
   method: "noop",
@@ -17,5 +17,5 @@ export const noop = defineNode({
   doc: "Does nothing. It is created internally and cannot be used in a script.",
   options: () => undefined,
   needs: (_options, below) => below,
-  start: (_options, context) => new Forwarding(context.out),
+  start: (_options, context) => new ForwardingNode(context.out),
 });

@@ -82,7 +82,7 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
   return {
     schedule,
     byName: false,
-    ask: (tick) => ({
+    queryAt: (tick) => ({
       run: (take, signal) => open.run(addDuration(tick.ms, tick.ns, minusOffset), take, signal),
       tmax: ({ latest }) => latest ?? tick,
     }),

@@ -16,18 +16,22 @@ import type { ScheduleSpec } from "../batches/batch-schedule.ts";
 import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { argument, Calls } from "../calls.ts";
 import type {
-  AnswerEnd,
   BatchSource,
   OpenPromQuery,
   PromRange,
   PromSpec,
+  QueryStatus,
   ResultSeries,
   TakeSeries,
 } from "../io-ports.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
-import { SeriesTexts, type SeriesTextsSpec, textMistake } from "../prometheus/label-templates.ts";
+import {
+  LabelTemplates,
+  type LabelTemplatesSpec,
+  labelTemplateError,
+} from "../prometheus/label-templates.ts";
 import { LabelledBatches, sampleOf } from "../prometheus/labelled-batches.ts";
-import { PastAnswers } from "../prometheus/range-results.ts";
+import { RangeResults } from "../prometheus/range-results.ts";
 import { evaluationRow } from "../prometheus/rule-report.ts";
 import type { PromSample } from "../prometheus/template-functions.ts";
 import { flag, method, value } from "../properties.ts";
@@ -37,7 +41,7 @@ interface Options extends PromSpec {
   readonly offset: DurationNs;
   readonly steps: PromRange["steps"];
   readonly byName: boolean;
-  readonly texts: SeriesTextsSpec;
+  readonly texts: LabelTemplatesSpec;
 }
 
 /** 1m, as Prometheus evaluates rules. */
@@ -96,15 +100,15 @@ function templated(name: string, doc: string): PropertySpec {
   return {
     ...method(name, ["string", "string"], doc),
     flaws: ({ args }) => {
-      const flaw = textMistake(argument(args, 1, "string").value);
+      const flaw = labelTemplateError(argument(args, 1, "string").value);
       return flaw === undefined ? [] : [flaw];
     },
   };
 }
 
-function textsIn({ texts, cluster }: Options, context: NodeContext): SeriesTexts {
+function textsIn({ texts, cluster }: Options, context: NodeContext): LabelTemplates {
   const { clock, queries, server } = context.services;
-  return new SeriesTexts(texts, {
+  return new LabelTemplates(texts, {
     externalUrl: server.publicUrl ?? "",
     externalLabels: queries.externalLabels?.(cluster) ?? {},
     now: () => clock.now().ms / 1000,
@@ -157,7 +161,7 @@ export function promRecordingPlan(
   const everyMs = toFloat(schedule.every) / MS;
   const isEven = steps === undefined && everyMs > 0 && Number.isInteger(everyMs);
   const open = queries.prom(options);
-  const past = isEven ? new PastAnswers(open, everyMs, last) : open;
+  const past = isEven ? new RangeResults(open, everyMs, last) : open;
   return { ...planOf(options, queries, { open: past }), offset };
 }
 
@@ -165,21 +169,22 @@ export function promRecordingPlan(
 function planOf(
   options: Options,
   queries: BatchSource,
-  { texts, open = queries.prom(options) }: { texts?: SeriesTexts; open?: OpenPromQuery } = {},
+  { texts, open = queries.prom(options) }: { texts?: LabelTemplates; open?: OpenPromQuery } = {},
 ): BatchPlan {
   const { schedule, byName, steps } = options;
   const minusOffset = neg(options.offset);
   return {
     schedule,
     byName,
-    ask(tick) {
+    queryAt(tick) {
       const time = addDuration(tick.ms, tick.ns, minusOffset);
-      let end: AnswerEnd | undefined;
+      let end: QueryStatus | undefined;
       return {
         run: async (take, signal) => {
           const range = steps === undefined ? { time } : { time, steps };
           const taken = byName ? take : distinct(take);
-          const ask = texts?.asks === true ? asking(texts, options, queries) : open;
+          const ask =
+            texts?.hasQueries === true ? withTemplateQueries(texts, options, queries) : open;
           end = await ask.run(range, taken, signal);
         },
         tmax: () => time,
@@ -193,7 +198,11 @@ function planOf(
  * Runs the queries in templates before passing each series on. The main query must finish first,
  * because it holds a concurrency slot that they may need.
  */
-function asking(texts: SeriesTexts, spec: PromSpec, queries: BatchSource): OpenPromQuery {
+function withTemplateQueries(
+  texts: LabelTemplates,
+  spec: PromSpec,
+  queries: BatchSource,
+): OpenPromQuery {
   return {
     async run(range, take, signal) {
       const all: ResultSeries[] = [];

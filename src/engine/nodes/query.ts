@@ -127,7 +127,7 @@ function planOf(options: Options, open: OpenQuery): BatchPlan {
   return {
     schedule: options.schedule,
     byName: options.byName,
-    ask(tick) {
+    queryAt(tick) {
       const stop = addDuration(tick.ms, tick.ns, minusOffset);
       const start = addDuration(stop.ms, stop.ns, minusPeriod);
       const aligns = options.alignGroup && time !== undefined;

@@ -11,7 +11,7 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
-import { type BatchBegin, Immediate } from "../receiver.ts";
+import { type BatchBegin, ImmediateNode } from "../receiver.ts";
 import { savedNumber } from "../snapshots/snapshot.ts";
 
 type Options =
@@ -49,7 +49,7 @@ interface Count {
   seen: number;
 }
 
-class Sample extends Immediate {
+class Sample extends ImmediateNode {
   readonly #options: Options;
   readonly #counts: GroupState<Count>;
 

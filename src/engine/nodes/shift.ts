@@ -6,7 +6,7 @@ import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
 import { argument } from "../calls.ts";
 import { defineNode, QUIET } from "../node.ts";
-import { type BatchBegin, Forwarding, type Receiver } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode, type NodeInput } from "../receiver.ts";
 
 export const shift = defineNode<DurationNs>({
   method: "shift",
@@ -24,10 +24,10 @@ export const shift = defineNode<DurationNs>({
   },
 });
 
-class Shift extends Forwarding {
+class Shift extends ForwardingNode {
   readonly #by: DurationNs;
 
-  constructor(by: DurationNs, out: Receiver) {
+  constructor(by: DurationNs, out: NodeInput) {
     super(out);
     this.#by = by;
   }
@@ -45,9 +45,9 @@ class Shift extends Forwarding {
     this.out.batchPoint(group, this.#moved(point));
   }
 
-  answered(ms: number, ns: number): void {
+  endResult(ms: number, ns: number): void {
     const moved = addDuration(ms, ns, this.#by);
-    this.out.answered?.(moved.ms, moved.ns);
+    this.out.endResult?.(moved.ms, moved.ns);
   }
 
   #moved(point: Point): Point {

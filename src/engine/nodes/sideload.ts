@@ -23,7 +23,7 @@ import { SeriesMemo } from "../groups/series-memo.ts";
 import type { SideloadFiles } from "../io-ports.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { list, method, value } from "../properties.ts";
-import { Forwarding } from "../receiver.ts";
+import { ForwardingNode } from "../receiver.ts";
 
 type FieldDefault = Extract<TickValue, { readonly kind: "int" | "float" | "string" | "bool" }>;
 
@@ -110,7 +110,7 @@ interface Regrouped {
 
 const TYPES = { int: "int", float: "float", string: "string", bool: "boolean" } as const;
 
-class Sideload extends Forwarding {
+class Sideload extends ForwardingNode {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #files: SideloadFiles;
@@ -144,8 +144,8 @@ class Sideload extends Forwarding {
     this.out.batchPoint(group, this.#apply(point, this.#load(point.series)));
   }
 
-  answered(ms: number, ns: number): void {
-    this.out.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    this.out.endResult?.(ms, ns);
   }
 
   #load(series: Series): Loaded {

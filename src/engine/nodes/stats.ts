@@ -31,7 +31,7 @@ interface Options {
    * interval has more points than this. If absent, the ungrouped count is sent only while no group
    * is known.
    */
-  readonly nobodyAbove: number | undefined;
+  readonly ungroupedThreshold: number | undefined;
 }
 
 /** Measurement of the points. */
@@ -51,7 +51,7 @@ export const stats = defineNode<Options>({
   options: ({ args, calls }) => ({
     interval: argument(args, 0, "duration").value,
     align: new Calls(calls).flag("align"),
-    nobodyAbove: nobodyAboveOf(new Calls(calls).last(NOBODY_ABOVE)),
+    ungroupedThreshold: ungroupedThresholdOf(new Calls(calls).last(UNGROUPED_THRESHOLD)),
   }),
 
   start(options, context) {
@@ -60,15 +60,15 @@ export const stats = defineNode<Options>({
     context.onStart(() => ticker.start());
     context.saved({ save: () => ticker.save(), load: (saved) => ticker.load(saved) });
     // Saved as a separate part, which older releases ignore.
-    context.saved({ save: () => ticker.saveNobody(), load: (saved) => ticker.loadNobody(saved) });
+    context.saved({ save: () => ticker.saveTotal(), load: (saved) => ticker.loadTotal(saved) });
     return NOWHERE;
   },
 });
 
 /** An internal property that scripts cannot call. */
-export const NOBODY_ABOVE = "nobodyAbove";
+export const UNGROUPED_THRESHOLD = "nobodyAbove";
 
-function nobodyAboveOf(args: readonly TickValue[] | undefined): number | undefined {
+function ungroupedThresholdOf(args: readonly TickValue[] | undefined): number | undefined {
   return args === undefined ? undefined : argument(args, 0, "float").value;
 }
 
@@ -77,11 +77,11 @@ class Stats {
   readonly #context: NodeContext;
   readonly #watched: GroupCounts;
   readonly #series: GroupState<Series>;
-  readonly #nobody: Group;
+  readonly #ungrouped: Group;
   /**
    * The count of all points at the last tick; `undefined`: it is sent only while no group is known.
    */
-  #nobodyHad: number | undefined;
+  #lastTotal: number | undefined;
   #dueMs = 0;
   /** Set while an aligned node waits for its first tick. */
   #waitedFrom: Time | undefined;
@@ -90,10 +90,10 @@ class Stats {
   constructor(options: Options, context: NodeContext) {
     this.#options = options;
     this.#context = context;
-    this.#nobodyHad = options.nobodyAbove === undefined ? undefined : 0;
+    this.#lastTotal = options.ungroupedThreshold === undefined ? undefined : 0;
     this.#watched = context.watched();
     this.#series = context.groupMemo();
-    this.#nobody = context.groupTable().find(NAME, NO_DIMENSIONS, []);
+    this.#ungrouped = context.groupTable().find(NAME, NO_DIMENSIONS, []);
   }
 
   /**
@@ -106,7 +106,7 @@ class Stats {
 
   load(saved: unknown): void {
     const [leftMs, from] = savedTuple(saved, 2);
-    this.#nobodyHad = undefined;
+    this.#lastTotal = undefined;
     this.#restored = {
       leftMs: savedNumber(leftMs),
       from: from === null ? undefined : readTime(from),
@@ -114,12 +114,12 @@ class Stats {
   }
 
   /** Saves the total count while the ungrouped alert may be firing. */
-  saveNobody(): unknown {
-    return this.#nobodyHad ?? null;
+  saveTotal(): unknown {
+    return this.#lastTotal ?? null;
   }
 
-  loadNobody(saved: unknown): void {
-    this.#nobodyHad = savedNumber(saved);
+  loadTotal(saved: unknown): void {
+    this.#lastTotal = savedNumber(saved);
   }
 
   start(): void {
@@ -169,17 +169,17 @@ class Stats {
     const counts = [...this.#watched.counts()];
     for (const { group, points } of counts) this.#send(group, points, time);
     if (counts.length === 0) {
-      this.#send(this.#nobody, 0, time);
-      if (this.#options.nobodyAbove !== undefined) this.#nobodyHad = 0;
-    } else if (this.#nobodyHad !== undefined) this.#sendAll(counts, this.#nobodyHad, time);
+      this.#send(this.#ungrouped, 0, time);
+      if (this.#options.ungroupedThreshold !== undefined) this.#lastTotal = 0;
+    } else if (this.#lastTotal !== undefined) this.#sendAll(counts, this.#lastTotal, time);
   }
 
   #sendAll(counts: readonly Count[], before: number, time: Time): void {
-    this.#nobodyHad = undefined;
-    if (counts.some(({ group }) => group === this.#nobody)) return;
+    this.#lastTotal = undefined;
+    if (counts.some(({ group }) => group === this.#ungrouped)) return;
     const all = counts.reduce((sum, { points }) => sum + points, 0);
-    this.#send(this.#nobody, all, time);
-    if (all - before <= (this.#options.nobodyAbove ?? 0)) this.#nobodyHad = all;
+    this.#send(this.#ungrouped, all, time);
+    if (all - before <= (this.#options.ungroupedThreshold ?? 0)) this.#lastTotal = all;
   }
 
   #send(group: Group, points: number, time: Time): void {

@@ -10,7 +10,7 @@ import { Point } from "#model/point.ts";
 import { Series } from "#model/series.ts";
 import { SeriesMemo } from "../groups/series-memo.ts";
 import { defineNode, type NodeContext, outputType, QUIET } from "../node.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 
 export const trickle = defineNode({
   method: "trickle",
@@ -26,7 +26,7 @@ export const trickle = defineNode({
   start: (_options, context) => new Trickle(context),
 });
 
-class Trickle extends Forwarding {
+class Trickle extends ForwardingNode {
   readonly #series: SeriesMemo<Series>;
   #name = "";
 

@@ -15,11 +15,11 @@ import { Series } from "#model/series.ts";
 import { Calls } from "../calls.ts";
 import type { GroupTable } from "../groups/group-table.ts";
 import { SeriesMemo } from "../groups/series-memo.ts";
-import { HELD_MESSAGES_MAX } from "../limits.ts";
+import { BUFFERED_MESSAGES_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { value } from "../properties.ts";
-import type { BatchBegin, Receiver } from "../receiver.ts";
-import type { HeldPoints } from "../runtime/task-budget.ts";
+import type { BatchBegin, NodeInput } from "../receiver.ts";
+import type { BufferedPoints } from "../runtime/task-budget.ts";
 import {
   readBegin,
   type SnapshotReader,
@@ -84,24 +84,24 @@ interface Source {
 
 class Union {
   readonly #rename: string;
-  readonly #out: Receiver;
+  readonly #out: NodeInput;
   /** In order of precedence. */
   readonly #sources: readonly Source[];
   readonly #renamed: SeriesMemo<Series>;
   readonly #groups: GroupTable;
   readonly #context: NodeContext;
   #hasExpired = false;
-  readonly #budget: HeldPoints;
-  #held = 0;
+  readonly #budget: BufferedPoints;
+  #buffered = 0;
 
   constructor(rename: string, context: NodeContext) {
     this.#rename = rename;
     this.#out = context.out;
     this.#renamed = new SeriesMemo(context.seriesSlot());
     this.#groups = context.groupTable((group) => this.#expire(group));
-    context.keeps(this);
+    context.addKeeper(this);
     this.#context = context;
-    this.#budget = context.held;
+    this.#budget = context.buffered;
     context.saved({
       save: (out) => this.#sources.map((source) => saveSource(source, out)),
       load: (saved, from) => this.#load(saved, from),
@@ -116,7 +116,7 @@ class Union {
   }
 
   /** The receiver of the parent at `index`; the first parent comes last. */
-  input(index: number): Receiver {
+  input(index: number): NodeInput {
     const count = this.#sources.length;
     return new Input(this, this.#sources[(index + count - 1) % count] as Source);
   }
@@ -124,7 +124,8 @@ class Union {
   take(source: Source, message: Message): void {
     source.lastMs = message.ms;
     source.lastNs = message.ns;
-    if (++this.#held > HELD_MESSAGES_MAX) throw new Error("too many messages held for the union");
+    if (++this.#buffered > BUFFERED_MESSAGES_MAX)
+      throw new Error("too many messages held for the union");
     this.#budget.add(sizeOf(message));
     this.#context.touch(message.group);
     source.waiting.push(message);
@@ -157,13 +158,13 @@ class Union {
   deleteGroup(group: Group): void {
     const own = this.groupOf(group);
     this.#out.deleteGroup(own);
-    if (this.#held === 0) this.#groups.remove(own);
+    if (this.#buffered === 0) this.#groups.remove(own);
   }
 
   /** Deletes an expired group. Its buffered messages are dropped in one pass after the sweep. */
   #expire(group: Group): void {
     this.#out.deleteGroup(group);
-    if (this.#held === 0 || this.#hasExpired) return;
+    if (this.#buffered === 0 || this.#hasExpired) return;
     this.#hasExpired = true;
     this.#context.after(0, () => this.#dropExpired());
   }
@@ -182,7 +183,7 @@ class Union {
   }
 
   #release(message: Message): void {
-    this.#held--;
+    this.#buffered--;
     this.#budget.release(sizeOf(message));
   }
 
@@ -213,14 +214,14 @@ class Union {
 
   /** Emits all messages up to the watermark. Returns true if there were any. */
   #emitReady(): boolean {
-    const mark = this.#mark();
-    if (mark === undefined) return false;
+    const watermark = this.#watermark();
+    if (watermark === undefined) return false;
     let emitted = false;
     for (const source of this.#sources) {
       for (;;) {
         const message = source.waiting[source.head];
         if (message === undefined) break;
-        if (compareTime(message.ms, message.ns, mark.ms, mark.ns) > 0) break;
+        if (compareTime(message.ms, message.ns, watermark.ms, watermark.ns) > 0) break;
         this.#advance(source);
         emitted = true;
         this.#release(message);
@@ -255,7 +256,7 @@ class Union {
       for (const item of savedList(waiting)) {
         const message = readMessage(item, from);
         source.waiting.push(message);
-        this.#held++;
+        this.#buffered++;
         this.#budget.add(sizeOf(message));
       }
     });
@@ -272,7 +273,7 @@ class Union {
     }
   }
 
-  #mark(): { readonly ms: number; readonly ns: number } | undefined {
+  #watermark(): { readonly ms: number; readonly ns: number } | undefined {
     let ms = Number.POSITIVE_INFINITY;
     let ns = 0;
     const drained = this.#sources.every(({ finished }) => finished);
@@ -291,7 +292,7 @@ class Union {
   }
 }
 
-class Input implements Receiver {
+class Input implements NodeInput {
   readonly #union: Union;
   readonly #source: Source;
   #begin: BatchBegin | undefined;

@@ -9,7 +9,7 @@ import type { Expression } from "#tick/syntax/ast.ts";
 import { argument } from "../calls.ts";
 import { GroupLambda } from "../groups/group-lambdas.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
-import { Immediate, sendRun } from "../receiver.ts";
+import { ImmediateNode, sendRun } from "../receiver.ts";
 import { withReferences } from "../runtime/projection.ts";
 
 export const where = defineNode<Expression>({
@@ -22,14 +22,14 @@ export const where = defineNode<Expression>({
   properties: [QUIET],
   options: ({ args }) => argument(args, 0, "lambda").value,
   needs: (expression, below) => withReferences(below, [expression]),
-  handsOn: () => true,
+  forwardsUnchanged: () => true,
   start: (expression, context) => new Where(expression, context),
 });
 
-class Where extends Immediate {
+class Where extends ImmediateNode {
   readonly #context: NodeContext;
   readonly #predicate: GroupLambda;
-  readonly #tells: boolean;
+  readonly #sendsProgress: boolean;
   readonly #failed = (error: unknown): void =>
     this.#context.error("error while evaluating expression", error);
 
@@ -37,16 +37,16 @@ class Where extends Immediate {
     super(context.out);
     this.#context = context;
     this.#predicate = new GroupLambda(expression, context);
-    this.#tells = this.wantsProgress;
+    this.#sendsProgress = this.wantsProgress;
   }
 
   override point(group: Group, point: Point): void {
     if (this.#holds(group, point)) this.out.point(group, point);
-    else if (this.#tells) this.progress(group, point.timeMs, point.timeNs);
+    else if (this.#sendsProgress) this.progress(group, point.timeMs, point.timeNs);
   }
 
   override points(groups: Group[], points: Point[], count: number): void {
-    if (this.#tells) {
+    if (this.#sendsProgress) {
       this.#predicate.prepare(points, count);
       super.points(groups, points, count);
       return;
@@ -56,7 +56,7 @@ class Where extends Immediate {
   }
 
   override run(group: Group, points: readonly Point[], count: number): void {
-    if (this.#tells) {
+    if (this.#sendsProgress) {
       this.#predicate.prepare(points, count);
       super.run(group, points, count);
       return;

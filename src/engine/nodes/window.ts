@@ -18,8 +18,8 @@ import type { GroupState } from "../groups/group-state.ts";
 import { defineNode, type NodeContext, outputType, QUIET } from "../node.ts";
 import { PointRing } from "../points/point-ring.ts";
 import { flag, value } from "../properties.ts";
-import { Forwarding, type Receiver, sendBatch } from "../receiver.ts";
-import type { HeldPoints } from "../runtime/task-budget.ts";
+import { ForwardingNode, type NodeInput, sendBatch } from "../receiver.ts";
+import type { BufferedPoints } from "../runtime/task-budget.ts";
 import { savedList, savedNumber, savedText, savedTuple } from "../snapshots/snapshot.ts";
 
 interface Options {
@@ -77,7 +77,7 @@ export const window = defineNode<Options>({
   },
 
   needs: (_options, below) => below,
-  start(options, context): Receiver {
+  start(options, context): NodeInput {
     if (options.periodCount > 0) return new CountWindow(options, context);
     if (options.period > 0) {
       // A tumbling window may be able to aggregate incrementally instead of buffering points.
@@ -107,17 +107,17 @@ class Span extends PointRing {
   }
 }
 
-class TimeWindow extends Forwarding {
+class TimeWindow extends ForwardingNode {
   readonly #options: Options;
   readonly #spans: GroupState<Span>;
   /** `period` subtracted from a time, see `addDuration`. */
   readonly #minusPeriod: DurationNs;
-  readonly #held: HeldPoints;
+  readonly #held: BufferedPoints;
 
   constructor(options: Options, context: NodeContext) {
     super(context.out);
     this.#options = options;
-    this.#held = context.held;
+    this.#held = context.buffered;
     this.#spans = context.groupState({
       save: (span, out) => [span.name, span.nextMs, span.nextNs, out.points(span.all())],
       load: (saved, _group, from) => {
@@ -126,7 +126,7 @@ class TimeWindow extends Forwarding {
         // A snapshot of an incremental window has no points, so only its next emit time is
         // restored.
         if (savedList(saved).length === FOLDED_VALUES) return span;
-        loadRing(span, from.points(points), context.held);
+        loadRing(span, from.points(points), context.buffered);
         return span;
       },
     });
@@ -232,15 +232,15 @@ interface Counted {
   nextEmit: number;
 }
 
-class CountWindow extends Forwarding {
+class CountWindow extends ForwardingNode {
   readonly #options: Options;
   readonly #counted: GroupState<Counted>;
-  readonly #held: HeldPoints;
+  readonly #held: BufferedPoints;
 
   constructor(options: Options, context: NodeContext) {
     super(context.out);
     this.#options = options;
-    this.#held = context.held;
+    this.#held = context.buffered;
     this.#counted = context.groupState({
       save: ({ name, points, total, nextEmit }, out) => [
         name,
@@ -251,7 +251,7 @@ class CountWindow extends Forwarding {
       load: (saved, _group, from) => {
         const [name, total, nextEmit, held] = savedTuple(saved, 4);
         const points = new PointRing();
-        loadRing(points, from.points(held), context.held);
+        loadRing(points, from.points(held), context.buffered);
         return {
           name: savedText(name),
           points,
@@ -300,7 +300,7 @@ class CountWindow extends Forwarding {
   }
 }
 
-function loadRing(ring: PointRing, points: readonly Point[], held: HeldPoints): void {
+function loadRing(ring: PointRing, points: readonly Point[], held: BufferedPoints): void {
   held.add(points.length);
   for (const point of points) ring.push(point);
 }

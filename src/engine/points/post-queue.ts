@@ -6,7 +6,7 @@
  * server must not stall other tasks.
  */
 
-import { POST_POINTS_WAITING_MAX, POSTS_UNDER_WAY_MAX, POSTS_WAITING_MAX } from "../limits.ts";
+import { POST_POINTS_WAITING_MAX, POSTS_IN_FLIGHT_MAX, POSTS_WAITING_MAX } from "../limits.ts";
 
 export interface PostJob {
   /** Jobs with the same lane run sequentially. It is usually a group. */
@@ -43,7 +43,7 @@ export class PostQueue {
   readonly #ready = new Fifo<Lane>();
   #jobs = 0;
   #points = 0;
-  #underWay = 0;
+  #inFlight = 0;
   #idle: (() => void) | undefined;
   #closed = false;
 
@@ -106,18 +106,18 @@ export class PostQueue {
   }
 
   #start(): void {
-    while (this.#underWay < POSTS_UNDER_WAY_MAX) {
+    while (this.#inFlight < POSTS_IN_FLIGHT_MAX) {
       const lane = this.#ready.shift();
       const entry = lane?.entries.shift();
       if (lane === undefined || entry === undefined) return;
-      this.#underWay++;
+      this.#inFlight++;
       void this.#run(lane, entry);
     }
   }
 
   async #run(lane: Lane, entry: Entry): Promise<void> {
     await entry.job?.run();
-    this.#underWay--;
+    this.#inFlight--;
     entry.done = true;
     if (this.#closed) return;
     if (lane.entries.size > 0) this.#ready.push(lane);

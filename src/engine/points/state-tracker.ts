@@ -13,7 +13,7 @@ import type { Expression } from "#tick/syntax/ast.ts";
 import { GroupLambda } from "../groups/group-lambdas.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { NodeContext } from "../node.ts";
-import { type BatchBegin, Immediate } from "../receiver.ts";
+import { type BatchBegin, ImmediateNode } from "../receiver.ts";
 import { savedList, savedNumber } from "../snapshots/snapshot.ts";
 import { FieldWriter } from "./field-writer.ts";
 
@@ -29,7 +29,7 @@ export interface StateTrackerOptions<S> {
   track(state: S, inState: boolean, point: Point): FieldValue;
 }
 
-export class StateTracker<S> extends Immediate {
+export class StateTracker<S> extends ImmediateNode {
   readonly #options: StateTrackerOptions<S>;
   readonly #context: NodeContext;
   readonly #states: GroupState<S>;

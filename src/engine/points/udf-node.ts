@@ -21,7 +21,7 @@ import type {
   UdfValueType,
 } from "../io-ports.ts";
 import { type AnyNodeSpec, type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
-import { type BatchBegin, Collecting } from "../receiver.ts";
+import { type BatchBegin, BatchCollectingNode } from "../receiver.ts";
 
 /**
  * The first pause before a program is started again, ms; it doubles up to the longest while the
@@ -30,7 +30,7 @@ import { type BatchBegin, Collecting } from "../receiver.ts";
 const PAUSE_MS = 1_000;
 const PAUSE_MAX_MS = 60_000;
 /** The backoff is reset after a UDF has run for this long, in ms. */
-const WELL_MS = 60_000;
+const STABLE_MS = 60_000;
 
 /** Defines the node for a UDF from the info that the UDF reports. */
 export function defineUdf(name: string, info: UdfInfo): AnyNodeSpec {
@@ -96,7 +96,7 @@ function isArgument(value: TickValue): value is UdfArgument {
   return Object.hasOwn(TYPE_NAMES, value.kind);
 }
 
-class Udf extends Collecting {
+class Udf extends BatchCollectingNode {
   readonly #context: NodeContext;
   readonly #dropped: Counter;
   readonly #ended = Promise.withResolvers<void>();
@@ -113,10 +113,10 @@ class Udf extends Collecting {
     super(context.out);
     this.#context = context;
     this.#dropped = context.counter("points_dropped");
-    context.figure("bytes_waiting", () => this.#udf?.waiting ?? 0);
+    context.gauge("bytes_waiting", () => this.#udf?.waiting ?? 0);
     context.saved({
       save: () => {
-        this.#askState();
+        this.#requestState();
         return Buffer.from(this.#state).toString("base64");
       },
       load: (saved) => {
@@ -148,7 +148,7 @@ class Udf extends Collecting {
   /** Ends the program's input; the points that it still gives go through the nodes below. */
   override finish(): void {
     this.#isFinished = true;
-    this.#askState();
+    this.#requestState();
     this.#udf?.finish();
     this.#context.drains(this.#ended.promise);
   }
@@ -164,7 +164,7 @@ class Udf extends Collecting {
     this.#dropped.value += points;
   }
 
-  #askState(): void {
+  #requestState(): void {
     this.#udf?.state().then(
       (state) => {
         this.#state = state;
@@ -178,12 +178,12 @@ class Udf extends Collecting {
   #failed(error: Error, why: "broken" | "refused", open: (delayMs: number) => void): void {
     if (why === "refused" && !this.#hasWorked) throw error;
     const nowMs = this.#context.services.clock.monoMs();
-    if (nowMs - this.#readyMs >= WELL_MS) this.#pauseMs = PAUSE_MS;
+    if (nowMs - this.#readyMs >= STABLE_MS) this.#pauseMs = PAUSE_MS;
     this.#readyMs = Number.POSITIVE_INFINITY;
     const delayMs = this.#pauseMs;
     this.#pauseMs = Math.min(PAUSE_MAX_MS, 2 * delayMs);
     this.#context.error("the UDF has failed and is started again", error, { "pause-ms": delayMs });
-    this.#context.trouble(error);
+    this.#context.setFailure(error);
     open(delayMs);
   }
 
@@ -209,7 +209,7 @@ class Udf extends Collecting {
       ready: () => {
         this.#hasWorked = true;
         this.#readyMs = this.#context.services.clock.monoMs();
-        this.#context.trouble(undefined);
+        this.#context.setFailure(undefined);
       },
       failed: (error, why) => {
         if (this.#isFinished) this.#ended.resolve();

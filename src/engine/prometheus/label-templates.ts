@@ -16,31 +16,31 @@ import {
   type PromSample,
   prometheusFunctions,
   REFUSED_FUNCTIONS,
-  type TemplateWorld,
+  type TemplateDeps,
 } from "./template-functions.ts";
 
 export type NamedText = readonly [name: string, text: string];
 
-export interface SeriesTextsSpec {
+export interface LabelTemplatesSpec {
   readonly labels: readonly NamedText[];
   readonly annotations: readonly NamedText[];
 }
 
-export interface TextsAround extends Pick<TemplateWorld, "externalUrl" | "now"> {
+export interface LabelTemplatesDeps extends Pick<TemplateDeps, "externalUrl" | "now"> {
   readonly externalLabels: Readonly<Record<string, string>>;
   /** Called for each text that cannot be rendered. */
   failed(name: string, error: unknown): void;
 }
 
 /** Runs an instant query. */
-export type AskSamples = (query: string) => Promise<readonly PromSample[]>;
+export type QuerySamples = (query: string) => Promise<readonly PromSample[]>;
 
 const VARIABLES = ["$labels", "$externalLabels", "$externalURL", "$value"];
 
-const NOWHERE: TemplateWorld = { externalUrl: "", now: () => 0, query: () => [] };
+const NOWHERE: TemplateDeps = { externalUrl: "", now: () => 0, query: () => [] };
 
 /** Finds the error that makes a text unusable for every series; `undefined` when there is none. */
-export function textMistake(text: string): string | undefined {
+export function labelTemplateError(text: string): string | undefined {
   try {
     parsed("text", text, NOWHERE);
     return undefined;
@@ -53,7 +53,7 @@ export function textMistake(text: string): string | undefined {
 }
 
 /** Throws `TemplateError`. */
-function parsed(name: string, text: string, world: TemplateWorld): Template | string {
+function parsed(name: string, text: string, world: TemplateDeps): Template | string {
   if (!text.includes("{{")) return text;
   return parseTextTemplate(text, {
     name,
@@ -65,42 +65,42 @@ function parsed(name: string, text: string, world: TemplateWorld): Template | st
 type Compiled = readonly [name: string, template: Template | string];
 
 /** The label and annotation templates of one node. */
-export class SeriesTexts {
-  readonly #around: TextsAround;
+export class LabelTemplates {
+  readonly #deps: LabelTemplatesDeps;
   readonly #labels: readonly Compiled[];
   readonly #annotations: readonly Compiled[];
   readonly #externalLabels: ReturnType<typeof labelMap>;
   /** Cached results of the queries in the templates. */
-  readonly #answers = new Map<string, readonly PromSample[] | Error>();
+  readonly #results = new Map<string, readonly PromSample[] | Error>();
   readonly #missing = new Set<string>();
   /** True if a template may call `query`. */
-  readonly asks: boolean;
+  readonly hasQueries: boolean;
 
   /** Throws `TemplateError` for texts that are no templates. */
-  constructor({ labels, annotations }: SeriesTextsSpec, around: TextsAround) {
-    const world: TemplateWorld = {
-      externalUrl: around.externalUrl,
-      now: () => around.now(),
-      query: (text) => this.#answerTo(text),
+  constructor({ labels, annotations }: LabelTemplatesSpec, deps: LabelTemplatesDeps) {
+    const world: TemplateDeps = {
+      externalUrl: deps.externalUrl,
+      now: () => deps.now(),
+      query: (text) => this.#resultOf(text),
     };
     const compiled = ([name, text]: NamedText): Compiled => [name, parsed(name, text, world)];
-    this.#around = around;
+    this.#deps = deps;
     this.#labels = labels.map(compiled);
     this.#annotations = annotations.map(compiled);
-    this.#externalLabels = labelMap(around.externalLabels);
-    this.asks = [...labels, ...annotations].some(([, text]) => /\{\{.*\bquery\b/s.test(text));
+    this.#externalLabels = labelMap(deps.externalLabels);
+    this.hasQueries = [...labels, ...annotations].some(([, text]) => /\{\{.*\bquery\b/s.test(text));
   }
 
   /** Clears the cached query results. Call it before each evaluation. */
   forget(): void {
-    this.#answers.clear();
+    this.#results.clear();
   }
 
   /**
    * Runs the queries that the templates need for a series. Never rejects; errors appear in the
    * rendered text.
    */
-  async prepare(sample: PromSample, ask: AskSamples): Promise<void> {
+  async prepare(sample: PromSample, ask: QuerySamples): Promise<void> {
     for (let round = 0; round < TEXT_QUERY_ROUNDS_MAX; round++) {
       this.#missing.clear();
       const seen = this.#seen(sample);
@@ -109,7 +109,7 @@ export class SeriesTexts {
       }
       if (this.#missing.size === 0) return;
       for (const query of this.#missing) {
-        this.#answers.set(
+        this.#results.set(
           query,
           await ask(query).catch((error: unknown) => new Error(errorMessage(error))),
         );
@@ -138,18 +138,18 @@ export class SeriesTexts {
     return this.#annotations.map(([name, template]) => this.#rendered(name, template, seen));
   }
 
-  #answerTo(query: string): readonly PromSample[] {
-    const answer = this.#answers.get(query);
-    if (answer === undefined) {
+  #resultOf(query: string): readonly PromSample[] {
+    const result = this.#results.get(query);
+    if (result === undefined) {
       this.#missing.add(query);
       throw new ValueError("only a running task asks the database");
     }
-    if (answer instanceof Error) throw new ValueError(answer.message);
-    return answer;
+    if (result instanceof Error) throw new ValueError(result.message);
+    return result;
   }
 
   #seen({ labels, value }: PromSample): Seen {
-    const { externalUrl } = this.#around;
+    const { externalUrl } = this.#deps;
     const [all, number] = [labelMap(labels), new GoFloat(value)];
     const fields = {
       Labels: all,
@@ -168,7 +168,7 @@ export class SeriesTexts {
     try {
       return template.render(data, variables);
     } catch (error) {
-      this.#around.failed(name, error);
+      this.#deps.failed(name, error);
       return `<error expanding template: ${errorMessage(error)}>`;
     }
   }

@@ -12,8 +12,8 @@ import { type FieldType, internShape, type Shape } from "#model/shape.ts";
 import { BatchGroups } from "../batches/batch-groups.ts";
 import { groupSeries } from "../groups/series-edit.ts";
 import type { NodeContext } from "../node.ts";
-import { type BatchBegin, Collecting } from "../receiver.ts";
-import type { SeriesTexts } from "./label-templates.ts";
+import { type BatchBegin, BatchCollectingNode } from "../receiver.ts";
+import type { LabelTemplates } from "./label-templates.ts";
 import type { PromSample } from "./template-functions.ts";
 
 /** The measurement name for series without a metric name. */
@@ -30,9 +30,9 @@ export function sampleOf(
   return { labels: name === NAMELESS ? tags : { ...tags, __name__: name }, value };
 }
 
-export class LabelledBatches extends Collecting {
+export class LabelledBatches extends BatchCollectingNode {
   readonly #context: NodeContext;
-  readonly #texts: SeriesTexts;
+  readonly #texts: LabelTemplates;
   readonly #names: readonly string[];
   readonly #groups: BatchGroups;
   /** Maps each output group of the current result to its input group. */
@@ -41,7 +41,7 @@ export class LabelledBatches extends Collecting {
   #shapes: { readonly from: Shape; readonly to: Shape } | undefined;
 
   /** `names` are the annotation names. */
-  constructor(context: NodeContext, texts: SeriesTexts, names: readonly string[]) {
+  constructor(context: NodeContext, texts: LabelTemplates, names: readonly string[]) {
     super(context.out);
     this.#context = context;
     this.#texts = texts;
@@ -49,8 +49,8 @@ export class LabelledBatches extends Collecting {
     this.#groups = new BatchGroups(context.groupTable("passed on"));
   }
 
-  answered(ms: number, ns: number): void {
-    this.out.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    this.out.endResult?.(ms, ns);
   }
 
   protected override wholeBatch(group: Group, begin: BatchBegin, points: readonly Point[]): void {

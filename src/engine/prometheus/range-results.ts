@@ -8,19 +8,25 @@
 import type { Time } from "#lib/time.ts";
 import { Point } from "#model/point.ts";
 import { makeSeries, type Series } from "#model/series.ts";
-import type { AnswerEnd, OpenPromQuery, PromRange, ResultSeries, TakeSeries } from "../io-ports.ts";
+import type {
+  OpenPromQuery,
+  PromRange,
+  QueryStatus,
+  ResultSeries,
+  TakeSeries,
+} from "../io-ports.ts";
 import { PAST_MOMENTS_MAX, PAST_SAMPLES_MAX } from "../limits.ts";
 
 /** Number of steps in the first range query, whose result shows how many series there are. */
 const FIRST_MOMENTS = 10;
 
-export class PastAnswers implements OpenPromQuery {
+export class RangeResults implements OpenPromQuery {
   readonly #query: OpenPromQuery;
   readonly #everyMs: number;
   readonly #last: Time;
   /** Cached results by evaluation time, in ms. */
   #known = new Map<number, readonly ResultSeries[]>();
-  #end: AnswerEnd | undefined;
+  #end: QueryStatus | undefined;
   #count = FIRST_MOMENTS;
   #hasRanges = true;
 
@@ -35,9 +41,9 @@ export class PastAnswers implements OpenPromQuery {
     range: PromRange,
     take: TakeSeries,
     signal: AbortSignal,
-  ): Promise<AnswerEnd | undefined> {
+  ): Promise<QueryStatus | undefined> {
     const { time } = range;
-    if (!this.#known.has(time.ms) && this.#hasRanges) await this.#ask(time, signal);
+    if (!this.#known.has(time.ms) && this.#hasRanges) await this.#fetchRange(time, signal);
     const known = this.#known.get(time.ms);
     if (known === undefined) return this.#query.run(range, take, signal);
     this.#known.delete(time.ms);
@@ -45,7 +51,7 @@ export class PastAnswers implements OpenPromQuery {
     return this.#end;
   }
 
-  async #ask(first: Time, signal: AbortSignal): Promise<void> {
+  async #fetchRange(first: Time, signal: AbortSignal): Promise<void> {
     const everyMs = this.#everyMs;
     const left = Math.floor((this.#last.ms - first.ms) / everyMs) + 1;
     const count = Math.min(this.#count, left);

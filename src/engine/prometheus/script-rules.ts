@@ -7,7 +7,7 @@ import type { NamedText } from "./label-templates.ts";
 
 export interface ScriptRule {
   /** Name of the `queryProm` node; `alert` is the alert node's. */
-  readonly asks: string;
+  readonly queryNode: string;
   readonly alert: string;
   /** Empty if the script sets no `alertname` label. */
   readonly name: string;
@@ -32,7 +32,7 @@ export function rulesOfScript(nodes: readonly NodeDefinition[]): readonly Script
     const labels = asks.pairs("label");
     const [group = "", file = ""] = asks.strings("group") ?? [];
     return {
-      asks: query.name,
+      queryNode: query.name,
       alert: node.name,
       name: labels.findLast(([label]) => label === "alertname")?.[1] ?? "",
       group,

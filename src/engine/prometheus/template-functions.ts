@@ -38,7 +38,7 @@ export interface PromSample {
 }
 
 /** The dependencies of the template functions. */
-export interface TemplateWorld {
+export interface TemplateDeps {
   /** The public URL of the web UI. May be empty. */
   readonly externalUrl: string;
   /** Seconds since 1970. */
@@ -57,7 +57,7 @@ export function labelMap(labels: Readonly<Record<string, string>>): GoStringMap 
   return new GoStringMap(labels, "");
 }
 
-export function prometheusFunctions(world: TemplateWorld): TemplateFunctions {
+export function prometheusFunctions(world: TemplateDeps): TemplateFunctions {
   const { externalUrl } = world;
   return {
     query: of(1, ([text]) => world.query(textOf(text)).map(sampleValue)),

@@ -14,7 +14,7 @@ import { groupSeries } from "../groups/series-edit.ts";
 import type { InfluxqlFunction, Reducer, Reduction } from "../influxql/function.ts";
 import type { NodeContext } from "../node.ts";
 import type { PointRing } from "../points/point-ring.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import {
   type SnapshotReader,
   type SnapshotWriter,
@@ -63,7 +63,7 @@ export class Bucket<R extends Reduction> {
 
 const NO_SERIES = new Series("", "", "", [], []);
 
-export abstract class BucketNode<R extends Reduction> extends Forwarding {
+export abstract class BucketNode<R extends Reduction> extends ForwardingNode {
   protected readonly input: FunctionInput;
   readonly #reducer: Reducer<R>;
   readonly #call: FunctionCall;
@@ -138,8 +138,8 @@ export abstract class BucketNode<R extends Reduction> extends Forwarding {
   }
 
   /** Not forwarded on a stream, where the last bucket is still open. */
-  answered(ms: number, ns: number): void {
-    if (!this.#keepsPoints) this.out.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    if (!this.#keepsPoints) this.out.endResult?.(ms, ns);
   }
 
   override deleteGroup(group: Group): void {

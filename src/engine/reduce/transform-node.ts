@@ -10,7 +10,7 @@ import type { GroupState } from "../groups/group-state.ts";
 import { groupSeries } from "../groups/series-edit.ts";
 import type { Transform, Transformer } from "../influxql/function.ts";
 import type { NodeContext } from "../node.ts";
-import { type BatchBegin, Forwarding } from "../receiver.ts";
+import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import {
   loadValue,
   type SnapshotReader,
@@ -30,7 +30,7 @@ interface Running {
   transformer: Transformer | undefined;
 }
 
-export class TransformNode extends Forwarding {
+export class TransformNode extends ForwardingNode {
   readonly #fn: Transform;
   readonly #call: FunctionCall;
   readonly #input: FunctionInput;
@@ -69,8 +69,8 @@ export class TransformNode extends Forwarding {
     if (result !== undefined) this.out.batchPoint(group, result);
   }
 
-  answered(ms: number, ns: number): void {
-    this.out.answered?.(ms, ns);
+  endResult(ms: number, ns: number): void {
+    this.out.endResult?.(ms, ns);
   }
 
   override deleteGroup(group: Group): void {

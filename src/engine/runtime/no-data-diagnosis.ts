@@ -26,7 +26,7 @@ type Waiting = Pick<TaskWork, "measurements" | "dbrps" | "received">;
  * Explains that the task's measurement is written to a different database or retention policy.
  * Returns "" otherwise.
  */
-export function comeElsewhere({ measurements, dbrps, received }: Waiting, arrivals: Arrivals) {
+export function diagnoseWrongDbrp({ measurements, dbrps, received }: Waiting, arrivals: Arrivals) {
   if (received > 0) return "";
   const own = new Set(dbrps.map(formatDbrp));
   for (const name of measurements) {
@@ -44,8 +44,8 @@ const NAMELESS =
   'Their sender names no retention policy: set default-retention-policy = "autogen" in the configuration';
 
 /** Like `diagnoseWrongDbrp`, but also reports a measurement that has not been written at all. */
-export function waitsInVain(work: Waiting, arrivals: Arrivals): string {
-  const elsewhere = comeElsewhere(work, arrivals);
+export function diagnoseNoData(work: Waiting, arrivals: Arrivals): string {
+  const elsewhere = diagnoseWrongDbrp(work, arrivals);
   if (elsewhere !== "" || work.received > 0) return elsewhere;
   const [name = ""] = work.measurements;
   if (name === "" || [...work.measurements].some((one) => arrivals.has(one))) return "";

@@ -16,7 +16,7 @@ import { readDimensions } from "../groups/grouping.ts";
 type Dimensions = readonly string[] | "*";
 
 /** Nodes whose outcome depends on one point alone. */
-const FORGETFUL: ReadonlySet<string> = new Set([
+const STATELESS: ReadonlySet<string> = new Set([
   "stream",
   "from",
   "where",
@@ -37,7 +37,7 @@ const FORGETFUL: ReadonlySet<string> = new Set([
 ]);
 
 /** `tags`: the tags by which the source is divided into partitions; empty = not known. */
-export function dividedAdvice(
+export function partitionWarnings(
   nodes: readonly NodeDefinition[],
   tags: readonly string[],
 ): readonly string[] {
@@ -57,7 +57,7 @@ export function dividedAdvice(
     }
     const endless = endlessOf(node);
     if (endless !== undefined) advice.push(`${node.name} ${endless}`);
-    if (FORGETFUL.has(method) || spanning.has(node) || dimensions === "*") continue;
+    if (STATELESS.has(method) || spanning.has(node) || dimensions === "*") continue;
     const missing = tags.filter((tag) => !dimensions.includes(tag));
     if (missing.length === 0) continue;
     spanning.add(node);

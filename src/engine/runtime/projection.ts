@@ -67,7 +67,7 @@ export function sourceNeeds(
     if (spec?.observesParent === true) continue;
     const options = spec?.options(node);
     const given = below.get(node) ?? NO_FIELDS;
-    const own = spec?.handsOn?.(options) === true ? given : atOnce(given);
+    const own = spec?.forwardsUnchanged?.(options) === true ? given : atOnce(given);
     node.parents.forEach((parent, input) => {
       const needs = spec?.needs === undefined ? "all" : spec.needs(options, own, input, services);
       below.set(parent, unionOf(below.get(parent) ?? NO_FIELDS, needs));

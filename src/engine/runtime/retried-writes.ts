@@ -10,7 +10,7 @@
 import { UNSAFE_LINES_LENGTH_MAX } from "../limits.ts";
 import type { SentChunk, WriteChunk } from "../ports.ts";
 
-export class UnsafeLines {
+export class RetriedWrites {
   /** The oldest first. */
   readonly #lines = new Set<string>();
   #length = 0;

@@ -26,8 +26,8 @@ export interface PointTally {
   readonly points: number;
 }
 
-const NOBODY = newLane(false);
-const EVERYBODY = newLane(false);
+const NO_LANE = newLane(false);
+const ALL_LANES = newLane(false);
 const NO_HOME: SeriesOwner = { slots: [] };
 
 export class TagIndex implements PointTally {
@@ -84,11 +84,11 @@ export class TagIndex implements PointTally {
     for (let i = 0; i < forms.length; i++) {
       const form = forms[i] as TagForm;
       const lane = form.laneOf(point);
-      if (lane === NOBODY) continue;
-      if (lane === EVERYBODY) for (const each of form.lanes()) this.#put(point, each, busy);
+      if (lane === NO_LANE) continue;
+      if (lane === ALL_LANES) for (const each of form.lanes()) this.#put(point, each, busy);
       else this.#put(point, lane, busy);
     }
-    if (point.timeMs >= this.#timed.next) this.#timed.tell(point, this.points);
+    if (point.timeMs >= this.#timed.next) this.#timed.pushToDue(point, this.points);
   }
 
   #put(point: Point, lane: TagLane, busy: TagLane[]): void {
@@ -169,9 +169,9 @@ class TagForm {
     if (shape !== this.#shape || series.tagKeys !== this.#tagKeys) {
       this.#shape = shape;
       this.#tagKeys = series.tagKeys;
-      this.#isPlain = this.#canJudge(shape, series.tagKeys);
+      this.#isPlain = this.#canEvaluate(shape, series.tagKeys);
     }
-    if (!this.#isPlain) return EVERYBODY;
+    if (!this.#isPlain) return ALL_LANES;
     const { home, index } = series;
     if (home === undefined) return this.#find(series);
     if (home !== this.#home) {
@@ -187,11 +187,11 @@ class TagForm {
     }
     const lane = this.#find(series);
     this.#places[index] = lane;
-    this.#rounds[index] = lane === NOBODY ? this.#missed : this.#found;
+    this.#rounds[index] = lane === NO_LANE ? this.#missed : this.#found;
     return lane;
   }
 
-  #canJudge(shape: Shape, tagKeys: readonly string[]): boolean {
+  #canEvaluate(shape: Shape, tagKeys: readonly string[]): boolean {
     return (
       this.#tags.every((tag) => tagKeys.includes(tag)) &&
       this.#numbers.every((name) =>
@@ -203,7 +203,7 @@ class TagForm {
 
   #find(series: Series): TagLane {
     const values = this.#tags.map((tag) => series.tag(tag) ?? "");
-    return this.#lanes.get(keyOf(values)) ?? NOBODY;
+    return this.#lanes.get(keyOf(values)) ?? NO_LANE;
   }
 }
 

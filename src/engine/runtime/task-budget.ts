@@ -20,7 +20,7 @@ export interface TaskLimits {
 export const NO_LIMITS: TaskLimits = { groupsMax: 0, bufferedPointsMax: 0 };
 
 /** Counts points that a node buffers. */
-export interface HeldPoints {
+export interface BufferedPoints {
   /** Throws `Error` when the task holds too many. */
   add(points: number): void;
   release(points: number): void;
@@ -52,7 +52,7 @@ export class TaskBudget implements GroupBudget {
     }
   }
 
-  giveBack(): void {
+  releaseGroup(): void {
     this.#groups--;
   }
 

@@ -22,7 +22,7 @@ import type { EngineServices, RunningTask, StartOutcome, TaskDefinition } from "
 import { SnapshotKeeper } from "../snapshots/snapshot-keeper.ts";
 import { Fork } from "./fork.ts";
 import { PointRun } from "./point-run.ts";
-import { Task, type TaskSurroundings } from "./task.ts";
+import { Task, type TaskDeps } from "./task.ts";
 import { NO_LIMITS, type TaskLimits } from "./task-budget.ts";
 import { TaskMemories } from "./task-memory.ts";
 import { MessageTimer } from "./timer.ts";
@@ -53,7 +53,7 @@ export interface TaskMasterOptions {
    * Databases fed by a partitioned source. After a restart, their tasks reread history instead of
    * loading a snapshot.
    */
-  readonly divided?: readonly Dbrp[];
+  readonly partitioned?: readonly Dbrp[];
 }
 
 /** Calls by which the task master informs the engine. */
@@ -84,7 +84,7 @@ export class TaskMaster {
    * The services and settings of every task: one object, since there may be a hundred thousand
    * tasks.
    */
-  readonly #around: TaskSurroundings;
+  readonly #deps: TaskDeps;
   #loopback: Point[] = [];
 
   constructor(services: EngineServices, options: TaskMasterOptions, events: TaskMasterEvents) {
@@ -97,7 +97,7 @@ export class TaskMaster {
     // A replay begins with nothing and leaves nothing behind.
     const store = options.takesBatches === true ? undefined : services.snapshots;
     this.#keeper = new SnapshotKeeper({ services, store, intervalMs }, () => this.#tasks.values());
-    this.#around = {
+    this.#deps = {
       services,
       specs: options.specs,
       inhibitors: this.#inhibitors,
@@ -145,7 +145,7 @@ export class TaskMaster {
       return { kind: "refused", error: `task ${definition.id} is still stopping` };
     }
     try {
-      const task = new Task(definition, script, this.#around);
+      const task = new Task(definition, script, this.#deps);
       if (task.death !== undefined) return { kind: "refused", error: task.death.message };
       this.#tasks.set(definition.id, task);
       this.#started.add(definition.id);
@@ -244,8 +244,8 @@ export class TaskMaster {
   }
 
   /** True if a partitioned source feeds the task. */
-  isDivided({ dbrps }: Pick<TaskDefinition, "dbrps">): boolean {
-    const { divided = [] } = this.#options;
+  isPartitioned({ dbrps }: Pick<TaskDefinition, "dbrps">): boolean {
+    const { partitioned: divided = [] } = this.#options;
     return divided.length > 0 && dbrps.some((one) => divided.some((fed) => isSame(one, fed)));
   }
 
@@ -254,7 +254,7 @@ export class TaskMaster {
    * same points again.
    */
   #isReadAgain(definition: RunningTask): boolean {
-    return this.isDivided(definition) && !this.#started.has(definition.id);
+    return this.isPartitioned(definition) && !this.#started.has(definition.id);
   }
 
   #writeBack(point: Point): boolean {

@@ -12,20 +12,20 @@ import type { RunningTask } from "../ports.ts";
 export interface TaskMemory {
   readonly ms: number;
   /** How long an idle group may still matter: twice the sum of all durations in the script. */
-  readonly patienceMs: number;
+  readonly graceMs: number;
 }
 
-const LEAST: TaskMemory = { ms: TASK_MEMORY_MIN_MS, patienceMs: 0 };
+const LEAST: TaskMemory = { ms: TASK_MEMORY_MIN_MS, graceMs: 0 };
 
 export function memoryOf(nodes: readonly NodeDefinition[]): TaskMemory {
-  const patienceMs = 2 * nodes.reduce((sum, node) => sum + namedMs(node), 0);
-  if (patienceMs === 0 && nodes.every((node) => spanOf(node) === 0)) return LEAST;
+  const graceMs = 2 * nodes.reduce((sum, node) => sum + namedMs(node), 0);
+  if (graceMs === 0 && nodes.every((node) => spanOf(node) === 0)) return LEAST;
   const spans = new Map<NodeDefinition, number>();
   for (const node of nodes) {
     const before = node.parents.map((parent) => spans.get(parent) ?? 0);
     spans.set(node, Math.max(0, ...before) + spanOf(node));
   }
-  return { ms: TASK_MEMORY_MIN_MS + Math.max(0, ...spans.values()), patienceMs };
+  return { ms: TASK_MEMORY_MIN_MS + Math.max(0, ...spans.values()), graceMs };
 }
 
 interface Remembering {

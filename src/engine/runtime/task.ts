@@ -19,7 +19,7 @@ import { isEvictionLossless } from "../groups/lossless-eviction.ts";
 import { DRAIN_MS_MAX, SHARED_VALUES_MAX } from "../limits.ts";
 import { NodeError } from "../node-error.ts";
 import type { RunningTask, TaskDefinition } from "../ports.ts";
-import { type BatchBegin, nextTimeOf, type Receiver, sendRun } from "../receiver.ts";
+import { type BatchBegin, type NodeInput, nextTimeOf, sendRun } from "../receiver.ts";
 import { SharedValues } from "../shared-values.ts";
 import {
   restoreSnapshot,
@@ -29,7 +29,7 @@ import {
   takeSnapshot,
 } from "../snapshots/snapshot.ts";
 import { type ForkTarget, hasOneRoute } from "./fork.ts";
-import { Pipeline, type PipelineOwner, type PipelineSurroundings } from "./pipeline/pipeline.ts";
+import { Pipeline, type PipelineDeps, type PipelineOwner } from "./pipeline/pipeline.ts";
 import type { RunningNode } from "./pipeline/running-node.ts";
 import {
   type FieldNeeds,
@@ -50,7 +50,7 @@ export interface TaskBatch {
 }
 
 /** The services and callbacks of the engine that a task uses. */
-export interface TaskSurroundings extends PipelineSurroundings {
+export interface TaskDeps extends PipelineDeps {
   /** Takes the task out of the engine; called once, after it has stopped itself. */
   failed(task: Task, error: NodeError): void;
   /** Called on a normal stop, after draining and before the state is released. */
@@ -79,10 +79,10 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   readonly memory: TaskMemory;
   /** Set when a node has failed. */
   death: NodeError | undefined = undefined;
-  readonly #around: TaskSurroundings;
+  readonly #deps: TaskDeps;
   /** The group of all incoming points, created on first use. */
   #root: Group | undefined = undefined;
-  readonly #entry: Receiver;
+  readonly #entry: NodeInput;
   readonly #needs: readonly SourceNeeds[];
   /** Points that were pushed into it. */
   #received = 0;
@@ -91,30 +91,30 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   /** The constant offset in the computation of `unseen`. */
   #unseenBase = 0;
   /** The edges that need the timestamps of skipped points. */
-  #timed: readonly Receiver[] | undefined = undefined;
+  #timed: readonly NodeInput[] | undefined = undefined;
   #running = true;
   #drained = false;
 
   /** Throws `Error` when the task cannot run. */
-  constructor(definition: TaskDefinition, script: ScriptResult, around: TaskSurroundings) {
+  constructor(definition: TaskDefinition, script: ScriptResult, deps: TaskDeps) {
     const { id, type, dbrps } = definition;
     this.definition = { id, type, dbrps: sources.of(JSON.stringify(dbrps), () => dbrps) };
-    this.#around = around;
-    this.pipeline = this.#build(script, around.saved(this.definition));
+    this.#deps = deps;
+    this.pipeline = this.#build(script, deps.saved(this.definition));
     this.#entry = this.pipeline.source;
     this.measurements = measurementsOf(script.nodes);
     this.keepsRuns = this.#entry.takesRuns === true && hasOneRoute(this);
     this.memory = memoryOf(script.nodes);
-    this.#needs = sourceNeeds(script.nodes, around.specs, around.services);
+    this.#needs = sourceNeeds(script.nodes, deps.specs, deps.services);
     this.condition = hasOneRoute(this) ? this.#tagCondition(script.nodes) : undefined;
-    this.startedMs = around.services.clock.monoMs();
+    this.startedMs = deps.services.clock.monoMs();
     this.#guard(() => this.pipeline.start());
   }
 
   /** Builds the pipeline and restores its snapshot. A corrupt snapshot is ignored. */
   #build(script: ScriptResult, saved: TaskSnapshot | undefined): Pipeline {
-    const around = this.#around;
-    const pipeline = new Pipeline(this, script.nodes, around);
+    const deps = this.#deps;
+    const pipeline = new Pipeline(this, script.nodes, deps);
     if (saved === undefined) return pipeline;
     try {
       const sources = pipeline.snapshotSources([this.#rootGroup]);
@@ -123,7 +123,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
       return pipeline;
     } catch (error) {
       void pipeline.stop();
-      around.services.log.error("the saved state of the task is left out", {
+      deps.services.log.error("the saved state of the task is left out", {
         task: this.definition.id,
         err: errorMessage(error),
       });
@@ -175,7 +175,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
    * groups by the condition's tags.
    */
   #tagCondition(nodes: readonly NodeDefinition[]): TaskCondition | undefined {
-    const { specs, groupIdleMs } = this.#around;
+    const { specs, groupIdleMs } = this.#deps;
     const condition = taskConditionOf(
       nodes,
       ({ type }) => specs.get(type.method)?.observesParent === true,
@@ -185,8 +185,10 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     const branches = this.pipeline.nodes.filter(
       ({ definition }) => definition.parents[0] === source,
     );
-    const tellsTime = branches.some((branch) => branch.outEdges.some((edge) => edge.wantsProgress));
-    if (tellsTime || groupIdleMs > 0) {
+    const needsProgress = branches.some((branch) =>
+      branch.outEdges.some((edge) => edge.wantsProgress),
+    );
+    if (needsProgress || groupIdleMs > 0) {
       if (nodes.some(({ parents }) => parents.length > 1)) return undefined;
       if (!branches.every(({ definition }) => groupsByTags(definition, condition))) {
         // In an ungrouped task, skipped points also advance time. The index delivers them when a
@@ -270,9 +272,9 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
    * Signals that the batches pushed for a query are its complete result for this time. Never
    * throws.
    */
-  endAnswer(query: number, { ms, ns }: Time): void {
+  endResult(query: number, { ms, ns }: Time): void {
     const feed = this.pipeline.feeds[query];
-    if (this.#running) this.#guard(() => feed?.answered?.(ms, ns));
+    if (this.#running) this.#guard(() => feed?.endResult?.(ms, ns));
   }
 
   /** Ends the input and flushes buffered messages. The task can still be inspected. */
@@ -294,7 +296,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
 
   async #drains(first: Promise<unknown>): Promise<void> {
     const late = Promise.withResolvers<void>();
-    const cancel = this.#around.services.clock.after(DRAIN_MS_MAX, late.resolve);
+    const cancel = this.#deps.services.clock.after(DRAIN_MS_MAX, late.resolve);
     const all = async (): Promise<void> => {
       // Messages that one node lets go may have to be drained by the next.
       let waiting: Promise<unknown> | undefined = first;
@@ -343,8 +345,8 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     return this.pipeline.ticks;
   }
 
-  get patienceMs(): number {
-    return this.memory.patienceMs;
+  get graceMs(): number {
+    return this.memory.graceMs;
   }
 
   get groups(): number {
@@ -363,15 +365,13 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     return this.pipeline.isNeeded(group);
   }
 
-  mortal(): Iterable<Group> {
-    return this.pipeline.mortal();
+  evictableGroups(): Iterable<Group> {
+    return this.pipeline.evictableGroups();
   }
 
   forget(groups: readonly Group[], isOver: (group: Group) => boolean): void {
     if (groups.length === 0) return;
-    this.betweenMessages(() =>
-      this.#guard(() => this.pipeline.forgetSilent(groups.filter(isOver))),
-    );
+    this.betweenMessages(() => this.#guard(() => this.pipeline.evictIdle(groups.filter(isOver))));
   }
 
   /**
@@ -386,7 +386,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
 
   #end(): Promise<unknown> | undefined {
     if (!this.#running) return undefined;
-    this.#around.ending(this);
+    this.#deps.ending(this);
     this.#running = false;
     return this.pipeline.stop();
   }
@@ -407,12 +407,12 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     if (!this.#running) return;
     this.death = error;
     this.#running = false;
-    const { services, taskMaster } = this.#around;
+    const { services, taskMaster } = this.#deps;
     services.log
       .with({ task_master: taskMaster, task: this.definition.id, node: error.node })
       .error("node failed", { err: errorMessage(error.cause) });
     void this.pipeline.stop();
-    this.#around.failed(this, error);
+    this.#deps.failed(this, error);
   }
 }
 

@@ -38,7 +38,7 @@ export class TimedLanes {
   }
 
   /** Pushes the point to all lanes whose deadline it has reached, unless they already got it. */
-  tell(point: Point, number: number): void {
+  pushToDue(point: Point, number: number): void {
     const reached: TimedLane[] = [];
     for (let due = this.#heap.first; due !== undefined; due = this.#heap.first) {
       if (due.ms > point.timeMs) break;

@@ -6,7 +6,7 @@
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { IngressCount, TaskWork } from "#engine/ports.ts";
-import { type Arrivals, arrivalsOf, comeElsewhere } from "#engine/runtime/no-data-diagnosis.ts";
+import { type Arrivals, arrivalsOf, diagnoseWrongDbrp } from "#engine/runtime/no-data-diagnosis.ts";
 import type { Trouble } from "../health-issue.ts";
 
 const VISITS_MAX = 2_000;
@@ -86,7 +86,7 @@ export class TaskTroubles {
   }
 
   #waitsInVain(work: TaskWork): string {
-    const reason = work.runsMs < this.#emptyMs ? "" : comeElsewhere(work, this.#arrivals);
+    const reason = work.runsMs < this.#emptyMs ? "" : diagnoseWrongDbrp(work, this.#arrivals);
     return reason === "" ? "" : `gets nothing: ${reason}`;
   }
 }

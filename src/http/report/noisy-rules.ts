@@ -87,7 +87,7 @@ async function changeFor(
   if (task === undefined) return { why: "this member does not have the task" };
   const alert = alertOf(task, wakes, services);
   if (alert === undefined) return { why: "its script is invalid" };
-  const { before = 0, after = 0 } = readAlertOptions(alert).hold ?? {};
+  const { before = 0, after = 0 } = readAlertOptions(alert).forRule ?? {};
   const delay = patienceFor(wakes, Number(BigInt(before) - BigInt(after)) / 1e6);
   if (delay === undefined) {
     if (!canBacktest) return { why: "its alerts last too long for a delay to help" };

@@ -194,7 +194,7 @@ async function rulesIn(
     ...rule,
     name: rule.name || task.id,
     group: rule.group || task.id,
-    evaluation: report.evaluations.get(rule.asks),
+    evaluation: report.evaluations.get(rule.queryNode),
     alerts: (report.alerts.get(rule.alert) ?? []).map((alert) => alertOf(alert, rule)),
   }));
 }

@@ -34,7 +34,7 @@ async function showErrors(call: RouteRequest, services: HttpServices): Promise<R
   if (tasks.get(id) === undefined) throw unknown("no task exists");
   const members = await clusterTasks.runsEverywhere([id]);
   const all = members.flatMap(({ runs = [] }) => runs.flatMap(({ nodes }) => nodes));
-  const empty = engine.emptiness(id);
+  const empty = engine.noDataReason(id);
   return jsonResponse({ id, nodes: joined(all), ...(empty === "" ? {} : { empty }) });
 }
 

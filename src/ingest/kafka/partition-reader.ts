@@ -14,7 +14,7 @@ import type { Commit } from "#clients/kafka/consumer.ts";
 import type { AssignedPartition } from "#clients/kafka/offsets.ts";
 import type { KafkaBatch, KafkaRecord } from "#clients/kafka/records.ts";
 import { keyOf, type TopicPartition } from "#clients/kafka/sticky-assigner.ts";
-import type { DividedEngine } from "#engine/ports.ts";
+import type { PartitionedEngine } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { KAFKA_COMMIT_MS, KAFKA_WRITE_BYTES, OVERLOAD_PAUSE_MS } from "../limits.ts";
@@ -33,7 +33,7 @@ export interface PartitionReaderOptions {
   readonly begin: "oldest" | "newest";
   readonly clock: Clock;
   readonly log: Log;
-  readonly engine: DividedEngine;
+  readonly engine: PartitionedEngine;
   readonly commit: (commits: readonly Commit[]) => Promise<void>;
 }
 

@@ -6,7 +6,7 @@
 import { groupText } from "#engine/alert-node/alert-texts.ts";
 import { Calls } from "#engine/calls.ts";
 import { type AnyNodeSpec, defineNode } from "#engine/node.ts";
-import type { Receiver } from "#engine/receiver.ts";
+import type { NodeInput } from "#engine/receiver.ts";
 import { nodeTypeOf } from "#engine/tick-environment.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
@@ -146,7 +146,7 @@ function watcher(
   field: string,
   groups: Map<string, JudgedGroup>,
   { answered, seen }: Omit<Seeing, "judged">,
-): Receiver {
+): NodeInput {
   const known = new WeakMap<Group, JudgedGroup>();
   const groupOf = (group: Group): JudgedGroup => {
     const text = groupText(group);
@@ -188,7 +188,7 @@ function watcher(
       if (++inBatch > 1) groupOf(group).isJoined = true;
     },
     endBatch() {},
-    answered(ms) {
+    endResult(ms) {
       answered.first = Math.min(answered.first, ms);
       answered.last = Math.max(answered.last, ms);
       for (const series of groups.values()) if (!inAnswer.has(series)) series.hasGaps = true;

@@ -5,7 +5,7 @@
 
 import { Calls } from "#engine/calls.ts";
 import type { PostEndpoint } from "#engine/io-ports.ts";
-import { rowTemplateFlaws } from "#engine/nodes/http-post.ts";
+import { rowTemplateErrors } from "#engine/nodes/http-post.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { lintNodes } from "#tick/lint/errors.ts";
@@ -30,7 +30,7 @@ export function flawAdvice(
     const rows = nodes.flatMap(({ calls, type: { method } }) => {
       const name = method === "httpPost" ? (new Calls(calls).string("endpoint") ?? "") : "";
       const row = name === "" ? "" : (endpoint(name)?.rowTemplate ?? "");
-      return rowTemplateFlaws(`[[httppost]] ${name} row-template`, row);
+      return rowTemplateErrors(`[[httppost]] ${name} row-template`, row);
     });
     const own = lintNodes(script, nodes).map(
       ({ line, message, hint }) =>

@@ -1,7 +1,7 @@
 /** Finds parts of a task that do not fit its points because members divide these among themselves by Kafka. */
 
 import type { DaemonConfig } from "#config/daemon-config.ts";
-import { dividedAdvice } from "#engine/runtime/partition-lint.ts";
+import { partitionWarnings } from "#engine/runtime/partition-lint.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { parseVars, varValues } from "#tick/vars.ts";
@@ -20,7 +20,7 @@ export function kafkaAdvice(
   try {
     // Only lines are shown, so the tree may be one that other scripts share.
     const given = { environment, type, vars: varValues(parseVars(vars)), isToRun: true };
-    const advice = dividedAdvice(evaluateScript(script, given).nodes, input["partitioned-by"]);
+    const advice = partitionWarnings(evaluateScript(script, given).nodes, input["partitioned-by"]);
     return advice.length === 0 ? [] : [`members share its points by Kafka: ${advice.join(", ")}`];
   } catch {
     // It was stored by force; why it does not run is said elsewhere.

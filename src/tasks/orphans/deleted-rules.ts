@@ -235,7 +235,7 @@ class OtherRule {
 
   /** True while it has not been answered. */
   mayHave(alert: OpenAlert): boolean {
-    const isAnswered = this.#report.evaluations.get(this.#rule.asks)?.error === "";
+    const isAnswered = this.#report.evaluations.get(this.#rule.queryNode)?.error === "";
     return !isAnswered && alert.topic === this.#rule.topic && isLike(this.#rule, alert);
   }
 }

@@ -13,7 +13,7 @@ import { INFO, OK } from "#alert/level.ts";
 import type { Topics } from "#alert/ports.ts";
 import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
-import { mayBeCalled } from "#engine/alert-node/alert-texts.ts";
+import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -266,7 +266,7 @@ export class DeletedTasks {
       return (topics.events(topic, INFO) ?? [])
         .filter(({ id, name, tags }) => {
           if (successor === undefined) return true;
-          return name && tags && !mayBeCalled(successor.templates, { id, task, name, tags });
+          return name && tags && !mayProduceId(successor.templates, { id, task, name, tags });
         })
         .map((state) => ({ topic, state }))
         .filter((alert) => !inline.some((other) => this.#continuesIn(other, alert, node)));

@@ -8,7 +8,7 @@
 import type { HandlerDefinitions } from "#alert/ports.ts";
 import { isOwnTopic, TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
-import { mayBeCalled } from "#engine/alert-node/alert-texts.ts";
+import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { Clock } from "#lib/clock.ts";
 import { Pace } from "#lib/yield.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
@@ -173,7 +173,7 @@ export class StuckAlerts {
     if (time.ms > Date.parse(task.modified) || this.#isCopied(topic)) return true;
     const nodes = this.#nodesOf(task)?.filter((node) => node.topic === topic);
     const alert = { id, task: task.id, name, tags };
-    return nodes?.some(({ templates }) => mayBeCalled(templates, alert)) !== false;
+    return nodes?.some(({ templates }) => mayProduceId(templates, alert)) !== false;
   }
 
   /** A list of alerts asks for each of them, and a name may stand in the script for something else. */

@@ -4,7 +4,7 @@
  * All mistakes are reported, with their lines. Expressions are not judged: only the database knows its functions.
  */
 
-import { textMistake } from "#engine/prometheus/label-templates.ts";
+import { labelTemplateError } from "#engine/prometheus/label-templates.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { parsePrometheusDuration } from "#lib/duration.ts";
 import { LineError, parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
@@ -164,7 +164,7 @@ class Reading {
             value.line,
             `${JSON.stringify(name)} is no name that ${key} may have`,
           );
-        const mistake = textMistake(value.text);
+        const mistake = labelTemplateError(value.text);
         if (mistake !== undefined) throw new LineError(value.line, `${name}: ${mistake}`);
         texts.set(name, value.text);
       });

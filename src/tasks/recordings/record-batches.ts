@@ -43,7 +43,7 @@ export async function recordBatches(
 
 function answersOf(history: QueryHistory, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   return handedOver(async (take) => {
-    for (const ask of history.asks()) {
+    for (const ask of history.queries()) {
       signal.throwIfAborted();
       await ask.run((series) => {
         const { byName } = history;

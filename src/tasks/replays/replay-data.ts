@@ -59,7 +59,7 @@ async function openBatches(path: string): Promise<ReplayData> {
       await failingAs(() =>
         feedBatches(queries, options, (query, batch) => {
           if ("group" in batch) engine.pushBatch(task, query, batch);
-          else engine.endAnswer(task, query, batch);
+          else engine.endResult(task, query, batch);
         }),
       );
     },

@@ -46,7 +46,7 @@ export interface ReplayEngine {
   push(point: Point): void;
   pushBatch(task: string, query: number, batch: TaskBatch): void;
   /** The batches that were pushed for a query since the last call are a complete answer about this time. */
-  endAnswer(task: string, query: number, time: Time): void;
+  endResult(task: string, query: number, time: Time): void;
   /** Resolves when programs outside follow; `undefined`: they do. */
   caughtUp(): Promise<void> | undefined;
   stats(task: string): TaskStats | undefined;

@@ -12,16 +12,16 @@ import type {
   BatchSource,
   FluxSpec,
   HttpPoster,
+  IoPorts,
   OpenPromQuery,
   OpenQuery,
-  OutsidePorts,
   PointSink,
   PointSinkSpec,
   PointTarget,
   PointWriter,
-  PostAnswer,
   PostEndpoint,
   PostRequest,
+  PostResponse,
   PromSpec,
   QuerySpec,
   Scaler,
@@ -42,7 +42,7 @@ const NO_UDFS: UdfSource = {
   caughtUp: () => undefined,
 };
 
-export class OfflineOutside implements OutsidePorts {
+export class OfflineOutside implements IoPorts {
   readonly queries: OfflineQueries;
   readonly points: OfflinePoints;
   readonly posts: OfflinePosts;
@@ -148,7 +148,7 @@ function targetText({ db, rp, precision, consistency }: PointTarget): string {
 class OfflinePosts implements HttpPoster {
   readonly requests: PostRequest[] = [];
   /** The answer to every request. */
-  answer: PostAnswer = { status: 204, body: "" };
+  answer: PostResponse = { status: 204, body: "" };
   readonly #isStrict: boolean;
 
   constructor(isStrict: boolean) {
@@ -159,7 +159,7 @@ class OfflinePosts implements HttpPoster {
     return this.#isStrict ? undefined : { url: `http://${name}`, headers: {}, rowTemplate: "" };
   }
 
-  post(request: PostRequest): Promise<PostAnswer> {
+  post(request: PostRequest): Promise<PostResponse> {
     this.requests.push(request);
     return Promise.resolve(this.answer);
   }

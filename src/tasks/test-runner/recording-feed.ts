@@ -288,7 +288,7 @@ export function pushBatch(offline: OfflineEngine, handover: BatchHandover): void
   const { name, byName, tags, points } = batch;
   const tmax = addDuration(batch.tmax.ms, batch.tmax.ns, shift);
   if (batch.isEnd === true) {
-    offline.engine.endAnswer(task, query, tmax);
+    offline.engine.endResult(task, query, tmax);
     offline.clock.advance(0);
     return;
   }

@@ -13,7 +13,7 @@ import { encodeAlertData } from "#alert/data.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { GroupTable } from "#engine/groups/group-table.ts";
 import { type AnyNodeSpec, defineNode } from "#engine/node.ts";
-import type { BatchBegin, Receiver } from "#engine/receiver.ts";
+import type { BatchBegin, NodeInput } from "#engine/receiver.ts";
 import { nodeTypeOf } from "#engine/tick-environment.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
@@ -281,7 +281,7 @@ class CaseRun {
     });
   }
 
-  #capture(prefix: string): Receiver {
+  #capture(prefix: string): NodeInput {
     const put = (group: Group, text: string): void => {
       this.#groups.add(group.id === "" ? "(none)" : group.id.replaceAll("\n", "\\n"));
       this.#out.push(prefix + text);

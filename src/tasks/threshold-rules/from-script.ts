@@ -67,7 +67,7 @@ export function readRule(alert: NodeDefinition, places: NumberPlaces): ReadRule 
       isPlain &&
       new Set(compared.map((one) => one.field)).size === 1 &&
       isUnconditional(options) &&
-      (options.hold === undefined || waiting !== undefined),
+      (options.forRule === undefined || waiting !== undefined),
     judged: state === undefined ? parent : parent?.parents[0],
   };
 }
@@ -84,7 +84,7 @@ function isUnconditional({ resets, startWhen, flapping, category, limit }: Alert
 const UNITS_MS = [60_000, 1000];
 
 /** `.for(5m)` on one level says the same as a `stateDuration` before it. */
-function waitOf({ hold }: AlertOptions) {
+function waitOf({ forRule: hold }: AlertOptions) {
   if (hold === undefined || toFloat(hold.after) > 0) return undefined;
   const ms = toFloat(hold.before) / MILLISECOND;
   const unit = UNITS_MS.find((one) => ms % one === 0) ?? 1;

@@ -8,7 +8,7 @@ import { SCALE_KNOWN_MS, SCALE_RETRY_FIRST_MS } from "#engine/limits.ts";
 import { defineNode } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import type { SnapshotStore } from "#engine/ports.ts";
-import { Forwarding } from "#engine/receiver.ts";
+import { ForwardingNode } from "#engine/receiver.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { TestEngine, type TestEngineOptions } from "#test/support/engine.ts";
 
@@ -127,7 +127,7 @@ test("barriers and deletions keep their place behind points that wait", async ()
     doc: "A test's node.",
     options: () => undefined,
     start: (_options, { out }) => {
-      const node = new Forwarding(out);
+      const node = new ForwardingNode(out);
       node.point = (group, { timeMs }) => seen.push(`${group.id} ${timeMs}`);
       node.barrier = (group, ms) => seen.push(`barrier ${group.id} ${ms}`);
       node.deleteGroup = (group) => seen.push(`delete ${group.id}`);

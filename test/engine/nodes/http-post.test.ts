@@ -1,10 +1,10 @@
 /** httpPost: what waits, in which order it is posted and passed on, what a stop does, endpoints. */
 
 import { describe, expect, test } from "bun:test";
-import { DRAIN_MS_MAX, POSTS_UNDER_WAY_MAX, POSTS_WAITING_MAX } from "#engine/limits.ts";
+import { DRAIN_MS_MAX, POSTS_IN_FLIGHT_MAX, POSTS_WAITING_MAX } from "#engine/limits.ts";
 import { defineNode } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
-import { Forwarding } from "#engine/receiver.ts";
+import { ForwardingNode } from "#engine/receiver.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 
 const turns = async (): Promise<void> => {
@@ -24,7 +24,7 @@ function setup(script = "stream|from().groupBy('h')|httpPost('http://localhost/'
     doc: "A test's node.",
     options: () => undefined,
     start: (_options, { out }) => {
-      const node = new Forwarding(out);
+      const node = new ForwardingNode(out);
       node.point = (group, point) => seen.push(`${group.id} ${Object.values(point.fields())}`);
       node.barrier = (group, ms) => seen.push(`barrier ${group.id} ${ms}`);
       node.deleteGroup = (group) => seen.push(`delete ${group.id}`);
@@ -74,12 +74,12 @@ describe("order", () => {
 
   test("at most so many posts are under way", async () => {
     const { t, waiting, posts } = setup();
-    const lines = Array.from({ length: POSTS_UNDER_WAY_MAX + 1 }, (_, i) => `m,h=${i} v=1 1`);
+    const lines = Array.from({ length: POSTS_IN_FLIGHT_MAX + 1 }, (_, i) => `m,h=${i} v=1 1`);
     await t.write(lines.join("\n"));
-    expect(posts.requests.length).toBe(POSTS_UNDER_WAY_MAX);
+    expect(posts.requests.length).toBe(POSTS_IN_FLIGHT_MAX);
     waiting[3]?.(200);
     await turns();
-    expect(posts.requests.length).toBe(POSTS_UNDER_WAY_MAX + 1);
+    expect(posts.requests.length).toBe(POSTS_IN_FLIGHT_MAX + 1);
   });
 
   test("barriers and deletions keep their place", async () => {

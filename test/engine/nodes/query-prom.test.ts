@@ -1,7 +1,9 @@
 /** Alerts on answers in PromQL: what ends them, what does not, and what a start finds. */
 
 import { describe, expect, test } from "bun:test";
+import { CRITICAL, OK } from "#alert/level.ts";
 import type { SnapshotStore } from "#engine/ports.ts";
+import { RULE_REPORT, readRuleReport } from "#engine/prometheus/rule-report.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
 import type { FakeAlerts } from "#test/support/fake-alerts.ts";
@@ -66,6 +68,19 @@ describe("a series that an answer lacks", () => {
       "queryProm1: error executing query: 503: no",
     ]);
   });
+});
+
+test("the rule report lists pending and firing alerts, but not resolved ones", async () => {
+  const world = new World(`${NAMED}.for(10s)`);
+  const activeAfter = async (...series: FakeSeries[]) => {
+    await world.answers(giving(...series));
+    const report = readRuleReport(world.t.engine.endpoint("t", RULE_REPORT) ?? { series: null });
+    return [...report.alerts.values()].flat().map(({ tags, level }) => [tags["job"], level]);
+  };
+  expect(await activeAfter(of("a"))).toEqual([["a", OK]]);
+  expect(await activeAfter(of("a"))).toEqual([["a", CRITICAL]]);
+  expect(await activeAfter(of("b"))).toEqual([["b", OK]]);
+  expect(await activeAfter()).toEqual([]);
 });
 
 test("what a database remarks on a question is logged once", async () => {

@@ -7,7 +7,7 @@ import { describe, expect, test } from "bun:test";
 import { SLICE_CHECK_POINTS } from "#engine/limits.ts";
 import { defineNode } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
-import { Forwarding } from "#engine/receiver.ts";
+import { ForwardingNode } from "#engine/receiver.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
@@ -27,7 +27,7 @@ function seeing(seen: string[]) {
     doc: "A test's node.",
     options: () => undefined,
     start: (_options, { out }) => {
-      const node = new Forwarding(out);
+      const node = new ForwardingNode(out);
       node.beginBatch = (group, begin) => seen.push(`begin ${group.id} ${begin.tmaxMs}`);
       node.batchPoint = (_group, point) => seen.push(JSON.stringify(point.fields()));
       node.endBatch = (group) => seen.push(`end ${group.id}`);
@@ -209,7 +209,7 @@ describe("a query that fails", () => {
     queries.answers.push(away, away, giving(m(1)));
     t.clock.advance(3_600_000);
     await turns();
-    expect(t.engine.trouble("t")).toBe("query1: error executing query: connection refused");
+    expect(t.engine.failure("t")).toBe("query1: error executing query: connection refused");
     t.clock.advance(1_000);
     await turns();
     expect(seen).toEqual([]);
@@ -217,7 +217,7 @@ describe("a query that fails", () => {
     await turns();
     expect(seen).toEqual(["begin  3600000", '{"v":1}', "end "]);
     expect(t.errors()).toEqual(["query1: error executing query: connection refused"]);
-    expect(t.engine.trouble("t")).toBe("");
+    expect(t.engine.failure("t")).toBe("");
     t.clock.advance(60_000);
     await turns();
     expect(queries.asked.length).toBe(3);

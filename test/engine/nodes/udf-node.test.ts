@@ -101,12 +101,12 @@ describe("@f()", () => {
     udfs.opened[0]?.receiver.ready();
     for (const [i, why] of (["broken", "refused", "broken"] as const).entries()) {
       udfs.opened[i]?.receiver.failed(new Error("it broke"), why);
-      expect(engine.engine.trouble("t")).toBe("f2: it broke");
+      expect(engine.engine.failure("t")).toBe("f2: it broke");
     }
     expect(udfs.opened.map(({ spec }) => spec.delayMs)).toEqual([0, 1_000, 2_000, 4_000]);
     expect(engine.failed).toEqual([]);
     udfs.opened[3]?.receiver.ready();
-    expect(engine.engine.trouble("t")).toBe("");
+    expect(engine.engine.failure("t")).toBe("");
     engine.clock.advance(60_000);
     udfs.opened[3]?.receiver.failed(new Error("it broke"), "broken");
     expect(udfs.opened[4]?.spec.delayMs).toBe(1_000);

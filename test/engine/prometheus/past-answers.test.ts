@@ -4,7 +4,7 @@
 
 import { expect, test } from "bun:test";
 import type { OpenPromQuery, PromRange } from "#engine/io-ports.ts";
-import { PastAnswers } from "#engine/prometheus/range-results.ts";
+import { RangeResults } from "#engine/prometheus/range-results.ts";
 import { makeSeries } from "#model/series.ts";
 import { giving } from "#test/support/fake-outside.ts";
 import fc from "#test/support/fc.ts";
@@ -68,7 +68,7 @@ test("whatever came and went", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(values, { maxLength: 4 }), async (hosts) => {
       const last = { ms: 49 * EVERY_MS, ns: 0 };
-      const past = new PastAnswers(new Database(hosts), EVERY_MS, last);
+      const past = new RangeResults(new Database(hosts), EVERY_MS, last);
       expect(await answersOf(past, 50)).toEqual(await answersOf(new Database(hosts), 50));
     }),
   );
@@ -77,7 +77,7 @@ test("whatever came and went", async () => {
 test("a day costs some questions, and none is about what is later than the last", async () => {
   const database = new Database([Array.from({ length: 1440 }, (_, i) => i)]);
   const last = { ms: 1439 * EVERY_MS + 5, ns: 0 };
-  await answersOf(new PastAnswers(database, EVERY_MS, last), 1440);
+  await answersOf(new RangeResults(database, EVERY_MS, last), 1440);
   expect(database.asked.length).toBeLessThan(5);
   expect(Math.max(...database.asked.map(({ time }) => time.ms))).toBe(1439 * EVERY_MS);
 });
@@ -93,14 +93,14 @@ test("where a cache answers for other times, each moment is asked for", async ()
       return giving(series)(take, signal).then(() => ({ isWhole: true, remarks: [] }));
     },
   };
-  const past = new PastAnswers(moving, EVERY_MS, { ms: 1e6, ns: 0 });
+  const past = new RangeResults(moving, EVERY_MS, { ms: 1e6, ns: 0 });
   expect(await answersOf(past, 4)).toEqual(await answersOf(new Database(hosts), 4));
 });
 
 test("what has no ranges is asked for each moment", async () => {
   const hosts = [[1, 2, 3]];
   const database = new Database(hosts, ({ steps }) => (steps === undefined ? "" : "no ranges"));
-  const past = new PastAnswers(database, EVERY_MS, { ms: 1e6, ns: 0 });
+  const past = new RangeResults(database, EVERY_MS, { ms: 1e6, ns: 0 });
   expect(await answersOf(past, 3)).toEqual(await answersOf(new Database(hosts), 3));
   expect(database.asked).toHaveLength(4);
 });

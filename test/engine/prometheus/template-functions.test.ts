@@ -1,7 +1,7 @@
 /** Texts of rules: each function of Prometheus' template reference, and what cannot be rendered. */
 
 import { describe, expect, test } from "bun:test";
-import { SeriesTexts, textMistake } from "#engine/prometheus/label-templates.ts";
+import { LabelTemplates, labelTemplateError } from "#engine/prometheus/label-templates.ts";
 import type { PromSample } from "#engine/prometheus/template-functions.ts";
 
 const SAMPLE: PromSample = {
@@ -9,8 +9,8 @@ const SAMPLE: PromSample = {
   value: 0.25,
 };
 
-function textsOf(text: string, failures: string[] = []): SeriesTexts {
-  return new SeriesTexts(
+function textsOf(text: string, failures: string[] = []): LabelTemplates {
+  return new LabelTemplates(
     { labels: [], annotations: [["summary", text]] },
     {
       externalUrl: "https://alerts.example.com/kap/",
@@ -56,7 +56,7 @@ test.each([
   ],
   ["{{ (toTime 1.5).UnixMilli }} {{ toDuration 90 }}", "1500 1m30s"],
 ])("%s", (text, expected) => {
-  expect(textMistake(text)).toBeUndefined();
+  expect(labelTemplateError(text)).toBeUndefined();
   expect(rendered(text)).toBe(expected);
 });
 
@@ -92,7 +92,7 @@ describe("queries inside of texts", () => {
     const texts = textsOf(
       "{{ range sortByLabel `job` (query `jobs`) }}{{ query (printf `up{job=%q}` .Labels.job) | first | value }} {{ end }}",
     );
-    expect(texts.asks).toBe(true);
+    expect(texts.hasQueries).toBe(true);
     await texts.prepare(SAMPLE, async (query) => {
       asked.push(query);
       const of = (job: string, value: number): PromSample => ({ labels: { job }, value });
@@ -116,4 +116,4 @@ test.each([
   ["{{ json . }}", 'template: text:1: function "json" not defined'],
   ["{{ .ID | nothing }}", 'template: text:1: function "nothing" not defined'],
   ["{{ if }}", "template: text:1: missing value for if"],
-])("%s is refused", (text, reason) => expect(textMistake(text)).toBe(reason));
+])("%s is refused", (text, reason) => expect(labelTemplateError(text)).toBe(reason));

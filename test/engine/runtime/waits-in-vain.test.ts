@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from "bun:test";
-import { arrivalsOf, waitsInVain } from "#engine/runtime/no-data-diagnosis.ts";
+import { arrivalsOf, diagnoseNoData } from "#engine/runtime/no-data-diagnosis.ts";
 
 const ARRIVALS = arrivalsOf([
   { db: "telegraf", rp: "", measurement: "cpu", points: 1 },
@@ -34,6 +34,6 @@ test.each([
     measurements: new Set([measurement]),
     dbrps: [{ db: "telegraf", rp }],
   };
-  expect(waitsInVain(work, ARRIVALS)).toBe(reason);
-  expect(waitsInVain({ ...work, received: 1 }, ARRIVALS)).toBe("");
+  expect(diagnoseNoData(work, ARRIVALS)).toBe(reason);
+  expect(diagnoseNoData({ ...work, received: 1 }, ARRIVALS)).toBe("");
 });

@@ -93,11 +93,11 @@ export class FakeEngine implements EngineHost {
     return outcome;
   }
 
-  trouble(): string {
+  failure(): string {
     return "";
   }
 
-  emptiness(): string {
+  noDataReason(): string {
     return "";
   }
 

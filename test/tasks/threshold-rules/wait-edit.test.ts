@@ -17,7 +17,7 @@ function waiting(script: string): string | undefined {
   const changed = edited(script, edit);
   const { nodes } = language.evaluate(changed, {});
   const found = nodes.find(({ type }) => type.method === "alert");
-  expect(found && readAlertOptions(found).hold?.before).toBe(300_000_000_000);
+  expect(found && readAlertOptions(found).forRule?.before).toBe(300_000_000_000);
   return changed;
 }
 

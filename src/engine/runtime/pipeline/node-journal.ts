@@ -14,7 +14,7 @@ export class NodeJournal {
   errors = 0;
   /** The last error, with the words of the log; `undefined` while there was none. */
   lastError: { readonly message: string; readonly error: unknown } | undefined;
-  trouble: Error | undefined = undefined;
+  failure: Error | undefined = undefined;
   readonly log: Log;
   readonly #clock: Clock;
   #windowStartMs = -ERROR_LINES_WINDOW_MS;

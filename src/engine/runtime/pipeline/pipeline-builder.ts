@@ -13,7 +13,7 @@ import { Edge } from "../../edge.ts";
 import { type Count, GroupCounts } from "../../groups/group-counts.ts";
 import type { GroupState } from "../../groups/group-state.ts";
 import { inputType, outputType } from "../../node.ts";
-import type { Receiver } from "../../receiver.ts";
+import type { NodeInput } from "../../receiver.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { RunningNode } from "./running-node.ts";
 
@@ -28,7 +28,7 @@ interface Plan {
   readonly places: ReadonlyMap<NodeDefinition, number>;
   /** In the order of the script. */
   readonly links: (Link[] | undefined)[];
-  readonly receivers: (Receiver | readonly Receiver[])[];
+  readonly receivers: (NodeInput | readonly NodeInput[])[];
   readonly watched: (GroupCounts | undefined)[];
 }
 
@@ -52,7 +52,7 @@ export class PipelineBuilder {
   }
 
   /** Throws `Error` with the node's text when the task cannot run. */
-  build(): Receiver {
+  build(): NodeInput {
     for (let place = this.nodes.length - 1; place >= 0; place--) this.#buildNode(place);
     const built = this.#plan.receivers[0];
     const source = built !== undefined && isList(built) ? built[0] : built;
@@ -112,13 +112,13 @@ export class PipelineBuilder {
     } catch (error) {
       throw error instanceof Error ? error : new Error(errorMessage(error));
     }
-    const { around, expiry } = this.#pipeline;
+    const { deps: around, expiry } = this.#pipeline;
     const marks = expiry !== undefined || (around.tracksIdleGroups && node.tables.length > 0);
     if (!marks) for (const edge of node.outEdges) edge.leaveNoMark();
   }
 
   /** Makes the edges to the node's children, which are built already. */
-  #link(node: RunningNode, place: number): readonly Receiver[] {
+  #link(node: RunningNode, place: number): readonly NodeInput[] {
     const watched = this.#plan.watched[place];
     const links = this.#plan.links[place] ?? [];
     const edges = links.map(({ child, input }, i) =>
@@ -134,7 +134,7 @@ export class PipelineBuilder {
     const built = this.#plan.receivers[place];
     const to = built !== undefined && isList(built) ? (built[input] ?? built[0]) : built;
     assert(to !== undefined, "children are built before their parents");
-    const { around, ticks } = this.#pipeline;
+    const { deps: around, ticks } = this.#pipeline;
     const edge = new Edge({
       from: node,
       into: child,
@@ -149,14 +149,14 @@ export class PipelineBuilder {
 }
 
 /** Counts for a `stats` node whose parent has no child to carry messages to. */
-class Watcher implements Receiver {
+class Watcher implements NodeInput {
   readonly #counts: GroupCounts;
 
   constructor(counts: GroupCounts) {
     this.#counts = counts;
   }
 
-  point(group: Parameters<Receiver["point"]>[0]): void {
+  point(group: Parameters<NodeInput["point"]>[0]): void {
     this.#counts.add(group, 1);
   }
 
@@ -166,7 +166,7 @@ class Watcher implements Receiver {
 
   beginBatch(): void {}
 
-  batchPoint(group: Parameters<Receiver["batchPoint"]>[0]): void {
+  batchPoint(group: Parameters<NodeInput["batchPoint"]>[0]): void {
     this.#counts.add(group, 1);
   }
 
@@ -174,7 +174,7 @@ class Watcher implements Receiver {
 
   barrier(): void {}
 
-  deleteGroup(group: Parameters<Receiver["deleteGroup"]>[0]): void {
+  deleteGroup(group: Parameters<NodeInput["deleteGroup"]>[0]): void {
     this.#counts.delete(group);
   }
 
@@ -190,6 +190,6 @@ function checkLink(parent: NodeDefinition, child: NodeDefinition): void {
   );
 }
 
-function isList(built: Receiver | readonly Receiver[]): built is readonly Receiver[] {
+function isList(built: NodeInput | readonly NodeInput[]): built is readonly NodeInput[] {
   return Array.isArray(built);
 }

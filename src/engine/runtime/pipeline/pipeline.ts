@@ -19,11 +19,11 @@ import type { GroupCounts } from "../../groups/group-counts.ts";
 import { type ExpiringTable, GroupExpiry, type TaskTicks } from "../../groups/group-expiry.ts";
 import { GroupState } from "../../groups/group-state.ts";
 import { GroupTable } from "../../groups/group-table.ts";
-import { SILENT_LOOKS_SOON } from "../../limits.ts";
+import { IDLE_SWEEPS_SOON } from "../../limits.ts";
 import type { AnyNodeSpec, Expiring, GroupKeeper } from "../../node.ts";
 import { NodeError } from "../../node-error.ts";
 import type { EngineServices, RunningTask } from "../../ports.ts";
-import type { Receiver } from "../../receiver.ts";
+import type { NodeInput } from "../../receiver.ts";
 import type { SnapshotSources, StateCodec } from "../../snapshots/snapshot.ts";
 import type { PointRun } from "../point-run.ts";
 import { TaskBudget, type TaskLimits } from "../task-budget.ts";
@@ -33,7 +33,7 @@ import { PipelineBuilder } from "./pipeline-builder.ts";
 import type { NodeHost, RunningNode } from "./running-node.ts";
 
 /** The parts of the engine that a pipeline uses. */
-export interface PipelineSurroundings {
+export interface PipelineDeps {
   readonly services: EngineServices;
   readonly specs: ReadonlyMap<string, AnyNodeSpec>;
   readonly inhibitors: Inhibitors;
@@ -78,10 +78,10 @@ const NO_ENDPOINTS: ReadonlyMap<string, () => Result> = new Map();
 export class Pipeline implements NodeHost {
   readonly nodes: readonly RunningNode[];
   /** Takes what enters the task. */
-  readonly source: Receiver;
+  readonly source: NodeInput;
   /** Counts the groups and points that the nodes hold. */
   readonly budget: TaskBudget;
-  readonly around: PipelineSurroundings;
+  readonly deps: PipelineDeps;
   readonly expiry: GroupExpiry | undefined;
   readonly ticks: TaskTicks;
   readonly #owner: PipelineOwner;
@@ -100,16 +100,12 @@ export class Pipeline implements NodeHost {
   #stopped = false;
 
   /** Throws `Error` with the node's text when the task cannot run; nothing is left behind then. */
-  constructor(
-    owner: PipelineOwner,
-    definitions: readonly NodeDefinition[],
-    around: PipelineSurroundings,
-  ) {
+  constructor(owner: PipelineOwner, definitions: readonly NodeDefinition[], deps: PipelineDeps) {
     this.#owner = owner;
-    this.around = around;
-    this.budget = new TaskBudget(around.limits);
+    this.deps = deps;
+    this.budget = new TaskBudget(deps.limits);
     this.expiry = this.#makeExpiry();
-    this.ticks = this.expiry?.ticks ?? (around.tracksIdleGroups ? { now: 0 } : STILL);
+    this.ticks = this.expiry?.ticks ?? (deps.tracksIdleGroups ? { now: 0 } : STILL);
     this.#builder = new PipelineBuilder(this, definitions);
     this.nodes = this.#builder.nodes;
     try {
@@ -145,7 +141,7 @@ export class Pipeline implements NodeHost {
 
   /** Made when something is logged, which few tasks ever do. */
   get log(): Log {
-    const { services, taskMaster } = this.around;
+    const { services, taskMaster } = this.deps;
     return services.log.with({ task_master: taskMaster, task: this.task.id });
   }
 
@@ -154,7 +150,7 @@ export class Pipeline implements NodeHost {
   }
 
   /** Where the results of each query of a batch task go, in the order of the script. */
-  get feeds(): readonly Receiver[] {
+  get feeds(): readonly NodeInput[] {
     return this.nodes.flatMap((node) => (isQuery(node.definition) ? node.inEdges : []));
   }
 
@@ -165,7 +161,7 @@ export class Pipeline implements NodeHost {
   /** The gate through which query results enter the task. */
   get gate(): BatchGate {
     if (this.#gate === undefined) {
-      const { timer, services } = this.around;
+      const { timer, services } = this.deps;
       const failed = (error: unknown): void => this.#failed(error, this.nodes[0]);
       this.#gate = new BatchGate({ clock: services.clock, timer, failed });
       if (this.#takesNoMore) this.#gate.close();
@@ -197,7 +193,7 @@ export class Pipeline implements NodeHost {
    */
   forgetAlert(id: string): void {
     this.forgetGroups(
-      (group) => this.#keepers?.some((keeper) => keeper.calls?.(group, id)) === true,
+      (group) => this.#keepers?.some((keeper) => keeper.hasAlertId?.(group, id)) === true,
     );
   }
 
@@ -205,14 +201,14 @@ export class Pipeline implements NodeHost {
    * Yields the groups that can be evicted. The single group of an ungrouped stream is never
    * evicted.
    */
-  *mortal(): Generator<Group> {
+  *evictableGroups(): Generator<Group> {
     for (const { table } of this.#expiring()) {
       for (const group of table.groups()) if (group.dimensions.tagNames.length > 0) yield group;
     }
   }
 
   /** Evicts the given groups, except those that a node needs. */
-  forgetSilent(groups: readonly Group[]): void {
+  evictIdle(groups: readonly Group[]): void {
     const tables = new Map<object, ExpiringTable>(this.#expiring().map((one) => [one.table, one]));
     for (const group of groups) {
       const own = group.owner === undefined ? undefined : tables.get(group.owner);
@@ -279,7 +275,7 @@ export class Pipeline implements NodeHost {
     this.#stoppers = [];
     const ends: Promise<void>[] = [];
     for (const stop of stoppers.toReversed()) {
-      if (typeof stop !== "function") this.around.filters.release(stop);
+      if (typeof stop !== "function") this.deps.filters.release(stop);
       else ends.push(...[stop() ?? []].flat());
     }
     this.#stopped = true;
@@ -312,7 +308,7 @@ export class Pipeline implements NodeHost {
   }
 
   isFresh(group: Group): boolean {
-    return this.ticks.now - group.seen <= SILENT_LOOKS_SOON;
+    return this.ticks.now - group.seen <= IDLE_SWEEPS_SOON;
   }
 
   watchedBy(definition: NodeDefinition): GroupCounts {
@@ -322,7 +318,7 @@ export class Pipeline implements NodeHost {
 
   /** Query nodes are not started if their batches come from a replay. */
   onStart(definition: NodeDefinition, run: () => void): void {
-    if (this.around.takesBatches && isQuery(definition)) return;
+    if (this.deps.takesBatches && isQuery(definition)) return;
     this.#builder?.starters.push(run);
   }
 
@@ -356,7 +352,7 @@ export class Pipeline implements NodeHost {
 
   after(node: RunningNode, delayMs: number, run: () => void): Cancel {
     this.#isAwake = true;
-    return this.around.services.clock.after(delayMs, () => this.defer(() => this.run(node, run)));
+    return this.deps.services.clock.after(delayMs, () => this.defer(() => this.run(node, run)));
   }
 
   run(node: RunningNode, run: () => void): void {
@@ -376,7 +372,7 @@ export class Pipeline implements NodeHost {
   }
 
   #makeExpiry(): GroupExpiry | undefined {
-    const { groupIdleMs, expired } = this.around;
+    const { groupIdleMs, expired } = this.deps;
     if (groupIdleMs <= 0) return undefined;
     return new GroupExpiry(groupIdleMs, {
       after: (delayMs, run) => {

@@ -33,17 +33,17 @@ import {
   type NodeContext,
 } from "../../node.ts";
 import type { EngineServices, RunningTask } from "../../ports.ts";
-import { FanOut, NOWHERE, type Receiver } from "../../receiver.ts";
+import { FanOut, NOWHERE, type NodeInput } from "../../receiver.ts";
 import type { SavedPart, StateCodec } from "../../snapshots/snapshot.ts";
 import type { TaskBudget } from "../task-budget.ts";
 import { NodeTimer } from "../timer.ts";
 import { NodeJournal } from "./node-journal.ts";
-import type { PipelineSurroundings, Stopper } from "./pipeline.ts";
+import type { PipelineDeps, Stopper } from "./pipeline.ts";
 
 /** The pipeline as its nodes see it: the parts that all nodes of a task share. */
 export interface NodeHost {
   readonly task: RunningTask;
-  readonly around: PipelineSurroundings;
+  readonly deps: PipelineDeps;
   readonly gate: BatchGate;
   readonly budget: TaskBudget;
   readonly log: Log;
@@ -82,7 +82,7 @@ export class RunningNode implements NodeContext {
    * (`Pipeline.start`).
    */
   definition: NodeDefinition;
-  out: Receiver = NOWHERE;
+  out: NodeInput = NOWHERE;
   outEdges: readonly Edge[] = NONE;
   inEdges: readonly Edge[] = NONE;
   #counters: readonly (NamedCounter | Readonly<Record<string, number>>)[] = NONE;
@@ -107,11 +107,11 @@ export class RunningNode implements NodeContext {
   }
 
   get spec(): AnyNodeSpec {
-    return specOf(this.definition, this.#host.around);
+    return specOf(this.definition, this.#host.deps);
   }
 
   /** Connects the node to the inputs of its children. */
-  linked(outs: readonly Receiver[]): void {
+  linked(outs: readonly NodeInput[]): void {
     this.out = outs.length > 1 ? new FanOut(outs) : (outs[0] ?? NOWHERE);
   }
 
@@ -145,8 +145,8 @@ export class RunningNode implements NodeContext {
   }
 
   /** The reason why the node cannot work at present; `undefined` when it can. */
-  get currentTrouble(): Error | undefined {
-    return this.#journal?.trouble;
+  get currentFailure(): Error | undefined {
+    return this.#journal?.failure;
   }
 
   /** Mean time of a message, ns; 0 before the first that was timed. */
@@ -160,9 +160,9 @@ export class RunningNode implements NodeContext {
     this.#timer.add(ms);
   }
 
-  get #told(): NodeJournal {
+  get #openJournal(): NodeJournal {
     if (this.#journal === undefined) {
-      const { log, around } = this.#host;
+      const { log, deps: around } = this.#host;
       this.#journal = new NodeJournal(log.with({ node: this.name }), around.services.clock);
     }
     return this.#journal;
@@ -170,7 +170,7 @@ export class RunningNode implements NodeContext {
 
   // The following members are for the node's own code (`NodeContext`).
 
-  get firstOut(): Receiver {
+  get firstOut(): NodeInput {
     return this.outEdges[0] ?? this.out;
   }
 
@@ -179,25 +179,25 @@ export class RunningNode implements NodeContext {
   }
 
   get taskMaster(): string {
-    return this.#host.around.taskMaster;
+    return this.#host.deps.taskMaster;
   }
 
   get services(): EngineServices {
-    return this.#host.around.services;
+    return this.#host.deps.services;
   }
 
   get inhibitors(): Inhibitors {
-    return this.#host.around.inhibitors;
+    return this.#host.deps.inhibitors;
   }
 
   filter(expression: Expression): PointFilter {
-    const filter = this.#host.around.filters.take(expression);
+    const filter = this.#host.deps.filters.take(expression);
     this.#host.onStop(filter);
     return filter;
   }
 
   whole(point: Point): Point {
-    return this.#host.around.run.whole(point);
+    return this.#host.deps.run.whole(point);
   }
 
   get input(): EdgeType {
@@ -208,7 +208,7 @@ export class RunningNode implements NodeContext {
     return this.definition.parents.map((parent) => parent.name);
   }
 
-  get held(): TaskBudget {
+  get buffered(): TaskBudget {
     return this.#host.budget;
   }
 
@@ -233,7 +233,7 @@ export class RunningNode implements NodeContext {
     this.#host.touch(group);
   }
 
-  keeps(keeper: GroupKeeper): void {
+  addKeeper(keeper: GroupKeeper): void {
     this.#host.keeps(keeper);
   }
 
@@ -255,7 +255,7 @@ export class RunningNode implements NodeContext {
     return this.#count({ name, value: 0 });
   }
 
-  figure(name: string, read: () => number): void {
+  gauge(name: string, read: () => number): void {
     this.#count({
       name,
       get value() {
@@ -277,12 +277,12 @@ export class RunningNode implements NodeContext {
   error(message: string, error: unknown, fields = NO_FIELDS): void {
     const isQuiet = this.definition.calls.some(({ name }) => name === "quiet");
     if (isQuiet && this.spec.quietErrors === "uncounted") return;
-    this.#told.error(message, error, fields, isQuiet);
+    this.#openJournal.error(message, error, fields, isQuiet);
   }
 
-  trouble(error: Error | undefined): void {
-    if (error !== undefined) this.#told.trouble = error;
-    else if (this.#journal !== undefined) this.#journal.trouble = undefined;
+  setFailure(error: Error | undefined): void {
+    if (error !== undefined) this.#openJournal.failure = error;
+    else if (this.#journal !== undefined) this.#journal.failure = undefined;
   }
 
   log(
@@ -290,7 +290,7 @@ export class RunningNode implements NodeContext {
     message: string,
     fields?: Readonly<Record<string, unknown>>,
   ): void {
-    this.#told.log[level](message, fields);
+    this.#openJournal.log[level](message, fields);
   }
 
   after(delayMs: number, run: () => void): Cancel {
@@ -331,7 +331,7 @@ export class RunningNode implements NodeContext {
   }
 
   writeBack(point: Point): boolean {
-    return this.#host.around.writeBack(point);
+    return this.#host.deps.writeBack(point);
   }
 }
 
@@ -342,7 +342,7 @@ function isNamed(some: NamedCounter | Readonly<Record<string, number>>): some is
 /** Throws `Error` for a node that this program lacks. */
 export function specOf(
   { type }: NodeDefinition,
-  { specs }: Pick<PipelineSurroundings, "specs">,
+  { specs }: Pick<PipelineDeps, "specs">,
 ): AnyNodeSpec {
   const spec = specs.get(type.method);
   if (spec === undefined) throw new Error(`${type.method} is not available yet`);
