@@ -304,9 +304,19 @@ function allBelow(folder: string): string[] {
  */
 function checkCitedPaths(): void {
   const text = readFileSync("ARCHITECTURE.md", "utf8");
-  for (const match of text.matchAll(/`((?:src|test|scripts)\/[\w./-]+)`/g)) {
-    const path = match[1] ?? "";
-    if (!existsSync(path)) findings.push(`ARCHITECTURE.md: names ${path}, which does not exist`);
+  const quoted = [...text.matchAll(/`([\w.][\w./<>*-]*)[` ]/g)].map(([, path = ""]) => path);
+  const linked = [...text.matchAll(/\]\(([\w./-]+)[)#]/g)].map(([, path = ""]) => path);
+  const paths = quoted.filter((path) => /\/|\.(tsx?|json|md|toml|txt)$/.test(path));
+  for (const path of new Set([...paths, ...linked])) {
+    const fixed = path.replace(/[^/]*[<*].*/, "");
+    if (!existsSync(fixed) && !existsSync(join("src", fixed))) {
+      findings.push(`ARCHITECTURE.md: cites ${path}, which does not exist`);
+    }
+  }
+  for (const entry of readdirSync("src", { withFileTypes: true })) {
+    if (entry.isDirectory() && !text.includes(`| \`${entry.name}/\` |`)) {
+      findings.push(`ARCHITECTURE.md: the table of modules lacks ${entry.name}/`);
+    }
   }
 }
 
