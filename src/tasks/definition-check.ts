@@ -1,8 +1,7 @@
 /**
- * Is this a task that could run? The checks of the script in the order in which clients see their errors:
- * parse, type, evaluation, then databases and retention policies.
+ * Validates a task definition: syntax, type, evaluation, and then databases and retention policies.
  *
- * Nothing is changed here. Order and texts are the original's.
+ * The order of the checks and their error messages match upstream.
  */
 
 import { MISSING_DBRP } from "#lib/api-error-texts.ts";
@@ -12,7 +11,7 @@ import type { ScriptResult, Var } from "#tick/environment.ts";
 import type { Language } from "./ports.ts";
 import { invalid } from "./task-error.ts";
 
-/** Evaluates a task's script, or throws the `invalid` `TaskError` that names its first fault. */
+/** Evaluates a task's script, or throws an `invalid` `TaskError` with its first error. */
 export function checkScript(
   language: Language,
   script: string,
@@ -22,7 +21,7 @@ export function checkScript(
   return evaluated(() => language.evaluate(script, vars));
 }
 
-/** The same for a template's script, whose required vars have no value yet. */
+/** Like `checkScript`, for a template, whose required vars have no value yet. */
 export function checkTemplateScript(language: Language, script: string): ScriptResult {
   checkParses(language, script);
   return evaluated(() => language.evaluateTemplate(script));
@@ -42,7 +41,7 @@ function evaluated<T>(run: () => T): T {
   }
 }
 
-/** A new task's dbrps: those of the script or those of the request, never both, never none. */
+/** Returns a new task's dbrps. Exactly one of the script and the request must declare them. */
 export function dbrpsOfNew(script: ScriptResult, given: readonly Dbrp[]): readonly Dbrp[] {
   if (script.dbrps.length === 0 && given.length === 0) throw invalid(MISSING_DBRP);
   if (script.dbrps.length > 0 && given.length > 0) {
@@ -51,7 +50,9 @@ export function dbrpsOfNew(script: ScriptResult, given: readonly Dbrp[]): readon
   return given.length > 0 ? given : script.dbrps;
 }
 
-/** A changed task's dbrps; `stored` are kept unless they came from the old script or are replaced. */
+/**
+ * A changed task's dbrps; `stored` are kept unless they came from the old script or are replaced.
+ */
 export function dbrpsOfChanged(
   script: ScriptResult,
   given: readonly Dbrp[],

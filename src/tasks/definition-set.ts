@@ -1,6 +1,6 @@
 /**
- * Definitions that are to be stored together, checked before any of them is: a task may use a template that comes with
- * it, and a changed template must fit the tasks that stay as they are.
+ * Validates a set of definitions before any is stored. A task may use a template from the same set,
+ * and a changed template must still fit its unchanged tasks.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -33,7 +33,10 @@ export interface SetServices {
   readonly language: Language;
 }
 
-/** Finds the definitions of a set that would be refused, with the errors that they would get. Changes nothing. */
+/**
+ * Finds the definitions of a set that would be rejected, with the errors that they would get.
+ * Changes nothing.
+ */
 export function taskSetProblems(
   set: Static<typeof TaskSet>,
   services: SetServices,

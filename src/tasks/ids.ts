@@ -1,11 +1,11 @@
-/** IDs of things users define: which are allowed, and how a refusal reads. */
+/** Validates the IDs of tasks, templates, recordings, replays and handlers. */
 
 import { ID_LENGTH_MAX } from "./limits.ts";
 import { invalid } from "./task-error.ts";
 
 const ALLOWED = /^[-._\p{L}0-9]+$/u;
 
-/** In a path these are steps, not names. */
+/** `.` and `..` have a special meaning in URL paths. */
 const DOTS = /^\.{1,2}$/;
 
 export type IdNoun = "task" | "template" | "recording" | "replay" | "handler";
@@ -14,7 +14,10 @@ export function isAllowedId(id: string): boolean {
   return id.length <= ID_LENGTH_MAX && ALLOWED.test(id) && !DOTS.test(id);
 }
 
-/** Throws an `invalid` `TaskError` for an ID with other characters than letters, digits, `-`, `.` and `_`. */
+/**
+ * Throws an `invalid` `TaskError` for an ID with other characters than letters, digits, `-`, `.`
+ * and `_`.
+ */
 export function checkId(noun: IdNoun, id: string): void {
   if (id.length > ID_LENGTH_MAX) {
     throw invalid(`${noun} ID must not be longer than ${ID_LENGTH_MAX} characters`);

@@ -1,20 +1,22 @@
 /**
- * One change at a time per definition.
+ * A mutex per key, which serializes the changes to each definition.
  *
- * Storing, stopping and starting a task takes several steps with waits between them; two requests for
- * the same task must not interleave, while different tasks go on side by side. Holders of several keys
- * take them in sorted order, so no two can wait for each other.
+ * Storing, stopping and starting a task takes several asynchronous steps, which must not interleave
+ * for the same task. Multiple keys are locked in sorted order to prevent deadlocks.
  */
 
 import { failed } from "./task-error.ts";
 
-/** Requests waiting for one key; the next one is refused with an error that says so. */
+/** Maximum requests waiting for one key. Further requests are rejected. */
 export const WAITERS_PER_KEY_MAX = 256;
 
 export class KeyedLock {
   readonly #tails = new Map<string, { last: Promise<unknown>; waiting: number }>();
 
-  /** Runs `work` when everything earlier on any of these keys has ended; passes on its result or error. */
+  /**
+   * Runs `work` when everything earlier on any of these keys has ended; passes on its result or
+   * error.
+   */
   async run<T>(keys: readonly string[], work: () => Promise<T>): Promise<T> {
     const [key, ...rest] = [...new Set(keys)].sort();
     if (key === undefined) return work();

@@ -1,68 +1,92 @@
-/** Bounds of what users define, each with its reason. */
+/** The limits and timeouts of tasks and other definitions. */
 
-/** Files of one folder that are read; a folder with more is refused as a whole. */
+/** Maximum files per folder of the load directory. A folder with more is rejected as a whole. */
 export const LOAD_FILES_MAX = 20_000;
 
-/** Tasks of the load directory that are defined at once: together they take hardly longer than one, which waits for the disk. */
+/** Number of tasks that the load directory defines concurrently, so that they share a disk sync. */
 export const TASKS_AT_ONCE = 16;
 
-/** Pause before handlers that were refused (a member is down, or not upgraded) are tried again, so many times … */
+/**
+ * Delay and number of quick retries for handlers that were rejected because a member is down or not
+ * upgraded.
+ */
 export const LOAD_RETRY_MS = 30_000;
 export const LOAD_RETRIES_MAX = 20;
-/** … and from then on, ms: an upgrade may take a day. */
+/** Delay between further retries, in ms. An upgrade may take a day. */
 export const LOAD_LATER_MS = 10 * 60_000;
 
 /** Longest ID in UTF-16 units. IDs become keys, URL paths and topic names. */
 export const ID_LENGTH_MAX = 1024;
 
-/** Rows, and keys alone, that are read in one go when many are: some half a millisecond of work. */
+/** Batch sizes for reading rows and keys, each about half a millisecond of work. */
 export const ROWS_AT_ONCE = 64;
 export const KEYS_AT_ONCE = 1_000;
 
 /**
- * Characters of scripts after which a slice of such rows ends: each client that reads a list slowly has one in memory. A script
- * may be 8 Mi characters long.
+ * A slice of rows ends after this many characters of script, because each slow client keeps one
+ * slice in memory. One script can have 8 Mi characters.
  */
 export const SLICE_LENGTH_MAX = 256 * 1024;
 
-/** A deletion is lasting after this time. Deployment tools delete a task and define it again. */
+/**
+ * Grace period before a deleted task's alerts are resolved. Deployment tools often delete a task
+ * and define it again.
+ */
 export const DELETION_WAIT_MS = 10 * 60_000;
-/** After a start, members connect and tasks are loaded before an overdue deletion takes effect. */
+/**
+ * Delay of overdue deletions after startup, so that members can connect and tasks can load first.
+ */
 export const DELETION_START_MS = 3_000;
-/** Members resolve the alerts of one deleted task this far apart, so that only the first sends. */
+/**
+ * Members stagger resolving a deleted task's alerts by this delay, so that only the first one sends
+ * recoveries.
+ */
 export const DELETION_TURN_MS = 250;
-/** A member remembers this long what it has resolved, for members that were down at the time. */
+/**
+ * How long a member remembers the alerts it has resolved, for members that were down at the time.
+ */
 export const DELETION_KEPT_MS = 7 * 24 * 60 * 60_000;
 
-/** Pause between looks at the alerts of deleted rules that are still open. */
+/** Interval between checks for firing alerts of deleted rules. */
 export const GONE_LOOK_MS = 15_000;
-/** Members that delete the same rule at one time end its alerts one after the other: the next one finds nothing to end. */
+/**
+ * Members that delete the same rule stagger resolving its alerts by this delay, so that later ones
+ * find nothing to do.
+ */
 export const GONE_TURN_MS = 2_000;
 /** The handlers of a deleted task retry its recoveries for this long. */
 export const GONE_TELL_MAX_MS = 60 * 60_000;
 /** Interval at which a deletion checks whether pending notifications were sent. */
 export const GONE_POLL_MS = 50;
-/** So many alerts are named in the log whose end was not accepted. */
+/** Maximum number of alert IDs in the log line about undelivered recoveries. */
 export const GONE_NAMED_MAX = 20;
-/** Members that open the handlers of a deleted task know of each other after this time. */
+/** Time for members to discover each other after opening the handlers of a deleted task. */
 export const GONE_MEET_MS = 1_000;
-/** After `DELETION_WAIT_MS`, an alert waits this long for a similar rule whose query still fails. */
+/**
+ * After `DELETION_WAIT_MS`, an alert waits this long for a similar rule whose query still fails.
+ */
 export const GONE_WAIT_MAX_MS = 10 * 60_000;
 
-/** A deleted handler stays for so long at most while it sends the ends of alerts that no task will end. */
+/** Maximum time that deleting a handler waits for it to send the recoveries of orphaned alerts. */
 export const FAREWELL_MAX_MS = 3_000;
 
-/** Other members are asked again whether they have a task after this time, ms; answers are kept for so many tasks. */
+/** Lifetime in ms and maximum size of the cache of which tasks exist on other members. */
 export const STUCK_FRESH_MS = 30_000;
 export const STUCK_TASKS_MAX = 10_000;
 
-/** An alert that another program sends without its end lasts so long, as in Alertmanager. */
+/** Lifetime of a received alert that has no end time, like Alertmanager's `resolve_timeout`. */
 export const RECEIVED_LAST_MS = 5 * 60_000;
-/** A sender has repeated all alerts that last after this time: Prometheus does so after one to two minutes. */
+/**
+ * A sender has resent all its firing alerts within this time. Prometheus resends every one to two
+ * minutes.
+ */
 export const RECEIVED_AGAIN_MS = 150_000;
-/** Messages of a sender that are closer can have waited together. */
+/** Requests from one sender that arrive closer together than this may have been queued together. */
 export const RECEIVED_APART_MS = 10_000;
-/** Posts of such alerts that wait, each with up to 16 MiB. A sender has one under way, so this is enough for many senders. */
+/**
+ * Maximum queued requests with received alerts, each up to 16 MiB. A sender has only one request in
+ * flight.
+ */
 export const RECEIVED_WAITING_MAX = 64;
-/** States of such alerts that are asked for together. */
+/** Number of received alerts whose state is looked up concurrently. */
 export const RECEIVED_AT_ONCE = 64;

@@ -1,8 +1,8 @@
 /**
- * The interfaces that tasks and templates need from outside: the language, the engine's start and stop, and topics.
+ * The dependencies of the task and template services: the language, the engine and topics.
  *
- * `Language` hides syntax trees from tasks and templates: it takes text and values, and returns text, plain results and errors.
- * `daemon/wire.ts` builds it from the tick room and the engine's node registry.
+ * `Language` hides syntax trees. It takes text and values, and returns text, plain results and
+ * errors. The daemon builds it from the tick module and the engine's node registry.
  */
 
 import type { Topics } from "#alert/ports.ts";
@@ -22,28 +22,33 @@ export type VarsJson = Readonly<Record<string, unknown>>;
 
 export interface Language {
   /**
-   * The type a script has by its use of `stream` and `batch`; `undefined` when it uses neither or both.
-   * Throws `Error` with the parser's text (`parser: unexpected …`).
+   * Returns the script's type by its use of `stream` or `batch`, or `undefined` if it uses neither
+   * or both. Throws the parser's error.
    */
   taskType(script: string): TaskType | undefined;
   /**
-   * Evaluates a task's script. Throws `Error` with the text that clients expect behind
-   * `invalid TICKscript: ` (`line 1 char 8: no method …`, `missing value for var "m".`).
+   * Evaluates a task's script. Throws the error that clients expect after `invalid TICKscript: `,
+   * such as `missing value for var "m".`
    */
   evaluate(script: string, vars: Readonly<Record<string, Var>>): ScriptResult;
-  /** The same for a template: vars declared without a value get the zero value of their type. */
+  /** Like `evaluate`, for a template. Vars without a value get the zero value of their type. */
   evaluateTemplate(script: string): ScriptResult;
   /** The script in its standard layout. Throws when it does not parse. */
   format(script: string): string;
   /** Reads vars from a request or the store; throws `Error` for a bad type or value. */
   parseVars(input: unknown): Readonly<Record<string, Var>>;
   varsToJson(vars: Readonly<Record<string, Var>>): VarsJson;
-  /** For editors: what is wrong, and what the script makes. Never throws for a bad script. */
+  /**
+   * Returns the script's diagnostics and pipeline, for editors. Never throws for an invalid script.
+   */
   vet(script: string): VettedScript;
   words(): ScriptWords;
 }
 
-/** `checked`: a start fails when the configuration lacks what a handler needs. `as stored`: the task starts nevertheless. */
+/**
+ * With `checked`, a start fails if a handler's configuration is missing. With `as stored`, the task
+ * starts anyway.
+ */
 export type StartCheck = "checked" | "as stored";
 
 export interface TaskServices {
@@ -52,33 +57,38 @@ export interface TaskServices {
     EngineHost,
     "start" | "stop" | "isRunning" | "stats" | "failure" | "dot"
   > & {
-    /** Starts a task by what its script was evaluated to just now; absent where the engine is not in this process. */
+    /**
+     * Starts a task from an already evaluated script. Absent if the engine runs in another process.
+     */
     startScript?(task: TaskDefinition, script: ScriptResult): StartOutcome;
   };
   /** For dropping a deleted task's anonymous topics. */
   readonly topics: Pick<Topics, "list" | "delete">;
-  /** Saved states of tasks, to drop those of deleted ones; absent: there are none. */
+  /** Used to drop the snapshots of deleted tasks. Absent if there are no snapshots. */
   readonly snapshots?: { delete(task: string): Promise<void> };
   /** Called before a task is deleted; absent: the alerts of deleted rules stay open. */
   readonly gone?: Pick<GoneRules, "expect">;
   /** Absent: the inline topics of a task are deleted with it, and its handlers get no recovery. */
   readonly deleted?: Pick<DeletedTasks, "record" | "retire">;
-  /** Brings copies of topic states up to date before a task reads its levels; bounded; absent: they always are. */
+  /**
+   * Refreshes this member's topic states before a task reads them, with a timeout. Absent if they
+   * are always current.
+   */
   readonly refreshStates?: () => Promise<void>;
   /**
-   * Reads what the nodes of a script look up, and keeps it until the answer is called; then the task has it. Rejects when
-   * it cannot be read. Absent: nodes read for themselves.
+   * Preloads the script's sideload sources, and keeps them until the returned function is called.
+   * Rejects if one cannot be read. If absent, nodes load their own.
    */
   readonly holdSources?: (script: ScriptResult) => Promise<() => void>;
-  /** Runs a start that succeeds although the configuration lacks what a handler needs. Absent: it may fail for that. */
+  /** Runs a start that tolerates missing handler configuration. */
   leniently?<T>(start: () => T): T;
-  /** Tasks of the whole cluster; absent: there are none, and making one is refused. */
+  /** The cluster tasks. If absent, creating one is rejected. */
   readonly shared?: SharedTasks;
   readonly language: Language;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Aborted when the process is about to end; absent: nothing is tried again. */
+  /** Aborted at shutdown. If absent, failed writes are not retried. */
   readonly ending?: AbortSignal;
 }
 
@@ -88,19 +98,28 @@ export type SharedFields = Readonly<Record<string, unknown>> | null;
 /** Sends an edit to the other members; resolves within a bounded time and never rejects. */
 export type Spread = () => Promise<void>;
 
-/** The definitions of cluster tasks and templates that all members share, by `task/ID` and `template/ID`. */
+/**
+ * The definitions of cluster tasks and templates that all members share, by `task/ID` and
+ * `template/ID`.
+ */
 export interface SharedTable {
   get(key: string): SharedFields | undefined;
-  /** Of what is not deleted. */
+  /** Returns the keys of all definitions that are not deleted. */
   keys(): readonly string[];
-  /** The reason why a definition with these words would be refused: a member does not know one. Calls `used` only if needed. */
+  /**
+   * Returns an error if some member lacks one of the `used` capabilities. Calls `used` only if
+   * needed.
+   */
   capabilityError(used: () => readonly string[]): string | undefined;
-  /** Durable here when it resolves, together with `more`. */
+  /** Commits the edits to the local disk in one transaction with `more`. */
   save(
     edits: readonly { readonly key: string; readonly value: SharedFields }[],
     more: readonly Write[],
   ): Promise<Spread>;
-  /** Calls the follower with the keys that others have changed, and waits for its promise, within bounds. */
+  /**
+   * Registers a callback for keys that other members have changed. Its promise is awaited, with a
+   * timeout.
+   */
   follow(follower: (keys: readonly string[]) => Promise<void>): void;
 }
 
@@ -110,19 +129,19 @@ export interface TaskMember {
   readonly address: string;
 }
 
-/** The cluster tasks of this member, for the others. */
+/** This member's tasks, as reported to other members. */
 export interface LocalTasks {
   running(): readonly string[];
-  /** Those that cannot run here, because a task of this member's own has the same ID. */
+  /** Cluster tasks that cannot run here because a local task has the same ID. */
   blocked(): readonly string[];
   runs(task: string): boolean;
-  /** Is it a task of this member alone? */
+  /** True if this is a local task rather than a cluster task. */
   owns(task: string): boolean;
-  /** Do members divide its points among them, so that it must run on all? Default: no. */
+  /** True if the task's input is partitioned, so that it must run on all members. */
   isDivided?(task: string): boolean;
   show(task: string, view: "attributes" | "labels"): string | undefined;
   endpoint(task: string, endpoint: string): string | undefined;
-  /** The state and counters of the named tasks on this member; with no names, of those that belong to this member alone. */
+  /** Returns the run state of the given tasks, or of all local tasks if the list is empty. */
   runsOf?(tasks: readonly string[]): string;
   /** See `DeletedTasks`. */
   resolvedOf?(task: string): string | undefined;
@@ -138,19 +157,19 @@ export type TaskQuestion =
 export interface TaskRunners {
   join(local: LocalTasks): Promise<void>;
   onChange(listener: () => void): void;
-  /** `keep`: go on if it runs, because those that are to run it do not yet. */
+  /** `keep` leaves the task as it is, because its assigned members have not started it yet. */
   decide(task: string): "run" | "keep" | "stop";
   runners(task: string): readonly TaskMember[];
-  /** Other members that can answer for it: those that run it, or else those that were to. */
+  /** The other members to query about a task: those that run it, or else those assigned to it. */
   membersToQuery(task: string): readonly TaskMember[];
-  /** This member, and the others that may answer. */
+  /** This member, and the other members that are not down. */
   present(): { readonly self: TaskMember; readonly others: readonly TaskMember[] };
-  /** Reports to the others what runs here, if that has changed. */
+  /** Reports this member's running tasks to the others, if they have changed. */
   report(): void;
-  /** Live members that have a task of their own with this ID. */
+  /** Live members that have a local task with this ID. */
   owners(task: string): Promise<readonly TaskMember[]>;
-  /** Rejects when the member does not answer. */
+  /** Rejects if the member does not respond. */
   ask(member: string, question: TaskQuestion): Promise<string | undefined>;
-  /** Resolves when this member knows the levels of topics as others do, or after a second. */
+  /** Refreshes topic states from the peers, for at most one second. */
   refreshStates(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Reading the JSON of requests about tasks, templates, recordings and replays by their schemas. */
+/** Validates JSON request bodies against their schemas. */
 
 import { type Static, type TSchema, Type } from "@sinclair/typebox";
 import { type TypeCheck, TypeCompiler } from "@sinclair/typebox/compiler";
@@ -6,11 +6,13 @@ import { withSchemaNames } from "#lib/case-insensitive.ts";
 import { schemaError } from "#lib/formats/schema-error.ts";
 import { invalid } from "./task-error.ts";
 
-/** A member that may be absent or null. */
+/** A property that may be absent or null. */
 export const maybe = <T extends TSchema>(schema: T) =>
   Type.Optional(Type.Union([schema, Type.Null()]));
 
-/** Compiled with the first body: thousands may follow it, and walking a schema for each takes longer than parsing it. */
+/**
+ * Each schema is compiled on first use, because interpreting it is slower than parsing the body.
+ */
 const checks = new WeakMap<TSchema, TypeCheck<TSchema>>();
 
 function isOf<T extends TSchema>(schema: T, input: unknown): input is Static<T> {
@@ -19,7 +21,10 @@ function isOf<T extends TSchema>(schema: T, input: unknown): input is Static<T> 
   return check.Check(input);
 }
 
-/** The input by its schema. Throws an `invalid` `TaskError`: `invalid JSON`, and which member is wrong. */
+/**
+ * Returns the validated input. Throws an `invalid` `TaskError` that starts with `invalid JSON` and
+ * names the property.
+ */
 export function checked<T extends TSchema>(schema: T, input: unknown): Static<T> {
   const named = withSchemaNames(schema, input);
   if (!isOf(schema, named)) throw invalid(`invalid JSON: ${schemaError(schema, named)}`);

@@ -1,9 +1,12 @@
-/** Lists the nodes, properties and functions in a script as members compare them: see `src/cluster/capabilities/capabilities.ts`. */
+/**
+ * Lists the capabilities that a script needs: its nodes, properties and functions. See
+ * `src/cluster/capabilities/capabilities.ts`.
+ */
 
 import { functionWords, templateWords } from "#alert/required-capabilities.ts";
 import type { PropertyCall, ScriptResult, TickValue } from "#tick/environment.ts";
 
-/** Behind every handler of an alert node, as in handler files. */
+/** The escalation properties that every inline handler accepts, named as in handler files. */
 const STEPS: ReadonlySet<string> = new Set(["after", "repeat"]);
 
 export function wordsOfScript({ nodes }: Pick<ScriptResult, "nodes">): readonly string[] {

@@ -1,8 +1,8 @@
 /**
- * Work that goes on after its request was answered: recordings being made, replays being run.
+ * Tracks background jobs that outlive their request: recordings and replays.
  *
- * Each job has an ID and a signal; ending one, or all when the daemon stops, aborts the signal and waits. How many
- * run at once is bounded, and the bound is a refusal, not a queue: whoever asks should know at once.
+ * Ending a job aborts its signal and waits for it. When the limit is reached, new jobs are rejected
+ * instead of queued, so the client knows immediately.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -20,7 +20,7 @@ export class RunningJobs {
   readonly #most: number;
   readonly #jobs = new Map<string, Job>();
 
-  /** `noun` in the plural, for the refusal's text. */
+  /** `noun` is the plural used in the error message. */
   constructor(noun: string, most: number) {
     this.#noun = noun;
     this.#most = most;
@@ -30,7 +30,7 @@ export class RunningJobs {
     return this.#jobs.has(id);
   }
 
-  /** Throws a `failed` `TaskError` when as many run as may. */
+  /** Throws a `failed` `TaskError` if the limit is reached. */
   checkRoom(): void {
     if (this.#jobs.size < this.#most) return;
     throw failed(`too many ${this.#noun} are running, at most ${this.#most} may`);
@@ -56,12 +56,12 @@ export class RunningJobs {
   }
 }
 
-/** Pause before an end that the disk refused is written again, ms. */
+/** Delay before retrying a failed write of a job's final status, in ms. */
 export const END_RETRY_MS = 1_000;
 
 /**
- * Stores how something ended, and tries again while the disk refuses it, until the signal is aborted: whoever asks would
- * see it going on for ever. Never rejects.
+ * Stores a final status, and retries until it succeeds or the signal is aborted. Otherwise the job
+ * would appear to run forever. Never rejects.
  */
 export async function untilStored(
   store: () => Promise<void>,

@@ -1,8 +1,9 @@
 /**
- * Reads requests that create or change a task or template, after their JSON has been parsed.
+ * Validates requests that create or change a task or template.
  *
- * Absent, null and empty members all mean "not given", because clients in Go send empty values for fields that they do not set.
- * A wrong type makes the whole body `invalid JSON`, an error that clients know; the details follow it. Unknown keys are ignored.
+ * Missing, null and empty properties all mean "not given", because Go clients send empty values for
+ * unset fields. A wrong type causes the `invalid JSON` error that clients know, followed by
+ * details. Unknown keys are ignored.
  */
 
 import { Type } from "@sinclair/typebox";
@@ -51,9 +52,9 @@ export interface TaskChange {
   readonly script: string;
   readonly status: "enabled" | "disabled" | "";
   readonly vars: Readonly<Record<string, Var>>;
-  /** Absent: as it is. */
+  /** If absent, the task keeps its current setting. */
   readonly cluster?: boolean;
-  /** When the task was changed that the asker knows: another one is left alone. Absent: whatever it is now. */
+  /** If set, the change applies only if the task's `modified` time still has this value. */
   readonly ifModified?: string;
 }
 
@@ -63,7 +64,10 @@ export interface TemplateChange {
   readonly script: string;
 }
 
-/** Reads a task body. Throws an `invalid` `TaskError` that begins with `invalid JSON` and names the member. */
+/**
+ * Parses a task body. Throws an `invalid` `TaskError` that starts with `invalid JSON` and names the
+ * property.
+ */
 export function parseTaskChange(input: unknown, language: Language): TaskChange {
   const body = checked(TaskBody, input);
   return {

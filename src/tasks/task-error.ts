@@ -1,11 +1,13 @@
 /**
- * A refused request about a task, template, recording or replay, with the exact text clients expect.
+ * An error about a task, template, recording or replay, with the exact message that clients expect.
  *
- * `invalid`: the request's fault, nothing was changed. `not-found`: the named thing does not exist.
- * `changed`: somebody else has changed it since the asker looked; nothing was changed now.
- * `failed`: the request was good but could not be (fully) carried out; the text says what happened, and
- * the definition may have been stored (a task that is enabled but does not start). Which HTTP status
- * each reason becomes is known to `http/errors.ts` alone.
+ * - `invalid`: the request is wrong, and nothing was changed.
+ * - `not-found`: the object does not exist.
+ * - `changed`: someone else modified the object first, and nothing was changed.
+ * - `failed`: a valid request could not be completed. The definition may have been stored, as for a
+ *   task that does not start.
+ *
+ * `http/errors.ts` maps these reasons to HTTP status codes.
  */
 
 export type TaskErrorReason = "invalid" | "not-found" | "changed" | "failed";

@@ -1,12 +1,12 @@
 /**
- * The life of a task: define, change, enable, disable, delete, and start again after a restart.
+ * The lifecycle of tasks: define, change, enable, disable, delete, and restart at startup.
  *
- * Every change is checked first, then stored durably, then carried out, so a crash at any point leaves either
- * the old or the new definition, and the next start brings the engine in line with it. A task that is
- * enabled but does not start stays enabled with its error recorded: the operator sees what is wrong, and
- * the next start tries again. Changes of one task are taken one after the other (`KeyedLock`).
+ * Every change is validated, then stored, then applied to the engine. A crash therefore leaves
+ * either the old or the new definition, which the next startup runs. An enabled task that fails to
+ * start stays enabled with its error recorded, and is retried at the next startup. `KeyedLock`
+ * serializes the changes to each task.
  *
- * A cluster task is stored here like any other, but its row follows the cluster's definition (`SharedTaskRows`).
+ * A cluster task has a local row too, which mirrors the replicated definition (`SharedTaskRows`).
  */
 
 import type { StartOutcome, TaskDefinition, TaskStats } from "#engine/ports.ts";
@@ -78,17 +78,17 @@ export class TaskService {
     return readPage(this.#services.store, taskKind, page);
   }
 
-  /** The same a few at a time; see `readSlices`. */
+  /** Like `list`, in slices; see `readSlices`. */
   slices(page: Page): Generator<readonly StoredTask[]> {
     return readSlices(this.#services.store, taskKind, page);
   }
 
-  /** The same of tasks with an error. */
+  /** Like `slices`, for tasks that have an error. */
   failed(page: Page): Generator<readonly StoredTask[]> {
     return this.#index.failed(page);
   }
 
-  /** Some of the enabled tasks with an error. */
+  /** Returns up to `most` enabled tasks that have an error. */
   failing(most: number): readonly StoredTask[] {
     return this.#index.failing(most);
   }
@@ -97,7 +97,7 @@ export class TaskService {
     return this.#index.counts();
   }
 
-  /** IDs of the rows that are the cluster's. */
+  /** The IDs of the cluster tasks stored on this member. */
   sharedIds(): readonly string[] {
     return this.#index.shared();
   }
@@ -110,7 +110,7 @@ export class TaskService {
     return this.#services.engine.stats(id);
   }
 
-  /** The script as asked for; falls back to the raw text when it cannot be formatted. */
+  /** Returns the script in the requested format, or raw if it cannot be formatted. */
   script(task: StoredTask | StoredTemplate, format: "formatted" | "raw"): string {
     if (format === "raw") return task.script;
     try {
@@ -120,7 +120,7 @@ export class TaskService {
     }
   }
 
-  /** Graph and error; evaluates the script unless the task is running without trouble. */
+  /** Returns the task's graph and error. Evaluates the script only if the task is not running. */
   inspect(task: StoredTask, view: "attributes" | "labels"): Inspection {
     const running = this.#services.engine.dot(task.id, view);
     if (running !== undefined) {
@@ -134,17 +134,17 @@ export class TaskService {
     }
   }
 
-  /**
-   * Stores a new task, and starts it when it is to be enabled; `as stored`: even if its handlers lack something. Throws
-   * `TaskError`, `StorageError`.
-   */
+  /** Stores a new task, and starts it if it is enabled. Throws `TaskError`, `StorageError`. */
   create(change: TaskChange, check: StartCheck = "checked"): Promise<StoredTask> {
     const { random } = this.#services;
     const id = change.id === "" ? uuid4(random) : change.id;
     return this.#finish(this.#lock.run([id], () => this.#create(id, change, check)));
   }
 
-  /** Changes what the request gives, then follows a change of status or ID. Throws as `create`. */
+  /**
+   * Applies the given properties, and starts or stops the task if its status or ID changed. Throws
+   * like `create`.
+   */
   async update(id: string, change: TaskChange, check: StartCheck = "checked"): Promise<StoredTask> {
     const keys = await this.#keysOf(id, change);
     const task = await this.#finish(this.#lock.run(keys, () => this.#update(id, change, check)));
@@ -153,8 +153,8 @@ export class TaskService {
   }
 
   /**
-   * Changes a task and starts it anew with that, if it is enabled then. One that cannot start is as it was before; that throws an
-   * `invalid` `TaskError`.
+   * Changes a task and restarts it if it is enabled. If it fails to start, the change is rolled
+   * back and an `invalid` `TaskError` is thrown.
    */
   async updateAndRestart(
     id: string,
@@ -175,7 +175,7 @@ export class TaskService {
     return task;
   }
 
-  /** Stops and forgets a task with its anonymous topics. A missing one is fine. */
+  /** Stops and deletes a task and its inline topics. An unknown ID is ignored. */
   async delete(id: string): Promise<void> {
     await this.#leaves(id);
     const spread = await this.#lock.run([id], () => this.#delete(id));
@@ -183,7 +183,9 @@ export class TaskService {
     await this.#uncover(id);
   }
 
-  /** The IDs that a change concerns. */
+  /**
+   * Returns the IDs to lock for a change. For a rename, also records that the old ID is going away.
+   */
   async #keysOf(id: string, change: TaskChange): Promise<readonly string[]> {
     if (change.id === "" || change.id === id) return [id];
     await this.#leaves(id);
@@ -195,17 +197,20 @@ export class TaskService {
     if (task !== undefined) await this.#services.gone?.expect(task);
   }
 
-  /** Brings a cluster task here in line with the cluster's definition, and with who is to run it. */
+  /** Reconciles a cluster task with its replicated definition and its placement. */
   followShared(id: string): Promise<void> {
     return this.#lock.run([id], () => this.#rows.follow(id));
   }
 
-  /** Does a cluster task run here? */
+  /** True if this is a cluster task that runs on this member. */
   runsShared(id: string): boolean {
     return this.get(id)?.cluster !== undefined && this.isExecuting(id);
   }
 
-  /** At start-up: starts enabled tasks of this member alone in ID order. A failure is logged and recorded; the rest go on. */
+  /**
+   * Starts the enabled local tasks in ID order at startup. A failure is logged and stored, and does
+   * not stop the others.
+   */
   async startEnabled(): Promise<void> {
     const pace = new Pace(this.#services.clock);
     for (const rows of this.slices({ pattern: "", offset: 0, limit: -1 })) {
@@ -226,7 +231,7 @@ export class TaskService {
 
   async #startStored(task: StoredTask): Promise<void> {
     const { id, type, status, cluster } = task;
-    // Somebody may have been faster, who came while the others were started.
+    // A concurrent request may have changed or started the task already.
     if (status !== "enabled" || cluster !== undefined || this.isExecuting(id)) return;
     const error = await this.#start(task, "as stored");
     const { log } = this.#services;
@@ -234,7 +239,7 @@ export class TaskService {
     else log.error("failed to start task", { task: id, err: error });
   }
 
-  /** A running task died of this error; it has already been stopped by the engine. Never rejects. */
+  /** Stores the error of a task that the engine has stopped. Never rejects. */
   async recordFailure(id: string, error: string): Promise<void> {
     const save = (): Promise<void> =>
       this.#lock.run([id], async () => {
@@ -246,7 +251,10 @@ export class TaskService {
     this.#services.shared?.runners.report();
   }
 
-  /** Tasks made from a template, by ID; those of the cluster follow only a template of the cluster. */
+  /**
+   * Returns the tasks made from a template, sorted by ID. Cluster tasks belong only to cluster
+   * templates.
+   */
   associated({ id, cluster }: StoredTemplate): readonly StoredTask[] {
     return this.#all().filter(
       (task) => task.templateId === id && (cluster === true || task.cluster === undefined),
@@ -254,9 +262,8 @@ export class TaskService {
   }
 
   /**
-   * Gives tasks of a template their new definitions together with `writes`, all or nothing: when one
-   * cannot be restarted, every task gets its old definition back and runs again, and `undo` is stored.
-   * Returns the ID and error of the task that failed.
+   * Redefines a template's tasks atomically with `writes`. If one fails to restart, all are rolled
+   * back and `undo` is committed. Returns the ID and error of the task that failed.
    */
   replaceAll(
     tasks: readonly StoredTask[],
@@ -350,7 +357,7 @@ export class TaskService {
     }
     const writes = renamed ? [remove(taskKind, id), putTask(task)] : [putTask(task)];
     await this.#services.store.commit(writes);
-    // Before it stops, so that little happens between its two lives.
+    // Refresh before stopping, to keep the gap between the old and the new task short.
     if (renamed) await this.#services.refreshStates?.();
     if (renamed) await this.#leave(old, true);
     else if (restarts || task.status === "disabled") await this.#rows.stop(id);
@@ -362,15 +369,17 @@ export class TaskService {
     const { task, error, spread } = await work;
     await this.#tell(spread);
     if (error !== "") throw failed(error);
-    // A start takes away the error of an earlier one, and nothing else is changed.
+    // Starting only changes the row if it clears an earlier error.
     return task.error === "" ? task : (this.get(task.id) ?? task);
   }
 
-  /** A task of this member alone is gone that may have hidden the cluster's. */
+  /**
+   * After a local task is gone, starts the cluster task with the same ID that it may have shadowed.
+   */
   async #uncover(id: string): Promise<void> {
     const { shared } = this.#services;
     if (shared?.task(id) === undefined || this.get(id) !== undefined) return;
-    // The others learn first that it may run here.
+    // First tell the other members that this one can run the task now.
     shared.runners.report();
     await this.followShared(id);
     shared.runners.report();
@@ -382,7 +391,7 @@ export class TaskService {
     await spread();
   }
 
-  /** The new row, with its script's meaning where that had to be looked at. */
+  /** Returns the new row, and the evaluated script if it had to be evaluated. */
   #merge(old: StoredTask, change: TaskChange): { task: StoredTask; script?: ScriptResult } {
     const { language, clock } = this.#services;
     const now = stamp(clock.now());
@@ -417,7 +426,8 @@ export class TaskService {
       const result = this.#services.language.evaluate(task.script, this.#vars(task));
       return result.dbrps.length > 0;
     } catch {
-      // A script that no longer compiles does not show whether it names dbrps, so keep those stored.
+      // A script that no longer compiles does not show whether it names dbrps, so keep those
+      // stored.
       return false;
     }
   }
@@ -432,14 +442,15 @@ export class TaskService {
     const { deleted, shared, store } = this.#services;
     const task = this.get(id);
     if (task === undefined) return this.#rows.stop(id);
-    // A member that leaves its cluster loses tasks that go on there.
+    // When a member leaves its cluster, the tasks continue there, so their alerts must not be
+    // resolved.
     const isOver = task.cluster === undefined || shared?.isDeleted(id) === true;
     const record = isOver ? (deleted?.record(task) ?? []) : [];
     await store.commit([remove(taskKind, id), ...record]);
     await this.#leave(task, isOver);
   }
 
-  /** Stops a task for good. `isOver`: on all members. */
+  /** Stops a task permanently. `isOver` is true if it stops on all members. */
   async #leave(task: StoredTask, isOver: boolean): Promise<void> {
     const { deleted, snapshots, topics } = this.#services;
     await this.#rows.stop(task.id);
@@ -449,8 +460,8 @@ export class TaskService {
   }
 
   /**
-   * Starts a task and keeps its stored error in line with the outcome, which it returns ("" = runs). `script` is what
-   * this task's script and vars were just evaluated to; a task takes it for itself, so it is given once.
+   * Starts a task, stores its start error, and returns that error or "". `script` is an optional,
+   * freshly evaluated script. The task takes ownership of it, so it cannot be reused.
    */
   async #start(task: StoredTask, check: StartCheck, script?: ScriptResult): Promise<string> {
     this.#rows.noteStart(task);
@@ -467,7 +478,7 @@ export class TaskService {
     evaluated?: ScriptResult,
   ): Promise<StartOutcome> {
     const { holdSources, language } = this.#services;
-    // Hardly any task has sources; the others are not evaluated twice for them.
+    // Few tasks use `sideload`, so skip the extra evaluation for the others.
     if (holdSources === undefined || !/sideload/i.test(task.script)) {
       return this.#startNow(task, check, evaluated);
     }
@@ -505,7 +516,7 @@ export class TaskService {
     await this.#services.store.commit([putTask({ ...task, error })]);
   }
 
-  /** Stops and starts those that are enabled, in order; stops at the first that does not start. */
+  /** Restarts the enabled tasks in order, and returns at the first failure. */
   async #restartAll(
     tasks: readonly StoredTask[],
     check: StartCheck,

@@ -1,9 +1,10 @@
 /**
  * Tasks and templates as they are stored, and the reads both services share.
  *
- * Values are JSON with exact integers (vars may hold any int64). Times are RFC 3339 text in UTC with up
- * to nine fractional digits, exactly as the API shows them; `NEVER` is the unset time. A stored task
- * of a template carries the template's script, so a task runs even when its template is gone.
+ * Values are JSON with exact integers (vars may hold any int64). Times are RFC 3339 text in UTC
+ * with up to nine fractional digits, exactly as the API shows them; `NEVER` is the unset time. A
+ * stored task of a template carries the template's script, so a task runs even when its template is
+ * gone.
  */
 
 import { type Static, type TSchema, Type } from "@sinclair/typebox";
@@ -34,12 +35,12 @@ export const StoredTaskSchema = Type.Object({
   status: Type.Union([Type.Literal("enabled"), Type.Literal("disabled")]),
   /** In the API's form; durations are nanoseconds. */
   vars: Type.Record(Text, Type.Unknown()),
-  /** The reason of the task's last failure; empty while it runs well. */
+  /** The task's last error, or "" while it runs. */
   error: Text,
   created: Text,
   modified: Text,
   lastEnabled: Text,
-  /** Present on a cluster task. `run` is another one after every start that was asked for. */
+  /** Present on a cluster task. `run` is a new ID for each requested start. */
   cluster: Type.Optional(Type.Object({ run: Text })),
 });
 export type StoredTask = Readonly<Static<typeof StoredTaskSchema>>;
@@ -69,9 +70,12 @@ export function stamp(time: Time): string {
   return formatTime(time.ms, time.ns);
 }
 
-/** A JSON kind whose integers beyond 2^53 survive. `decode` throws `StorageError` for another shape. */
+/**
+ * A JSON table codec that preserves integers beyond 2^53. `decode` throws `StorageError` for an
+ * invalid row.
+ */
 export function exactJsonKind<T extends TSchema>(name: string, schema: T): TableCodec<Static<T>> {
-  // Walking the schema for each entry took longer than parsing it; compiled when there is an entry at all.
+  // Compiled on first use, because interpreting the schema is slower than parsing a row.
   let check: TypeCheck<T> | undefined;
   return {
     name,
@@ -86,7 +90,9 @@ export function exactJsonKind<T extends TSchema>(name: string, schema: T): Table
   };
 }
 
-/** Knows which tasks are disabled, failed or of the cluster, without reading a hundred thousand rows. */
+/**
+ * An in-memory index of the disabled, failed and cluster tasks, which avoids scanning 100,000 rows.
+ */
 export class TaskIndex {
   readonly #store: Store;
   /** False until all rows have been seen. */
@@ -94,14 +100,14 @@ export class TaskIndex {
   readonly #disabled = new Set<string>();
   readonly #failed = new Set<string>();
   readonly #shared = new Set<string>();
-  /** Commits so far that wrote tasks. */
+  /** Incremented for every write to a task row. */
   changes = 0;
 
   constructor(store: Store) {
     this.#store = store;
   }
 
-  /** The same store; what is written to it is known here. */
+  /** Returns a wrapper of the store that updates this index on every commit. */
   watched(): Store {
     const store = this.#store;
     return {
@@ -115,7 +121,7 @@ export class TaskIndex {
     };
   }
 
-  /** Writes that went another way into the store. */
+  /** Updates the index for writes that bypassed `watched`. */
   written(writes: readonly Write[]): void {
     for (const { kind, key, value } of writes) {
       if (kind.name !== taskKind.name) continue;
@@ -132,12 +138,12 @@ export class TaskIndex {
     if (cluster !== undefined) this.#shared.add(id);
   }
 
-  /** All rows have been shown to it. */
+  /** Call after `see` has been called for every row. */
   complete(): void {
     this.#isComplete = true;
   }
 
-  /** `failed`: enabled, and with an error. */
+  /** `failed` counts the enabled tasks that have an error. */
   counts(): { readonly tasks: number; readonly enabled: number; readonly failed: number } {
     const tasks = this.#store.table(taskKind).count();
     const enabled = tasks - this.#read().#disabled.size;
@@ -146,7 +152,7 @@ export class TaskIndex {
     return { tasks, enabled, failed };
   }
 
-  /** Tasks with an error, a few at a time. */
+  /** Yields the tasks that have an error, in slices. */
   *failed({ pattern, offset, limit }: Page): Generator<readonly StoredTask[]> {
     const ids = [...this.#read().#failed].filter(globOf(pattern) ?? (() => false));
     const start = Math.max(0, offset);
@@ -155,7 +161,7 @@ export class TaskIndex {
     yield* slicesOf(this.#store.table(taskKind), ids.slice(start, end));
   }
 
-  /** Some of the enabled tasks with an error. */
+  /** Returns up to `most` enabled tasks that have an error. */
   failing(most: number): readonly StoredTask[] {
     const table = this.#store.table(taskKind);
     const some: StoredTask[] = [];
@@ -167,7 +173,7 @@ export class TaskIndex {
     return some;
   }
 
-  /** Tasks of the cluster. */
+  /** Returns the IDs of the cluster tasks. */
   shared(): readonly string[] {
     return [...this.#read().#shared];
   }
@@ -189,7 +195,7 @@ export class TaskIndex {
 
 /** The part of a sorted collection that a list request wants. */
 export interface Page {
-  /** A glob over IDs; "" takes all. A malformed one takes none. */
+  /** A glob over IDs. "" matches all, and a malformed glob matches none. */
   readonly pattern: string;
   /** Negative counts as 0. */
   readonly offset: number;
@@ -202,7 +208,9 @@ export function readPage<T extends Scripted>(store: Store, kind: TableCodec<T>, 
   return [...readSlices(store, kind, page)].flat();
 }
 
-/** The same a few at a time: whoever reads many lets others have a turn in between. Some slices are empty. */
+/**
+ * Like `readPage`, in slices, so that the caller can yield to the event loop. Slices may be empty.
+ */
 export function* readSlices<T extends Scripted>(
   store: Store,
   kind: TableCodec<T>,
@@ -214,13 +222,14 @@ export function* readSlices<T extends Scripted>(
   let skip = Math.max(0, page.offset);
   let left = page.limit < 0 ? Number.POSITIVE_INFINITY : page.limit;
   let after: string | undefined;
-  // Rows of unknown length: what does not fit is read in vain.
+  // Start with one row, because rows can be large and those that do not fit a slice are read twice.
   let most = 1;
   while (left > 0) {
     const from = after === undefined ? {} : { after };
     if (page.pattern === "") {
       const rows = table.entries({ ...from, offset: skip, limit: Math.min(left, most) });
-      // The others are read again: whoever waits for a slow client would keep them.
+      // Drop the excess rows and read them again later, so that a slow client does not keep them in
+      // memory.
       const kept = rows.slice(0, fitting(rows));
       most = kept.length < rows.length ? kept.length : Math.min(2 * most, ROWS_AT_ONCE);
       skip = 0;
@@ -244,7 +253,7 @@ interface Scripted {
   readonly script: string;
 }
 
-/** So many of the first rows are a slice. */
+/** Returns how many of the leading rows fit in one slice. */
 function fitting(rows: readonly (readonly [key: string, row: Scripted])[]): number {
   let length = 0;
   const last = rows.findIndex(([, { script }]) => {
@@ -254,7 +263,7 @@ function fitting(rows: readonly (readonly [key: string, row: Scripted])[]): numb
   return last < 0 ? rows.length : last + 1;
 }
 
-/** The last one may be empty. */
+/** The last slice may be empty. */
 function* slicesOf<T extends Scripted>(
   table: Table<T>,
   keys: readonly string[],

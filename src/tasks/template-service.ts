@@ -1,10 +1,9 @@
 /**
- * Templates: scripts with open vars, and the tasks made from them.
+ * Manages templates, which are scripts with unset vars, and the tasks made from them.
  *
- * Changing a template changes all its tasks or none: every task's script is evaluated with the task's own
- * vars before anything is stored, template and tasks are stored in one commit, and when a running task
- * then fails to restart, everything is put back. (The original keeps the new
- * template although it answers with an error.)
+ * A template change applies to all its tasks or to none. Each task is validated first, and the
+ * template and tasks are stored in one commit. If a task then fails to restart, everything is
+ * rolled back. Upstream returns an error in that case but keeps the new template.
  */
 
 import { dotOfScript } from "#engine/runtime/dot.ts";
@@ -41,7 +40,9 @@ export class TemplateService {
   readonly #services: TaskServices;
   readonly #tasks: TaskService;
   readonly #lock = new KeyedLock();
-  /** Templates of the cluster that others of the same ID stand before; reported once. */
+  /**
+   * Cluster templates that are shadowed by a local template with the same ID. Each is logged once.
+   */
   readonly #hidden = new Set<string>();
 
   constructor(services: TaskServices, tasks: TaskService) {
@@ -92,8 +93,8 @@ export class TemplateService {
   }
 
   /**
-   * Changes a template and all its tasks, or nothing. `changes`: vars and dbrps of tasks that come with the new script,
-   * by the tasks' IDs. Throws `TaskError`, `StorageError`.
+   * Changes a template and all its tasks atomically. `changes` has new vars and dbrps by task ID,
+   * to apply with the new script. Throws `TaskError`, `StorageError`.
    */
   async update(
     id: string,
@@ -109,7 +110,9 @@ export class TemplateService {
     return template;
   }
 
-  /** Forgets a template; its tasks keep running with the script they have. A missing one is fine. */
+  /**
+   * Deletes a template. Its tasks keep running with their current script. An unknown ID is ignored.
+   */
   async delete(id: string): Promise<void> {
     const spread = await this.#lock.run([id], async () => {
       const template = this.get(id);
@@ -123,8 +126,9 @@ export class TemplateService {
   }
 
   /**
-   * Brings a template here in line with the cluster's. One of this member's own with another script stays; a new script
-   * that one of its tasks here cannot run with is not taken, and the template says so.
+   * Reconciles a template with the replicated one. A local template with a different script takes
+   * precedence. If a local task cannot run with the new script, the old one stays and the template
+   * shows an error.
    */
   followShared(id: string): Promise<void> {
     return this.#lock.run([id], async () => {
@@ -144,7 +148,10 @@ export class TemplateService {
     await this.#services.store.commit([put(templateKind, template.id, template)]);
   }
 
-  /** The cluster deleted it, or this member left the cluster: then tasks of its own may still need it. */
+  /**
+   * Removes a template that is no longer replicated. If this member left the cluster, it is kept as
+   * a local template while local tasks use it.
+   */
   async #unshare(row: StoredTemplate | undefined): Promise<void> {
     if (row?.cluster !== true) return;
     const { cluster: _, ...own } = row;
@@ -174,7 +181,10 @@ export class TemplateService {
     });
   }
 
-  /** Its cluster tasks keep the script they have, on members too that learn of both later. */
+  /**
+   * Copies the script into the template's cluster tasks, so that members that sync later get it
+   * too.
+   */
   #deleteShared(template: StoredTemplate, gone: readonly Write[]): Promise<Spread> {
     const shared = this.#shared();
     const { id, script, type } = template;
@@ -251,7 +261,9 @@ export class TemplateService {
     return this.#services.language.evaluateTemplate(script).dbrps.length > 0;
   }
 
-  /** A task by the template's new script; throws when it cannot run with that. */
+  /**
+   * Returns the task with the template's new script. Throws if the script does not fit the task.
+   */
   #follow(
     task: StoredTask,
     template: StoredTemplate,
@@ -275,7 +287,7 @@ export class TemplateService {
   }
 }
 
-/** The script decides; a request that says otherwise is about another script. */
+/** The script determines the type. A request with a different type is an error. */
 function checkType(given: TaskType | "", type: TaskType): void {
   if (given === "" || given === type) return;
   throw invalid(`invalid TICKscript: type is ${given}, but the script is a ${type} script`);

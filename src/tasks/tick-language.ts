@@ -1,4 +1,4 @@
-/** TICKscript as the definitions room asks for it: the tick room over a given set of nodes. */
+/** Implements the `Language` port with the tick module. */
 
 import type { TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript, inferTaskType } from "#tick/evaluate.ts";

@@ -1,4 +1,4 @@
-/** Answers the questions of editors about a script: its faults with their places, its pipeline, and the words of the language. */
+/** Supports script editors with diagnostics, the pipeline, and the names for autocompletion. */
 
 import type { Dbrp } from "#model/dbrp.ts";
 import type { TickError } from "#tick/diagnostic.ts";
@@ -9,7 +9,7 @@ import { varsToJson } from "#tick/vars.ts";
 import type { VarsJson } from "./ports.ts";
 
 export interface ScriptFault {
-  /** 1-based; 0 when the fault is the whole script's. */
+  /** 1-based, or 0 if the error applies to the whole script. */
   readonly line: number;
   /** 1-based byte column. */
   readonly char: number;
@@ -19,19 +19,21 @@ export interface ScriptFault {
 
 export interface VettedNode {
   readonly name: string;
-  /** 0 for a node that the script does not write itself. */
+  /** 0 for a generated node. */
   readonly line: number;
   readonly parents: readonly string[];
 }
 
-/** The faults of a script, and its type, vars and pipeline, which are known only when it has no faults. */
+/** A script's errors. Its type, vars and pipeline are set only if there are none. */
 export interface VettedScript {
   readonly faults: readonly ScriptFault[];
   readonly type: TaskType | "";
-  /** It declares vars without a value: a template, unless a task gives them. */
+  /**
+   * True if the script declares vars without a value, so it is a template unless a task sets them.
+   */
   readonly template: boolean;
   readonly vars: VarsJson;
-  /** Where it says that it listens; none: the task has to. */
+  /** The dbrps that the script declares. If there are none, the task must set them. */
   readonly dbrps: readonly Dbrp[];
   readonly nodes: readonly VettedNode[];
 }
@@ -64,7 +66,7 @@ function faultOf(error: TickError): ScriptFault {
 
 interface Word {
   readonly name: string;
-  /** Types of what it takes: `string, [int]`. */
+  /** The parameter types, such as `string, [int]`. */
   readonly takes: string;
   readonly doc: string;
 }

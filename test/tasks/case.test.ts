@@ -1,4 +1,6 @@
-/** The format of test cases, their differences, and what a case may say. Golden cases show the rest. */
+/**
+ * The format of test cases, their differences, and what a case may say. Golden cases show the rest.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { offlineSurroundings } from "#daemon/offline/offline-cases.ts";

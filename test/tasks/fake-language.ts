@@ -1,8 +1,8 @@
 /**
  * A stand-in for the language, so that tests of definitions and of the API need no node registry.
  *
- * It knows `stream|a()|b().topic('t')` chains, `dbrp "d"."r"`, `var x = 5` and `var x int`, and fails on the words
- * `BROKEN` (parser) and `nothing` (evaluation) with the texts of the real one.
+ * It knows `stream|a()|b().topic('t')` chains, `dbrp "d"."r"`, `var x = 5` and `var x int`, and
+ * fails on the words `BROKEN` (parser) and `nothing` (evaluation) with the texts of the real one.
  */
 
 import type { Dbrp } from "#model/dbrp.ts";

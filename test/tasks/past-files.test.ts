@@ -1,4 +1,6 @@
-/** Answers of InfluxDB stay as long as somebody reads them or thinks about a script, and no longer. */
+/**
+ * Answers of InfluxDB stay as long as somebody reads them or thinks about a script, and no longer.
+ */
 
 import { expect, test } from "bun:test";
 import { VirtualClock } from "#lib/clock.ts";

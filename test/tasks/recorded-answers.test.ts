@@ -1,4 +1,7 @@
-/** A recording of answers in PromQL says where one was whole: over a stretch of the past alerts end as they did. */
+/**
+ * A recording of answers in PromQL says where one was whole: over a stretch of the past alerts end
+ * as they did.
+ */
 
 import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -18,7 +21,7 @@ test("whole answers end with a mark, partial ones do not", async () => {
   const { nodes } = evaluateScript("batch|queryProm('up == 0').every(10s)", { environment });
   const queries = new FakeQueries();
   const at = "1970-01-01T00:00:10Z";
-  // The whole time is asked for at once, first.
+  // The whole time is asked for immediately, first.
   queries.answers.push(giving());
   queries.ends.push({ isWhole: false, remarks: ["x"] });
   queries.answers.push(giving({ name: "up", columns: ["time", "value"], values: [[at, 0]] }));

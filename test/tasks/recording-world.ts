@@ -1,4 +1,7 @@
-/** Recordings and replays over a real engine, the real language, a real directory and a memory store. */
+/**
+ * Recordings and replays over a real engine, the real language, a real directory and a memory
+ * store.
+ */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -49,7 +52,10 @@ export class RecordingWorld {
   readonly language: Language;
   /** Engines of replays, in order. */
   readonly engines: TestEngine[] = [];
-  /** The last answer of each endpoint of a replay before its task was stopped, by `<task>/<endpoint>`. */
+  /**
+   * The last answer of each endpoint of a replay before its task was stopped, by
+   * `<task>/<endpoint>`.
+   */
   readonly endpoints = new Map<string, unknown>();
 
   constructor({

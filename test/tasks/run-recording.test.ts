@@ -1,4 +1,7 @@
-/** Scripts over recordings: files of every form, several queries, shifted times, and what is wrong with them. */
+/**
+ * Scripts over recordings: files of every form, several queries, shifted times, and what is wrong
+ * with them.
+ */
 
 import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -306,7 +309,10 @@ describe("a batch recording", () => {
   });
 });
 
-/** A ZIP as a recording has it: entries `0`, `1`, …, deflated; without more as release 0ee3ea4 wrote it. */
+/**
+ * A ZIP as a recording has it: entries `0`, `1`, …, deflated; without more as release 0ee3ea4 wrote
+ * it.
+ */
 function zipOf(
   entries: readonly string[],
   { isByGo = false, comment = "" }: { readonly isByGo?: boolean; readonly comment?: string } = {},

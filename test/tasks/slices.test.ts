@@ -1,4 +1,7 @@
-/** Lists of tasks are read in slices: neither rows nor scripts of one are many, and all rows come once. */
+/**
+ * Lists of tasks are read in slices: neither rows nor scripts of one are many, and all rows come
+ * once.
+ */
 
 import { expect, test } from "bun:test";
 import { MemoryStore } from "#storage/memory.ts";

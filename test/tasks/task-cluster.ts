@@ -1,6 +1,6 @@
 /**
- * Members that share tasks, without sockets, processes or an engine: the real services, table and runners over a fake
- * network, each with its own store and a fake engine.
+ * Members that share tasks, without sockets, processes or an engine: the real services, table and
+ * runners over a fake network, each with its own store and a fake engine.
  */
 
 import type { HttpServices } from "#http/services.ts";

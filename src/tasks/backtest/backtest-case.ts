@@ -1,6 +1,6 @@
 /**
- * Makes a test case out of a backtest: the script, what was recorded around its first alert, and the events that come of it. So
- * what was found right once stays so.
+ * Turns a backtest into a regression test case: the script, the data around its first alert, and
+ * the resulting events.
  */
 
 import { measurementsOf } from "#engine/runtime/task.ts";
@@ -17,7 +17,7 @@ import { updateCase } from "../test-runner/run-case.ts";
 import { type BacktestRun, backtest } from "./backtest.ts";
 import { CASE_LINES_MAX } from "./limits.ts";
 
-/** The text of a `.case` file. `vars` in the API's form. Rejects as `backtest` does. */
+/** Returns the text of a `.case` file. `vars` is in the API's format. Rejects like `backtest`. */
 export async function backtestCase(
   run: BacktestRun,
   vars: unknown,
@@ -51,7 +51,7 @@ function commentOf(task: string, { leftOut }: Stretch): string {
   return `# ${task.replaceAll("\n", " ")}: ${what}\n`;
 }
 
-/** Lines around a moment: as many before it as after it. */
+/** Keeps an equal number of lines before and after a point in time. */
 class Stretch {
   leftOut = false;
   readonly #middle: number;
@@ -62,7 +62,9 @@ class Stretch {
     this.#middle = middle;
   }
 
-  /** `order`: what must stand before it. False when no more are wanted. */
+  /**
+   * `order` is the directive that must precede the line. Returns false once the excerpt is full.
+   */
   add(order: string, text: string, ms: number): boolean {
     const isAfter = ms >= this.#middle;
     if (isAfter && this.#after === 0) this.#shorten(CASE_LINES_MAX / 2);
@@ -71,7 +73,7 @@ class Stretch {
       return false;
     }
     this.#lines.push({ order, text });
-    // Not each time: that would copy the list for every line.
+    // Trim only occasionally, to avoid copying the list for every line.
     if (!isAfter && this.#lines.length > 2 * CASE_LINES_MAX) this.#shorten(CASE_LINES_MAX / 2);
     return true;
   }
@@ -102,7 +104,8 @@ async function lines(
 ): Promise<void> {
   const decoder = new TextDecoder();
   for await (const { db, rp, body } of readRecordedLines(path)) {
-    // Without a dbrp the case listens where its lines are written by themselves.
+    // If the script has no dbrp, the case's default database is used for both the task and its
+    // input.
     const order = isNamed ? `@from ${db} ${rp}` : "";
     for (const line of decoder.decode(body).split("\n")) {
       const name = /^(?:[^\\, ]|\\.)+/.exec(line)?.[0].replace(/\\(.)/g, "$1");

@@ -1,8 +1,9 @@
 /**
- * Backtests of the daemon: what would the alerts of a script have said over a recording, or over the last hours in InfluxDB?
+ * Runs backtests: which alerts would a script have raised on a recording, or on recent data in
+ * InfluxDB?
  *
- * The data is put into a file, and a process of its own runs the script over it (`backtest.ts`), so that neither its time nor
- * its memory is the daemon's. It is ended when nobody waits for it any more.
+ * The data is written to a file, and a child process runs the script on it (`backtest.ts`), so the
+ * daemon's CPU time and memory are not affected. The process is killed if the request is aborted.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -68,7 +69,7 @@ export interface BacktestJob {
   readonly files: readonly string[];
   readonly task: string;
   readonly wants: Wanted;
-  /** Where it puts its report, packed with gzip. */
+  /** The path to which the process writes its gzipped report. */
   readonly report: string;
 }
 
@@ -79,7 +80,7 @@ export interface BacktestServices {
   readonly rawQueries: RawQueries;
   readonly clock: Clock;
   readonly random: Random;
-  /** Runs one in a process of its own; rejects with what it says is wrong. */
+  /** Runs a job in a child process. Rejects with the error that the process reports. */
   runApart(job: BacktestJob, signal: AbortSignal): Promise<Uint8Array<ArrayBuffer>>;
 }
 
@@ -102,18 +103,24 @@ export class BacktestService {
     this.#past = new PastFiles(clock, (path) => void recordings.files.remove(path));
   }
 
-  /** Ends what is running. */
+  /** Aborts all running backtests. */
   close(): void {
     this.#closing.abort(new Error("the daemon stops"));
     this.#past.close();
   }
 
-  /** From 0 to 1; `undefined`: nothing of this name runs, or has just ended. */
+  /**
+   * Returns the progress from 0 to 1, or `undefined` if no backtest of this name is running or has
+   * recently finished.
+   */
   progressOf(name: string): number | undefined {
     return this.#progress.get(name);
   }
 
-  /** The report, packed JSON. Rejects with `TaskError`; ends early when `gone` is aborted. */
+  /**
+   * Returns the report as gzipped JSON. Rejects with `TaskError`. Stops early when `gone` is
+   * aborted.
+   */
   async run(input: unknown, wants: Wanted, gone: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
     const body = checked(BacktestBody, input);
     const script = this.#evaluated(body);
@@ -135,7 +142,7 @@ export class BacktestService {
     }
   }
 
-  /** A question at this moment finds that all has come, rather than nothing. */
+  /** Keeps the progress at 1 for a while, so that a client that is still polling finds it. */
   #ended(name: string): void {
     if (name === "") return;
     this.#progress.set(name, 1);
@@ -194,7 +201,7 @@ export class BacktestService {
     );
   }
 
-  /** The file with what the script is run on. */
+  /** Returns the file with the input data, and fetches it if it is not cached. */
   async #data(
     body: Static<typeof BacktestBody>,
     script: ScriptResult,
@@ -226,7 +233,8 @@ export class BacktestService {
     }
     const { quick = false, name } = body;
     const isQuick = quick === true && script.type === "stream";
-    // Of a quick look only what the script names is there.
+    // A quick backtest fetches only the fields that the script names, so its cache key includes the
+    // script.
     const wants = isQuick ? body.script : askedBy(script);
     const key = encodeJson([script.type, isQuick, dbrps, start, stop, wants]);
     const known = this.#past.find(key);
@@ -260,7 +268,10 @@ export class BacktestService {
   }
 }
 
-/** The measurements or queries that a script reads, which stay the same when only its conditions change. */
+/**
+ * The measurements or queries that a script reads, which stay the same when only its conditions
+ * change.
+ */
 function askedBy({ type, nodes }: ScriptResult): readonly unknown[] {
   if (type === "stream") return [...measurementsOf(nodes)];
   const queries = nodes.filter(({ parents }) => parents[0]?.type.method === "batch");

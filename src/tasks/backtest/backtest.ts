@@ -1,8 +1,8 @@
 /**
- * Runs a script over the past and reports the alerts that it would have raised, their receivers, and the values that they judged.
- * Sends no notifications.
+ * Runs a script on historical data, and reports the alerts that it would have raised, their
+ * receivers, and the evaluated values. It sends no notifications.
  *
- * The engine, its nodes and the texts are the daemon's own, on a clock that follows the data; see `tasks/test-runner/`.
+ * It uses the real engine, with a clock that follows the data; see `tasks/test-runner/`.
  */
 
 import { type Level, levelName, OK } from "#alert/level.ts";
@@ -45,18 +45,21 @@ export interface BacktestRun {
   readonly script: string;
   readonly type: TaskType | undefined;
   readonly vars: Readonly<Record<string, TickValue>>;
-  /** Where a stream task listens, unless its script says so; empty: to all that was recorded. */
+  /** The dbrps of a stream task whose script declares none. Empty means all recorded dbrps. */
   readonly dbrps: readonly Dbrp[];
   /** Paths of recordings, in the order of a batch task's queries. */
   readonly files: readonly string[];
-  /** ID of the task, as texts of alerts show it. */
+  /** The task ID to use in alert templates. */
   readonly task: string;
 }
 
-/** In the API's form. */
+/** The report in the API's format. */
 export interface BacktestReport {
   readonly type: TaskType;
-  /** Of the first and last point, or answer in PromQL, that an alert judged; empty when there was none. */
+  /**
+   * The times of the first and last point or PromQL result that an alert evaluated. Empty if there
+   * was none.
+   */
   readonly start: string;
   readonly stop: string;
   readonly alerts: readonly BacktestedAlert[];
@@ -65,22 +68,24 @@ export interface BacktestReport {
   readonly errors: readonly { readonly node: string; readonly error: string }[];
 }
 
-/** With the rule that it judges by, or as much of it as can be said. */
+/** One alert node's results, with as much of its threshold rule as could be extracted. */
 export interface BacktestedAlert extends Rule {
   readonly node: string;
-  /** Of the script; 0 for one that the script does not write itself. */
+  /** The line in the script, or 0 for a generated node. */
   readonly line: number;
   readonly topic: string;
   readonly handlers: readonly string[];
-  /** Everything that decides is said here, so the events can be counted without the engine. */
+  /**
+   * True if the rule fully describes the node, so that events can be counted without the engine.
+   */
   readonly simple: boolean;
   /** The number of events that the alert would have raised, by level. */
   readonly counts: Readonly<Record<string, number>>;
   readonly events: readonly BacktestedEvent[];
   readonly series: readonly BacktestedSeries[];
-  /** Further series, which are left out here; their events are not. */
+  /** Number of series omitted from `series`. Their events are still included. */
   readonly "series-left-out": number;
-  /** True when series were thinned; every extreme is there. */
+  /** True if the series were downsampled. Minima and maxima are preserved. */
   readonly thinned: boolean;
 }
 
@@ -101,10 +106,10 @@ export interface BacktestedSeries {
   readonly values: readonly number[];
 }
 
-/** Points between two looks at what has piled up for the world outside, which nobody reads. */
+/** Number of points between two calls that discard the script's unused output. */
 const SWEEP_POINTS = 10_000;
 
-/** Rejects with what is wrong with the script or the recordings, in words for people. */
+/** Rejects with a user-facing message if the script or the recordings are invalid. */
 export async function backtest(
   run: BacktestRun,
   surroundings: OfflineSurroundings,
@@ -210,7 +215,10 @@ class Heard {
   }
 }
 
-/** Empties the lists of what the script sent outside: the offline engine keeps them, and a backtest does not read them. */
+/**
+ * Discards the writes, posts and queries that the offline engine has collected, which a backtest
+ * does not use.
+ */
 function sweep({ outside, errors }: OfflineEngine): void {
   for (const list of [outside.points.lines, outside.posts.requests, outside.queries.asked]) {
     list.length = 0;

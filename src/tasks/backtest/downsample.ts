@@ -1,4 +1,6 @@
-/** Series with fewer values that look the same: of each stretch of time the lowest and the highest stay, in their order. */
+/**
+ * Downsamples a series for a chart by keeping the minimum and maximum of each interval, in order.
+ */
 
 export interface Values {
   /** ms since 1970. */
@@ -6,7 +8,7 @@ export interface Values {
   readonly values: readonly number[];
 }
 
-/** At most about `max` values; the series itself when it has no more. */
+/** Returns at most about `max` values. A shorter series is returned unchanged. */
 export function thinned(series: Values, max: number): Values {
   const { times, values } = series;
   if (times.length <= max) return series;

@@ -1,7 +1,8 @@
 /**
- * Another number for a threshold, by which most of the alerts that woke people would not have come, and the worst still would.
+ * Suggests a threshold that would have avoided most of the alerts that woke people up, but not the
+ * worst ones.
  *
- * Counted on the values that the engine judged: the furthest that each alert got decides.
+ * The suggestion is based on the peak value of each past alert.
  */
 
 import type { LevelName } from "#alert/level.ts";
@@ -10,27 +11,27 @@ import { type LevelThreshold, OPERATOR_WORDS } from "../threshold-rules/rule.ts"
 import { numberText } from "../threshold-rules/to-script.ts";
 import type { BacktestedAlert } from "./backtest.ts";
 
-/** An alert that there was. */
+/** An alert that fired in the past. */
 export interface PastAlert {
   /** Event ID. */
   readonly id: string;
   readonly level: LevelName;
-  /** ms. */
+  /** Start and end, in ms. */
   readonly from: number;
   readonly to: number;
 }
 
 export interface HigherThreshold {
-  /** `critical above 97`. */
+  /** A description such as `critical above 97`. */
   readonly words: string;
   readonly leaves: number;
-  /** Alerts that there are values of. */
+  /** Number of past alerts for which values are available. */
   readonly of: number;
-  /** Absent where the number stands in no script. */
+  /** Absent if the threshold is not a literal in the script. */
   readonly edit?: ScriptEdit;
 }
 
-/** `script`: what was tried. `undefined`: no such number is found. */
+/** `script` is the script that was backtested. Returns `undefined` if no threshold fits. */
 export function higherThreshold(
   script: string,
   alert: BacktestedAlert,
@@ -50,7 +51,10 @@ export function higherThreshold(
   return { words, leaves, of: peaks.length, ...(edit === undefined ? {} : { edit }) };
 }
 
-/** The furthest value of its group while the alert lasted; `side`: -1 where small values are bad. */
+/**
+ * Returns the peak value of the alert's group while it was firing. `side` is -1 if low values are
+ * bad.
+ */
 function peakOf(
   { id, from, to }: PastAlert,
   { events, series }: BacktestedAlert,
@@ -67,7 +71,7 @@ function peakOf(
   return Number.isFinite(peak) ? [peak] : [];
 }
 
-/** Half of the way to the worst, as a round number: a threshold that nothing reaches is none. */
+/** Returns a round number halfway to the highest peak, so that the worst alert still fires. */
 function between(value: number, peaks: readonly number[]): number {
   const half = (Math.max(...peaks) - value) / 2;
   if (!(half > 0)) return value;

@@ -1,6 +1,7 @@
 /**
- * A quick look at a stretch of the past: InfluxDB gives the lowest and the highest value of each short time, which is all that a
- * chart shows. What a rule makes of them is about right; `history-stream.ts` asks for every point.
+ * Fetches data for a quick backtest: only the minimum and maximum of each short interval, which is
+ * enough for a chart. The resulting alerts are approximate. `history-stream.ts` fetches every
+ * point.
  */
 
 import { quoteIdent } from "#clients/influx/ident.ts";
@@ -14,7 +15,7 @@ import { StreamRecordingWriter } from "../recordings/recording-writer.ts";
 import { type PastStream, rangeOf, sourcesOf } from "./history-stream.ts";
 import { EXTREMES_STEPS, STRETCH_POINTS_MAX } from "./limits.ts";
 
-/** Resolves to the number of points. Rejects with the reason of a failure, as for fields that have no order. */
+/** Resolves to the number of points. Rejects if the query fails, for example on string fields. */
 export async function recordExtremes(
   nodes: readonly NodeDefinition[],
   { queries, dbrps, start, stop, path, signal }: PastStream,
@@ -41,7 +42,8 @@ export async function recordExtremes(
         for (let point = cursor.next(); point !== undefined; point = cursor.next()) {
           const [low, high] = EXTREMES.map((extreme) => fieldsOf(point, extreme, names));
           if (low === undefined || high === undefined) continue;
-          // A value that stays high over several steps must not seem to fall in each of them.
+          // Start with the extreme closest to the previous value, so that a value that stays high
+          // does not appear to dip in each interval.
           const isHigh = high.first - last < last - low.first;
           const order = isHigh ? [high, low] : [low, high];
           for (const [half, { shape, values }] of order.entries()) {
@@ -66,11 +68,11 @@ const EXTREMES = ["min", "max"] as const;
 interface Fields {
   readonly shape: Shape;
   readonly values: readonly FieldValue[];
-  /** By which the order is found. */
+  /** The value of the first field, which decides the order of the two points. */
   readonly first: number;
 }
 
-/** One of the extremes, under the names that the fields have. */
+/** Extracts the minima or the maxima under their original field names. */
 function fieldsOf(
   point: Point,
   extreme: (typeof EXTREMES)[number],
@@ -89,7 +91,10 @@ function fieldsOf(
   return { shape, values, first: Number(values[0] ?? 0) };
 }
 
-/** The names in conditions and nodes; InfluxDB passes over names that are no fields. */
+/**
+ * Collects possible field names from conditions and node arguments. InfluxDB ignores names that are
+ * not fields.
+ */
 function fieldsNamed(nodes: readonly NodeDefinition[]): readonly string[] {
   const names = new Set<string>();
   const see = (value: TickValue, isOfNode: boolean): void => {

@@ -1,6 +1,6 @@
 /**
- * Answers of InfluxDB that backtests were given, kept for a while: whoever tries one script after another on the same hours asks
- * once.
+ * Caches the data that backtests fetched from InfluxDB, so that trying several scripts on the same
+ * time range needs only one query.
  */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -8,21 +8,21 @@ import { PAST_FILES_MAX, PAST_KEPT_MS } from "./limits.ts";
 
 interface Kept {
   readonly path: string;
-  /** Backtests that read it now. */
+  /** Number of backtests that are reading the file. */
   users: number;
   cancel: Cancel;
 }
 
 export interface PastFile {
   readonly path: string;
-  /** Must be called when nobody reads it any more. */
+  /** Must be called when the file is no longer needed. */
   release(): void;
 }
 
 export class PastFiles {
   readonly #clock: Clock;
   readonly #remove: (path: string) => void;
-  /** The one used last stands last. */
+  /** In LRU order: the most recently used entry is last. */
   readonly #kept = new Map<string, Kept>();
 
   constructor(clock: Clock, remove: (path: string) => void) {
@@ -38,7 +38,7 @@ export class PastFiles {
     return this.#lend(key, kept);
   }
 
-  /** Takes over a complete file. */
+  /** Adds a complete file to the cache, which then owns it. */
   keep(key: string, path: string): PastFile {
     this.#drop(key);
     const kept: Kept = { path, users: 0, cancel: () => {} };
@@ -63,7 +63,7 @@ export class PastFiles {
       release: () => {
         kept.users--;
         if (kept.users > 0) return;
-        // Dropped meanwhile by one who made it anew.
+        // The entry was replaced while this file was in use.
         if (this.#kept.get(key) !== kept) this.#remove(kept.path);
         else kept.cancel = this.#clock.after(PAST_KEPT_MS, () => this.#drop(key));
       },

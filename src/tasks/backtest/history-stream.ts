@@ -1,8 +1,9 @@
 /**
- * Asks InfluxDB for what a stream task would have got in a stretch of the past, and writes it as a recording.
+ * Fetches the points that a stream task would have received in a past time range from InfluxDB, and
+ * writes them as a recording.
  *
- * Points come series by series and are needed in order of time, so the stretch is asked for piece by piece, and no more than a
- * piece is held.
+ * InfluxDB returns one series at a time, but the recording must be sorted by time. The range is
+ * therefore fetched in chunks, and only one chunk is kept in memory.
  */
 
 import { quoteIdent } from "#clients/influx/ident.ts";
@@ -84,11 +85,11 @@ function* piecesOf(start: Time, stop: Time): Generator<readonly [Time, Time]> {
 }
 
 interface Source extends Dbrp {
-  /** Its measurement, as a query names it. */
+  /** The fully qualified measurement for the FROM clause. */
   readonly source: string;
 }
 
-/** Everywhere that the task listens, each once. */
+/** Returns each combination of dbrp and measurement that the task reads. */
 export function sourcesOf(
   nodes: readonly NodeDefinition[],
   dbrps: readonly Dbrp[],

@@ -1,6 +1,6 @@
 /**
- * A script whose alert nodes can be watched: each raises its events in a topic of its own, whatever it has, and what it judges
- * is written down by a node beside it. The script does the same as before.
+ * Instruments a script for a backtest without changing its behaviour. Each alert node publishes to
+ * a separate topic, and a sibling node records the values that it evaluates.
  */
 
 import { groupText } from "#engine/alert-node/alert-texts.ts";
@@ -21,22 +21,22 @@ export interface WatchedAlert {
   readonly read: ReadRule;
 }
 
-/** The values by which the alert judged one group. */
+/** The values that an alert node evaluated for one group. */
 export interface JudgedGroup {
   readonly name: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly times: number[];
   readonly values: number[];
-  /** Several were judged as one. */
+  /** True if a batch contained several points, which were evaluated together. */
   isJoined: boolean;
-  /** An answer lacked it, which may have ended its alert. */
+  /** True if a query result lacked the group, which may have resolved its alert. */
   hasGaps: boolean;
 }
 
-/** By topic of the watched alert, then by group as events name it. */
+/** Keyed by the alert node's topic, and then by group. */
 export type Judged = ReadonlyMap<string, Map<string, JudgedGroup>>;
 
-/** When answers came that say which series there are, ms; both ends. */
+/** The times of the first and last complete query result, in ms. */
 export interface AnsweredSpan {
   first: number;
   last: number;
@@ -46,16 +46,16 @@ export interface WatchedScript {
   readonly script: ScriptResult;
   readonly alerts: readonly WatchedAlert[];
   readonly judged: Judged;
-  /** Also where they had no series. */
+  /** Includes results without any series. */
   readonly answered: AnsweredSpan;
   readonly spec: AnyNodeSpec;
 }
 
 export const WATCH = "(watch)";
-/** IDs of watching nodes, behind those of any script. */
+/** The first ID for recording nodes, above the node IDs of any script. */
 const WATCH_ID = 1_000_000;
 
-/** `seen` is called for each point that an alert judges. */
+/** `seen` is called for each point that an alert evaluates. */
 export function watchedScript(
   given: ScriptResult,
   places: NumberPlaces,
@@ -112,7 +112,7 @@ export function receiversOf({ node }: WatchedAlert): {
   };
 }
 
-/** Calls on a handler may be meant for the alert. */
+/** Includes the calls made on handlers, because those may set properties of the alert. */
 const withInner = (calls: readonly PropertyCall[]): readonly PropertyCall[] =>
   calls.flatMap((call) => [call, ...withInner(call.calls)]);
 

@@ -1,8 +1,10 @@
 /**
- * Cluster tasks on this member: follows the cluster's definitions and decisions, and answers others for what runs here.
+ * Reconciles this member's cluster tasks with the replicated definitions and the placement, and
+ * serves other members' queries about them.
  *
- * Everything that may change what runs here only marks keys; one loop brings them in line, templates before tasks, and then
- * informs the other members. So a burst of changes is one pass, and a failure of one task does not stop the rest.
+ * A change only marks its keys as dirty. One loop reconciles them, templates before tasks, and then
+ * reports to the other members. A burst of changes therefore needs one pass, and one failing task
+ * does not block the others.
  */
 
 import type { EngineHost, TaskStats } from "#engine/ports.ts";
@@ -23,7 +25,7 @@ export interface ClusterTasksParts {
   readonly tasks: TaskService;
   readonly templates: TemplateService;
   readonly engine: Pick<EngineHost, "endpoint" | "nodeErrors">;
-  /** Do members divide the points of the task among them? Default: no. */
+  /** True if the task's input is partitioned among members. Defaults to false. */
   readonly isDivided?: (task: Pick<StoredTask, "dbrps">) => boolean;
   readonly clock: Clock;
   readonly log: Log;
@@ -32,13 +34,13 @@ export interface ClusterTasksParts {
 
 /** A running task as the member that runs it sees it. */
 export interface ShownTask {
-  /** Null when it does not run, for the error that is shown. */
+  /** `null` if the task has failed with `error`. */
   readonly stats: TaskStats | null;
   readonly dot: string;
   readonly error: string;
 }
 
-/** The time until changes of other members that could not be stored here are tried again, ms. */
+/** Delay before retrying a remote change that could not be stored here, in ms. */
 const FOLLOW_RETRY_MS = 5_000;
 
 type View = "attributes" | "labels";
@@ -57,7 +59,7 @@ export class ClusterTasks implements LocalTasks {
     this.#runs = new TaskRuns({ ...parts, runners: parts.shared.runners });
   }
 
-  /** Starts what is to run here; resolves when it does. */
+  /** Starts the cluster tasks assigned to this member, and resolves when they run. */
   async open(): Promise<void> {
     const { shared } = this.#parts;
     await shared.runners.join(this);
@@ -114,7 +116,10 @@ export class ClusterTasks implements LocalTasks {
     return this.#parts.resolvedOf?.(task);
   }
 
-  /** The named tasks on each member, this one first; with no names, those that belong to one member alone. */
+  /**
+   * Returns the state of the given tasks on each member, this one first. With an empty list,
+   * returns each member's local tasks.
+   */
   runsEverywhere(tasks: readonly string[]): Promise<readonly MemberRuns[]> {
     return this.#runs.everywhere(tasks);
   }
@@ -126,26 +131,29 @@ export class ClusterTasks implements LocalTasks {
     return isKnown ? runners.runners(task) : undefined;
   }
 
-  /** The task as a member that runs it sees it, or one that failed to; `undefined` when there is none, or none answers. */
+  /**
+   * Fetches the task's state from a member that runs it or failed to start it. Returns `undefined`
+   * if none responds.
+   */
   async showOf(task: string, view: View): Promise<ShownTask | undefined> {
     const text = await this.#ask({ what: "show", task, view }).catch((error: unknown) => {
       this.#parts.log.debug("task not shown", { task, err: errorMessage(error) });
       return undefined;
     });
     const parsed = text === undefined ? undefined : parseJson(text);
-    // Made by `show` of another member of the cluster.
+    // The JSON was produced by `show` on another member.
     return parsed?.ok === true ? (parsed.value as ShownTask) : undefined;
   }
 
   /**
-   * The data of an httpOut endpoint, as the text to answer, from a member that runs the task; `undefined` when there is no
-   * such endpoint. Throws a `failed` `TaskError` that names the member when it does not answer.
+   * Fetches an httpOut endpoint's JSON from a member that runs the task, or `undefined` if there is
+   * no such endpoint. Throws a `failed` `TaskError` if the member does not respond.
    */
   endpointOf(task: string, endpoint: string): Promise<string | undefined> {
     return this.#ask({ what: "endpoint", task, endpoint });
   }
 
-  /** Asks the members that run a task, or failed to, one after the other. */
+  /** Tries the members that run the task, or are assigned to it, until one responds. */
   async #ask(question: Exclude<TaskQuestion, { what: "runs" }>): Promise<string | undefined> {
     const { runners } = this.#parts.shared;
     let failure: Error | undefined;
@@ -161,7 +169,7 @@ export class ClusterTasks implements LocalTasks {
     return undefined;
   }
 
-  /** Resolves when they, and all marked meanwhile, are in line. */
+  /** Marks keys as dirty. Resolves when all dirty keys have been reconciled. */
   #mark(keys: readonly string[]): Promise<void> {
     for (const key of keys) this.#marked.add(key);
     this.#pass ??= this.#run();
@@ -169,7 +177,7 @@ export class ClusterTasks implements LocalTasks {
   }
 
   async #run(): Promise<void> {
-    // Not before `#pass` is set.
+    // Yield first, so that `#pass` is set before the loop runs.
     await Promise.resolve();
     while (this.#marked.size > 0 && !this.#closed) {
       const keys = [...this.#marked].map(ofKey);
@@ -208,7 +216,7 @@ export class ClusterTasks implements LocalTasks {
     this.#parts.clock.after(FOLLOW_RETRY_MS, () => void this.#mark([key]));
   }
 
-  /** Those of the cluster, and rows that were the cluster's when this member last looked. */
+  /** The keys of the cluster's tasks, plus local rows that are still marked as cluster tasks. */
   #taskKeys(): readonly string[] {
     const { shared, tasks } = this.#parts;
     return [...new Set([...shared.taskIds(), ...tasks.sharedIds()])].map(taskKey);

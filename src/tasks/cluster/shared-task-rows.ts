@@ -1,10 +1,10 @@
 /**
- * The rows of cluster tasks on this member, and what runs here of them.
+ * Stores the local rows of cluster tasks, and starts or stops them on this member.
  *
- * A change of a cluster task goes to the cluster's table and to the row in one commit; changes made elsewhere make the
- * row follow. Whether the task runs here is asked of the cluster each time anything changes. A *run* is named
- * by the definition: whoever enables a task gives it a new one, so that all members that run it start it anew.
- * Callers hold the task's lock.
+ * A local edit writes the replicated table and the row in one commit. After a remote edit, the row
+ * is updated to match. Placement is checked on every change. Each definition has a run ID, which
+ * changes when the task is enabled and makes all members restart it. Callers must hold the task's
+ * lock.
  */
 
 import { uuid4 } from "#lib/uuid.ts";
@@ -20,23 +20,23 @@ import {
 } from "../task-store.ts";
 import { type SharedTasks, taskKey, templateRow } from "./shared-tasks.ts";
 
-/** A change that is stored; `spread` sends it to the other members. */
+/** A stored change. `replicate` sends it to the other members. */
 export interface TaskEdit {
   readonly task: StoredTask;
-  /** The reason why the task does not start; "" when it does, or need not. */
+  /** The error that prevented the task from starting, or "". */
   readonly error: string;
   readonly spread?: Spread;
 }
 
 export interface SharedTaskRowsParts {
   readonly services: TaskServices;
-  /** Learns of tasks that go into the store with the cluster's own writes. */
+  /** Must be told about task rows that are committed together with replicated writes. */
   readonly index: Pick<TaskIndex, "written">;
-  /** Starts a task that is stopped, and stores why it does not ("" = runs). */
+  /** Starts a stopped task. Stores and returns its start error, or "". */
   readonly start: (task: StoredTask, check: StartCheck) => Promise<string>;
-  /** Forgets a task here with its topics. */
+  /** Deletes the task and its topics on this member. */
   readonly forget: (id: string) => Promise<void>;
-  /** Stops one for good that has another ID now. */
+  /** Permanently stops a task that was renamed. */
   readonly leave: (task: StoredTask) => Promise<void>;
 }
 
@@ -45,7 +45,7 @@ export class SharedTaskRows {
   readonly #services: TaskServices;
   /** The run of each cluster task that was last started here, even if the start failed. */
   readonly #started = new Map<string, string>();
-  /** Cluster tasks that others of the same ID stand before; reported once. */
+  /** Cluster tasks that are shadowed by a local task with the same ID. Each is logged once. */
   readonly #hidden = new Set<string>();
 
   constructor(parts: SharedTaskRowsParts) {
@@ -53,7 +53,7 @@ export class SharedTaskRows {
     this.#services = parts.services;
   }
 
-  /** Was it started here, and not stopped since? It may have failed. */
+  /** True if the task was started here and not stopped since, even if it has failed. */
   isStarted(id: string): boolean {
     return this.#started.has(id);
   }
@@ -62,13 +62,15 @@ export class SharedTaskRows {
     if (task.cluster !== undefined) this.#started.set(task.id, runOf(task));
   }
 
-  /** Stops any task; one that is not running is fine. */
+  /** Stops a local or cluster task. Does nothing if it is not running. */
   async stop(id: string): Promise<void> {
     this.#started.delete(id);
     await this.#services.engine.stop(id);
   }
 
-  /** Stores a cluster task for all members, and carries it out here. Throws `TaskError`, `StorageError`. */
+  /**
+   * Stores a cluster task for all members, and applies it here. Throws `TaskError`, `StorageError`.
+   */
   async save(
     old: StoredTask | undefined,
     task: StoredTask,
@@ -106,7 +108,9 @@ export class SharedTaskRows {
     return spread;
   }
 
-  /** Makes the row what the cluster says. A task of this member's own stays, and the cluster's does not run here. */
+  /**
+   * Updates the row from the replicated definition. A local task with the same ID takes precedence.
+   */
   async follow(id: string): Promise<void> {
     const { store, shared, log } = this.#services;
     const row = store.table(taskKind).get(id);
@@ -125,14 +129,17 @@ export class SharedTaskRows {
     if (error !== "") log.error("failed to start cluster task", { task: id, err: error });
   }
 
-  /** Throws a `failed` `TaskError` where there can be no cluster tasks. */
+  /** Throws a `failed` `TaskError` if cluster tasks are not available. */
   shared(): SharedTasks {
     const { shared } = this.#services;
     if (shared === undefined) throw failed("cluster tasks are not available here");
     return shared;
   }
 
-  /** The template that the cluster has to take along with a task; `undefined` when it has it, or there is none. */
+  /**
+   * Returns the local template that must be replicated with a task, or `undefined` if none is
+   * needed.
+   */
   #templateToShare(id: string): StoredTemplate | undefined {
     const mine = this.#services.store.table(templateKind).get(id);
     if (mine === undefined) return undefined;
@@ -144,7 +151,7 @@ export class SharedTaskRows {
     );
   }
 
-  /** A template's word counts for all its tasks, as it is in force on this member. */
+  /** A task made from a template uses the template version that is active on this member. */
   #scriptOf({ templateId, script, type }: StoredTask): Pick<StoredTask, "script" | "type"> {
     if (templateId === "") return { script, type };
     const mine = this.#services.store.table(templateKind).get(templateId);
@@ -152,7 +159,10 @@ export class SharedTaskRows {
     return { script: template?.script ?? script, type: template?.type ?? type };
   }
 
-  /** Starts, restarts or stops a cluster task here, as its status and place say. Returns why it does not start. */
+  /**
+   * Starts, restarts or stops a cluster task according to its status and placement. Returns its
+   * start error, or "".
+   */
   async #carryOut(task: StoredTask, check: StartCheck): Promise<string> {
     const { runners } = this.shared();
     const { engine, log } = this.#services;
@@ -175,7 +185,10 @@ export class SharedTaskRows {
     return error;
   }
 
-  /** Others go on with it: what is remembered here will be out of date when it comes back. */
+  /**
+   * Stops a task that moved to other members, and drops its state, which would be stale if it came
+   * back.
+   */
   async #moveAway(task: StoredTask): Promise<void> {
     await this.#stopForGood(task.id);
     if (task.error !== "") {
@@ -196,7 +209,10 @@ export class SharedTaskRows {
   }
 }
 
-/** Another text means: start it anew. A changed script alone waits for that, a changed template does not. */
+/**
+ * The task restarts when this string changes. A new template script changes it, but editing the
+ * task's own script does not.
+ */
 function runOf({ cluster, templateId, script }: StoredTask): string {
   return `${cluster?.run} ${templateId === "" ? "" : script}`;
 }

@@ -1,8 +1,8 @@
 /**
- * Cluster tasks and templates as the services read and write them: typed fields over the cluster's table.
+ * Typed access to the replicated table of cluster tasks and templates.
  *
- * Fields that this release does not know are kept when a definition is changed. A definition that cannot be read
- * (of a later release, say) is reported once and treated as if it were not there.
+ * An edit preserves fields that this release does not know. A definition that cannot be parsed, for
+ * example one from a newer release, is logged once and treated as missing.
  */
 
 import { type Static, type TSchema, Type } from "@sinclair/typebox";
@@ -20,7 +20,7 @@ import {
   StoredTemplateSchema,
 } from "../task-store.ts";
 
-/** The fields of a cluster task that all members share; its error is that of one member. */
+/** The replicated fields of a cluster task. The error is per member, so it is excluded. */
 const TaskFields = Type.Composite([
   Type.Omit(StoredTaskSchema, ["error", "cluster"]),
   Type.Object({ run: Type.String() }),
@@ -42,7 +42,7 @@ export class SharedTasks {
   readonly #language: Pick<Language, "evaluateTemplate">;
   readonly #log: Log;
   readonly #unread = new Set<string>();
-  /** Definitions that were read already, by their fields: a changed definition has a new object there. */
+  /** Caches parsed definitions by their raw object, which is replaced on every change. */
   readonly #known = new WeakMap<object, unknown>();
 
   constructor({ table, runners, language, log }: SharedTasksParts) {
@@ -52,7 +52,7 @@ export class SharedTasks {
     this.#log = log;
   }
 
-  /** As a stored task without an error; `undefined` when there is none. */
+  /** Returns the cluster task as a `StoredTask` with an empty error, or `undefined`. */
   task(id: string): StoredTask | undefined {
     const fields = this.#read(taskKey(id), TaskFields);
     if (fields === undefined) return undefined;
@@ -64,12 +64,14 @@ export class SharedTasks {
     return this.#read(templateKey(id), TemplateFields);
   }
 
-  /** Was the task deleted? False for one that is not the cluster's any more. */
+  /** True if the task was deleted. False if it is missing because this member left the cluster. */
   isDeleted(id: string): boolean {
     return this.table.get(taskKey(id)) === null;
   }
 
-  /** True for a template that was deleted, false for one that is not the cluster's any more. */
+  /**
+   * True if the template was deleted. False if it is missing because this member left the cluster.
+   */
   isDeletedTemplate(id: string): boolean {
     return this.table.get(templateKey(id)) === null;
   }
@@ -93,13 +95,13 @@ export class SharedTasks {
     );
   }
 
-  /** Throws an `invalid` `TaskError` when a member does not know what the script, which has no faults, names. */
+  /** Throws an `invalid` `TaskError` if the script needs a capability that some member lacks. */
   refuseUnknown(script: string): void {
     const wrong = this.table.capabilityError(() => this.wordsOf(script));
     if (wrong !== undefined) throw invalid(wrong);
   }
 
-  /** The nodes, properties and functions in a script; none when it has faults. */
+  /** The capabilities that a script needs. Empty if the script is invalid. */
   wordsOf(script: string): readonly string[] {
     try {
       return wordsOfScript(this.#language.evaluateTemplate(script));
@@ -108,7 +110,7 @@ export class SharedTasks {
     }
   }
 
-  /** Changes definitions, durably here. Throws `TaskError`, `StorageError`. */
+  /** Commits changed definitions to the local disk. Throws `TaskError`, `StorageError`. */
   async save(
     changes: {
       readonly tasks?: readonly StoredTask[];
@@ -149,7 +151,7 @@ export class SharedTasks {
     const fields = this.table.get(key);
     if (fields === undefined || fields === null) return undefined;
     const known = this.#known.get(fields);
-    // One definition is read by one schema only.
+    // Each definition is always parsed with the same schema, so the cast is safe.
     if (known !== undefined) return known as Static<T>;
     if (Value.Check(schema, fields)) {
       const read = Value.Clean(schema, structuredClone(fields)) as Static<T>;
@@ -177,7 +179,7 @@ export function templateKey(id: string): string {
   return TEMPLATE + id;
 }
 
-/** Reads such a key. */
+/** Parses a key made by `taskKey` or `templateKey`. */
 export function ofKey(key: string): { readonly kind: "task" | "template"; readonly id: string } {
   return key.startsWith(TEMPLATE)
     ? { kind: "template", id: key.slice(TEMPLATE.length) }
@@ -192,7 +194,7 @@ function templateFields({ id, type, script, created, modified }: SharedTemplate)
   return { id, type, script, created, modified };
 }
 
-/** A template's row as the cluster's definition has it. */
+/** Converts a replicated template to a local row. */
 export function templateRow(template: SharedTemplate): StoredTemplate {
   return { ...templateFields(template), error: "", cluster: true };
 }

@@ -1,19 +1,22 @@
-/** Reads the state and counters of tasks on all members: the member that is asked joins the answers of the others. */
+/** Collects the state and counters of tasks from all members. */
 
 import type { EngineHost, NodeErrors, TaskStats } from "#engine/ports.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { TaskMember, TaskRunners } from "../ports.ts";
 import type { TaskService } from "../task-service.ts";
 
-/** A task as one member has it. */
+/** A task's state on one member. */
 export interface TaskRun {
   readonly id: string;
-  /** It belongs to the cluster, not to this member alone. */
+  /** True for a cluster task, false for a local task. */
   readonly isShared: boolean;
   readonly status: "enabled" | "disabled";
   readonly isExecuting: boolean;
   readonly error: string;
-  /** Since it was started there: points and batches that came in, alerts, and what nodes could not work on. */
+  /**
+   * Counted since the task started on that member: incoming points or batches, alerts, and node
+   * errors.
+   */
   readonly points: number;
   readonly alerts: number;
   readonly errors: number;
@@ -22,11 +25,11 @@ export interface TaskRun {
 
 export interface MemberRuns {
   readonly member: TaskMember;
-  /** `undefined`: it did not say, or is of an earlier release. */
+  /** `undefined` if the member did not respond or runs an older release. */
   readonly runs: readonly TaskRun[] | undefined;
 }
 
-/** Of those that belong to a member alone, when it is not asked for certain ones. */
+/** Maximum number of local tasks returned when no IDs are given. */
 const OWN_MAX = 1_000;
 
 export interface TaskRunsParts {
@@ -42,7 +45,7 @@ export class TaskRuns {
     this.#parts = parts;
   }
 
-  /** Of this member: the named tasks that it has, or with no names those that belong to it alone. */
+  /** Returns the given tasks on this member, or its local tasks if `ids` is empty. */
   local(ids: readonly string[]): readonly TaskRun[] {
     const { tasks } = this.#parts;
     const wanted = ids.length === 0 ? this.#own() : ids;
@@ -62,7 +65,7 @@ export class TaskRuns {
     });
   }
 
-  /** Of all members that are there, this one first. */
+  /** Like `local`, for all live members, this one first. */
   async everywhere(ids: readonly string[]): Promise<readonly MemberRuns[]> {
     const { runners } = this.#parts;
     const { self, others } = runners.present();
@@ -71,13 +74,13 @@ export class TaskRuns {
         .ask(member.id, { what: "runs", tasks: ids })
         .catch(() => undefined);
       const parsed = text === undefined ? undefined : parseJson(text);
-      // Made by `local` of another member of the cluster.
+      // The JSON was produced by `local` on another member.
       return { member, runs: parsed?.ok === true ? (parsed.value as TaskRun[]) : undefined };
     });
     return [{ member: self, runs: this.local(ids) }, ...(await Promise.all(theirs))];
   }
 
-  /** As text for another member. */
+  /** Returns the result of `local` as JSON, for another member. */
   answer(ids: readonly string[]): string {
     return encodeJson(this.local(ids));
   }
@@ -94,7 +97,7 @@ export class TaskRuns {
   }
 }
 
-/** Sources are numbered first; of a batch task each query is one. */
+/** Matches the names of source nodes. In a batch task, each query is a source. */
 const SOURCE = /^(stream|batch|query)\d+$/;
 
 function countsOf(stats: TaskStats | undefined): Pick<TaskRun, "points" | "alerts" | "errors"> {

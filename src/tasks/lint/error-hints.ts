@@ -1,6 +1,6 @@
 /**
- * Finds parts of a script that can never work although its task runs: mistakes in its templates and patterns, and in the
- * row templates that it names.
+ * Finds errors that do not stop a task from running: in its templates and regular expressions, and
+ * in the row templates that it uses.
  */
 
 import { Calls } from "#engine/calls.ts";
@@ -14,7 +14,10 @@ import type { StoredTask } from "../task-store.ts";
 
 type Script = Pick<StoredTask, "id" | "script" | "type" | "vars">;
 
-/** Matches scripts that may hold a template or a pattern, or may name a row template of the configuration. */
+/**
+ * Matches scripts that may hold a template or a pattern, or may name a row template of the
+ * configuration.
+ */
 const MAY_HAVE_ANY = /\{\{|post|[=!]~/i;
 
 export function flawAdvice(
@@ -24,7 +27,7 @@ export function flawAdvice(
 ): readonly string[] {
   if (!MAY_HAVE_ANY.test(script) && !JSON.stringify(vars).includes("{{")) return [];
   try {
-    // Only lines are shown, so the tree may be one that other scripts share.
+    // Only line numbers are reported, so a cached syntax tree can be used.
     const given = { environment, type, vars: varValues(parseVars(vars)), isToRun: true };
     const { nodes } = evaluateScript(script, given);
     const rows = nodes.flatMap(({ calls, type: { method } }) => {
@@ -38,7 +41,7 @@ export function flawAdvice(
     );
     return [...own, ...rows];
   } catch {
-    // It was stored by force; why it does not run is said elsewhere.
+    // An invalid script can be stored by force. Its error is reported elsewhere.
     return [];
   }
 }

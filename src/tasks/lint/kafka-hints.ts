@@ -1,4 +1,4 @@
-/** Finds parts of a task that do not fit its points because members divide these among themselves by Kafka. */
+/** Warns about nodes that do not work well when Kafka partitions a task's input among members. */
 
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { partitionWarnings } from "#engine/runtime/partition-lint.ts";
@@ -18,12 +18,12 @@ export function kafkaAdvice(
   });
   if (input === undefined || type !== "stream") return [];
   try {
-    // Only lines are shown, so the tree may be one that other scripts share.
+    // Only line numbers are reported, so a cached syntax tree can be used.
     const given = { environment, type, vars: varValues(parseVars(vars)), isToRun: true };
     const advice = partitionWarnings(evaluateScript(script, given).nodes, input["partitioned-by"]);
     return advice.length === 0 ? [] : [`members share its points by Kafka: ${advice.join(", ")}`];
   } catch {
-    // It was stored by force; why it does not run is said elsewhere.
+    // An invalid script can be stored by force. Its error is reported elsewhere.
     return [];
   }
 }

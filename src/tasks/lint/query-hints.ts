@@ -1,4 +1,7 @@
-/** Warns people who define a task of mistakes in its PromQL. Its database finds them; the first query may be an hour away. */
+/**
+ * Has the database validate a task's PromQL when the task is defined, because its first query may
+ * be an hour away.
+ */
 
 import { argument, Calls } from "#engine/calls.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
@@ -28,7 +31,7 @@ export async function queryAdvice(
     );
     return found.flat();
   } catch {
-    // It was stored by force, or no such database is configured. The task's own error says so.
+    // The script is invalid or its database is not configured. The task's own error reports that.
     return [];
   }
 }

@@ -1,4 +1,4 @@
-/** Warns people who define a task of parts of its script that probably do not do what they mean. */
+/** Warns about parts of a script that are valid but probably unintended. */
 
 import type { TickEnvironment } from "#tick/environment.ts";
 import { scriptWarnings } from "#tick/lint/warnings.ts";
@@ -23,7 +23,7 @@ export function doubtAdvice(
 
 const DECLARED = /(?<=\bvar\s+)[\p{L}\p{N}_]+/gu;
 
-/** A task that was stored by force may have any; why it does not run is said elsewhere. */
+/** Returns `undefined` for invalid vars, whose error is reported elsewhere. */
 function readVars(vars: StoredTask["vars"]) {
   try {
     return varValues(parseVars(vars));

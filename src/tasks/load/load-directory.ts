@@ -1,11 +1,12 @@
 /**
- * The load directory: templates, tasks, people, rotas and handlers as files, brought in line at start and on SIGHUP.
+ * Syncs templates, tasks, people, rotas and handlers with the files in the load directory, at
+ * startup and on SIGHUP.
  *
- * Order: people, rotas and handlers, so that the first alerts notify somebody; templates, tasks (`.tick` before files that name a
- * template), tasks of Prometheus' rule files; then definitions whose file is gone are deleted, handlers last. Each definition is
- * remembered with a digest of its file, so an unchanged task is not restarted. One bad file is reported and the rest goes on (the
- * original stops at the first); what a bad file defined before stays. A YAML or JSON file beside a script of the same name has
- * the settings that the script cannot have: dbrps, vars, whether it runs.
+ * People, rotas and handlers load first, so that the first alerts reach someone. Templates, tasks
+ * and Prometheus rule files follow. Then definitions whose file is gone are deleted, handlers last.
+ * A checksum of each file is stored, so unchanged tasks are not restarted. An invalid file is
+ * reported and keeps its previous definition; unlike in upstream, the other files still load. A
+ * YAML or JSON file next to a script with the same name sets its dbrps, vars and status.
  */
 
 import { createHash } from "node:crypto";
@@ -48,7 +49,10 @@ import {
 
 const LoadItem = Type.Object({ digest: Type.String() });
 
-/** The loaded definitions: key `tasks/ID`, `rules/ID`, `templates/ID`, `people/ID`, `rotas/ID` or `handlers/TOPIC/ID`. */
+/**
+ * The loaded definitions: key `tasks/ID`, `rules/ID`, `templates/ID`, `people/ID`, `rotas/ID` or
+ * `handlers/TOPIC/ID`.
+ */
 export const loadKind = exactJsonKind("load", LoadItem);
 
 export interface LoadServices {
@@ -97,7 +101,7 @@ export class LoadDirectory {
     return this.#errors;
   }
 
-  /** Brings everything in line with the files; runs asked for meanwhile follow one another. Never rejects. */
+  /** Syncs all definitions with the files. Concurrent calls run one at a time. Never rejects. */
   run(): Promise<LoadReport> {
     this.#retries = 0;
     return this.#enqueue();
@@ -138,14 +142,16 @@ class LoadRun {
   loaded = 0;
   unchanged = 0;
   removed = 0;
-  /** A handler was refused that will pass when a member is back or upgraded. */
+  /**
+   * True if a handler was rejected because a member is down or not upgraded, so a retry is needed.
+   */
   waitsForMembers = false;
   readonly errors: string[] = [];
   readonly #services: LoadServices;
   readonly #path: string;
-  /** Keys whose files are there, good or bad. */
+  /** The keys of all existing files, valid or not. */
   readonly #present = new Set<string>();
-  /** Folders that could not be read: nothing of theirs is taken for gone. */
+  /** Folders that could not be read completely. None of their definitions are deleted. */
   readonly #unread = new Set<string>();
   readonly #isOver: () => boolean;
 
@@ -184,7 +190,7 @@ class LoadRun {
     return this;
   }
 
-  /** Of a bad file stays what it defined before, and of its folder with it. */
+  /** Loads the rule files. If one is invalid, no rule tasks are deleted. */
   async #rules(): Promise<void> {
     const files = this.#files("rules", SETTINGS);
     if (files.length === 0) return;
@@ -201,7 +207,7 @@ class LoadRun {
     }
   }
 
-  /** Files of a folder by name; none when it is not there. */
+  /** Reads a folder's files, sorted by name. A missing folder counts as empty. */
   #files(folder: string, wanted: RegExp): LoadFile[] {
     try {
       const names = readdirSync(join(this.#path, folder), { withFileTypes: true })
@@ -254,13 +260,15 @@ class LoadRun {
       }
       return [];
     } catch (error) {
-      // A file that cannot be read does not say which handler it defined.
+      // An invalid file does not reveal which definition it had, so delete nothing from its folder.
       if (key === undefined) this.#unread.add(parse(file.name).dir);
       return [`${file.name}: ${errorMessage(error)}`, ...(await this.#rememberStored(key, error))];
     }
   }
 
-  /** A task that is stored but does not start is ours too, and is tried again next time. */
+  /**
+   * Records a task that was stored but failed to start, so that the next run retries or deletes it.
+   */
   async #rememberStored(key: string | undefined, error: unknown): Promise<readonly string[]> {
     const stored = error instanceof TaskError && error.reason === "failed";
     if (key === undefined || !stored || this.#remembered(key) !== undefined) return [];
@@ -276,7 +284,10 @@ class LoadRun {
     return this.#services.store.table(loadKind).get(key);
   }
 
-  /** `tasks`: files that may name it; a new script and the values that it needs take effect together. */
+  /**
+   * `tasks` are the task files that may use the template. A new script and the vars that it needs
+   * are applied together.
+   */
   async #template({ id, content }: NamedFile, tasks: readonly NamedFile[]): Promise<Loaded> {
     const { templates } = this.#services;
     const key = `templates/${id}`;
@@ -326,7 +337,7 @@ class LoadRun {
     return { key, changed: true };
   }
 
-  /** Files may repeat the dbrps their template names, as those in the original's manual do. */
+  /** Allows a task file to repeat its template's dbrps, as the examples in upstream's manual do. */
   #withoutRepeats(change: TaskChange): TaskChange {
     const { templates, language } = this.#services;
     const template = change.dbrps.length === 0 ? undefined : templates.get(change.templateId);
@@ -336,7 +347,7 @@ class LoadRun {
     return Bun.deepEquals(named, given) ? { ...change, dbrps: [] } : change;
   }
 
-  /** An edited task does not restart by itself; a task that was disabled by hand is enabled again. */
+  /** Restarts an edited task. This also enables a task that was disabled manually. */
   async #restart(id: string, change: TaskChange): Promise<void> {
     const only = { ...change, id: "", script: "", templateId: "", dbrps: [], vars: {} };
     await this.#services.tasks.update(id, { ...only, status: "disabled" });
@@ -384,7 +395,7 @@ class LoadRun {
       .map(([key]) => key)
       .filter((key) => !this.#present.has(key) && !this.#unread.has(key.split("/")[0] ?? ""))
       .toSorted((a, b) => Number(isOfHandler(a)) - Number(isOfHandler(b)));
-    // A disk that is not mounted deletes nothing, and ends no alert.
+    // The directory may be on an unmounted disk, which must not delete tasks or resolve alerts.
     if (vanished.length > 0 && !existsSync(this.#path)) {
       this.errors.push(`${this.#path} is not there: what its files defined stays`);
       return;
@@ -407,9 +418,9 @@ class LoadRun {
     const { tasks, templates, handlers, oncall } = this.#services;
     if (folder === "people" || folder === "rotas") return deleteOncall(oncall, folder, first);
     if (folder === "tasks" || folder === "rules") {
-      // The definition has moved from one to the other.
+      // The definition has moved between `tasks` and `rules`.
       if (["tasks", "rules"].some((other) => this.#present.has(`${other}/${first}`))) return;
-      // It became the cluster's since; a file of one member does not say what becomes of it.
+      // It has become a cluster task, which one member's files must not delete.
       if (tasks.get(first)?.cluster !== undefined) return;
       return tasks.delete(first);
     }
@@ -423,7 +434,10 @@ class LoadRun {
   }
 }
 
-/** Definitions that need another one are tried once more when that is there, or gone. Resolves with the faults that are left. */
+/**
+ * Retries failed items for as long as a pass makes progress, because definitions can depend on each
+ * other. Resolves with the remaining errors.
+ */
 async function untilNothingHelps<T>(
   all: readonly T[],
   attempt: (one: T) => Promise<readonly string[]>,

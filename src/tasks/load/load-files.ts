@@ -1,4 +1,7 @@
-/** Reads the definitions in files of the load directory: scripts with the settings beside them, and handlers. */
+/**
+ * Reads the definitions in files of the load directory: scripts with the settings beside them, and
+ * handlers.
+ */
 
 import { createHash } from "node:crypto";
 import { Type } from "@sinclair/typebox";
@@ -13,9 +16,9 @@ export interface LoadFile {
   readonly name: string;
   readonly stem: string;
   readonly content: string;
-  /** Of the settings, too. */
+  /** A checksum of the file and its settings file. */
   readonly digest: string;
-  /** The file of the same name beside a script. */
+  /** The YAML or JSON file with the same name as the script. */
   readonly settings?: LoadFile;
 }
 
@@ -26,7 +29,10 @@ export interface NamedFile extends LoadFile {
   readonly id: string;
 }
 
-/** Each script with its settings, and the settings of tasks that take their script from a template. */
+/**
+ * Pairs each script with its settings file. `others` are the remaining settings files, which define
+ * tasks from templates.
+ */
 export function withSettings(
   scripts: readonly LoadFile[],
   settings: readonly LoadFile[],
@@ -43,7 +49,10 @@ export function withSettings(
   return { scripts: whole, others: others.map((file) => ({ ...file, id: idIn(file.stem, file) })) };
 }
 
-/** Files of different tasks, in their order: those of one list can be loaded at once, and their changes reach the disk together. */
+/**
+ * Splits files into batches with distinct task IDs. Each batch is loaded concurrently and shares a
+ * disk sync.
+ */
 export function sideBySide(files: readonly NamedFile[]): readonly (readonly NamedFile[])[] {
   const lists: NamedFile[][] = [];
   for (const file of files) {
@@ -72,7 +81,9 @@ function idIn(stem: string, settings: LoadFile): string {
   return isShortened(stem) ? String(definitionIn(settings)?.["id"] ?? stem) : stem;
 }
 
-/** The task as the body of a request to the API. Throws `Error` for settings that cannot be read. */
+/**
+ * The task as the body of a request to the API. Throws `Error` for settings that cannot be read.
+ */
 export function taskBody(file: LoadFile): unknown {
   const isScript = SCRIPT.test(file.name);
   const said = isScript ? file.settings : file;

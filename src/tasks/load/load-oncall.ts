@@ -23,7 +23,7 @@ export function oncallIn({ name, stem, content }: LoadFile): {
   return { id, given: { ...said, id } };
 }
 
-/** True when it was another before. Rejects with why it is refused. */
+/** Returns true if the definition changed. Rejects if it is invalid. */
 export async function saveOncall(
   oncall: OncallDefinitions,
   folder: OncallFolder,
@@ -35,7 +35,7 @@ export async function saveOncall(
   return !Bun.deepEquals(before, resultOf<object>(edit));
 }
 
-/** Resolves also when it is gone. */
+/** Succeeds if the definition does not exist. */
 export async function deleteOncall(
   oncall: OncallDefinitions,
   folder: OncallFolder,

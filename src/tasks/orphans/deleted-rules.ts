@@ -2,9 +2,10 @@
  * Resolves the alerts that a deleted PromQL task left in named topics, once the deletion has lasted
  * for `DELETION_WAIT_MS`. `deleted-tasks.ts` does the same for the handlers in any script.
  *
- * A rule that moves to another file or group is a new task with the same alerts, which go on there. So an alert stays open while
- * another rule has it, or may have it but was not answered yet. That a rule is to go is on disk before its task is deleted: a
- * restart forgets none. Where several members had the same rule as tasks of their own, the last one that deletes it ends them.
+ * A rule that moves to another file or group becomes a new task with the same alerts. An alert
+ * therefore keeps firing while another rule has it, or might have it but has no query result yet.
+ * The deletion is recorded on disk first, so it survives a restart. If several members have the
+ * same rule as a local task, the last one to delete it resolves the alerts.
  */
 
 import { Type } from "@sinclair/typebox";
@@ -30,7 +31,7 @@ import { exactJsonKind, type StoredTask } from "../task-store.ts";
 import type { OpenAlert, OpenAlerts } from "./open-alerts.ts";
 import { asksPrometheus, type RuleReportsParts, ruleReportOf } from "./rule-reports.ts";
 
-/** By the ID of the task: when it was to go, by the wall clock, ms, and whether it was the cluster's. */
+/** Keyed by task ID: the wall time of the deletion in ms, and whether it was a cluster task. */
 const GoneRule = Type.Object({ at: Type.Number(), isShared: Type.Boolean() });
 export const goneRuleKind = exactJsonKind("gone_rules", GoneRule);
 
@@ -49,7 +50,7 @@ export class GoneRules {
   /** Set while a check is scheduled. */
   #cancel: Cancel | undefined;
   #looking: Promise<void> = Promise.resolve();
-  /** Has not begun yet. */
+  /** A queued check that has not started yet. */
   #next: Promise<void> | undefined;
   #isClosed = false;
 
@@ -57,7 +58,7 @@ export class GoneRules {
     this.#parts = parts;
   }
 
-  /** Goes on with what an earlier start left. */
+  /** Resumes the deletions recorded before a restart. */
   open(): void {
     if (this.#parts.store.table(goneRuleKind).count() > 0) this.#plan(DELETION_START_MS);
   }
@@ -68,7 +69,7 @@ export class GoneRules {
     await this.#looking;
   }
 
-  /** To be called before the task is deleted, or gets another ID. */
+  /** Call before the task is deleted or renamed. */
   async expect(task: StoredTask): Promise<void> {
     if (!asksPrometheus(task)) return;
     const { clock, store } = this.#parts;
@@ -77,7 +78,7 @@ export class GoneRules {
     if (this.#cancel === undefined) this.#plan(GONE_LOOK_MS);
   }
 
-  /** Will the alerts of this task end by themselves? */
+  /** True if the task's alerts are going to be resolved automatically. */
   isExpected(id: string): boolean {
     return this.#parts.store.table(goneRuleKind).has(id);
   }
@@ -91,7 +92,7 @@ export class GoneRules {
     });
   }
 
-  /** Looks when the look that is under way is over; one for all who ask meanwhile. Never rejects. */
+  /** Queues a check after the current one. Concurrent callers share it. Never rejects. */
   #lookSoon(): Promise<void> {
     this.#next ??= this.#looking.then(async () => {
       this.#next = undefined;
@@ -128,7 +129,10 @@ export class GoneRules {
     if (store.table(goneRuleKind).count() > 0) this.#plan(nextMs);
   }
 
-  /** Rules whose alerts this member is to end now, how long they have been due, ms, and when to look again. */
+  /**
+   * Returns the rules whose alerts are due to be resolved, with how long each is overdue in ms, and
+   * the delay until the next check.
+   */
   async #goneFor(): Promise<{
     readonly ages: ReadonlyMap<string, number>;
     readonly nextMs: number;
@@ -159,20 +163,22 @@ export class GoneRules {
     if (ids.length > 0) await store.commit(ids.map((id) => remove(goneRuleKind, id)));
   }
 
-  /** Members that delete the same rule at one time take turns. */
+  /** This member's delay, which staggers members that delete the same rule at the same time. */
   #turnMs(): number {
     const { self, others } = this.#parts.shared.runners.present();
     return GONE_TURN_MS * others.filter(({ id }) => id < self.id).length;
   }
 
-  /** Defined anew, or on another member, which ends its alerts. */
+  /**
+   * True if the task was defined again or exists on another member, which then handles its alerts.
+   */
   async #isThere(id: string): Promise<boolean> {
     const { shared, tasks } = this.#parts;
     if (tasks.get(id) !== undefined || shared.task(id) !== undefined) return true;
     return (await shared.runners.owners(id)).length > 0;
   }
 
-  /** Rules that call an alert as one of these is called. */
+  /** Returns the enabled rules that have the `alertname` of one of these alerts. */
   #rulesLike(alerts: readonly OpenAlert[]): readonly RuleOfTask[] {
     if (alerts.length === 0) return [];
     const names = new Set(alerts.map(nameOf));
@@ -204,7 +210,7 @@ const WHY = "The rule of this alert is gone.";
 
 const nameOf = ({ state }: OpenAlert): string => state.tags?.["alertname"] ?? "";
 
-/** Might the rule raise it, by its name and by labels that are the same for all series? */
+/** True if the rule's name and constant labels match the alert. */
 function isLike({ name, labels }: ScriptRule, alert: OpenAlert): boolean {
   const { tags = {} } = alert.state;
   const fits = labels.every(([label, text]) => text.includes("{{") || tags[label] === text);
@@ -233,7 +239,7 @@ class OtherRule {
     return topic === this.#rule.topic && isOpen;
   }
 
-  /** True while it has not been answered. */
+  /** True if the rule could match the alert but has no successful evaluation yet. */
   mayHave(alert: OpenAlert): boolean {
     const isAnswered = this.#report.evaluations.get(this.#rule.queryNode)?.error === "";
     return !isAnswered && alert.topic === this.#rule.topic && isLike(this.#rule, alert);

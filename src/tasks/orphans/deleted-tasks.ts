@@ -1,10 +1,10 @@
 /**
- * Sends the handlers in a deleted task's script the recoveries of its firing alerts, once the
+ * Sends recoveries for a deleted task's firing alerts to the handlers in its script, once the
  * deletion has lasted for `DELETION_WAIT_MS`.
  *
- * Until then the script is on disk and the inline topics keep their state, so a task that is
- * defined again continues its alerts. In a cluster, every member that ran the task keeps its own
- * record. They take turns, and each asks the others what they have resolved already.
+ * Until then the script stays on disk and the inline topics keep their state, so a task that is
+ * defined again continues its alerts. In a cluster, each member that ran the task keeps its own
+ * record. The members act in sequence, and each first asks the others what they have resolved.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -102,7 +102,7 @@ export class DeletedTasks {
     for (const id of [...this.#jobs.keys()]) this.#cancel(id);
   }
 
-  /** To be committed together with the deletion, so that a crash loses no recovery. */
+  /** Returns writes to commit together with the deletion, so that a crash loses no recovery. */
   record(task: StoredTask): readonly Write[] {
     const isNeeded = this.#topicsOf(task.id).some((topic) => this.#isUnfinished(topic));
     return isNeeded ? [put(deletedTaskKind, task.id, this.#deletionOf(task))] : [];

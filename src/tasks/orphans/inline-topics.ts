@@ -1,5 +1,6 @@
 /**
- * The anonymous topics of a task: one for each alert node with handlers of its own, `<engine>:<task>:<node>`.
+ * Finds a task's inline topics. Each alert node with handlers has one, named
+ * `<engine>:<task>:<node>`.
  */
 
 import { OK } from "#alert/level.ts";
@@ -12,19 +13,20 @@ interface Whose {
   readonly task: string;
 }
 
-/** Those in which something was raised. */
+/** Returns the inline topics that have events. */
 export function ownTopics(
   topics: Pick<Topics, "list">,
   { engine, task }: Whose,
 ): readonly string[] {
   const prefix = `${engine}:${task}:`;
-  // There may be as many topics as tasks: the list is of those alone, unless the pattern would be too long.
+  // Filter by pattern, because there can be as many topics as tasks. A pattern that is too long
+  // falls back to listing all.
   const pattern = `${prefix.replace(/[\\*?[]/g, "\\$&")}*`;
   const some = topics.list(pattern.length > GLOB_LENGTH_MAX ? "" : pattern, OK);
   return some.map(({ id }) => id).filter((id) => id.startsWith(prefix));
 }
 
-/** Forgets what they remember. */
+/** Deletes the task's inline topics and their events. */
 export async function deleteOwnTopics(
   topics: Pick<Topics, "list" | "delete">,
   whose: Whose,

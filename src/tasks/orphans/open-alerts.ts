@@ -1,4 +1,7 @@
-/** Open alerts in topics that scripts name, by the task that raised them, and their end by somebody else than the task. */
+/**
+ * Finds the firing alerts in named topics by the task that raised them, and resolves them on the
+ * task's behalf.
+ */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
 import { INFO } from "#alert/level.ts";
@@ -15,9 +18,12 @@ export interface OpenAlert {
 
 export interface OpenAlertsParts {
   readonly clock: Clock;
-  /** Of the whole cluster … */
+  /** Reads topics across the cluster. */
   readonly reads: Pick<TopicReads, "list" | "events">;
-  /** … and what this member knows: owners of an earlier release do not say who raised an event. */
+  /**
+   * This member's topics. They fill in the task when an owner on an older release does not report
+   * it.
+   */
   readonly local: Pick<Topics, "list" | "events" | "event">;
   /** True while `DeletedTasks` has the recoveries for the handlers of this task. */
   readonly isDeleted: (task: string) => boolean;
@@ -33,7 +39,7 @@ export class OpenAlerts {
     this.#parts = parts;
   }
 
-  /** Those that one of the tasks raised last. */
+  /** Returns the firing alerts that one of the given tasks raised last. */
   async of(tasks: ReadonlySet<string>): Promise<readonly OpenAlert[]> {
     return (await this.all()).filter(({ state }) => tasks.has(state.task ?? ""));
   }
@@ -49,7 +55,7 @@ export class OpenAlerts {
     return found.flat();
   }
 
-  /** With what only this member knows. */
+  /** Fills in the task, tags and name from this member's copy of the alert. */
   whole({ topic, state }: OpenAlert): OpenAlert {
     if (state.task !== undefined) return { topic, state };
     const { task, tags, name } = this.#parts.local.event(topic, state.id) ?? {};
@@ -58,8 +64,8 @@ export class OpenAlerts {
   }
 
   /**
-   * Raises their recoveries, at one time: copies of an event in other topics end once. Handlers of scripts get them, too.
-   * Resolves when they are safe.
+   * Resolves the alerts, including their copies in inline topics. All recoveries get the same time,
+   * so that copies are deduplicated. Returns when they are durable.
    */
   async end(alerts: readonly OpenAlert[], why: string): Promise<void> {
     const { clock, publish, settled } = this.#parts;
@@ -73,13 +79,13 @@ export class OpenAlerts {
     await settled();
   }
 
-  /** The same alert in topics of the task's own handlers. */
+  /** Returns the copies of the alert in the task's inline topics. */
   #inNodes({ topic, state: { id, task = "" } }: OpenAlert): readonly OpenAlert[] {
     if (task === "" || isOwnTopic(topic) || this.#parts.isDeleted(task)) return [];
     return this.#own(task).filter(({ state }) => state.id === id && state.shownIn === topic);
   }
 
-  /** Those in the topics of a task's own handlers, as this member knows them. */
+  /** Returns the firing alerts in a task's inline topics on this member. */
   #own(task: string): readonly OpenAlert[] {
     const { local } = this.#parts;
     return ownTopics(local, { engine: "main", task }).flatMap((topic) =>

@@ -1,8 +1,10 @@
 /**
- * Open alerts that nothing ends: their task is gone, is disabled, has failed, sends to other topics now, or calls its alerts
- * otherwise; or another program has sent them and is silent.
+ * Detects orphaned alerts, which nothing will resolve. Their task was deleted, is disabled, has
+ * failed, or now uses other topics or IDs. Or they came from an external sender that has gone
+ * silent.
  *
- * Topics that a script names keep their alerts without the task, as in the original. So people are notified, and may end them.
+ * As in upstream, named topics keep their alerts when the task is gone. Users are told about
+ * orphans and can resolve them.
  */
 
 import type { HandlerDefinitions } from "#alert/ports.ts";
@@ -30,7 +32,8 @@ export interface StuckAlertsParts {
 }
 
 /**
- * `gone`: the task was deleted, `moved`: it sends to other topics, `paused`: it may go on some time.
+ * `gone`: the task was deleted. `moved`: it uses other topics or IDs. `paused`: it is disabled or
+ * has failed.
  */
 interface Reason {
   readonly kind: "gone" | "moved" | "paused";
@@ -43,13 +46,13 @@ type Sender = Pick<AlertOptions, "templates" | "topic">;
 interface Sending {
   readonly script: string;
   readonly vars: StoredTask["vars"];
-  /** `undefined`: not known. */
+  /** `undefined` if the script cannot be evaluated. */
   readonly nodes: readonly Sender[] | undefined;
 }
 
 interface Elsewhere {
   readonly at: number;
-  /** Another member has a task of its own with this ID, or the task has another one; `undefined`: it is not known yet. */
+  /** True if the task exists on another member or was renamed. `undefined` until that is known. */
   has: boolean | undefined;
 }
 
@@ -58,14 +61,14 @@ export class StuckAlerts {
   readonly #elsewhere = new Map<string, Elsewhere>();
   /** Scripts and vars of deleted tasks. */
   readonly #deleted = new Map<string, Pick<StoredTask, "script" | "vars">>();
-  /** Topics that tasks name. */
+  /** Caches each task's alert nodes. */
   readonly #sending = new Map<string, Sending>();
 
   constructor(parts: StuckAlertsParts) {
     this.#parts = parts;
   }
 
-  /** The task is about to be deleted, perhaps because it has another ID now. */
+  /** Call before a task is deleted or renamed. */
   deleted({ id, script, vars }: Pick<StoredTask, "id" | "script" | "vars">): void {
     if (this.#deleted.size >= STUCK_TASKS_MAX) this.#deleted.clear();
     this.#deleted.set(id, { script, vars });
@@ -73,8 +76,8 @@ export class StuckAlerts {
   }
 
   /**
-   * The reason why nothing ends an alert; empty when a task may. Where the answers of other members are missing, they are asked
-   * in the background, for the next call.
+   * Returns why an alert is orphaned, or "" if it is not. If other members must be asked first,
+   * returns "" and queries them in the background for the next call.
    */
   why(alert: OpenAlert): string {
     const { task = "" } = alert.state;
@@ -92,14 +95,17 @@ export class StuckAlerts {
     return this.#elsewhere.get(task)?.has === false ? reason.text : "";
   }
 
-  /** The same of alerts that their task will not end later either. Other members are about to get a script that was changed here. */
+  /**
+   * Like `why`, but only for permanent reasons. A changed script counts without asking other
+   * members, because they are about to get it.
+   */
   whyLeft(alert: OpenAlert): string {
     const reason = this.#reason(alert);
     if (reason?.kind === "moved") return reason.text;
     return reason?.kind === "gone" ? this.#confirmed(alert.state.task ?? "", reason) : "";
   }
 
-  /** Asks other members what `why` has to know of these alerts. */
+  /** Fetches from other members what `why` needs to know about these alerts. */
   async learn(alerts: readonly OpenAlert[]): Promise<void> {
     const tasks = new Set<string>();
     for (const alert of alerts) {
@@ -124,7 +130,10 @@ export class StuckAlerts {
     asked.has = isThere || before === undefined ? isThere : await this.#isRenamed(task, before);
   }
 
-  /** Does a task go on with the script of one that is gone? Tools rename a task by defining another one first. */
+  /**
+   * True if an enabled task has the deleted task's script and vars. Tools rename a task by defining
+   * the new one first.
+   */
   async #isRenamed(id: string, before: Pick<StoredTask, "script" | "vars">): Promise<boolean> {
     const { clock, tasks } = this.#parts;
     if (tasks.get(id) !== undefined) return false;
@@ -140,11 +149,11 @@ export class StuckAlerts {
     return false;
   }
 
-  /** As far as this member knows. */
+  /** Determines the reason from this member's data alone. */
   #reason({ topic, state }: OpenAlert): Reason | undefined {
     const { tasks } = this.#parts;
     const { task: id = "" } = state;
-    // The program itself raises and ends alerts about alerting.
+    // Health alerts are raised and resolved by Kapacitor itself.
     const isTrouble = topic === TROUBLE_TOPIC && id === TROUBLE_TOPIC;
     if (id === "" || isTrouble || isOwnTopic(topic)) return undefined;
     const task = tasks.get(id);
@@ -160,13 +169,16 @@ export class StuckAlerts {
   }
 
   #sendsTo(task: StoredTask, topic: string): boolean {
-    // Nearly always it stands there, and nothing has to be evaluated.
+    // Fast path: the topic usually appears literally, so the script need not be evaluated.
     if (task.script.includes(`.topic('${topic}')`)) return true;
     const nodes = this.#nodesOf(task);
     return nodes?.some((node) => node.topic === topic) !== false || this.#isCopied(topic);
   }
 
-  /** Does the task still call an alert so? Those that it raised since its last change are called as its script says. */
+  /**
+   * True if the task's script can still produce this alert ID. That is certain for alerts raised
+   * since its last change.
+   */
   #calls(task: StoredTask, { topic, state }: OpenAlert): boolean {
     const { id, name, tags, time } = state;
     if (tags === undefined || name === undefined) return true;
@@ -176,7 +188,10 @@ export class StuckAlerts {
     return nodes?.some(({ templates }) => mayProduceId(templates, alert)) !== false;
   }
 
-  /** A list of alerts asks for each of them, and a name may stand in the script for something else. */
+  /**
+   * Evaluates the script, because topics may come from variables. The result is cached, since every
+   * listed alert needs it.
+   */
   #nodesOf({ id, script, vars }: StoredTask): readonly Sender[] | undefined {
     const known = this.#sending.get(id);
     if (known?.script === script && Bun.deepEquals(known.vars, vars)) return known.nodes;
@@ -201,7 +216,7 @@ export class StuckAlerts {
     }
   }
 
-  /** Handlers of other topics may send there what tasks raise. */
+  /** True if a `publish` or `aggregate` handler sends to this topic. */
   #isCopied(topic: string): boolean {
     const { handlers } = this.#parts;
     return handlers.topics().some((from) =>

@@ -1,4 +1,7 @@
-/** Reads the present state of a task's rules; asks another member where only that one runs the task. */
+/**
+ * Reads the current state of a task's Prometheus rules, from another member if the task does not
+ * run here.
+ */
 
 import type { EngineHost } from "#engine/ports.ts";
 import { RULE_REPORT, type RuleReport, readRuleReport } from "#engine/prometheus/rule-report.ts";
@@ -12,7 +15,7 @@ export interface RuleReportsParts {
   readonly clusterTasks: Pick<ClusterTasks, "endpointOf">;
 }
 
-/** Might the script ask in PromQL? */
+/** True if the script may contain a PromQL query. */
 export function asksPrometheus({ type, script }: Pick<StoredTask, "type" | "script">): boolean {
   return type === "batch" && script.includes("queryProm");
 }
@@ -25,6 +28,6 @@ export async function ruleReportOf(
   if (here !== undefined || cluster === undefined) return readRuleReport(here ?? { series: null });
   const text = await clusterTasks.endpointOf(id, RULE_REPORT).catch(() => undefined);
   const parsed = parseJson(text ?? "");
-  // Made by `endpoint` of another member of the cluster.
+  // The JSON was produced by `endpoint` on another member.
   return readRuleReport(parsed.ok ? (parsed.value as Result) : { series: null });
 }

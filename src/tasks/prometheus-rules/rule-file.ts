@@ -1,7 +1,8 @@
 /**
- * Reads Prometheus' rule files, as its documentation describes them.
+ * Parses Prometheus rule files.
  *
- * All mistakes are reported, with their lines. Expressions are not judged: only the database knows its functions.
+ * All errors are reported with their line numbers. PromQL is not validated here, because only the
+ * database knows its functions.
  */
 
 import { labelTemplateError } from "#engine/prometheus/label-templates.ts";
@@ -10,7 +11,7 @@ import { parsePrometheusDuration } from "#lib/duration.ts";
 import { LineError, parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import type { DurationNs } from "#lib/int64.ts";
 
-/** An alerting rule, with what its group says. */
+/** An alerting rule, including the settings of its group. */
 export interface AlertingRule {
   readonly name: string;
   readonly group: string;
@@ -29,11 +30,11 @@ export interface RuleFile {
   readonly rules: readonly AlertingRule[];
   /** Names of recording rules. */
   readonly recorded: readonly string[];
-  /** The parts that were left out, with their places. */
+  /** Notes about ignored parts of the file, with their positions. */
   readonly notes: readonly string[];
 }
 
-/** Throws `Error` that names every mistake, each with the file and its line. */
+/** Throws `Error` that names every error, each with the file and its line. */
 export function readRuleFile(path: string, text: string): RuleFile {
   const reading = new Reading(path);
   const file = reading.run(text);
@@ -51,7 +52,7 @@ const GROUP_KEYS = ["name", "interval", "limit", "query_offset", "labels", "rule
 const ALERT_KEYS = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
 const RECORD_KEYS = ["record", "expr", "labels"];
 
-/** `evaluation_interval` of a Prometheus that says none. */
+/** Prometheus's default `evaluation_interval`. */
 const INTERVAL_NS = 60_000_000_000;
 
 const NO_MEMBERS: Members = new Map();
@@ -79,7 +80,7 @@ class Reading {
     return { rules: this.#rules, recorded: this.#recorded, notes };
   }
 
-  /** Kubernetes wraps them. */
+  /** Returns the top-level mapping, and unwraps a Kubernetes `PrometheusRule`. */
   #top(tree: YamlTree): Members {
     const members = membersOf(tree, "the file");
     const isWrapped = textIn(members, "kind") === "PrometheusRule";
@@ -150,7 +151,7 @@ class Reading {
     });
   }
 
-  /** Labels or annotations: names with templates. */
+  /** Reads a `labels` or `annotations` mapping and validates its templates. */
   #texts(members: Members, key: string): ReadonlyMap<string, string> {
     const tree = members.get(key);
     const texts = new Map<string, string>();
@@ -158,7 +159,7 @@ class Reading {
     for (const [name, value] of membersOf(tree, key)) {
       this.#try(() => {
         if (value.kind !== "text") throw new LineError(value.line, `${name} must be a text`);
-        // Any other text is a name for Prometheus 3: service.name.
+        // Prometheus 3 allows any other string as a name, such as `service.name`.
         if (name === "" || name === "__name__")
           throw new LineError(
             value.line,
@@ -197,7 +198,7 @@ class Reading {
     }
   }
 
-  /** Keeps a mistake, so that those after it are reported, too. */
+  /** Collects an error and continues, so that later errors are reported too. */
   #try(read: () => void): void {
     try {
       read();

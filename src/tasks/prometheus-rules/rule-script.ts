@@ -1,7 +1,8 @@
 /**
- * Writes the script of an alerting rule: queryProm with the rule's labels and annotations, then an alert.
+ * Generates the TICKscript for an alerting rule: a `queryProm` with the rule's labels and
+ * annotations, followed by an alert.
  *
- * Texts of the file are quoted in the script, so that none of them can be read as TICKscript.
+ * All strings from the file are quoted, so they cannot inject TICKscript.
  */
 
 import { formatTickDuration } from "#lib/duration.ts";
@@ -10,7 +11,7 @@ import type { DurationNs } from "#lib/int64.ts";
 import type { AlertingRule } from "./rule-file.ts";
 import { CRITICAL_WORDS, INFO_WORDS, levelOfSeverity, TELLING_ANNOTATIONS } from "./severity.ts";
 
-/** Where the events of all rules go; handlers choose among them by their labels. */
+/** The topic for the events of all rules. Handlers select events by their labels. */
 export const RULES_TOPIC = "prometheus";
 
 const PROPERTIES = ["", "info", "warn", "crit"] as const;
@@ -52,10 +53,13 @@ function duration(name: string, value: DurationNs): readonly string[] {
   return value === 0 ? [] : [`        .${name}(${formatTickDuration(value)})`];
 }
 
-/** A name is no template. */
+/** Escapes a string so that it is not interpreted as a template. */
 const plainTemplate = (text: string): string => text.replaceAll("{{", '{{"{{"}}');
 
-/** The summary, and the description where the summary is the same for all series. */
+/**
+ * Builds the message from the summary, and adds the description if the summary is the same for all
+ * series.
+ */
 function messageOf(annotations: ReadonlyMap<string, string>): string {
   const named = TELLING_ANNOTATIONS.filter((name) => annotations.has(name));
   const [first = ""] = named;

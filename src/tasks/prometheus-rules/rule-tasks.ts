@@ -1,7 +1,8 @@
 /**
- * The tasks of a rule file: one per alerting rule, called after the file, the group and the rule.
+ * Creates one task per alerting rule, named after the file, the group and the rule.
  *
- * The file is part of the name because Prometheus runs rules of equal groups and names in different files side by side.
+ * The ID includes the file, because Prometheus allows the same group and rule name in different
+ * files.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -19,14 +20,14 @@ export interface RuleTasks extends Pick<RuleFile, "recorded" | "notes"> {
 }
 
 export interface TextFile {
-  /** As messages name it. */
+  /** The path to show in messages. */
   readonly path: string;
-  /** Its name without folder and ending. */
+  /** The file name without directory and extension. */
   readonly stem: string;
   readonly content: string;
 }
 
-/** The definitions in the files of a folder; a bad file keeps out no other. */
+/** The tasks from all files of a folder. An invalid file does not affect the others. */
 export interface RuleFolder {
   readonly tasks: readonly (RuleTask & Pick<TextFile, "path">)[];
   readonly errors: readonly string[];
@@ -34,7 +35,7 @@ export interface RuleFolder {
   readonly notes: readonly string[];
 }
 
-/** Throws `Error` that names all mistakes. */
+/** Throws `Error` that names all errors. */
 export function ruleTasksOf({ path, stem, content }: TextFile): RuleTasks {
   const { rules, recorded, notes } = readRuleFile(path, content);
   const taken = new Set<string>();
@@ -72,7 +73,7 @@ export function readRuleFolder(files: readonly TextFile[]): RuleFolder {
   return { tasks: [...tasks.values()], errors, notes };
 }
 
-/** Names in a note; the rest is counted. */
+/** Maximum names listed in a note. The rest are only counted. */
 const NAMED_MAX = 10;
 
 function shown(names: readonly string[]): string {
@@ -80,10 +81,13 @@ function shown(names: readonly string[]): string {
   return names.slice(0, NAMED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
-/** IDs have letters, digits and a few signs; a dot stands between the parts. */
+/** Replaces characters that are not allowed in IDs, and dots, which separate the parts. */
 const idPart = (text: string): string => text.replaceAll(/[^-_\p{L}0-9]+/gu, "_");
 
-/** Rules of a group may have one name, as a warning and a critical one often do. */
+/**
+ * Makes the name unique. Rules in a group can share a name, as a warning and a critical rule often
+ * do.
+ */
 function freeName(wanted: string, taken: Set<string>): string {
   const short = wanted.slice(0, ID_LENGTH_MAX - 10);
   let name = short;

@@ -1,8 +1,8 @@
 /**
  * Series of query results as lines of a batch recording: one JSON object each.
  *
- * `{"name","tmax","group","byname","tags","points":[{"fields","tags","time"}]}`; keys are absent when empty, maps are
- * sorted.
+ * `{"name","tmax","group","byname","tags","points":[{"fields","tags","time"}]}`; keys are absent
+ * when empty, maps are sorted.
  */
 
 import type { ResultSeries } from "#engine/io-ports.ts";
@@ -11,7 +11,7 @@ import { formatTime, type Time } from "#lib/time.ts";
 import { groupIdOf } from "#model/group.ts";
 import { makeSeries } from "#model/series.ts";
 
-/** Stands behind an answer that has all series there are. */
+/** The marker line that follows a complete query result. */
 export function answeredLine({ ms, ns }: Time): string {
   return `${encodeJson({ tmax: formatTime(ms, ns), answered: true })}\n`;
 }

@@ -1,8 +1,8 @@
 /**
- * Reads batch recordings (`.brpl`): a ZIP with an entry per query of the task.
+ * Reads batch recordings (`.brpl`), which are ZIP archives with one entry per query.
  *
- * A file that is no archive has the batches of one query, packed or not, so recordings can be written by hand. Batches are read
- * one by one: a recording of any size costs the memory of its largest batch.
+ * A plain or gzipped file is read as the batches of one query, so recordings can be written by
+ * hand. Batches are streamed, so memory use depends only on the largest batch.
  */
 
 import { fileBytes, readStart, splitLines } from "./file-lines.ts";
@@ -10,16 +10,19 @@ import { RECORDED_BATCH_BYTES_MAX } from "./limits.ts";
 import { BatchLines, type RecordedBatch } from "./recorded-batch.ts";
 import { entryBytes, isZip, openZip } from "./zip-file.ts";
 
-/** The batches of one query in their order, from the first again each time it is read. */
+/** The batches of one query in order. Each iteration starts from the beginning. */
 export type QueryBatches = AsyncIterable<RecordedBatch>;
 
 /**
- * In the archive's comment: entry 0 is of the query that is declared last, as in archives of the original. Release 0ee3ea4
- * counted from the first and wrote no comment.
+ * An archive comment that means entry 0 belongs to the last query, as in upstream's archives.
+ * Release 0ee3ea4 started with the first query and wrote no comment.
  */
 export const FROM_LAST_QUERY = "entries count from the query declared last";
 
-/** The batches of each query, in the order of the task's queries. Rejects with `RecordingError` or `ZipError`. */
+/**
+ * The batches of each query, in the order of the task's queries. Rejects with `RecordingError` or
+ * `ZipError`.
+ */
 export async function openBatchRecording(path: string): Promise<readonly QueryBatches[]> {
   if (!isZip(await readStart(path))) {
     return [{ [Symbol.asyncIterator]: () => batchesIn(fileBytes(path), "recording") }];
@@ -47,7 +50,7 @@ async function* batchesIn(
   if (last !== undefined) yield last;
 }
 
-/** The batches of a query with a look at the next one. */
+/** An iterator over a query's batches that can peek at the next one. */
 export class BatchQueue {
   readonly #batches: AsyncIterator<RecordedBatch>;
   /** `undefined` after the last one. */
@@ -68,7 +71,7 @@ export class BatchQueue {
     this.next = done === true ? undefined : value;
   }
 
-  /** Lets go of the file before its end. */
+  /** Closes the file early. */
   async close(): Promise<void> {
     await this.#batches.return?.();
   }

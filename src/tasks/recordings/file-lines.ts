@@ -1,4 +1,4 @@
-/** Lines of recorded files, read piece by piece: a file of any size costs the memory of its longest line. */
+/** Streams the lines of a recording, so memory use depends only on the longest line. */
 
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
@@ -30,7 +30,9 @@ function openError(path: string, error: unknown): string {
   return `open ${path}: ${missing ? "no such file or directory" : errorMessage(error)}`;
 }
 
-/** The bytes of a file, unpacked when it begins like a gzip member. Throws `RecordingError` where it is broken. */
+/**
+ * Yields a file's bytes, decompressed if it is gzipped. Throws `RecordingError` if it is corrupt.
+ */
 export async function* fileBytes(path: string): AsyncGenerator<Uint8Array> {
   const start = await readStart(path);
   if (start[0] === 0x1f && start[1] === 0x8b)
@@ -38,7 +40,7 @@ export async function* fileBytes(path: string): AsyncGenerator<Uint8Array> {
   else yield* createReadStream(path);
 }
 
-/** A part of a file through an unpacker. `end` is the place of the last byte. */
+/** Streams a byte range of a file through a decompressor. `end` is inclusive. */
 export async function* unpacked(
   path: string,
   unpacker: Transform,
@@ -59,12 +61,16 @@ export async function* unpacked(
   }
 }
 
-/** Without line ends. Throws `RecordingError` for one of more than `bytesMax`. */
+/**
+ * Yields lines without their line endings. Throws `RecordingError` for a line longer than
+ * `bytesMax`.
+ */
 export async function* splitLines(
   chunks: AsyncIterable<Uint8Array>,
   bytesMax: number,
 ): AsyncGenerator<Uint8Array> {
-  // The beginning of a line, as it came: joining it with each piece would cost its length again and again.
+  // The chunks of an incomplete line. Concatenating them after each chunk would take quadratic
+  // time.
   let begun: Uint8Array[] = [];
   let size = 0;
   let number = 1;

@@ -1,28 +1,31 @@
 /** Every bound of recordings and replays, with unit and reason. */
 
-/** Recordings that run at once; each costs memory and a file. The next one is refused. */
+/** Maximum concurrent recordings. Each uses memory and a file. Further requests are rejected. */
 export const RECORDINGS_RUNNING_MAX = 64;
 
-/** Replays that run at once; each is an engine of its own. The next one is refused. */
+/** Maximum concurrent replays. Each has its own engine. Further requests are rejected. */
 export const REPLAYS_RUNNING_MAX = 64;
 
-/** Characters collected before they are packed: small writes would cost more than they carry. */
+/** Characters buffered before compression, because small writes are inefficient. */
 export const RECORDING_CHUNK_CHARS = 64 * 1024;
 
-/** Characters waiting for the disk. Beyond, the recording fails: it must not take the daemon's memory. */
+/**
+ * Maximum characters waiting for the disk. Beyond that, the recording fails instead of exhausting
+ * memory.
+ */
 export const RECORDING_BACKLOG_CHARS_MAX = 64 * 1024 * 1024;
 
-/** Bytes of recorded lines that a replay reads at once. */
+/** Bytes of recorded lines that a replay reads immediately. */
 export const REPLAY_BODY_BYTES = 64 * 1024;
 
 /** Longest a replay works before it returns to the event loop, ms. */
 export const REPLAY_SLICE_MS = 5;
 
-/** Bytes of one batch of a recording: it is read as a whole. Beyond, it is refused, with the line. */
+/** Maximum size of one recorded batch, which is read into memory as a whole. */
 export const RECORDED_BATCH_BYTES_MAX = 1024 * 1024 * 1024;
 
-/** Bytes of one line of a stream recording, as in the original. */
+/** Bytes of one line of a stream recording, as in upstream. */
 export const RECORDING_LINE_BYTES_MAX = 64 * 1024;
 
-/** Points of a query that are put in order at most; beyond, the recording fails. */
+/** Maximum points in a stream recording of a query, which are sorted in memory. */
 export const QUERY_POINTS_MAX = 10_000_000;

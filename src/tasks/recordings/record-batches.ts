@@ -1,8 +1,8 @@
 /**
- * Asks the queries of a batch task for a stretch of the past and writes the answers to a file.
+ * Runs a batch task's queries for a past time range, and writes the results to a file.
  *
- * One entry per query node, that of the last one first; its queries run one after the other, and a series is written as
- * soon as it has arrived, so no answer is held as a whole.
+ * There is one entry per query node, starting with the last node. Queries run sequentially, and
+ * each series is written as it arrives, so no result is buffered as a whole.
  */
 
 import { type QueryHistory, queryHistory } from "#engine/batches/batch-history.ts";

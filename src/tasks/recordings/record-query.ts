@@ -1,9 +1,9 @@
 /**
- * Records the answer to one query of any sort, as a stream or as batches.
+ * Records the result of one query, as a stream or as batches.
  *
- * The text is sent as it is. As batches, every series becomes one, in entry `0`. As a stream, the points of all
- * series are merged in order of time; tags of the grouping become tags and all numbers floats. A stream has to
- * be held in memory to be put in order, so it is bounded.
+ * The query is sent unchanged. In a batch recording, each series becomes a batch in entry `0`. In a
+ * stream recording, the points of all series are merged by time, and all numbers become floats. The
+ * merge happens in memory, so its size is limited.
  */
 
 import type { Measurement } from "#clients/influx/influxql/ast.ts";
@@ -27,7 +27,7 @@ export interface QueryRecording {
   readonly cluster: string;
 }
 
-/** Asks any query, with no time range or grouping added. */
+/** Runs a query as it is, without adding a time range or grouping. */
 export interface RawQueries {
   /** Rejects when it failed, or when there is no such InfluxDB. */
   run(
@@ -37,7 +37,7 @@ export interface RawQueries {
   ): Promise<void>;
 }
 
-/** Writes the answer to a file. Rejects with the reason of a failure. */
+/** Writes the query's result to a file. */
 export async function recordQuery(
   { query, type, cluster }: QueryRecording,
   queries: RawQueries,
@@ -74,7 +74,7 @@ async function pointsOf(
   return all.sort((a, b) => compareTime(a.timeMs, a.timeNs, b.timeMs, b.timeNs));
 }
 
-/** Throws `Error` with the original's text unless there is one source with database and policy. */
+/** Throws `Error` with upstream's text unless there is one source with database and policy. */
 function sourceOf(text: string): Measurement {
   const { sources } = parseSingleSelect(text);
   const [source] = sources;

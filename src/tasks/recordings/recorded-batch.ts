@@ -1,10 +1,10 @@
 /**
- * Batches of a batch recording: JSON objects that stand one after the other, each on one line or on several.
+ * Parses the batches of a batch recording, a sequence of JSON objects that may span several lines.
  *
  * `{"name", "tmax", "byname", "tags", "points": [{"fields", "tags", "time"}]}`
  *
- * `{"answered": true, "tmax"}` stands behind an answer that has all series there are: alerts on what it lacks end. Earlier
- * releases and the original leave it out, as any batch without points.
+ * `{"answered": true, "tmax"}` marks the end of a complete query result, which resolves the alerts
+ * of missing series. Older releases and upstream skip it as an empty batch.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -22,24 +22,27 @@ export interface RecordedBatch {
   readonly tags: Readonly<Record<string, string>>;
   /** As recorded, but not before the last point. */
   readonly tmax: Time;
-  /** At least one, unless it is the end of an answer. */
+  /** Not empty, unless `isEnd` is set. */
   readonly points: readonly Point[];
-  /** No batch: a whole answer ends here. */
+  /** True if this is not a batch but the marker for the end of a complete result. */
   readonly isEnd?: true;
 }
 
-/** All batches of a text. Throws `RecordingError` that names the place. */
+/** Parses all batches in a string. Throws `RecordingError` with the line number. */
 export function readBatches(text: string, what: string): readonly RecordedBatch[] {
   const batches = new BatchLines(what);
   const taken = text.split("\n").map((line) => batches.take(line));
   return [...taken, batches.end()].filter((batch) => batch !== undefined);
 }
 
-/** Takes lines and gives a batch whenever one is complete. Batches without points are left out, as on replay. */
+/**
+ * Takes lines and gives a batch whenever one is complete. Batches without points are left out, as
+ * on replay.
+ */
 export class BatchLines {
   readonly #what: string;
   #line = 0;
-  /** Lines of an object that is not complete, where it begins, and how many of its brackets are open. */
+  /** The lines of an incomplete object, its first line number, and its number of open braces. */
   #begun: string[] = [];
   #first = 0;
   #open = 0;
@@ -56,7 +59,7 @@ export class BatchLines {
     if (isFirst) {
       this.#first = this.#line;
       this.#open = 0;
-      // Mostly a line is a whole object.
+      // Fast path: a line is usually a complete object.
       const whole = parsed(line);
       if (whole !== undefined) return this.#read(() => whole);
     }
@@ -83,7 +86,7 @@ export class BatchLines {
   }
 }
 
-/** `undefined` when the line is no whole value. */
+/** Returns `undefined` if the line is not valid JSON by itself. */
 function parsed(line: string): unknown {
   try {
     return JSON.parse(line);
@@ -92,7 +95,7 @@ function parsed(line: string): unknown {
   }
 }
 
-/** Brackets that the line opens and does not close. No text of JSON goes on over a line's end. */
+/** Counts the braces that the line leaves open. JSON strings cannot span lines. */
 function openedIn(line: string): number {
   let open = 0;
   for (const bracket of line.replace(/"(?:[^"\\]|\\.)*"/g, "").replace(/[^{}]/g, "")) {
@@ -165,7 +168,7 @@ class PointReader {
   }
 }
 
-/** Numbers of query results are floats, whatever they look like. */
+/** All numbers in query results are floats, even without a decimal point. */
 function typeOf(name: string, held: unknown): FieldType {
   if (typeof held === "number") return "float";
   if (typeof held === "string" || typeof held === "boolean") return typeof held as FieldType;

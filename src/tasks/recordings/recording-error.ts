@@ -1,6 +1,6 @@
-/** The error for a mistake in a recording. */
+/** The error for an error in a recording. */
 
-/** A file is no valid recording. The person who made it has to correct it; nothing was changed. */
+/** A file is not a valid recording. Nothing was changed. */
 export class RecordingError extends Error {
   override name = "RecordingError";
 }

@@ -1,4 +1,4 @@
-/** The `[replay]` directory: where a recording's file is, how big, and what else lies there. */
+/** Manages the recording files in the `[replay]` directory. */
 
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join, parse } from "node:path";
@@ -7,7 +7,7 @@ import type { RecordingType, StoredRecording } from "./recording-store.ts";
 
 const EXTENSIONS = { stream: ".srpl", batch: ".brpl" } as const;
 
-/** Of live replays, which exist as long as the replay runs. */
+/** The extension of a live replay's temporary file. */
 const LIVE_EXTENSION = ".live";
 
 /** A file that looks like a recording. */
@@ -29,12 +29,12 @@ export class RecordingFiles {
     return join(this.#dir, id + EXTENSIONS[type]);
   }
 
-  /** A file for a live replay; whoever asks deletes it. */
+  /** Returns the path of a temporary file for a live replay. The caller must delete it. */
   livePathOf(id: string): string {
     return join(this.#dir, id + LIVE_EXTENSION);
   }
 
-  /** Bytes; 0 when there is no such file, or none of such a name can be. */
+  /** Returns the size in bytes, or 0 if the file does not exist. */
   sizeOf(path: string): number {
     try {
       return statSync(path).size;
@@ -51,8 +51,9 @@ export class RecordingFiles {
   }
 
   /**
-   * Makes the directory, deletes what live replays of an earlier run left, and looks at every file. `other` is
-   * called with names that are none of a recording. Throws when the directory cannot be made or read.
+   * Creates the directory, deletes leftover temporary files, and returns the recordings found.
+   * `other` is called with the names of all other files. Throws if the directory cannot be created
+   * or read.
    */
   scan(other: (name: string) => void): readonly FoundRecording[] {
     mkdirSync(this.#dir, { recursive: true });

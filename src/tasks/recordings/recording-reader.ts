@@ -1,15 +1,16 @@
 /**
- * Reads stream recordings (`.srpl`): a gzip member of triples of lines, database, retention policy and line protocol.
+ * Reads stream recordings (`.srpl`): a gzip file with three lines per point, for the database, the
+ * retention policy and the line protocol.
  *
- * Files without compression are read, too, so recordings can be written by hand. Only the present lines are in memory. Errors
- * have the original's texts where it has one.
+ * Uncompressed files work too, so recordings can be written by hand. The file is streamed. Error
+ * messages match upstream's where possible.
  */
 
 import { fileBytes, readStart, splitLines } from "./file-lines.ts";
 import { RECORDING_LINE_BYTES_MAX, REPLAY_BODY_BYTES } from "./limits.ts";
 import { RecordingError } from "./recording-error.ts";
 
-/** Lines of one database and retention policy that stand one after the other. */
+/** Consecutive lines with the same database and retention policy. */
 export interface RecordedLines {
   readonly db: string;
   readonly rp: string;
@@ -19,14 +20,17 @@ export interface RecordedLines {
 
 const NEWLINE = 10;
 
-/** Is there a file, and does it begin like a packed one? Throws `RecordingError` with the original's text. */
+/**
+ * Checks that the file exists and has a gzip header. Throws `RecordingError` with upstream's
+ * message.
+ */
 export async function checkStreamFile(path: string): Promise<void> {
   const start = await readStart(path);
   if (start.length === 0) throw new RecordingError("EOF");
   if (start[0] !== 0x1f || start[1] !== 0x8b) throw new RecordingError("gzip: invalid header");
 }
 
-/** Lines of one database and policy that stand together. Throws `RecordingError` where the file is broken. */
+/** Yields consecutive lines in chunks. Throws `RecordingError` if the file is corrupt. */
 export async function* readRecordedLines(path: string): AsyncGenerator<RecordedLines> {
   const decoder = new TextDecoder();
   const triple: Uint8Array[] = [];

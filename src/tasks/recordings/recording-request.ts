@@ -1,8 +1,8 @@
 /**
- * Reads requests for recordings and replays, after their JSON has been parsed.
+ * Validates requests for recordings and replays.
  *
- * Absent, null and empty members mean "not given", as in `task-change.ts`. Any wrong type makes the whole body
- * `invalid JSON`.
+ * Missing, null and empty properties mean "not given", as in `task-change.ts`. Any wrong type makes
+ * the whole body `invalid JSON`.
  */
 
 import { Type } from "@sinclair/typebox";
@@ -37,7 +37,7 @@ export const ReplayBody = Type.Object({ id, task: Text, recording: Text, ...pace
 export const LiveBatchBody = Type.Object({ id, task: Text, start: time, stop: time, ...pace });
 export const LiveQueryBody = Type.Object({ id, task: Text, query: Text, cluster, ...pace });
 
-/** Throws an `invalid` `TaskError`, as all of these do. */
+/** Throws an `invalid` `TaskError`, like all parsers in this file. */
 export function parseStreamRequest(input: unknown): StreamRequest {
   const body = checked(StreamBody, input);
   return {
@@ -107,7 +107,7 @@ function readRange(
   return { start, stop: readTime("stop", body.stop) ?? now };
 }
 
-/** `undefined` when not given; the unset time counts as not given. */
+/** Returns `undefined` for a missing time and for Go's zero time. */
 function readTime(name: string, text: string | null | undefined): Time | undefined {
   if (text === undefined || text === null || text === "") return undefined;
   const read = parseTime(text);

@@ -1,10 +1,10 @@
 /**
- * Recordings: made from what passes by or from queries, kept as files, listed, deleted.
+ * Creates, lists and deletes recordings of live streams and of queries.
  *
- * A request is answered when the recording is stored as running; a stream recording listens from that moment on.
- * It ends when a point that its task would get is later than `stop`, which the point shows and no clock
- * can. What ran when the daemon ended is failed at the next start; files nobody knows become finished
- * recordings then.
+ * A request returns once the recording is stored as running. A stream recording captures points
+ * from then on, until a point's timestamp passes `stop`; the wall clock does not end it. At
+ * startup, recordings that were still running are marked as failed, and unknown files become
+ * finished recordings.
  */
 
 import type { BatchSource } from "#engine/io-ports.ts";
@@ -48,7 +48,7 @@ export interface RecordingServices {
   readonly tasks: Pick<TaskService, "get">;
   readonly language: Pick<Language, "evaluate" | "parseVars">;
   readonly points: PointTap;
-  /** Of batch tasks. */
+  /** Runs the queries of batch tasks. */
   readonly queries: BatchSource;
   readonly rawQueries: RawQueries;
   readonly clock: Clock;
@@ -88,7 +88,10 @@ export class RecordingService {
     this.files = new RecordingFiles(dir);
   }
 
-  /** Brings the list in line with the directory. Rejects when the directory or the store does not work. */
+  /**
+   * Reconciles the stored recordings with the directory. Rejects if the directory or the store
+   * fails.
+   */
   async open(): Promise<void> {
     const { store, log } = this.#services;
     const found = this.files.scan((name) => {
@@ -111,7 +114,7 @@ export class RecordingService {
     if (writes.length > 0) await store.commit(writes);
   }
 
-  /** Ends what is running; it is stored as failed. */
+  /** Aborts the running recordings, which are stored as failed. */
   async close(): Promise<void> {
     await this.#jobs.endAll(SHUTDOWN_ERROR);
   }
@@ -133,7 +136,9 @@ export class RecordingService {
     );
   }
 
-  /** Records the answers to a batch task's queries in (start, stop]. Rejects as `recordStream`. */
+  /**
+   * Records the results of a batch task's queries in (start, stop]. Rejects like `recordStream`.
+   */
   recordBatch({ id, task: taskId, start, stop }: BatchRequest): Promise<StoredRecording> {
     if (id !== "") checkId("recording", id);
     const task = this.#task(taskId);
@@ -142,7 +147,7 @@ export class RecordingService {
     );
   }
 
-  /** Records the answer to one query. Rejects as `recordStream`. */
+  /** Records the result of one query. Rejects like `recordStream`. */
   recordQuery({ id, ...query }: QueryRequest): Promise<StoredRecording> {
     if (id !== "") checkId("recording", id);
     return this.#begin({ id, type: query.type }, (path, signal) =>
@@ -150,7 +155,7 @@ export class RecordingService {
     );
   }
 
-  /** Writes a batch task's answers to a file of the caller. Rejects with the reason of a failure. */
+  /** Writes the results of a batch task's queries to `path`. */
   async writeBatches(
     task: StoredTask,
     { start, stop }: Pick<BatchRequest, "start" | "stop">,
@@ -164,14 +169,14 @@ export class RecordingService {
     await recordBatches(nodes, { queries, dbrps, start, stop, now: clock.now(), path, signal });
   }
 
-  /** Writes the answer to a query to a file of the caller. Rejects with the reason of a failure. */
+  /** Writes the result of a query to `path`. */
   async writeQuery(query: QueryRecording, path: string, signal: AbortSignal): Promise<void> {
     await recordQuery(query, this.#services.rawQueries, path, signal);
   }
 
   /**
-   * Forgets a recording, running or not, and deletes its file. A missing one is fine; the missing file of a
-   * finished one is a `failed` `TaskError`, after the rest was done. One that never got as far may have none.
+   * Aborts and deletes a recording and its file. An unknown ID is ignored. If a finished
+   * recording's file is missing, throws a `failed` `TaskError` after deleting the rest.
    */
   async delete(id: string): Promise<void> {
     const recording = this.get(id);
@@ -184,7 +189,7 @@ export class RecordingService {
       throw failed(`remove ${path}: no such file or directory`);
   }
 
-  /** Runs `work` after the recording was stored as running; its work begins before this resolves. */
+  /** Stores the recording as running and starts `work`, before the returned promise resolves. */
   async #begin(
     asked: { readonly id: string; readonly type: RecordingType; readonly task?: string },
     work: (path: string, signal: AbortSignal) => Promise<void>,
@@ -205,7 +210,7 @@ export class RecordingService {
       progress: 0,
     };
     const stored = store.commit([putRecording(recording)]);
-    // A failed commit ends the job before it is known to anybody.
+    // If the commit fails, abort the job, which no client knows about.
     stored.catch((error: unknown) => void this.#jobs.end(id, errorMessage(error)));
     this.#jobs.start(id, (signal) => this.#run(recording, work, signal));
     await stored;
@@ -251,7 +256,7 @@ export class RecordingService {
     let isOver = false;
     const untap = this.#services.points.tap({
       dbrps: task.dbrps,
-      // Both would give each point of a named measurement twice.
+      // Listing both "" and named measurements would deliver their points twice.
       measurements: wanted.has("") ? new Set([""]) : wanted,
       fieldsOf: () => "all",
       push(point) {

@@ -1,8 +1,8 @@
 /**
  * Recordings and replays as they are stored, and their lists.
  *
- * A recording's points are in a file of the `[replay]` directory, named after its ID and type. Lists show the
- * newest first; within one second the greater ID comes first.
+ * A recording's points are in a file of the `[replay]` directory, named after its ID and type.
+ * Lists show the newest first; within one second the greater ID comes first.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -18,14 +18,17 @@ const Status = Type.Union([
   Type.Literal("failed"),
 ]);
 
-/** The fields of recordings and of replays. The date is that of the start while it runs, then of the end. Progress is 0 or 1. */
+/**
+ * The fields of recordings and of replays. The date is that of the start while it runs, then of the
+ * end. Progress is 0 or 1.
+ */
 const shared = {
   id: Text,
   date: Text,
   error: Text,
   status: Status,
   progress: Type.Number(),
-  /** Unknown in older ones. */
+  /** Absent in rows from older releases. */
   started: Type.Optional(Text),
 };
 
@@ -34,7 +37,10 @@ const RecordingSchema = Type.Object({
   type: Type.Union([Type.Literal("stream"), Type.Literal("batch")]),
   /** Bytes; 0 while it runs, −1 when the file is missing. */
   size: Type.Number(),
-  /** The task whose data was recorded; absent for queries, files that were found, and in older recordings. */
+  /**
+   * The task whose data was recorded. Absent for queries, imported files and rows from older
+   * releases.
+   */
   task: Type.Optional(Text),
 });
 export type StoredRecording = Readonly<Static<typeof RecordingSchema>>;
@@ -46,7 +52,7 @@ const ReplaySchema = Type.Object({
   recording: Text,
   recordingTime: Type.Boolean(),
   clock: Type.Union([Type.Literal("fast"), Type.Literal("real")]),
-  /** Of a finished replay. */
+  /** Set when the replay has finished. */
   stats: Type.Optional(
     Type.Object({
       taskStats: Type.Record(Text, Type.Number()),
@@ -62,7 +68,7 @@ export type ReplayClock = StoredReplay["clock"];
 export const recordingKind = exactJsonKind("recordings", RecordingSchema);
 export const replayKind = exactJsonKind("replays", ReplaySchema);
 
-/** For the list of all kinds that the store is opened with. */
+/** The tables that the store must be opened with. */
 export const RECORDING_KINDS: readonly AnyTableCodec[] = [
   recordingKind as AnyTableCodec,
   replayKind as AnyTableCodec,

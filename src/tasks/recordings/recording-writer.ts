@@ -1,10 +1,9 @@
 /**
- * Writes recordings, as streams: nothing is kept in memory but what the disk has not taken yet.
+ * Writes stream recordings, buffering only what the disk has not accepted yet.
  *
- * A stream recording is one gzip member of triples of lines: database, retention policy, line protocol with
- * nanoseconds. What the format cannot hold is left out and counted: points without a writable field, series that line protocol has
- * no form for, and lines that contain a line feed or are longer than readers take. A disk that is too slow fails the
- * recording.
+ * The format is a gzip file with three lines per point: database, retention policy, and line
+ * protocol in nanoseconds. Points that it cannot represent are skipped and counted, such as those
+ * with a newline or an overlong line. If the disk is too slow, the recording fails.
  */
 
 import { open } from "node:fs/promises";
@@ -29,11 +28,11 @@ export class StreamRecordingWriter {
   #leftOut = 0;
   #reason: string | undefined;
 
-  /** Makes or empties the file; trouble with it shows in `failed` and `end`. */
+  /** Creates or truncates the file. Errors are reported by `failed` and `end`. */
   constructor(path: string) {
-    // `failed` and `end` report it; an event that nobody takes would end the process.
+    // `failed` and `end` report the error. Without a listener, it would crash the process.
     this.#gzip.on("error", () => {});
-    // A rejection that nobody awaits would end the process.
+    // An unhandled rejection would crash the process.
     this.#failure.promise.catch(() => {});
     this.#written = pack(this.#gzip, path);
     this.#written.catch((error: unknown) => this.#failure.reject(error));
@@ -44,12 +43,12 @@ export class StreamRecordingWriter {
     return this.#failure.promise;
   }
 
-  /** Points that the format cannot hold. */
+  /** Number of points skipped because the format cannot represent them. */
   get leftOut(): number {
     return this.#leftOut;
   }
 
-  /** The reason why the first of these points was left out; empty when none was. */
+  /** Why the first point was skipped, or "". */
   get reason(): string {
     return this.#reason ?? "";
   }
@@ -117,7 +116,7 @@ function fitsOneLine(text: string): boolean {
   return Buffer.byteLength(text) <= RECORDING_LINE_BYTES_MAX;
 }
 
-/** Writes chunks to a file as they come, then makes it and its name durable. */
+/** Streams chunks to a file, then syncs the file and its directory. */
 export async function pack(chunks: AsyncIterable<Uint8Array>, path: string): Promise<void> {
   const file = await open(path, "w", 0o644);
   try {

@@ -1,9 +1,8 @@
 /**
- * Reads ZIP archives: the central directory and its stored or deflated entries, no more.
+ * A minimal ZIP reader for stored and deflated entries.
  *
- * Sizes are taken from the central directory at the file's end, so entries written as a stream are fine. Every offset is
- * checked against the file and no entry gives more bytes than the directory says, so no bytes can make it read elsewhere or
- * unpack without end. Source: PKWARE APPNOTE 4.3 (public).
+ * Sizes come from the central directory, so streamed entries work. Every offset is checked against
+ * the file size, and no entry can expand beyond its declared size. Source: PKWARE APPNOTE 4.3.
  */
 
 import { createReadStream } from "node:fs";
@@ -11,12 +10,12 @@ import { type FileHandle, open } from "node:fs/promises";
 import { errorMessage } from "#lib/errors.ts";
 import { unpacked } from "./file-lines.ts";
 
-/** The bytes are no archive that can be read here. */
+/** The file is not a valid or supported ZIP archive. */
 export class ZipError extends Error {
   override name = "ZipError";
 }
 
-/** Entries of one archive; more are refused. */
+/** Entries of one archive; more are rejected. */
 const ENTRIES_MAX = 10_000;
 
 const LOCAL = 0x04034b50;
@@ -38,7 +37,7 @@ export function isZip(start: Uint8Array): boolean {
 export interface ZipEntry {
   readonly name: string;
   readonly isDeflated: boolean;
-  /** Where its packed bytes are in the file. */
+  /** The offset of the entry's compressed data. */
   readonly from: number;
   readonly packed: number;
   readonly size: number;
@@ -48,7 +47,10 @@ export interface ZipArchive {
   /** In the archive's order. */
   readonly entries: readonly ZipEntry[];
   readonly comment: string;
-  /** Packed data ends with an empty block, as Go's packer writes it and zlib does not. */
+  /**
+   * True if the compressed data ends with an empty block, which Go's compressor writes and zlib
+   * does not.
+   */
   readonly isByGo: boolean;
 }
 
@@ -60,14 +62,14 @@ export async function openZip(path: string): Promise<ZipArchive> {
     return await new ZipReader(file, size).archive();
   } catch (error) {
     if (error instanceof ZipError) throw error;
-    // A RangeError of the view: a header is shorter than it says.
+    // A truncated header causes a RangeError.
     throw new ZipError(`the archive is damaged: ${errorMessage(error)}`, { cause: error });
   } finally {
     await file.close();
   }
 }
 
-/** The bytes of an entry, unpacked. Rejects with `ZipError`. */
+/** Yields the decompressed bytes of an entry. Rejects with `ZipError`. */
 export async function* entryBytes(path: string, entry: ZipEntry): AsyncGenerator<Uint8Array> {
   if (entry.packed === 0) return;
   const part = { start: entry.from, end: entry.from + entry.packed - 1 };
@@ -159,7 +161,7 @@ class ZipReader {
   }
 }
 
-/** Where the record is that ends the archive. */
+/** Returns the offset of the end-of-central-directory record. */
 function endIn(tail: Buffer): number {
   for (let at = tail.length - END_BYTES; at >= 0; at--) {
     if (tail.readUInt32LE(at) === END) return at;

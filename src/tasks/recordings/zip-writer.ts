@@ -1,13 +1,14 @@
 /**
- * Writes ZIP archives as a stream: deflated entries whose sizes follow them, so nothing is kept but their list.
+ * Writes ZIP archives as a stream: deflated entries whose sizes follow them, so nothing is kept but
+ * their list.
  *
- * Times and dates are zero, as in archives of the original. Sizes are 32 bits wide; what does not fit is an error.
- * Source: PKWARE APPNOTE 4.3 (public).
+ * Times and dates are zero, as in archives of upstream. Sizes are 32 bits wide; what does not fit
+ * is an error. Source: PKWARE APPNOTE 4.3 (public).
  */
 
 import type { DeflateRaw } from "node:zlib";
 
-/** Sizes and offsets from here on need a form that many readers do not know. */
+/** Sizes and offsets from this value on need ZIP64, which many readers do not support. */
 const SIZE_MAX = 0xffffffff;
 
 const STREAMED = 0x8;
@@ -27,7 +28,10 @@ interface Written {
   size: number;
 }
 
-/** The archive's bytes in order; the comment is ASCII. Rejects when an entry does, or when the archive becomes too large. */
+/**
+ * The archive's bytes in order; the comment is ASCII. Rejects when an entry does, or when the
+ * archive becomes too large.
+ */
 export async function* zip(entries: Iterable<ZipEntry>, comment = ""): AsyncGenerator<Uint8Array> {
   const list: Written[] = [];
   let offset = 0;

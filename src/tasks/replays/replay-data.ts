@@ -1,7 +1,7 @@
 /**
- * A recording opened for a replay. Which format a file must have follows from the task's type.
+ * Opens a recording for a replay. The task's type determines the expected format.
  *
- * Recordings are read while they are fed. Texts of errors are the original's.
+ * The file is streamed. Error messages match upstream's.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -18,7 +18,7 @@ import type { ReplayEngine } from "./replay-service.ts";
 export interface ReplayTarget {
   readonly engine: ReplayEngine;
   readonly task: string;
-  /** Query nodes of the task. */
+  /** Number of query nodes in the task. */
   readonly queries: number;
 }
 
@@ -28,7 +28,7 @@ export interface ReplayData {
   close(): void;
 }
 
-/** Rejects with `data source open: …` when the file is none for this type of task. */
+/** Rejects with `data source open: …` if the file does not match the task's type. */
 export async function openData(path: string, type: TaskType): Promise<ReplayData> {
   try {
     return type === "stream" ? await openStream(path) : await openBatches(path);

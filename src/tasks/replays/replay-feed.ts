@@ -1,9 +1,9 @@
 /**
- * Feeds recorded data to a task: shifted to now or as recorded, at once or at the pace of the recording.
+ * Feeds recorded data to a task, as fast as possible or in real time.
  *
- * The first point is moved to the moment at which the replay was made, all others by the same distance. With
- * `recordingTime` they keep their times and only the pace follows the shift. Each query of a batch recording has
- * a distance of its own; batches of all queries are handed in by order of their last point's time.
+ * Timestamps are shifted so that the first point is at the start of the replay. With
+ * `recordingTime`, points keep their timestamps, and the shift only controls the pacing. Each query
+ * of a batch recording has its own shift, and batches are ordered by the time of their last point.
  */
 
 import { BatchGroups } from "#engine/batches/batch-groups.ts";
@@ -23,16 +23,18 @@ import type { ReplayClock } from "../recordings/recording-store.ts";
 
 export interface FeedOptions {
   readonly clock: Clock;
-  /** When the replay was made. */
+  /** The start time of the replay. */
   readonly zero: Time;
   readonly recordingTime: boolean;
   readonly pace: ReplayClock;
   readonly signal: AbortSignal;
-  /** Resolves when the task has caught up with the points so far; `undefined`: it has already. */
+  /**
+   * Returns a promise that resolves when the task has caught up, or `undefined` if it already has.
+   */
   caughtUp(): Promise<void> | undefined;
 }
 
-/** Rejects with `RecordingError` for lines that are no line protocol, and with the signal's reason. */
+/** Rejects with `RecordingError` for invalid line protocol, or with the signal's reason. */
 export async function feedStream(
   recorded: AsyncIterable<RecordedLines>,
   options: FeedOptions,
@@ -96,7 +98,7 @@ class BatchFeed {
     this.#shift = new Shift(options.zero, { ms, ns });
   }
 
-  /** When the next batch's last point is due, or the end of an answer; `undefined` after the last one. */
+  /** When the next batch or end-of-result marker is due. `undefined` after the last one. */
   get due(): Time | undefined {
     const { next } = this.queue;
     if (next === undefined) return undefined;
@@ -105,7 +107,7 @@ class BatchFeed {
     return this.#shift.time(ms, ns);
   }
 
-  /** The next batch; for the end of an answer only its time. */
+  /** Returns the next batch, or only the time for an end-of-result marker. */
   batch(): TaskBatch | Time | undefined {
     const { next } = this.queue;
     if (next === undefined) return undefined;
@@ -134,7 +136,7 @@ function compareFeeds(a: BatchFeed, b: BatchFeed): number {
   return compareTime(due.ms, due.ns, other.ms, other.ns) || a.query - b.query;
 }
 
-/** The distance between recorded times and those of the replay. */
+/** The offset between recorded times and replay times. */
 class Shift {
   readonly #distance: DurationNs;
 
@@ -151,7 +153,7 @@ function at({ series, shape, values }: Point, { ms, ns }: Time): Point {
   return new Point(series, shape, values, ms, ns);
 }
 
-/** Waits for due times, or lets others work now and then. */
+/** Waits until points are due, and yields to the event loop regularly. */
 class Pace {
   readonly #options: FeedOptions;
   #sliceEndMs: number;
@@ -172,7 +174,7 @@ class Pace {
     const { clock, pace, signal } = this.#options;
     signal.throwIfAborted();
     const delayMs = pace === "real" ? Math.max(0, this.#untilMs(due)) : 0;
-    // Nothing may stay at the signal: a replay waits as often as it has points.
+    // Remove the abort listener after each wait, because a replay can wait once per point.
     await new Promise<void>((resolve, reject) => {
       const stop = (): void => {
         cancel();

@@ -1,10 +1,10 @@
 /**
- * Replays: recorded data, or data just asked for, fed to a task that runs apart from all others.
+ * Replays recorded or freshly queried data against an isolated copy of a task.
  *
- * Each replay has an engine named after it, with its own statistics and anonymous topics; handlers and databases are the
- * real ones. An endpoint of `httpOut` shows the replay's data unless the task runs, too. The statistics of a finished replay
- * are kept. What ran when the daemon ended is failed at the next start. As in the original, a replay
- * with a known ID is run all the same; the old one stays until the new one has ended.
+ * Each replay has its own engine, statistics and inline topics, but uses the real handlers and
+ * databases. `httpOut` endpoints show the replay's data unless the task is also running. Replays
+ * that were running at shutdown are marked as failed at startup. As in upstream, an existing ID can
+ * be reused, and the old row stays until the new replay ends.
  */
 
 import type { Topics } from "#alert/ports.ts";
@@ -45,9 +45,14 @@ export interface ReplayEngine {
   start(task: TaskDefinition): StartOutcome;
   push(point: Point): void;
   pushBatch(task: string, query: number, batch: TaskBatch): void;
-  /** The batches that were pushed for a query since the last call are a complete answer about this time. */
+  /**
+   * Signals that the batches pushed for a query since the last call are its complete result for
+   * `time`.
+   */
   endResult(task: string, query: number, time: Time): void;
-  /** Resolves when programs outside follow; `undefined`: they do. */
+  /**
+   * Returns a promise that resolves when UDFs have caught up, or `undefined` if they already have.
+   */
   caughtUp(): Promise<void> | undefined;
   stats(task: string): TaskStats | undefined;
   dot(task: string, view: "attributes" | "labels"): string | undefined;
@@ -113,7 +118,7 @@ export class ReplayService {
     this.#services = services;
   }
 
-  /** Fails what ran when the daemon ended. Rejects when the store does not work. */
+  /** Marks replays that were running at shutdown as failed. Rejects if the store fails. */
   async open(): Promise<void> {
     const { store } = this.#services;
     const writes = allReplays(store)
@@ -122,7 +127,7 @@ export class ReplayService {
     if (writes.length > 0) await store.commit(writes);
   }
 
-  /** Ends what is running; it is stored as failed. */
+  /** Aborts the running replays, which are stored as failed. */
   async close(): Promise<void> {
     await this.#jobs.endAll(SHUTDOWN_ERROR);
   }
@@ -135,7 +140,7 @@ export class ReplayService {
     return pageByDate(allReplays(this.#services.store), page);
   }
 
-  /** A replay whose task is running, for its numbers. */
+  /** Returns a running replay, for its live statistics. */
   running(id: string): RunningReplay | undefined {
     return this.#running.get(id);
   }
@@ -164,7 +169,7 @@ export class ReplayService {
     return this.#begin(replay, task, async () => openData(path, task.type));
   }
 
-  /** Feeds a batch task with the answers to its own queries in (start, stop]. Rejects as `replay`. */
+  /** Feeds a batch task the results of its own queries in (start, stop]. Rejects like `replay`. */
   async replayBatch(request: LiveBatchRequest): Promise<StoredReplay> {
     checkLiveId("replay", request.id);
     const task = this.#task(request.task, "");
@@ -175,7 +180,7 @@ export class ReplayService {
     );
   }
 
-  /** Feeds a task with the answer to a query. Rejects as `replay`. */
+  /** Feeds a task the result of a query. Rejects like `replay`. */
   async replayQuery(request: LiveQueryRequest): Promise<StoredReplay> {
     checkLiveId("recording", request.id);
     const task = this.#task(request.task, "");
@@ -186,7 +191,10 @@ export class ReplayService {
     );
   }
 
-  /** Forgets a replay. One that runs goes on and is stored no more; a missing one is fine. */
+  /**
+   * Deletes a replay's row. A running replay continues, but its result is not stored. An unknown ID
+   * is ignored.
+   */
   async delete(id: string): Promise<void> {
     if (this.get(id) !== undefined) await this.#services.store.commit([remove(replayKind, id)]);
   }
@@ -262,7 +270,7 @@ export class ReplayService {
     );
   }
 
-  /** Runs the task with the data; the statistics are those before it is drained. Rejects with the reason. */
+  /** Runs the task on the data, and returns its statistics from before draining. */
   async #feed(
     replay: StoredReplay,
     run: {
@@ -333,7 +341,9 @@ export class ReplayService {
   }
 }
 
-/** Live replays word this refusal in their own way, one of them with the wrong noun. */
+/**
+ * Upstream words this error differently for live replays, and says "recording" for query replays.
+ */
 function checkLiveId(noun: "replay" | "recording", id: string): void {
   if (id === "" || isAllowedId(id)) return;
   throw invalid(`${noun} ID must match ^[-\\._\\p{L}0-9]+$ ${JSON.stringify(id)}`);

@@ -8,9 +8,9 @@ import { OK } from "#alert/level.ts";
 import type { AlertPort } from "#engine/ports.ts";
 
 interface Raised {
-  /** The newest that the replay raised. */
+  /** The latest state that the replay raised. */
   readonly state: EventState;
-  /** The alert that was open before the replay. */
+  /** The live alert that was firing before the replay. */
   readonly before: EventState | undefined;
 }
 
@@ -85,7 +85,7 @@ export class ReplayedAlerts implements AlertPort {
     this.#raised.set(topic, known.set(raised.state.id, raised));
   }
 
-  /** The receivers of a node's own topic know the alerts of the task that runs. */
+  /** Maps the replay's inline topic to the live task's, because both notify the same receivers. */
   #openBefore(topic: string, id: string): EventState | undefined {
     const live = this.#isOwn(topic) ? `main${topic.slice(this.#replay.length)}` : topic;
     const state = this.#alerts.lastState(live, id);

@@ -1,11 +1,12 @@
 /**
  * The format of test cases: a text file of named sections, with comments in front.
  *
- * `-- name --` on a line of its own starts a section. Lines before the first section are comments. Unknown sections are an error,
- * so that a typing mistake cannot hide a check. `docs/testing.md` describes each section; `run-case.ts` carries them out.
+ * `-- name --` on a line of its own starts a section. Lines before the first section are comments.
+ * Unknown sections are an error, so that a typing error cannot hide a check. `docs/testing.md`
+ * describes each section; `run-case.ts` carries them out.
  */
 
-/** Sections that say what must come out. */
+/** The sections that contain expected output. */
 export const CHECKS = [
   "out",
   "groups",
@@ -34,12 +35,12 @@ export interface CaseFile {
   readonly sections: ReadonlyMap<Section, string>;
 }
 
-/** The text is no case. */
+/** The text is not a valid test case. */
 export class CaseError extends Error {
   override name = "CaseError";
 }
 
-/** Throws `CaseError` when the text is no case. */
+/** Throws `CaseError` if the text is not a valid test case. */
 export function parseCase(text: string): CaseFile {
   const sections = new Map<Section, string>();
   let comment = "";

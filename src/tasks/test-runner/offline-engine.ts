@@ -1,9 +1,9 @@
 /**
- * A whole engine that touches nothing outside: for test cases and for running recordings.
+ * A complete engine without I/O, for test cases and for running recordings.
  *
- * The engine, its nodes, the topics and the handlers' options are the daemon's own. Time stands still unless the clock is moved.
- * Handlers are opened with a body that does nothing: each event is kept with the handlers that would have sent it. Points for
- * InfluxDB, posts and queries end here too.
+ * It uses the real nodes, topics and handler options, with a virtual clock. Handlers send nothing;
+ * each event is recorded with the handlers that would have sent it. InfluxDB writes, posts and
+ * queries are captured too.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -26,7 +26,7 @@ import { NULL_TOPIC_STORE } from "#storage/topic-states.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { OfflineOutside } from "./offline-outside.ts";
 
-/** The registries and functions that the program gives to offline runs; made once for many runs. */
+/** The registries and functions that offline runs need. They can be reused across runs. */
 export interface OfflineSurroundings {
   /** `handlers/kinds/registry.ts`. */
   readonly kinds: readonly HandlerKind[];
@@ -43,9 +43,9 @@ export interface OfflineOptions {
   readonly start?: Time;
   /** Batches are handed in; queries are not run. */
   readonly takesBatches?: boolean;
-  /** Refuses names that only a configuration can give. */
+  /** Rejects names of databases and endpoints, which would need a configuration. */
   readonly isStrict?: boolean;
-  /** Absent: the files that were set in `outside`. */
+  /** Defaults to the files set in `outside`. */
   readonly sideloads?: SideloadSource | undefined;
   /** Called with every event, which is then not kept in `events`. */
   readonly raised?: (event: RaisedEvent) => void;
@@ -70,7 +70,7 @@ export interface RunError {
 /** The task's ID in offline runs when nobody names it. */
 export const OFFLINE_TASK = "t";
 
-/** Links in the longest chain of promises between an answer and the task. */
+/** Number of microtasks in the longest promise chain from a response to the task. */
 const PROMISES_PER_TURN = 20;
 
 export class OfflineEngine {
@@ -125,7 +125,7 @@ export class OfflineEngine {
     });
   }
 
-  /** Waits for the engine while the clock lets its turns end; data time does not move. */
+  /** Awaits `work` while running the engine's zero-delay timers. The clock does not advance. */
   async settle<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const done = (): void => {
@@ -139,7 +139,7 @@ export class OfflineEngine {
     return work;
   }
 
-  /** Lets what was promised happen: answers to posts and queries come back into the task. */
+  /** Flushes pending microtasks, so that responses to posts and queries reach the task. */
   async turn(): Promise<void> {
     for (let i = 0; i < PROMISES_PER_TURN; i++) await Promise.resolve();
   }
@@ -179,7 +179,7 @@ export class OfflineEngine {
   }
 }
 
-/** The kind with its options and checks, and a handler that sends nothing. */
+/** Returns the handler kind with its validation intact and sending disabled. */
 function muted(kind: HandlerKind): HandlerKind {
   return { ...kind, open: () => ({ send: () => Promise.resolve(SENT) }) };
 }

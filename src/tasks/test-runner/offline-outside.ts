@@ -1,10 +1,10 @@
 /**
- * The outside of an offline run: takes everything, writes it down, and reaches nobody.
+ * Fake I/O ports for offline runs, which record everything and send nothing.
  *
- * Queries are read and printed by the real parts and find nothing; points for InfluxDB and posts are kept as
- * text; files of `sideload` are those that a case brings. In a strict run names that no configuration gives
- * (an InfluxDB, an endpoint) are refused as by a daemon without any; a lenient one takes every name, since the
- * configuration of the recording's origin is not at hand.
+ * Queries are built by the real code and return no data. InfluxDB writes and posts are kept as
+ * text, and `sideload` reads the files of the test case. A strict run rejects named databases and
+ * endpoints, like an unconfigured daemon. A lenient run accepts any name, because the recording's
+ * original configuration is not available.
  */
 
 import { BatchQuery } from "#clients/influx/batch-query.ts";
@@ -34,7 +34,10 @@ import type {
 import { formatTickDuration } from "#lib/duration.ts";
 import { formatTime } from "#lib/time.ts";
 
-/** Scripts that name one are refused before it is opened: no configuration says what it is. */
+/**
+ * Never called in practice, because no UDFs are configured and scripts that use one are rejected
+ * earlier.
+ */
 const NO_UDFS: UdfSource = {
   open: ({ name }) => {
     throw new Error(`no such UDF ${name}`);
@@ -60,7 +63,10 @@ export class OfflineOutside implements IoPorts {
 
 class OfflineQueries implements BatchSource {
   readonly jitterMs = 0;
-  /** Texts asked; of Flux scripts their `now`, of PromQL with the time asked about. */
+  /**
+   * The queries sent: the InfluxQL text, the `now` of a Flux query, or the time and text of a
+   * PromQL query.
+   */
   readonly asked: string[] = [];
   readonly #isStrict: boolean;
 
@@ -147,7 +153,7 @@ function targetText({ db, rp, precision, consistency }: PointTarget): string {
 
 class OfflinePosts implements HttpPoster {
   readonly requests: PostRequest[] = [];
-  /** The answer to every request. */
+  /** The response to every request. */
   answer: PostResponse = { status: 204, body: "" };
   readonly #isStrict: boolean;
 
@@ -165,7 +171,7 @@ class OfflinePosts implements HttpPoster {
   }
 }
 
-/** One number of copies for whatever is asked about. */
+/** Reports the same replica count for every resource. */
 class OfflineScalers implements ScalerSource {
   copies = 1;
   readonly #isStrict: boolean;
@@ -189,7 +195,7 @@ class OfflineScalers implements ScalerSource {
   }
 }
 
-/** One set of files, whatever the source. */
+/** Serves the same files for every source. */
 class OfflineSideloads implements SideloadSource {
   readonly files = new Map<string, Readonly<Record<string, unknown>>>();
 

@@ -1,12 +1,11 @@
 /**
- * Feeds recordings to a task of an offline engine, with the clock following the data.
+ * Feeds recordings to a task in an offline engine, with the clock following the data.
  *
- * Before a point or batch goes in, the wall clock is moved to its time (never back), so nodes that live by the
- * clock (`stats`, `deadman`, `barrier`) do what they did while it was recorded. The batches of several queries go
- * in by their end times, at equal times in the order of the queries.
+ * The clock advances to each point's time, so `stats`, `deadman` and `barrier` behave as they did
+ * during the recording. Batches of several queries are ordered by end time, then by query.
  *
- * Files are read twice, because a task must know first where its points come from and when they begin; never held as a
- * whole.
+ * Files are streamed twice, because the dbrps and the start time must be known before the task
+ * starts.
  */
 
 import { GroupTable } from "#engine/groups/group-table.ts";
@@ -25,7 +24,7 @@ import { type RecordedLines, readRecordedLines } from "../recordings/recording-r
 import type { OfflineEngine } from "./offline-engine.ts";
 
 export interface RecordingOptions {
-  /** Where the first point is moved to; as recorded when absent. */
+  /** The time to which the first point is shifted. If absent, times stay as recorded. */
   readonly from: Time | undefined;
   /** Unit of the times in stream recordings. */
   readonly precision: LinePrecision;
@@ -33,22 +32,24 @@ export interface RecordingOptions {
 
 /** A recording that has been opened. */
 export interface RecordingFeed {
-  /** Time of the first point, after the shift: where the clock is to start. */
+  /** The shifted time of the first point, at which the clock should start. */
   readonly start: Time;
-  /** Queries whose batches it holds; 0 for a stream. */
+  /** Number of queries in the recording, or 0 for a stream. */
   readonly queries: number;
-  /** Where the points of a stream came from, each once; empty for batches. */
+  /** The distinct dbrps of a stream recording. Empty for batches. */
   readonly dbrps: readonly Dbrp[];
-  /** Hands everything in, and stops early when the task dies. Rejects with `RecordingError`. */
+  /**
+   * Feeds all data to the task, and stops early if the task fails. Rejects with `RecordingError`.
+   */
   feed(offline: OfflineEngine, task: string): Promise<void>;
 }
 
-/** Points between two moments at which the engine's turns may end. */
+/** Number of points after which the engine's pending timers run. */
 const POINTS_PER_TURN = 1_000;
 const NEWLINE = 10;
 const EPOCH: Time = { ms: 0, ns: 0 };
 
-/** Rejects with `RecordingError` when the files are no recording of this type. */
+/** Rejects with `RecordingError` if the files are not recordings of this type. */
 export async function openRecording(
   type: TaskType,
   paths: readonly string[],
@@ -84,7 +85,10 @@ function follow({ clock }: OfflineEngine, ms: number, ns: number): void {
   clock.advance(ms - now.ms + (ns - now.ns) / 1e6);
 }
 
-/** The time of a stream recording's first point, and the shift that moves all points to the wanted start. */
+/**
+ * The time of a stream recording's first point, and the shift that moves all points to the wanted
+ * start.
+ */
 class StreamStart {
   readonly start: Time;
   readonly shift: DurationNs;
@@ -117,7 +121,7 @@ function pointsOf(
   return points;
 }
 
-/** Hands lines in, one run after the other. */
+/** Parses recorded lines and pushes their points into the engine. */
 class StreamFeeder {
   readonly #offline: OfflineEngine;
   readonly #reader: LineProtocolReader;
@@ -282,7 +286,7 @@ export interface BatchHandover {
   readonly shift: DurationNs;
 }
 
-/** Hands a batch in. */
+/** Pushes a recorded batch or end-of-result marker into the task. */
 export function pushBatch(offline: OfflineEngine, handover: BatchHandover): void {
   const { task, query, batch, table, shift } = handover;
   const { name, byName, tags, points } = batch;

@@ -1,12 +1,16 @@
 /**
- * Runs one test case on the real engine with a clock that stands still, and writes down what came out.
+ * Runs one test case on the real engine with a virtual clock, and collects its output.
  *
- * `in` is line protocol whose times may be offsets from 1970 (`10s`); `batch` is batches as JSON, as recordings
- * have them; `data` names recordings. Lines that start with `@` are orders: `@advance 10s` moves the wall clock,
- * `@from db rp` changes where following points are written, `@query 1` which query following batches are of,
- * `@running` leaves out the drain at the end; in `data` `@start 1971-01-01T00:00:00Z` moves all times so that the
- * first point falls there and `@precision s` sets their unit.
- * The other sections say what is checked, see `section`.
+ * `in` is line protocol, whose times may be offsets from 1970 (`10s`). `batch` has JSON batches,
+ * and `data` lists recordings. Lines that start with `@` are directives:
+ *
+ * - `@advance 10s` moves the clock.
+ * - `@from db rp` sets the dbrp of the following points.
+ * - `@query 1` selects the query for the following batches.
+ * - `@running` skips the final drain.
+ * - In `data`, `@start TIME` shifts the first point to TIME, and `@precision s` sets the time unit.
+ *
+ * The other sections contain expected output; see `section`.
  */
 
 import { encodeAlertData } from "#alert/data.ts";
@@ -41,16 +45,16 @@ import { queriesOf } from "./offline-script.ts";
 import { openRecording, pushBatch, type RecordingFeed } from "./recording-feed.ts";
 import { batchLine, eventLine, nanosOf, pointLine, timeText } from "./text-forms.ts";
 
-/** The surroundings of a case: those of any offline run, and the files that the case names. */
+/** The dependencies of an offline run, plus access to the files that the case names. */
 export interface CaseSurroundings extends OfflineSurroundings {
-  /** Where a file is that the case names. */
+  /** Resolves a file name in the case to a path. */
   pathOf(name: string): string;
 }
 
 /**
- * The sections that a run writes, with their text, of those that the case has. Throws `CaseError` for input that
- * cannot be fed, a script that does not parse, and failures that no section of the case would show: a case that expects
- * no alert must not pass because nothing ran.
+ * Returns the actual text of each output section that the case has. Throws `CaseError` for invalid
+ * input, a syntax error, or a failure that no section would show. A case that expects no alert must
+ * not pass just because nothing ran.
  */
 export async function runCase(
   testCase: CaseFile,
@@ -79,9 +83,9 @@ export async function updateCase(
 }
 
 const CAPTURE = "(capture)";
-/** Where points are written, and what the task listens to, unless the case says otherwise. */
+/** The default dbrp for both the input points and the task. */
 const HOME = { db: "db", rp: "rp" };
-/** IDs of capturing nodes, behind those of any script. */
+/** The first ID for capturing nodes, above the node IDs of any script. */
 const CAPTURE_ID = 1_000_000;
 
 class CaseRun {
@@ -150,7 +154,10 @@ class CaseRun {
     return undefined;
   }
 
-  /** Does any input have this name, or the script make it? Recordings are taken to have all. */
+  /**
+   * True if the name occurs in the input or the script creates it. Recordings are assumed to have
+   * every name.
+   */
   #isKnown(name: string): boolean {
     const text = (section: Section): string => this.#sections.get(section) ?? "";
     return (
@@ -234,7 +241,7 @@ class CaseRun {
     }
   }
 
-  /** Handlers of topics, as files define them. What they need of a configuration is taken to be there. */
+  /** Defines the topic handlers in the case. Missing service configuration is tolerated. */
   #defineHandlers({ alerts }: OfflineEngine): void {
     for (const content of (this.#sections.get("handlers") ?? "").split(/^---$/m)) {
       if (content.trim() === "") continue;
@@ -257,7 +264,9 @@ class CaseRun {
     await offline.settle(engine.stop(OFFLINE_TASK));
   }
 
-  /** Endpoints and statistics as they are; those of a task that died are the last ones seen. */
+  /**
+   * Captures the endpoints and statistics. If the task has failed, the previous capture is kept.
+   */
   #look({ engine }: OfflineEngine): void {
     const stats = engine.stats(OFFLINE_TASK)?.nodeStats;
     if (stats === undefined) return;
@@ -338,7 +347,7 @@ function captured(script: ScriptResult, spec: AnyNodeSpec): ScriptResult {
   return { ...script, nodes: [...script.nodes, ...captures] };
 }
 
-/** Reads the input sections and carries out their orders. */
+/** Feeds the input sections and executes their directives. */
 class Feeder {
   drains = true;
   readonly #offline: OfflineEngine;
@@ -418,7 +427,7 @@ class Feeder {
   }
 }
 
-/** The line with its time in nanoseconds when it is an offset. */
+/** Converts a time offset such as `10s` at the end of a line to nanoseconds. */
 function withTime(line: string): string {
   const at = line.lastIndexOf(" ");
   const time = line.slice(at + 1);
@@ -447,7 +456,7 @@ function definedHandler(content: string): HandlerSpec {
   }
 }
 
-/** Lines that say something. */
+/** Returns the lines that are neither blank nor comments. */
 function linesOf(text: string): readonly string[] {
   const lines = text.split("\n").map((line) => line.trimEnd());
   return lines.filter((line) => line !== "" && !line.startsWith("#"));

@@ -1,8 +1,8 @@
 /**
- * Runs one script over one recording and reports everything that came out: `kapacitor test -run`.
+ * Runs one script on one recording and reports all its output, for `kapacitor test -run`.
  *
- * The answer is plain data in the API's forms: the final result of every httpOut endpoint after the task was
- * drained, every event with the handlers' JSON, the nodes' statistics, and the errors.
+ * The report uses the API's formats. It has the final data of every httpOut endpoint, every event,
+ * the node statistics and the errors.
  */
 
 import { alertData } from "#alert/data.ts";
@@ -18,7 +18,7 @@ import { openRecording } from "./recording-feed.ts";
 export interface RecordedRun {
   readonly script: string;
   readonly vars: Readonly<Record<string, TickValue>>;
-  /** The type that the script has by itself when absent. */
+  /** If absent, the type is taken from the script. */
   readonly type: TaskType | undefined;
   /** Paths of recordings; several are those of a batch task's queries, in order. */
   readonly files: readonly string[];
@@ -46,7 +46,10 @@ export interface RunEvent {
   readonly data: unknown;
 }
 
-/** Throws `TickError` for a script that cannot be read, `RecordingError` for files, `Error` when it cannot start. */
+/**
+ * Throws `TickError` for a script that cannot be read, `RecordingError` for files, `Error` when it
+ * cannot start.
+ */
 export async function runRecording(
   run: RecordedRun,
   surroundings: OfflineSurroundings,

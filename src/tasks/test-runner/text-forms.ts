@@ -1,8 +1,8 @@
 /**
  * Points, batches and events as test cases show them, one line each.
  *
- * Points look like line protocol without escapes; times are offsets from 1970 (`10s`), or RFC 3339 from
- * 1980 on, where offsets would be unreadable.
+ * Points look like line protocol without escapes; times are offsets from 1970 (`10s`), or RFC 3339
+ * from 1980 on, where offsets would be unreadable.
  */
 
 import type { AlertEvent } from "#alert/event.ts";

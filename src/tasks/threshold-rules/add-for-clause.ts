@@ -1,12 +1,12 @@
 /**
- * Changes a script so that its alert wakes fewer people: adds `.for(5m)` behind `|alert()` or changes its duration, and adds
- * `.startWhen(…)` with hours.
+ * Edits a script to make its alert less noisy: adds or changes `.for(5m)`, or adds `.startWhen(…)`
+ * with a range of hours.
  */
 
 import type { NodeDefinition } from "#tick/environment.ts";
 import { indexOf, lineStarts } from "./threshold-positions.ts";
 
-/** UTF-16 indices in the script, and what takes the place of what stands there. */
+/** Replaces a range of UTF-16 indices in the script with `text`. */
 export interface ScriptEdit {
   readonly from: number;
   readonly to: number;
@@ -17,7 +17,7 @@ const ALERT = /\|?\s*alert\s*\(\s*\)/y;
 const WAIT = /\.?\s*for\s*\(\s*/y;
 const DURATION = /\d+(?:ns|us|u|µ|ms|s|m|h|d|w)(?=\s*\))/y;
 
-/** `undefined` where no number stands that could be another one: a var or an environment says it. */
+/** Returns `undefined` if the duration is not a literal, for example if it comes from a var. */
 export function waitEdit(
   script: string,
   { calls, position }: Pick<NodeDefinition, "calls" | "position">,
@@ -33,14 +33,14 @@ export function waitEdit(
   return behindAlert(script, position, `.for(${minutes}m)`);
 }
 
-/** Whole hours on the clocks of a zone, the first one included. */
+/** A range of whole hours in a time zone. `from` is inclusive, and `until` is exclusive. */
 export interface OpenHours {
   readonly from: number;
   readonly until: number;
   readonly zone: string;
 }
 
-/** The alert begins between these hours only. */
+/** Returns an edit that lets the alert start only within these hours. */
 export function hoursEdit(
   script: string,
   { position }: Pick<NodeDefinition, "position">,
@@ -54,7 +54,7 @@ export function startText({ from, until, zone }: OpenHours): string {
   return `.startWhen(lambda: ${hour} >= ${from} AND ${hour} < ${until})`;
 }
 
-/** `undefined` where no `|alert()` stands, as for a `deadman`. */
+/** Returns `undefined` if the script has no `|alert()` there, as for a `deadman`. */
 function behindAlert(
   script: string,
   position: NodeDefinition["position"],
@@ -68,7 +68,7 @@ function behindAlert(
   return { from: at, to: at, text: `${line}${property}` };
 }
 
-/** Where what is found at this place ends. */
+/** Returns the end of the pattern's match at index `at`. */
 function endOf(pattern: RegExp, script: string, at: number): number | undefined {
   pattern.lastIndex = at;
   return pattern.test(script) ? pattern.lastIndex : undefined;

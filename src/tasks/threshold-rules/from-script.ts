@@ -1,7 +1,8 @@
 /**
- * Reads the rule of an alert node, as far as it can be said in a few words: a field compared with numbers, perhaps for some time.
+ * Extracts a threshold rule from an alert node: a field compared with numbers, optionally for some
+ * duration.
  *
- * A chart shows that field with these thresholds, and whoever changes a number there finds its place in the script.
+ * The web UI charts the field with these thresholds, and edits the script when one is dragged.
  */
 
 import { LEVEL_NAMES } from "#alert/level.ts";
@@ -18,9 +19,12 @@ import type { NumberPlaces } from "./threshold-positions.ts";
 
 export interface ReadRule {
   readonly rule: Rule;
-  /** The rule alone decides on notifications; otherwise only the engine knows which ones the node causes. */
+  /**
+   * True if the rule fully describes the node. Otherwise only the engine can tell which
+   * notifications it causes.
+   */
   readonly isWhole: boolean;
-  /** The node whose output is judged. */
+  /** The node whose output is evaluated. */
   readonly judged: NodeDefinition | undefined;
 }
 
@@ -72,7 +76,7 @@ export function readRule(alert: NodeDefinition, places: NumberPlaces): ReadRule 
   };
 }
 
-/** Rules of Prometheus have their condition in the question: what it gives is shown. */
+/** Prometheus rules have their condition in the query, so the query's `value` is charted. */
 const givenBy = (alert: NodeDefinition): string => (queryAbove(alert) === undefined ? "" : "value");
 
 /** Nothing but the levels decides on notifications. */
@@ -83,7 +87,7 @@ function isUnconditional({ resets, startWhen, flapping, category, limit }: Alert
 
 const UNITS_MS = [60_000, 1000];
 
-/** `.for(5m)` on one level says the same as a `stateDuration` before it. */
+/** Treats `.for(5m)` on a single level like a preceding `stateDuration`. */
 function waitOf({ forRule: hold }: AlertOptions) {
   if (hold === undefined || toFloat(hold.after) > 0) return undefined;
   const ms = toFloat(hold.before) / MILLISECOND;
@@ -94,7 +98,10 @@ function waitOf({ forRule: hold }: AlertOptions) {
   } as const;
 }
 
-/** Reads the condition of the state node before an alert, if the alert's levels compare only the result of that node. */
+/**
+ * Reads the condition of the state node before an alert, if the alert's levels compare only the
+ * result of that node.
+ */
 function stateBefore(
   node: NodeDefinition,
   levels: readonly Comparison[],

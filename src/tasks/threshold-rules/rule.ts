@@ -1,8 +1,9 @@
 /**
- * A rule: a field that is compared with numbers, perhaps for some time, and the cases in which people are notified.
+ * A threshold rule: a field compared with numbers, optionally for some duration, and when to
+ * notify.
  *
- * The form is the API's. The engine's nodes carry rules out; `RuleJudge` gives the same answers without the engine, so that the
- * web pages can count while a threshold moves.
+ * The types match the API. `RuleEvaluator` gives the same results as the engine, so the web UI can
+ * count notifications while a threshold is dragged.
  */
 
 import { LEVEL_NAMES, type Level, type LevelName, OK } from "#alert/level.ts";
@@ -23,7 +24,7 @@ export type NumberPlace = { readonly from: number; readonly to: number } | { rea
 export interface Threshold {
   readonly operator: Operator;
   readonly value: number;
-  /** Where the number can be changed; null where it stands in no script. */
+  /** Where the number can be edited, or null if it is not in the script. */
   readonly place: NumberPlace | null;
 }
 
@@ -31,10 +32,13 @@ export interface LevelThreshold extends Threshold {
   readonly level: Exclude<LevelName, "OK">;
 }
 
-/** A threshold that must hold without a break: the levels are then compared with for how long it has. */
+/**
+ * A threshold that must be exceeded continuously. The levels then apply to how long it has been
+ * exceeded.
+ */
 export interface Held extends Threshold {
   readonly counts: "time" | "points";
-  /** Of one unit of time; 0 where points are counted. */
+  /** Length of one time unit, or 0 if points are counted. */
   readonly "unit-ms": number;
 }
 
@@ -43,9 +47,14 @@ export interface Rule {
   readonly field: string;
   readonly levels: readonly LevelThreshold[];
   readonly held: Held | null;
-  /** Only changes of the level cause notifications; otherwise each point that is not OK does, too. */
+  /**
+   * Only changes of the level cause notifications; otherwise each point that is not OK does, too.
+   */
   readonly "changes-only": boolean;
-  /** With `changes-only`: the time after which a level that lasts causes another notification; null: never. */
+  /**
+   * With `changes-only`: the time after which a level that lasts causes another notification; null:
+   * never.
+   */
   readonly "repeats-ms": number | null;
 }
 
@@ -64,11 +73,11 @@ function testOf({ operator, value }: Threshold): Test {
   }
 }
 
-/** Judges the points of one group, one after the other. */
+/** Evaluates the points of one group, one at a time. */
 export class RuleJudge {
   /** The level that the last point reached. */
   level: Level = OK;
-  /** The worst first. */
+  /** Sorted from most to least severe. */
   readonly #levels: readonly { readonly level: Level; readonly test: Test }[];
   readonly #judged: (at: number, value: number) => number;
   readonly #isEachTold: boolean;
@@ -84,7 +93,7 @@ export class RuleJudge {
     this.#repeatsMs = repeatsMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Does this point cause a notification? `at` in ms. */
+  /** Returns true if this point causes a notification. `at` is in ms. */
   tells(at: number, value: number): boolean {
     const judged = this.#judged(at, value);
     const before = this.level;

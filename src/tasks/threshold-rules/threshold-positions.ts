@@ -1,6 +1,6 @@
 /**
- * Where a number of a lambda can be changed: in the lambda itself, in the `var` that it names, or in the values that the task
- * gives to the script.
+ * Finds where a number in a lambda can be edited: in the lambda, in a `var` statement, or in the
+ * task's vars.
  */
 
 import type { Position } from "#tick/environment.ts";
@@ -53,13 +53,13 @@ export class NumberPlaces {
   }
 }
 
-/** Of the first character of each line. */
+/** Returns the index of each line's first character. */
 export const lineStarts = (script: string): readonly number[] => [
   0,
   ...[...script.matchAll(/\n/g)].map(({ index }) => index + 1),
 ];
 
-/** Columns are bytes. */
+/** Converts a position, whose column is in bytes, to a UTF-16 index. */
 export function indexOf(
   script: string,
   starts: readonly number[],

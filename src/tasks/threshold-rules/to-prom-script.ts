@@ -1,4 +1,4 @@
-/** Writes the script of a rule on a metric that is asked for in PromQL. */
+/** Generates the script for a threshold rule on a Prometheus metric. */
 
 import { formatTickDuration, SECOND } from "#lib/duration.ts";
 import { tickString } from "#lib/formats/tick-text.ts";
@@ -9,13 +9,15 @@ export interface PromSurroundings {
   /** Name of the [[prometheus]]; empty: the default one. */
   readonly database: string;
   readonly metric: string;
-  /** Each value of this label is judged by itself; empty: all together. */
+  /** The label to alert by. If empty, all series are aggregated. */
   readonly label: string;
-  /** A topic, or where to send it: a web or mail address. */
+  /** A topic, a webhook URL or an email address. */
   readonly tell: string;
 }
 
-/** Of a rule with one level: the threshold stands in a var, and how long it must last in `for`. */
+/**
+ * Supports rules with one level. The threshold becomes a var, and its duration becomes `.for()`.
+ */
 export function writePromRule(
   { held, levels: [level] }: Pick<Rule, "held" | "levels">,
   { database, metric, label, tell }: PromSurroundings,
@@ -52,5 +54,5 @@ export function writePromRule(
   return `${lines.join("\n")}\n`;
 }
 
-/** By its name, as Prometheus wants them called. */
+/** Recognizes counters by Prometheus's naming conventions. */
 const isCounter = (metric: string): boolean => /_(total|count|sum)$/.test(metric);

@@ -1,4 +1,7 @@
-/** Writes the script of a rule: its numbers are vars, so that people find them, and charts can move them. */
+/**
+ * Generates the script for a threshold rule. Its numbers become vars, so that they are easy to find
+ * and to edit from a chart.
+ */
 
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
@@ -9,17 +12,17 @@ export interface RuleSurroundings {
   readonly db: string;
   readonly rp: string;
   readonly measurement: string;
-  /** Each value of this tag is judged by itself; empty: all together. */
+  /** The tag to group by. If empty, all series are evaluated together. */
   readonly tag: string;
-  /** A topic, or where to send it: a web or mail address. */
+  /** A topic, a webhook URL or an email address. */
   readonly tell: string;
 }
 
-/** As properties of an alert node, and so are their vars called. */
+/** The alert property for each level, which is also the name of its var. */
 export const PROPERTIES = { INFO: "info", WARNING: "warn", CRITICAL: "crit" } as const;
 const LEVEL_WORDS = { INFO: "Information", WARNING: "Warning", CRITICAL: "Critical" } as const;
 
-/** All digits that a float has behind the dot when it is written out and still means something. */
+/** Formats floats with full precision and without digit grouping. */
 const DIGITS = { useGrouping: false, maximumFractionDigits: 20 } as const;
 
 /** A number as TICKscript reads it: without exponents, and floats with a dot. */
@@ -28,7 +31,7 @@ export function numberText(value: number, isFloat: boolean): string {
   return isFloat && !text.includes(".") ? `${text}.0` : text;
 }
 
-/** Text of a message that means itself, and a name in one: the language of messages has escapes of its own. */
+/** Escapes literal text for use in a message template. */
 const plain = (text: string): string => text.replaceAll("{{", '{{"{{"}}');
 const named = (text: string): string => JSON.stringify(text);
 const duration = (ms: number): string => formatTickDuration(ms * MILLISECOND);
@@ -70,7 +73,7 @@ function varsOf({ held, levels }: Rule): readonly Var[] {
   ];
 }
 
-/** The node that holds a threshold, and the field that the levels are compared with. */
+/** Returns the lines of the state node, if any, and the field that the levels compare. */
 function stateOf({ field, held }: Rule): readonly [lines: readonly string[], judged: string] {
   if (held === null) return [[], field];
   const bad = `lambda: ${tickReference(field)} ${held.operator} limit`;
@@ -86,7 +89,7 @@ function repeatsOf({ "changes-only": changesOnly, "repeats-ms": ms }: Rule): rea
   return changesOnly ? [`        .stateChangesOnly(${ms === null ? "" : duration(ms)})`] : [];
 }
 
-/** Each level at most once. */
+/** The rule must have each level at most once. */
 export function writeRule(rule: Rule, surroundings: RuleSurroundings): string {
   const { field, levels } = rule;
   const { db, rp, measurement, tag, tell } = surroundings;

@@ -1,4 +1,4 @@
-/** Backtests beside the daemon's work: two at once, some wait, and what hangs is ended. */
+/** Backtests beside the daemon's work: two immediately, some wait, and what hangs is ended. */
 
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";

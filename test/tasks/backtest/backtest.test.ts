@@ -1,4 +1,7 @@
-/** Backtests: the alerts of a script over past data, the places of its thresholds, and test cases made of the data. */
+/**
+ * Backtests: the alerts of a script over past data, the places of its thresholds, and test cases
+ * made of the data.
+ */
 
 import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Another threshold, found on the values that the engine judged. */
+/** Another threshold, found on the values that the engine evaluated. */
 
 import { expect, test } from "bun:test";
 import type { BacktestedAlert } from "#tasks/backtest/backtest.ts";

@@ -15,7 +15,7 @@ import { taskFor } from "../../cluster/placement/ranked-task.ts";
 const GONE = 10_000;
 const RETURN = 30_000;
 
-/** A member that starts and stops tasks at once, as `TaskRunners` decides. */
+/** A member that starts and stops tasks immediately, as `TaskRunners` decides. */
 class Site implements LocalTasks {
   readonly member: FakeMember;
   readonly runners: TaskRunners;

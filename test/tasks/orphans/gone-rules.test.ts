@@ -1,4 +1,7 @@
-/** The end of alerts whose rule was deleted: when it comes, and by which member. The end itself is tested with the program. */
+/**
+ * The end of alerts whose rule was deleted: when it comes, and by which member. The end itself is
+ * tested with the program.
+ */
 
 import { expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";

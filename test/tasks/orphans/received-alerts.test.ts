@@ -1,4 +1,7 @@
-/** When alerts that other programs send begin and end here; that one of several members notifies is tested with the program. */
+/**
+ * When alerts that other programs send begin and end here; that one of several members notifies is
+ * tested with the program.
+ */
 
 import { expect, test } from "bun:test";
 import { type AlertEvent, type EventState, eventKey, stateOf } from "#alert/event.ts";

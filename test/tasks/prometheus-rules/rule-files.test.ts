@@ -1,4 +1,7 @@
-/** Prometheus' rule files: what is read of them, what is refused and where, and that no text becomes script. */
+/**
+ * Prometheus' rule files: what is read of them, what is rejected and where, and that no text
+ * becomes script.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { argument, Calls } from "#engine/calls.ts";

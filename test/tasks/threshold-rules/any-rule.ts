@@ -1,4 +1,7 @@
-/** Rules of every form that people can ask for, with small numbers, so that data reaches and leaves each level. */
+/**
+ * Rules of every form that people can ask for, with small numbers, so that data reaches and leaves
+ * each level.
+ */
 
 import type { Rule } from "#tasks/threshold-rules/rule.ts";
 import fc from "#test/support/fc.ts";

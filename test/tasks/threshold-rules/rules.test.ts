@@ -1,4 +1,7 @@
-/** Rules and their scripts: whatever people ask for is written without faults, and read as it was written. */
+/**
+ * Rules and their scripts: whatever people ask for is written without faults, and read as it was
+ * written.
+ */
 
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";

@@ -1,4 +1,7 @@
-/** A script that makes its alert wait, or begin by day only: what is written, and that it says the same otherwise. */
+/**
+ * A script that makes its alert wait, or begin by day only: what is written, and that it says the
+ * same otherwise.
+ */
 
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
