@@ -1,4 +1,4 @@
-/** Counts the alerts that each task has raised in the last hour: nobody reads the alerts of a task that raises too many. */
+/** Counts the alerts that each task has raised in the last hour, to detect noisy tasks. */
 
 import type { AlertEvent } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
@@ -10,7 +10,7 @@ const SLOTS = 12;
 
 export class AlertRates {
   readonly #clock: Clock;
-  /** Per task, a count for each five minutes of the hour. */
+  /** For each task, a ring buffer with one count per five minutes. */
   readonly #counts = new Map<string, Uint32Array>();
   #slot: number;
 
@@ -32,7 +32,7 @@ export class AlertRates {
     counts[at] = (counts[at] ?? 0) + 1;
   }
 
-  /** Tasks with more than so many, and how many they raised. */
+  /** Returns the tasks with more than `max` alerts, and their counts. */
   above(max: number): readonly (readonly [task: string, alerts: number])[] {
     this.#advance();
     return [...this.#counts]
@@ -44,7 +44,7 @@ export class AlertRates {
     return Math.floor(this.#clock.monoMs() / SLOT_MS);
   }
 
-  /** Empties what is older than an hour. */
+  /** Clears the slots that are older than an hour. */
   #advance(): void {
     const now = this.#now();
     const steps = Math.min(SLOTS, now - this.#slot);

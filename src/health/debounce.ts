@@ -1,9 +1,9 @@
-/** Finds keys that were present at every look for a certain time. */
+/** Finds the keys that have been present in every check for a minimum time. */
 
 export class Lasting {
   readonly #since = new Map<string, number>();
 
-  /** Of these keys, those that have been among them for so long, ms. Times are monotonic. */
+  /** Returns those of `keys` that have been present for at least `afterMs`. Times are monotonic. */
   of(keys: Iterable<string>, afterMs: number, nowMs: number): ReadonlySet<string> {
     const now = new Set(keys);
     for (const key of this.#since.keys()) if (!now.has(key)) this.#since.delete(key);

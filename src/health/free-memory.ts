@@ -1,8 +1,11 @@
-/** Finds the memory that this process can still get: from the machine, or from its container or service when that has a limit. */
+/**
+ * Finds the memory that this process can still get: from the machine, or from its container or
+ * service when that has a limit.
+ */
 
 import { readFileSync } from "node:fs";
 
-/** Bytes; `undefined` where the system does not say. */
+/** Returns bytes, or `undefined` if the system does not report it. */
 export function freeMemory(): number | undefined {
   const kib = /^MemAvailable:\s+(\d+) kB/m.exec(read("/proc/meminfo"))?.[1];
   const known = [groupFree(), Number(kib ?? Number.NaN) * 1024].filter(
@@ -17,11 +20,11 @@ export function isMemoryShort(limitBytes: number): boolean {
   return Math.min(freeMemory() ?? Infinity, limitBytes - used) < used / 4;
 }
 
-/** The memory that is left to the control group of this process; NaN without a limit. */
+/** The free memory in this process's cgroup, or NaN if it has no limit. */
 function groupFree(): number {
   const group = /^0::(.*)$/m.exec(read("/proc/self/cgroup"))?.[1] ?? "/";
   const of = (name: string): string => read(`/sys/fs/cgroup${group}/${name}`);
-  // Files that were read count as used, and make room when it is wanted.
+  // The page cache counts as used, but can be reclaimed.
   const cached = Number(/^inactive_file (\d+)$/m.exec(of("memory.stat"))?.[1] ?? 0);
   return Number.parseInt(of("memory.max"), 10) - Number.parseInt(of("memory.current"), 10) + cached;
 }

@@ -1,20 +1,24 @@
 /**
- * Puts together what all members find wrong with alerting, and which alerts follow from it.
+ * Merges the health issues that all members report, and decides which alerts to raise or resolve.
  *
- * One member keeps the board. The topic's states say what was raised before, also by an earlier keeper. An alert is over when
- * no member reports the trouble for a while; one about a member's own machine waits for that member, or for its removal.
+ * One member aggregates at a time. The topic's state tells it what has been raised, including by a
+ * previous aggregator. An alert resolves when no member has reported its issue for a while. An
+ * alert about a member's own machine stays until that member returns or is removed.
  */
 
 import { type Level, OK } from "#alert/level.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { type Trouble, troubleId } from "./health-issue.ts";
 
-/** An alert is over when its trouble was not reported for so long, ms: three reports. */
+/**
+ * An alert resolves when its issue has not been reported for this long, in ms. That is three
+ * reports.
+ */
 export const QUIET_MS = 15_000;
-/** A report holds for so long without the next one, ms: a call can fail. */
+/** How long a report stays valid without a new one, in ms, since a call can fail. */
 const REPORT_HOLDS_MS = 60_000;
 
-/** An alert that was raised before, as the topic knows it. */
+/** A firing health alert, as stored in the topic. */
 export interface RaisedTrouble {
   readonly id: string;
   readonly level: Level;
@@ -26,7 +30,7 @@ export interface BoardMember {
   readonly isThere: boolean;
 }
 
-/** An alert to raise; `trouble` is absent when it is over. */
+/** An alert to raise. `issue` is absent for a recovery. */
 export interface BoardChange {
   readonly id: string;
   readonly level: Level;
@@ -40,9 +44,9 @@ interface Report {
 
 export class TroubleBoard {
   readonly #reports = new Map<MemberId, Report>();
-  /** When a trouble was last reported, by its ID. */
+  /** When each issue was last reported, by ID. */
   readonly #seen = new Map<string, number>();
-  /** Raised just now: the topic may not know them yet. */
+  /** Alerts raised so recently that the topic may not have them yet. */
   readonly #raised = new Map<string, { readonly level: Level; readonly atMs: number }>();
   #sinceMs: number | undefined;
 
@@ -50,7 +54,7 @@ export class TroubleBoard {
     this.#reports.set(member, { atMs: nowMs, troubles });
   }
 
-  /** Another member keeps the board from now on. */
+  /** Resets the state when another member becomes the aggregator. */
   clear(): void {
     this.#reports.clear();
     this.#seen.clear();
@@ -58,7 +62,10 @@ export class TroubleBoard {
     this.#sinceMs = undefined;
   }
 
-  /** The differences from what was raised. Times are monotonic. */
+  /**
+   * Returns the changes needed to bring the firing alerts in line with the reports. Times are
+   * monotonic.
+   */
   changes(
     raised: readonly RaisedTrouble[],
     members: readonly BoardMember[],
@@ -84,7 +91,7 @@ export class TroubleBoard {
     return changes;
   }
 
-  /** The worst of what members report. */
+  /** Returns the reported issues by ID, each at its highest level. */
   #current(members: readonly BoardMember[], nowMs: number): ReadonlyMap<string, Trouble> {
     const there = new Set(members.filter(({ isThere }) => isThere).map(({ id }) => id));
     const all = new Map<string, Trouble>();
@@ -110,7 +117,10 @@ export class TroubleBoard {
   }
 }
 
-/** A member that is away cannot say that its disk is well again; one that was removed need not. */
+/**
+ * False while a member is down, because only it can report that its machine has recovered. True
+ * once it is removed.
+ */
 function maySay(member: string, members: readonly BoardMember[]): boolean {
   return members.find(({ id }) => id === member)?.isThere ?? true;
 }

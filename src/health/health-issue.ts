@@ -1,4 +1,4 @@
-/** Something that is wrong with alerting itself, as one member sees it. */
+/** A health issue: a problem with alerting itself, as one member sees it. */
 
 import type { Level } from "#alert/level.ts";
 import { wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
@@ -19,22 +19,22 @@ export const TROUBLE_KINDS: readonly string[] = [
 
 export interface Trouble {
   readonly kind: string;
-  /** The subject that is in trouble; the event's ID is `kind:name`. */
+  /** What the issue is about. The event's ID is `kind:name`. */
   readonly name: string;
   readonly level: Level;
   readonly message: string;
-  /** The member whose machine it is about: only that one can say that it is over. */
+  /** The member whose machine is affected. Only that member can resolve the issue. */
   readonly member?: string;
 }
 
-/** A member reports no more than these: whoever gets a thousand messages reads none. */
+/** Maximum issues per report. More notifications than this would be useless. */
 export const TROUBLES_MAX = 1_000;
 
 export function troubleId({ kind, name }: Pick<Trouble, "kind" | "name">): string {
   return `${kind}:${name}`;
 }
 
-/** Throws `WireError` for anything that is none. */
+/** Throws `WireError` if the input is malformed. */
 export function readTroubles(input: unknown): readonly Trouble[] {
   return wireList(input, "troubles", TROUBLES_MAX).map((item) => {
     const raw = wireRecord(item, "trouble");

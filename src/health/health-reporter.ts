@@ -1,8 +1,9 @@
 /**
- * Alerts about alerting itself, raised once in a cluster.
+ * Coordinates health alerts, so that each is raised once per cluster.
  *
- * Each member looks for troubles every few seconds, and reports them to the first owner of the topic that takes reports. This
- * owner compares them with what the topic knows, and raises what is new or over. A quiet cluster sends nothing.
+ * Every few seconds, each member runs its checks and reports the issues to the aggregator, which is
+ * the first owner of the health topic that supports reports. The aggregator raises and resolves the
+ * alerts. A healthy cluster sends nothing.
  */
 
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
@@ -13,31 +14,36 @@ import { reportTroubles } from "./calls/report-troubles.ts";
 import { type BoardChange, type RaisedTrouble, TroubleBoard } from "./health-aggregator.ts";
 import { TROUBLES_MAX, type Trouble } from "./health-issue.ts";
 
-/** The time between two searches of a member for troubles, ms. */
+/** The interval between health checks, in ms. */
 export const LOOK_MS = 5_000;
 const REPORT_TIMEOUT_MS = 2_000;
 /**
- * A member of an earlier release is asked again after so long, ms. Less than `QUIET_MS`: once it is upgraded it raises the alerts,
- * and must have reports of all members before it takes one for over.
+ * Interval for probing whether a member on an older release was upgraded, in ms. It must be less
+ * than `QUIET_MS`, so that the upgraded member gets all reports before it resolves any alert.
  */
 const DEAF_MS = 10_000;
-/** A member that others report to raises alerts for so long after a report, ms; shorter than `QUIET_MS`, too. */
+/**
+ * A member acts as the aggregator for this long after it receives a report, in ms. It must be less
+ * than `QUIET_MS`.
+ */
 const HEARD_MS = 12_000;
-/** After its last trouble a member says so many times that nothing is wrong: longer than `QUIET_MS`. */
+/**
+ * Number of empty reports sent after the last issue. Together they must span more than `QUIET_MS`.
+ */
 const LAST_WORDS = 5;
 
 export interface ClusterTroublesParts {
   readonly clock: Clock;
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
-  /** Members by their rank for the topic of these alerts, the first owner first. */
+  /** The members in ownership order for the health topic. */
   readonly ranking: () => readonly MemberId[];
 }
 
-/** The troubles that this member sees and raises; given when the rest of the daemon is open. */
+/** This member's health checks and alerts. Provided once the rest of the daemon has started. */
 export interface TroubleWatch {
   look(): readonly Trouble[];
-  /** Alerts of the topic that are not over. */
+  /** The firing health alerts. */
   raised(): readonly RaisedTrouble[];
   raise(change: BoardChange): void;
 }
@@ -45,11 +51,14 @@ export interface TroubleWatch {
 export class ClusterTroubles {
   readonly #parts: ClusterTroublesParts;
   readonly #board = new TroubleBoard();
-  /** Members of an earlier release, which take no reports, and when they are asked again, monotonic ms. */
+  /**
+   * Members on an older release that do not support reports, and when to probe them again, in
+   * monotonic ms.
+   */
   readonly #deaf = new Map<MemberId, number>();
   /** When another member last reported here. */
   #heardMs = Number.NEGATIVE_INFINITY;
-  /** So many reports are left that say that nothing is wrong. */
+  /** Number of empty reports still to send. */
   #lastWords = 0;
   #isKeeper = false;
   #cancel: Cancel = () => {};
@@ -58,7 +67,7 @@ export class ClusterTroubles {
     this.#parts = parts;
   }
 
-  /** Starts answering. Call it before RPC accepts connections. */
+  /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
     const { rpc, clock } = this.#parts;
     serve(rpc, reportTroubles, (from, troubles) => {
@@ -96,7 +105,10 @@ export class ClusterTroubles {
     for (const change of this.#board.changes(watch.raised(), all, nowMs)) watch.raise(change);
   }
 
-  /** The other members may know better that those before this one take no reports: then they report here. */
+  /**
+   * A member also aggregates when others report to it, because they may know that higher-ranked
+   * members do not support reports.
+   */
   #keep(isKeeper: boolean): void {
     if (this.#isKeeper && !isKeeper) this.#board.clear();
     this.#isKeeper = isKeeper;
@@ -109,13 +121,14 @@ export class ClusterTroubles {
       await callPeer(rpc, reportTroubles, to, { payload: troubles, timeoutMs: REPORT_TIMEOUT_MS });
       this.#deaf.delete(to);
     } catch (error) {
-      // The next report says the same; a member that has no such call is passed over.
+      // The next report repeats the issues, so there is no retry. A member that lacks the call is
+      // skipped.
       if (isUnknownCall(error)) this.#deaf.set(to, clock.monoMs() + DEAF_MS);
     }
   }
 }
 
-/** A suspect one may be well. */
+/** A suspect member may still be alive. */
 function isThere(status: MemberStatus): boolean {
   return status === "alive" || status === "suspect" || status === "leaving";
 }

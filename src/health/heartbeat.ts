@@ -1,8 +1,9 @@
 /**
- * Calls an outside service regularly while this member can alert; the service notices when the calls end.
+ * A dead man's switch: calls an external service regularly while this member is healthy, so that
+ * the service can alert when the calls stop.
  *
- * Nothing is called while something is wrong, or the other address where there is one. The request says how things are in
- * numbers; names stay here, and so do the addresses, which are keys.
+ * While the member is unhealthy, it calls the failure URL if there is one, and otherwise nothing.
+ * The request contains only numbers. The URLs are secrets and are never logged.
  */
 
 import { randomBytes } from "node:crypto";
@@ -12,17 +13,17 @@ import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
-/** The longest time that the service may take to answer, ms. */
+/** Timeout of a call, in ms. */
 const CALL_MS = 10_000;
-/** A disk that takes no write within this is as good as full, ms. */
+/** A disk that cannot complete a write in this time counts as not writable, in ms. */
 const WRITE_MS = 10_000;
 const WRITE_BYTES = 16 * 1024;
-/** Redirects of one call; only those to the same host are followed. */
+/** Maximum redirects per call. Only redirects to the same host are followed. */
 const REDIRECTS_MAX = 3;
 
 export interface HeartbeatSettings {
   readonly url: string;
-  /** "": nobody is called while something is wrong. */
+  /** Called instead of `url` while the member is unhealthy. Empty means no call. */
   readonly failUrl: string;
   readonly intervalMs: number;
   /** The longest time without points that is normal, ms; 0 = no limit. */
@@ -33,11 +34,11 @@ export interface HeartbeatParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: HeartbeatSettings;
-  /** Where alerts are kept: it must take writes. */
+  /** The data directory, which must be writable. */
   readonly directory: string;
   /** The time since the last points came, ms; since the start when none have come. */
   readonly pointsAgeMs: () => number;
-  /** Alerts that have waited for too long. */
+  /** The number of notifications that have been pending for too long. */
   readonly lateAlerts: () => number;
 }
 
@@ -67,7 +68,7 @@ export class Heartbeat {
     this.#cancel();
   }
 
-  /** One look and one call. Never rejects. */
+  /** Checks the status and calls the service once. Never rejects. */
   async beat(): Promise<void> {
     const { url, failUrl } = this.#parts.settings;
     const status = await this.#status();
@@ -93,7 +94,7 @@ export class Heartbeat {
     };
   }
 
-  /** Once for each problem: the service itself says when no calls come. */
+  /** Logs each distinct error once. The service itself alerts about missing calls. */
   #warn(host: string, problem: string): void {
     if (problem === this.#problem) return;
     this.#problem = problem;
@@ -104,7 +105,7 @@ export class Heartbeat {
   }
 }
 
-/** Rejects with an error that names no address. */
+/** Rejects with an error that does not contain the URL. */
 async function call(address: string, body: string): Promise<void> {
   let url = new URL(address);
   for (let i = 0; i <= REDIRECTS_MAX; i++) {
@@ -131,14 +132,14 @@ async function call(address: string, body: string): Promise<void> {
   throw new Error("redirected too often");
 }
 
-/** Writes a small file through to the disk. */
+/** Tests the disk by writing and syncing a small file. */
 async function takesWrites(directory: string): Promise<boolean> {
   const path = join(directory, `.heartbeat-${process.pid}`);
   const write = async (): Promise<boolean> => {
     try {
       const file = await open(path, "w", 0o600);
       try {
-        // Some disks keep what is all zeros without room for it.
+        // Use random data, because some file systems store zeros without allocating space.
         await file.writeFile(randomBytes(WRITE_BYTES));
         await file.datasync();
       } finally {

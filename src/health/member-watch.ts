@@ -1,8 +1,8 @@
 /**
- * Watches the other members: which one is missing, with which this one cannot talk, whose clock differs.
+ * Tracks which members are down, which are unreachable from here, and whose clocks differ.
  *
- * The watch only listens: connections between members ping each other anyway, and answers hold a member's clock. Every member
- * knows the pairs that it belongs to, so what all report together is complete.
+ * It is passive: RPC connections exchange pings anyway, and the responses carry the member's clock.
+ * Each member knows its own connections, so all reports together cover every pair.
  */
 
 import { betterReading, type ClockReading } from "#cluster/clock-difference.ts";
@@ -17,7 +17,10 @@ export interface MissingMember {
   readonly status: "failed" | "left";
   /** By this member's wall clock, ms since 1970. */
   readonly sinceMs: number;
-  /** The member was missing when this process started, at `sinceMs`: it may have been away for longer. */
+  /**
+   * True if the member was already down when this process started at `sinceMs`, so it may have been
+   * down for longer.
+   */
   readonly orLonger: boolean;
 }
 
@@ -49,7 +52,7 @@ export interface MemberWatchParts {
 export class MemberWatch {
   readonly #parts: MemberWatchParts;
   readonly #connected = new Set<MemberId>();
-  /** Members of the view without a connection, and since when. */
+  /** The members without an RPC connection, and since when. */
   readonly #cut = new Map<MemberId, MonoMs>();
   readonly #missing = new Map<MemberId, MonoMs>();
   readonly #clocks = new Map<MemberId, ClockReading>();
@@ -75,7 +78,7 @@ export class MemberWatch {
     this.#openedAt = clock.monoMs();
   }
 
-  /** Members that are not there, in the order in which they joined. */
+  /** The members that are down or have left, in join order. */
   missing(): readonly MissingMember[] {
     return this.#others().flatMap(({ id, apiAddress, status }) => {
       const at = this.#missing.get(id);
@@ -87,8 +90,8 @@ export class MemberWatch {
   }
 
   /**
-   * Members that others see and this one cannot reach. One that has just died is among them until the others
-   * notice it, so a pair counts when it lasts.
+   * Members that are alive but unreachable from here. A member that has just died appears here
+   * until the others notice, so only a lasting entry is meaningful.
    */
   cutPairs(): readonly CutPair[] {
     const { localId } = this.#parts.membership.view();
@@ -99,7 +102,7 @@ export class MemberWatch {
     });
   }
 
-  /** Clocks of the members that are connected and say it; those of earlier releases do not. */
+  /** The clock offsets of connected members. Older releases do not report their clock. */
   clocks(): readonly MemberClock[] {
     return this.#others().flatMap(({ id }) => {
       const reading = this.#clocks.get(id);

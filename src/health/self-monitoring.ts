@@ -1,7 +1,9 @@
 /**
- * Alerts about alerting itself, on the topic `kapacitor`: people attach handlers to it as to any topic.
+ * Self-monitoring: raises health alerts on the topic `kapacitor`, which takes handlers like any
+ * other topic.
  *
- * This file looks for troubles and raises events; `cluster/troubles/` sees to it that one member does so for all.
+ * This file collects issues and publishes events. `health-reporter.ts` ensures that only one member
+ * publishes them.
  */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
@@ -17,9 +19,9 @@ import { TROUBLE_KINDS, troubleId } from "./health-issue.ts";
 import type { TroubleWatch } from "./health-reporter.ts";
 
 export interface SelfAlertSettings {
-  /** An event that waits for longer to be sent is a trouble, ms. */
+  /** A notification that is pending for longer than this is a health issue, in ms. */
   readonly lateMs: number;
-  /** Other troubles count once they have lasted for so long, ms. */
+  /** How long a debounced issue must persist before it is reported, in ms. */
   readonly lastingMs: number;
 }
 
@@ -35,9 +37,9 @@ export interface SelfAlertParts {
   readonly clock: Clock;
   readonly alerts: WatchedAlerts;
   readonly settings: SelfAlertSettings;
-  /** Sources of troubles that count only after they have lasted for `lastingMs`. */
+  /** Checks whose issues are reported only after they have persisted for `lastingMs`. */
   readonly lasting: readonly ((nowMs: number) => Iterable<Trouble>)[];
-  /** Sources of troubles that count at once. */
+  /** Checks whose issues are reported immediately. */
   readonly immediate: readonly ((nowMs: number) => Iterable<Trouble>)[];
 }
 

@@ -1,4 +1,7 @@
-/** Reports that memory pressure has cost the state of idle groups, which can change results. */
+/**
+ * Reports that the state of idle groups was evicted under memory pressure, which can change
+ * results.
+ */
 
 import { WARNING } from "#alert/level.ts";
 import type { Evictions } from "#engine/groups/idle-groups.ts";

@@ -1,4 +1,4 @@
-/** Sources of points that are refused, far behind or silent. */
+/** The health check for data sources that are failing, lagging or silent. */
 
 import { WARNING } from "#alert/level.ts";
 import type { IngressCount } from "#engine/ports.ts";
@@ -14,7 +14,7 @@ export interface BrokenSource {
 export interface InputSources {
   broken(): Iterable<BrokenSource>;
   ingress(): readonly IngressCount[];
-  /** Where the daemon writes its own statistics: these say nothing of a source. */
+  /** The database for the daemon's own statistics, which does not count as incoming data. */
   readonly ownDatabase: string;
 }
 
@@ -25,7 +25,7 @@ interface Stream {
 
 export class InputTroubles {
   readonly #sources: InputSources;
-  /** 0: a database may be silent for ever. */
+  /** How long a database may go without points, in ms. 0 disables the check. */
   readonly #silentMs: number;
   readonly #streams = new Map<string, Stream>();
   #lastPointMs: number | undefined;
@@ -35,7 +35,7 @@ export class InputTroubles {
     this.#silentMs = silentMs;
   }
 
-  /** When points last came, monotonic ms; as exact as the looks are frequent. */
+  /** When points last arrived, in monotonic ms. The resolution is the check interval. */
   get lastPointMs(): number | undefined {
     return this.#lastPointMs;
   }

@@ -1,4 +1,4 @@
-/** Little room on this member's disk or in its memory. */
+/** The health check for low disk space and low memory on this member. */
 
 import { statfs } from "node:fs/promises";
 import { CRITICAL } from "#alert/level.ts";
@@ -8,7 +8,7 @@ import type { Trouble } from "../health-issue.ts";
 const MIB = 1024 * 1024;
 
 export interface MachineLimits {
-  /** Bytes. */
+  /** Both limits are in bytes. */
   readonly diskFreeMin: number;
   readonly memoryFreeMin: number;
 }
@@ -17,7 +17,7 @@ export class MachineTroubles {
   readonly #directory: string;
   readonly #limits: MachineLimits;
   readonly #member: () => { readonly id: string; readonly name: string };
-  /** Bytes; a file system that does not answer leaves it as it was. */
+  /** The last known free space in bytes. It is kept if `statfs` hangs or fails. */
   #diskFree = Number.POSITIVE_INFINITY;
   #isAsking = false;
 
@@ -58,7 +58,7 @@ export class MachineTroubles {
       const { bavail, bsize } = await statfs(this.#directory);
       this.#diskFree = bavail * bsize;
     } catch {
-      // A directory that cannot be looked at is found out by the writes to it.
+      // Ignored here, because writes to an inaccessible directory report their own errors.
     }
     this.#isAsking = false;
   }

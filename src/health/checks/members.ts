@@ -1,4 +1,7 @@
-/** Members that are missing, do not see each other, or have another clock. All members name a trouble alike. */
+/**
+ * The health check for members that are down, cannot reach each other, or have clock skew. All
+ * members give the same issue the same name.
+ */
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
@@ -39,7 +42,10 @@ export function* memberTroubles(
   }
 }
 
-/** A clock that differs from most others is wrong. Of two, nobody can say which it is: both name the same one. */
+/**
+ * Blames the clock that differs from the majority. With two members that is undecidable, so both
+ * blame the lower ID.
+ */
 function wrongClocks(
   self: MemberId,
   differing: readonly { readonly id: MemberId }[],

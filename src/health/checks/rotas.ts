@@ -1,12 +1,15 @@
-/** Rotas that somebody has to look after: gaps, absences without a substitute, and people who cannot be notified. */
+/**
+ * The health check for rotas: coverage gaps, time off without cover, and people who cannot be
+ * notified.
+ */
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { type DutyProblem, problemText } from "#oncall/coverage-gaps.ts";
 import type { Trouble } from "../health-issue.ts";
 
-/** Turns are counted anew so often, ms, and when something about them has changed. */
+/** Interval for recomputing shifts, in ms. They are also recomputed after every edit. */
 const COUNT_MS = 60_000;
-/** A gap is critical so long before, ms: it is the last working day to ask a colleague. */
+/** A gap becomes critical this long before it starts, in ms, on the last day to ask a colleague. */
 const CRITICAL_MS = 24 * 60 * 60_000;
 
 export interface RotaSources {
@@ -31,7 +34,7 @@ export class RotaTroubles {
     });
   }
 
-  /** `nowMs`: monotonic. */
+  /** `nowMs` is monotonic time. */
   look(nowMs: number): readonly Trouble[] {
     if (!this.#isCounting && nowMs - this.#countedMs >= COUNT_MS) void this.#count(nowMs);
     const zones = new Map(this.#sources.rotas().map(({ id, zone }) => [id, zone]));
@@ -39,7 +42,7 @@ export class RotaTroubles {
     for (const problem of this.#problems) {
       const trouble = troubleOf(problem, zones.get(problem.rota) ?? "UTC", this.#now());
       const id = `${trouble.kind}:${trouble.name}`;
-      // The first is the next one.
+      // Gaps are sorted by time, so keep the first.
       if (!troubles.has(id)) troubles.set(id, trouble);
     }
     return [...troubles.values()];

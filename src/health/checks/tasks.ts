@@ -1,7 +1,7 @@
 /**
- * Tasks that cannot do their work: those that stand still, fail on every point, or wait for points that come elsewhere.
+ * The health check for tasks that are not running, fail on every point, or read the wrong database.
  *
- * A look visits a few thousand of them, so that a hundred thousand hold nothing up.
+ * Each check visits a few thousand tasks at most, so 100,000 tasks do not block the event loop.
  */
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
@@ -10,14 +10,14 @@ import { type Arrivals, arrivalsOf, diagnoseWrongDbrp } from "#engine/runtime/no
 import type { Trouble } from "../health-issue.ts";
 
 const VISITS_MAX = 2_000;
-/** Between two visits of a task, ms: what happens in less says little. */
+/** Minimum time between two visits of a task, in ms. Shorter samples are not meaningful. */
 const VISIT_MS = 60_000;
 
 export interface TaskSources {
   works(): Iterable<TaskWork>;
   trouble(task: string): string;
   ingress(): readonly IngressCount[];
-  /** Some of the enabled tasks that do not run, with the reason. */
+  /** A sample of the enabled tasks that are not running, with their errors. */
   failing(): Iterable<{ readonly id: string; readonly error: string }>;
 }
 
@@ -30,10 +30,10 @@ interface Visit {
 
 export class TaskTroubles {
   readonly #sources: TaskSources;
-  /** The time that a task may run without any point before that is a trouble, ms. */
+  /** How long a task may run without any point before that is reported, in ms. */
   readonly #emptyMs: number;
   #visits = new Map<string, Visit>();
-  /** Of the round under way. */
+  /** The visits of the current round. */
   #next = new Map<string, Visit>();
   #round: Iterator<TaskWork> | undefined;
   #roundMs = Number.NEGATIVE_INFINITY;
@@ -54,7 +54,7 @@ export class TaskTroubles {
     return troubles;
   }
 
-  /** Goes on with the round, or begins the next one when the last is old enough. */
+  /** Continues the current round, or starts a new one when it is due. */
   #visit(nowMs: number): void {
     if (this.#round === undefined) {
       if (nowMs - this.#roundMs < VISIT_MS) return;
@@ -94,7 +94,7 @@ export class TaskTroubles {
 function failsOnAll({ received, errors }: TaskWork, before: Visit | undefined): string {
   if (before === undefined) return "";
   const points = received - before.received;
-  // A task that was started anew counts from 0.
+  // The counters reset when a task restarts.
   if (points <= 0 || errors - before.errors < points) return "";
   return `fails on every point: the last ${points} gave ${errors - before.errors} errors`;
 }

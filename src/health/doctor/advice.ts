@@ -1,4 +1,4 @@
-/** Explains a failed check between two members, and says what to do about it. Texts for people. Pure. */
+/** Describes a failed connectivity check between two members, with advice on how to fix it. */
 
 import type { Fault, MemberFacts, PathCheck } from "./report.ts";
 
@@ -23,7 +23,7 @@ const WAYS: Readonly<Record<PathCheck["check"], string>> = {
   names: "the look-up of the name",
 };
 
-/** `facts` of the member looked at, as far as known. */
+/** `facts` describe the target member, if they are known. */
 export function pathAdvice(check: PathCheck, facts: MemberFacts | undefined): Advice {
   const { fault = "silent", address, detail } = check;
   return {

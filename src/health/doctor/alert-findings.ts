@@ -1,4 +1,4 @@
-/** A check-up names open alerts that nothing ends, and what alerts about alerting say. */
+/** Adds orphaned alerts and firing health alerts to the doctor's report. */
 
 import type { OpenAlert, OpenAlerts } from "#tasks/orphans/open-alerts.ts";
 import type { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
@@ -11,7 +11,7 @@ export interface StuckParts {
   readonly stuck: Pick<StuckAlerts, "learn" | "why">;
 }
 
-/** The same check-ups, which also find such alerts, and troubles that alerts tell of. */
+/** Wraps a doctor so that its report includes these findings. */
 export function findingAlerts(doctor: ClusterDoctor, parts: StuckParts): ClusterDoctor {
   return {
     async examine() {
@@ -22,7 +22,7 @@ export function findingAlerts(doctor: ClusterDoctor, parts: StuckParts): Cluster
   };
 }
 
-/** One for each reason, which names the task: it may have left thousands. */
+/** Returns one finding per reason, because a single task can leave thousands of alerts. */
 export async function stuckFindings(
   open: readonly OpenAlert[],
   stuck: StuckParts["stuck"],
@@ -39,7 +39,7 @@ export async function stuckFindings(
   }));
 }
 
-/** Alerts of other programs have no task. */
+/** Alerts received from other programs have no task. */
 function whichOf(alert: OpenAlert | undefined): string {
   const { task = "" } = alert?.state ?? {};
   return task === "" ? `${alert?.topic} EVENT_ID` : `-task ${task}`;

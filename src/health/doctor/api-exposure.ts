@@ -6,7 +6,7 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import { splitAddress } from "#config/sections/shared.ts";
 import type { Store } from "#storage/store.ts";
 
-/** `off`: the daemon keeps no users. `no-admin`: it does, and none of them is an administrator. */
+/** `off`: user management is disabled. `no-admin`: it is enabled, but there is no administrator. */
 export type UsersState = "off" | "no-admin" | "ready";
 
 export function usersState({ auth, http }: DaemonConfig, store: Store): UsersState {

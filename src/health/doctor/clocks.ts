@@ -1,15 +1,18 @@
-/** Finds wrong clocks: those of the others against that of the asked member, which can be the wrong one itself. Pure. */
+/**
+ * Finds clock skew relative to the member that runs the doctor, whose own clock may be the wrong
+ * one.
+ */
 
 import type { MemberId } from "#cluster/ports.ts";
 import type { ClockOffset, Problem } from "./report.ts";
 
-/** Wall clocks may differ by this, milliseconds, beyond what the measurement may be wrong. */
+/** The tolerated clock skew in ms, in addition to the measurement error. */
 const CLOCK_MAX_MS = 1_000;
 
 const ADVICE = "let NTP or chrony set the clocks; notifications do not depend on them, logs do";
 
 export interface Asked {
-  /** The name of the member whose clock the offsets are against. */
+  /** The name of the member whose clock is the reference. */
   readonly asked: string;
   /** The number of other members. */
   readonly others: number;

@@ -1,16 +1,15 @@
 /**
- * Finds out from the settings alone if the cluster is open to the network, and if others can reach the addresses that it
- * announces.
+ * Checks the cluster settings for unencrypted traffic and unreachable advertise addresses.
  *
- * Plain ports on a network are allowed, as in the original, with a warning in the log. An address that nobody else can use is
- * refused, because every other member would take this one for dead.
+ * As in upstream, unencrypted ports are allowed, but they log a warning. An address that others
+ * cannot reach is rejected, because they would consider this member dead.
  */
 
 import { isLoopback, isWildcard, splitHostPort } from "#cluster/messages/ip.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 
-/** Warnings for the log at the start; none when all traffic is encrypted or only this machine can connect. */
+/** Returns startup warnings. There are none if all traffic is encrypted or bound to loopback. */
 export function exposureWarnings(settings: ClusterSettings): readonly string[] {
   const { gossipBind, rpcBind, encryptionKeys, acceptPlain, rpcTls } = settings;
   const warnings: string[] = [];
@@ -34,7 +33,10 @@ export function exposureWarnings(settings: ClusterSettings): readonly string[] {
   return warnings;
 }
 
-/** The reason why known members cannot call this one at its advertised RPC address, or undefined. Names are not judged. */
+/**
+ * Returns why other members cannot reach the advertised RPC address, or `undefined`. Host names are
+ * not resolved.
+ */
 export function rpcAddressProblem(
   settings: Pick<ClusterSettings, "rpcAdvertise">,
   view: ClusterView,

@@ -1,8 +1,8 @@
 /**
- * From what all members found to the lines that an operator acts upon. Pure.
+ * Turns the reports of all members into findings for the operator.
  *
- * A member that nobody reaches is one line, not one per check; the same fault of a member as seen by several others is one line
- * too. A line that follows from another one is left out.
+ * An unreachable member gives one finding instead of one per check. So does a failure that several
+ * members see. Findings that follow from another finding are omitted.
  */
 
 import type { ClusterView, MemberId, MemberView } from "#cluster/ports.ts";
@@ -20,7 +20,7 @@ import {
 } from "./report.ts";
 import { sharedFate } from "./single-failure-domain.ts";
 
-/** The answer of a member: its report, or why there is none. */
+/** A member's report, or the error from requesting it. */
 export interface Gathered {
   readonly id: MemberId;
   readonly report?: MemberReport;
@@ -29,7 +29,10 @@ export interface Gathered {
 
 type Seen = PathCheck & { readonly from: MemberId };
 
-/** Worst first: members that are gone, then the cluster as a whole, the ways between members, what not all have. */
+/**
+ * Returns the findings, most severe first: unreachable members, cluster-wide problems,
+ * connectivity, and configuration differences.
+ */
 export function diagnose(view: ClusterView, gathered: readonly Gathered[]): readonly Problem[] {
   return new Diagnosis(view, gathered).problems();
 }
@@ -39,7 +42,7 @@ class Diagnosis {
   readonly #gathered: readonly Gathered[];
   readonly #checks: readonly Seen[];
   readonly #names: ReadonlyMap<string, string>;
-  /** Members that nobody reaches by anything. */
+  /** Members that nobody can reach on any port. */
   readonly #gone: ReadonlySet<MemberId>;
   /** Facts about each member, from itself if possible. */
   readonly #facts: ReadonlyMap<string, MemberFacts>;
@@ -157,7 +160,10 @@ class Diagnosis {
         );
   }
 
-  /** Its ports are open, but nobody who looked got a word out of it: what differing keys or certificates do. */
+  /**
+   * True if the member's ports are open but every handshake fails, which suggests different keys or
+   * certificates.
+   */
   #isLocked(id: MemberId): boolean {
     const isTurnedAway = (check: string): boolean => {
       const seen = this.#checks.filter((one) => one.to === id && one.check === check);
@@ -167,7 +173,7 @@ class Diagnosis {
     return report === undefined && isTurnedAway("rpc") && isTurnedAway("gossip-tcp");
   }
 
-  /** A member that nobody here knows answers at its address. */
+  /** True if an unknown member responds at this member's address. */
   #isReplaced(id: MemberId): boolean {
     const seen = this.#checks.filter(({ to, check }) => to === id && check === "rpc");
     const isStrange = ({ fault, detail }: PathCheck): boolean =>
@@ -200,7 +206,7 @@ class Diagnosis {
     );
   }
 
-  /** Members that one knows and another does not. */
+  /** Finds differences between the members' views of the cluster. */
   #views(): readonly Problem[] {
     const found: Problem[] = [];
     const here = new Set<string>(this.#view.members.map(({ id }) => id));
@@ -281,7 +287,7 @@ class Diagnosis {
     for (const check of PATH_CHECKS) {
       for (const seen of this.#checks) {
         if (seen.check !== check || seen.fault === undefined || this.#gone.has(seen.to)) continue;
-        // Members turn away another cluster's, and those without a common key; the row about that says it.
+        // A different cluster ID or key already has its own finding, which explains these failures.
         const isTold = this.#isElsewhere(seen.to) || this.#isLocked(seen.to);
         if (this.#isReplaced(seen.to)) continue;
         if (isTold && check !== "names" && check !== "api") continue;

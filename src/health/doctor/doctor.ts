@@ -1,7 +1,9 @@
 /**
- * Check-ups of the whole cluster: the member that is asked lets every member check the others, and reports the problems.
+ * Implements `doctor`: every member checks all others, and the member that got the request reports
+ * the problems.
  *
- * The others also check a member that does not answer. Its own view is then missing, and the report says so.
+ * A member that does not respond is still checked by the others. The report notes that its own view
+ * is missing.
  */
 
 import type { MemberId } from "#cluster/ports.ts";
@@ -16,11 +18,11 @@ import { CHECK_MS, type CheckParts, checkOthers, type GossipPaths } from "./memb
 import { type Defined, unknownWords } from "./missing-capabilities.ts";
 import type { ClusterDoctor, DoctorReport, MemberFacts, MemberReport, Problem } from "./report.ts";
 
-/** For a member's own checks, of which two may follow one another, and the way there and back, milliseconds. */
+/** Timeout for a member's report, in ms: two consecutive checks plus the round trip. */
 const REPORT_MS = 2 * CHECK_MS + 1_000;
 
 export interface DoctorPaths extends GossipPaths {
-  /** Milliseconds since a ping of this member came by datagram. */
+  /** Milliseconds since the last UDP ping from the given member. */
   pingAgeMs(member: MemberId): number | undefined;
 }
 
@@ -28,18 +30,18 @@ export interface DoctorParts extends Omit<CheckParts, "facts"> {
   readonly paths: DoctorPaths;
   /** Facts that do not change while the daemon runs. */
   readonly own: Pick<MemberFacts, "version" | "build" | "keys" | "apiTls" | "redundancy">;
-  /** The tasks that this member runs by itself; asked anew each time. */
+  /** Returns this member's current inventory of local tasks and settings. */
   readonly holdings: () => Holdings;
   /** Definitions that all members share. */
   readonly defined: () => Iterable<Defined>;
-  /** Problems that no member has to look for at the others. */
+  /** Additional findings that need no checks between members. */
   readonly others?: () => Promise<readonly Problem[]>;
 }
 
 export class Doctor implements ClusterDoctor {
   readonly #parts: DoctorParts;
   readonly #checks: CheckParts;
-  /** At most one round of own checks runs; whoever asks meanwhile gets the same. */
+  /** The running round of checks, which concurrent callers share. */
   #running: Promise<MemberReport> | undefined;
 
   constructor(parts: DoctorParts) {
@@ -47,7 +49,7 @@ export class Doctor implements ClusterDoctor {
     this.#checks = { ...parts, facts: (asker) => this.#facts(asker) };
   }
 
-  /** Registers the answerers; before calls are accepted. */
+  /** Registers the RPC handlers. Call it before RPC accepts connections. */
   open(): void {
     serve(this.#parts.rpc, memberFacts, (from) => this.#facts(from));
     serve(this.#parts.rpc, checkMembers, () => this.#checkOthers());

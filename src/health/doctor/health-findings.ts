@@ -1,10 +1,16 @@
-/** A check-up names what the alerts of the topic `kapacitor` say, so that "nothing is wrong" is true. */
+/**
+ * Adds the firing health alerts of the topic `kapacitor` to the doctor's findings, so that a clean
+ * report can be trusted.
+ */
 
 import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import type { Problem } from "./report.ts";
 
-/** By the kind of trouble. A check-up finds those of members, clocks and rotas by itself. */
+/**
+ * Advice by issue kind. Members, clocks and rotas are omitted, because the doctor checks them
+ * itself.
+ */
 const ADVICE: Readonly<Record<string, string>> = {
   handler: "correct its receiver or the section of its service; kapacitor service-tests tries them",
   task: "see its errors: kapacitor show, kapacitor watch",

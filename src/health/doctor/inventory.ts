@@ -1,53 +1,60 @@
 /**
- * Lists what each member runs by itself, so that a check-up finds what only some of them have: tasks, services that they may
- * use, and settings that wait for a restart. Pure.
+ * Compares the members' inventories to find tasks, handlers and services that only some of them
+ * have, and settings that need attention.
  */
 
 import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import type { Problem } from "./report.ts";
 
-/** Sent to other members only: people see the problems that follow from it. */
+/** A member's inventory. It is only sent between members; users see the resulting findings. */
 export interface Holdings {
-  /** Enabled tasks that are not the cluster's; absent where there are too many to compare. */
+  /** Enabled local tasks. Absent if there are too many to compare. */
   readonly tasks?: readonly string[];
   /** `TOPIC/ID` of topic handlers; absent where there are too many. */
   readonly handlers?: readonly string[];
-  /** Enabled sections of services, with a digest of what they say besides secrets. */
+  /** The enabled service sections, each with a checksum of its settings without secrets. */
   readonly sections: Readonly<Record<string, string>>;
-  /** Settings of the file that hold after a restart only. */
+  /** Changed settings that take effect only after a restart. */
   readonly waiting: readonly string[];
-  /** Mistakes in its file, which the last reload refused; absent for none. */
+  /**
+   * The errors for which the last reload rejected the configuration file. Absent if there are none.
+   */
   readonly mistakes?: readonly string[];
-  /** InfluxDBs that were to send their writes here, and cannot; absent from older members. */
+  /**
+   * InfluxDB servers that cannot send their writes here by subscription. Older releases omit this.
+   */
   readonly silent?: readonly string[];
   /** The member was removed from its cluster and sends no alerts; absent otherwise. */
   readonly aside?: true;
-  /** InfluxDBs whose one subscription several members point to themselves; absent for none. */
+  /**
+   * InfluxDB servers whose single subscription several members compete for. Absent if there are
+   * none.
+   */
   readonly contested?: readonly string[];
-  /** Sources that the member reads and is far behind with; absent for none. */
+  /** Sources on which the member is lagging. Absent if there are none. */
   readonly behind?: readonly string[];
-  /** All handlers of the topic of alerts about alerting lead to one receiver; absent otherwise. */
+  /** Set if all handlers of the health topic notify the same receiver. */
   readonly oneReceiver?: true;
-  /** People reach it by a public address, and it asks nobody for a password; absent otherwise. */
+  /** Set if the member has a public URL but no authentication. */
   readonly isOpen?: true;
   /** Subscriptions whose protocol the API does not accept; absent for none. */
   readonly protocolMismatches?: readonly string[];
   /** Authentication is on, and there is no administrator yet; absent otherwise. */
   readonly lacksAdmin?: true;
-  /** The missing setting without which calls take no key; absent otherwise. */
+  /** The missing setting that prevents acknowledging by keypress in a phone call. */
   readonly keyless?: string;
 }
 
-/** Names in one line; the rest is counted. */
+/** Maximum names listed in a finding. The rest are only counted. */
 const NAMED_MAX = 5;
 
 interface Member {
-  /** As people know it. */
+  /** The member's display name, its API address. */
   readonly name: string;
   readonly holdings: Holdings;
 }
 
-/** Members of which nothing is known, as older ones, are left out. */
+/** Members without an inventory, such as older releases, are not included. */
 export function holdingProblems(members: readonly Member[]): readonly Problem[] {
   return [
     ...missing(members, "task", ({ tasks }) => tasks, TASK_ADVICE),
@@ -191,7 +198,7 @@ const HANDLER_ADVICE = "wait for the next sync (5m) and ask again";
 const SECTION_ADVICE =
   "enable it in the configuration of all members, then SIGHUP: any of them may have to send an alert";
 
-/** Names what some members have and others lack, a line for each group of members that have the same. */
+/** Reports items that only some members have, with one finding per set of members. */
 function missing(
   members: readonly Member[],
   check: string,

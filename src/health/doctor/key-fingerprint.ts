@@ -1,4 +1,4 @@
-/** Identifies keys in check-ups without revealing them. */
+/** Identifies encryption keys in the doctor's report without revealing them. */
 
 import { createHash } from "node:crypto";
 

@@ -1,6 +1,6 @@
 /**
- * Describes this member to the others for a check-up: its own tasks, handlers, services, and settings that wait for a
- * restart.
+ * Builds this member's inventory for the doctor: its local tasks, handlers, services and pending
+ * settings.
  */
 
 import { createHash } from "node:crypto";
@@ -23,23 +23,23 @@ export interface HoldingParts {
   readonly tasks: TaskService;
   readonly handlers: HandlerDefinitions;
   readonly overrides: ConfigService;
-  /** Settings of the file that hold after a restart only. */
+  /** Changed settings that take effect only after a restart. */
   readonly waiting: readonly string[];
-  /** Those for which the file was refused at the last reload. */
+  /** The errors for which the last reload rejected the configuration file. */
   readonly mistakes: readonly string[];
-  /** InfluxDBs that were to send their writes here, and cannot. */
+  /** InfluxDB servers that cannot send their writes here by subscription. */
   readonly silent: readonly string[];
   /** Authentication is on, and there is no administrator yet. */
   readonly lacksAdmin: boolean;
   /** It was removed from its cluster and sends no alerts. */
   readonly isAside: boolean;
-  /** InfluxDBs whose one subscription several members point to themselves. */
+  /** InfluxDB servers whose single subscription several members compete for. */
   readonly contested: readonly string[];
-  /** The sources that it reads far too late. */
+  /** Sources on which this member is lagging. */
   readonly behind: readonly string[];
-  /** Of handlers of the topic of alerts about alerting. */
+  /** Number of distinct receivers of the health topic. */
   readonly receivers: number;
-  /** By which people are notified who are on call. */
+  /** The contact methods of all people. */
   readonly ways: readonly WayDefinition[];
 }
 
@@ -59,7 +59,7 @@ export function holdingsOf({
   receivers,
   ways,
 }: HoldingParts): Holdings {
-  // A hundred thousand are not read for nothing.
+  // Avoid reading all tasks if there are too many to compare.
   const isLong = tasks.counts().enabled - tasks.sharedIds().length > INVENTORY_MAX;
   const own = (isLong ? [] : tasks.list(ALL))
     .filter(({ cluster, status }) => cluster === undefined && status === "enabled")
@@ -90,14 +90,17 @@ export function holdingsOf({
 const isCall = ({ kind, options }: HandlerSpec | WayDefinition): boolean =>
   kind === "twilio" && Boolean(options?.["call"]);
 
-/** The setting without which calls take no key. */
+/** Returns the missing setting that prevents acknowledging by keypress in a phone call. */
 function missingForKeys(overrides: ConfigService): string | undefined {
   const { http, twilio } = overrides.current();
   if (http["public-url"] === "") return "[http] public-url";
   return twilio["auth-token"] === "" ? "[twilio] auth-token" : undefined;
 }
 
-/** Secrets count as set or not set. Of databases the names are compared: each member may reach them in its own way. */
+/**
+ * Secrets are compared only as set or unset. Databases are compared only by name, because members
+ * may use different addresses.
+ */
 function enabledServices(overrides: ConfigService): Readonly<Record<string, string>> {
   const services = [...overrides.views()].flatMap(([name, elements]) => {
     const enabled = elements.filter(({ element, options }) => options["enabled"] ?? element !== "");
@@ -111,14 +114,14 @@ function enabledServices(overrides: ConfigService): Readonly<Record<string, stri
   return Object.fromEntries(services);
 }
 
-/** Every member has a Prometheus on its own machine unless its file names another one; members of earlier releases do not. */
+/** Ignores the default localhost Prometheus entry, which older releases do not have. */
 function isUnsetPrometheus({ options }: ElementView): boolean {
   return options["url"] === PROMETHEUS_URL;
 }
 
 /**
- * The definitions that all members share, with the words that they use: members of an earlier release may not know these
- * words.
+ * Yields the replicated definitions with the capabilities that they need, which members on an older
+ * release may lack.
  */
 export function* sharedDefinitions(
   handlers: HandlerDefinitions,

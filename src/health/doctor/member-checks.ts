@@ -1,8 +1,9 @@
 /**
- * One member's look at every other: names, gossip by datagram and connection, RPC, HTTP API, clock.
+ * Checks the connectivity from this member to all others: DNS, gossip over UDP and TCP, RPC, the
+ * HTTP API and the clock.
  *
- * Every check dials anew, as a member would that has just started: a connection that happens to stand proves nothing
- * about the next one. All checks of all members run at once, and each ends within `CHECK_MS`.
+ * Every check opens a new connection, because an existing one does not prove that the next will
+ * work. All checks run concurrently, each with a timeout of `CHECK_MS`.
  */
 
 import { readClock } from "#cluster/clock-difference.ts";
@@ -18,11 +19,11 @@ import { errorMessage } from "#lib/errors.ts";
 import { memberFacts } from "../calls/member-facts.ts";
 import type { ClockOffset, Fault, MemberFacts, MemberReport, PathCheck } from "./report.ts";
 
-/** Bound of one check, milliseconds. */
+/** Timeout of one check, in ms. */
 export const CHECK_MS = 2_000;
-/** For asking whether datagrams arrived, after the path check's own time. */
+/** Timeout for asking a member whether our datagrams arrived. */
 const ASK_AGE_MS = 400;
-/** As many datagrams may be lost before it is worth a word. */
+/** Number of lost datagrams that is tolerated. */
 const LOST_MAX = 1;
 
 export interface GossipPaths {
@@ -34,9 +35,9 @@ export interface CheckParts {
   readonly rpc: Rpc;
   readonly membership: Membership;
   readonly paths: GossipPaths;
-  /** The facts of this member, as `asker` gets them. */
+  /** Returns this member's facts as reported to `asker`. */
   readonly facts: (asker: MemberId) => MemberFacts;
-  /** Asks an HTTP API for a sign of life; resolves with what is wrong with it. Ends when the signal is aborted. */
+  /** Pings an HTTP API. Resolves with the failure, or `undefined` on success. */
   readonly pingApi: (
     address: string,
     tls: boolean,
@@ -50,7 +51,7 @@ interface Heard {
   readonly clock?: ClockOffset;
 }
 
-/** Resolves within about two checks' time; never rejects. */
+/** Resolves within about twice `CHECK_MS`. Never rejects. */
 export async function checkOthers(parts: CheckParts): Promise<MemberReport> {
   const { localId, members } = parts.membership.view();
   const all = await Promise.all(
@@ -87,7 +88,10 @@ async function checkOne(parts: CheckParts, member: MemberView): Promise<Checked>
   return { checks: [names, ...gossip, heard.check, api], heard };
 }
 
-/** All names that the member advertises; the address says what they resolve to. */
+/**
+ * Resolves all host names that the member advertises. The result's `address` lists their IP
+ * addresses.
+ */
 async function checkNames(clock: Clock, { id, ...member }: MemberView): Promise<PathCheck> {
   const start = clock.monoMs();
   const texts = [member.gossipAddress, member.rpcAddress, member.apiAddress];
@@ -154,7 +158,9 @@ function tcpFault(tcp: PathOutcome["tcp"]): Pick<PathCheck, "fault" | "detail"> 
   }
 }
 
-/** None of the datagrams was answered: the member knows whether they arrived. */
+/**
+ * Diagnoses UDP loss. If no ping was answered, asks the member over RPC whether the pings arrived.
+ */
 async function udpFault(
   { rpc }: CheckParts,
   asked: {
@@ -252,7 +258,7 @@ async function checkApi(
   return { to: id, check: "api", address: apiAddress, ms, detail: "", ...wrong };
 }
 
-/** Rejects with a time-out `RpcError` when the promise is not settled within a check's time. */
+/** Rejects with a timeout `RpcError` if the promise does not settle within `CHECK_MS`. */
 async function within<T>(clock: Clock, promise: Promise<T>): Promise<T> {
   const late = Promise.withResolvers<never>();
   const cancel = clock.after(CHECK_MS, () =>

@@ -1,4 +1,4 @@
-/** Definitions of the cluster that a member does not understand, as after going back to an earlier release. Pure. */
+/** Finds replicated definitions that a member does not support, for example after a downgrade. */
 
 import {
   firstMissingCapability,
@@ -7,17 +7,20 @@ import {
 import type { MemberView } from "#cluster/ports.ts";
 import type { Problem } from "./report.ts";
 
-/** A handler, cluster task or template, and what it says. */
+/** A handler, cluster task or template, and the capabilities that it needs. */
 export interface Defined {
   /** `handler TOPIC/ID`, `task ID`. */
   readonly name: string;
   readonly words: readonly string[];
 }
 
-/** Names in one line; the rest is counted. */
+/** Maximum names listed in a finding. The rest are only counted. */
 const NAMED_MAX = 5;
 
-/** The words that the member does not know, and where they stand; `undefined`: it knows all. */
+/**
+ * Describes the capabilities that the member lacks and the definitions that need them, or returns
+ * `undefined`.
+ */
 export function misunderstood(
   member: MemberView,
   defined: () => Iterable<Defined>,

@@ -1,13 +1,14 @@
 /**
- * A sign of life of another member's HTTP API, for check-ups.
+ * Pings another member's HTTP API for the doctor.
  *
- * Certificates are not checked: whether clients trust them is not what is asked, and members call each other otherwise.
+ * Certificates are not verified. The check is about reachability, and members do not use the API to
+ * talk to each other.
  */
 
 import { errorMessage } from "#lib/errors.ts";
 import type { Fault } from "./report.ts";
 
-/** Resolves with what is wrong, `undefined` when a Kapacitor answers. Never rejects. */
+/** Resolves with the failure, or `undefined` if a Kapacitor responds. Never rejects. */
 export async function pingApi(
   address: string,
   tls: boolean,

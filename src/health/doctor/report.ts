@@ -1,8 +1,4 @@
-/**
- * Findings about each other that members exchange when an operator asks for a check-up.
- *
- * Plain data; `diagnose.ts` makes sense of it.
- */
+/** The data that members exchange for the doctor. `diagnose.ts` interprets it. */
 
 import type { ClockReading } from "#cluster/clock-difference.ts";
 import type { MemberId, MemberStatus } from "#cluster/ports.ts";
@@ -13,8 +9,9 @@ export const PATH_CHECKS = ["names", "gossip-udp", "gossip-tcp", "rpc", "api"] a
 export type PathCheckName = (typeof PATH_CHECKS)[number];
 
 /**
- * The reasons why a check can fail. `silent`: no answer in time. `no-way-there`, `no-way-back`: datagrams pass in the other
- * direction only. `lossy`: too many datagrams were lost. `refused-us`: the member answered and refused this one.
+ * The reasons why a check can fail. `silent`: timeout. `no-way-there`, `no-way-back`: UDP works in
+ * one direction only. `lossy`: too many datagrams were lost. `rejected-us`: the member responded
+ * with a rejection.
  */
 export const FAULTS = [
   "unresolved",
@@ -30,21 +27,21 @@ export const FAULTS = [
 ] as const;
 export type Fault = (typeof FAULTS)[number];
 
-/** One member's look at another one. */
+/** The result of one check from one member to another. */
 export interface PathCheck {
   readonly to: MemberId;
   readonly check: PathCheckName;
-  /** The address that was dialled, and for names what they resolved to. */
+  /** The address that was dialled, or for `names` the resolved addresses. */
   readonly address: string;
-  /** Milliseconds that it took. */
+  /** Duration of the check. */
   readonly ms: number;
   /** `undefined` when all is well. */
   readonly fault?: Fault | undefined;
-  /** In words of the system, for people; may be empty. */
+  /** The underlying error message. May be empty. */
   readonly detail: string;
 }
 
-/** A member's facts about itself. It also answers members that share no cluster with it. */
+/** A member's description of itself. It is also given to members of other clusters. */
 export interface MemberFacts {
   readonly id: string;
   readonly clusterId: string;
@@ -60,7 +57,7 @@ export interface MemberFacts {
   readonly redundancy: number;
   /** Its API is behind TLS. */
   readonly apiTls: boolean;
-  /** Milliseconds since the last ping by datagram from whoever asks; −1 when there was none. */
+  /** Milliseconds since the caller's last UDP ping, or −1 if there was none. */
   readonly pingAgeMs: number;
 }
 
@@ -76,19 +73,19 @@ export interface MemberReport {
   readonly members: readonly { readonly id: string; readonly status: MemberStatus }[];
   readonly checks: readonly PathCheck[];
   readonly clocks: readonly ClockOffset[];
-  /** Facts that others gave of themselves when this member dialled them. */
+  /** The facts that other members returned when this member called them. */
   readonly heard: readonly MemberFacts[];
   /** Absent from older members. */
   readonly holdings?: Holdings;
 }
 
-/** One line for the operator. Member fields are names as people know them (API addresses), or `all`. */
+/** One finding for the operator. `from` and `to` are API addresses, or `all`. */
 export interface Problem {
   readonly from: string;
   readonly to: string;
   /**
-   * A path check's name, or `member`, `cluster`, `version`, `keys`, `clock`, `redundancy`, `task`, `handler`, `section`, `restart`, `source`, `rota`,
-   * `alert`, `alerting`, `configuration`.
+   * A path check's name, or `member`, `cluster`, `version`, `keys`, `clock`, `redundancy`, `task`,
+   * `handler`, `section`, `restart`, `source`, `rota`, `alert`, `alerting`, `configuration`.
    */
   readonly check: string;
   readonly problem: string;
@@ -102,7 +99,7 @@ export interface DoctorReport {
     readonly id: MemberId;
     readonly apiAddress: string;
     readonly status: MemberStatus;
-    /** Its own checks came back. */
+    /** True if the member returned its own report. */
     readonly answered: boolean;
     readonly version: string;
   }[];
@@ -111,8 +108,8 @@ export interface DoctorReport {
   readonly problems: readonly Problem[];
 }
 
-/** Given by the daemon to whoever offers check-ups. */
+/** The doctor's interface for the API. */
 export interface ClusterDoctor {
-  /** Has every member look at every other. Bounded in time; never rejects. */
+  /** Has every member check all others, with a timeout. Never rejects. */
   examine(): Promise<DoctorReport>;
 }

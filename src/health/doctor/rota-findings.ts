@@ -1,4 +1,4 @@
-/** Reports the problems of rotas in the next days to a check-up, with advice for each. */
+/** Adds upcoming coverage gaps in rotas to the doctor's findings, with advice. */
 
 import type { TopicReads } from "#alert/ports.ts";
 import { type DutyProblem, problemText } from "#oncall/coverage-gaps.ts";

@@ -5,7 +5,10 @@ import { effectiveRedundancy } from "#cluster/placement/ranking.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import type { Problem } from "./report.ts";
 
-/** A problem only where several owners for each topic are wanted, not for everybody who tries a cluster on one machine. */
+/**
+ * Applies only with a redundancy of at least 2, so that trying a cluster on one machine causes no
+ * finding.
+ */
 export function sharedFate({ members }: ClusterView): readonly Problem[] {
   const configured = members.map(({ redundancy }) => redundancy);
   if (configured.includes(0) || effectiveRedundancy(configured) < 2) return [];

@@ -1,4 +1,4 @@
-/** The payloads of check-ups: what goes in comes out, and anything else is refused whole. */
+/** The payloads of check-ups: what goes in comes out, and anything else is rejected whole. */
 
 import { expect, test } from "bun:test";
 import { WireError } from "#cluster/ports.ts";

@@ -1,4 +1,4 @@
-/** Warnings about open ports, and the advertised addresses that are refused. */
+/** Warnings about open ports, and the advertised addresses that are rejected. */
 
 import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";

@@ -1,4 +1,7 @@
-/** The problems and advice that a check-up reports for its findings; `test/e2e/fault` has live networks. */
+/**
+ * The problems and advice that a check-up reports for its findings; `test/e2e/fault` has live
+ * networks.
+ */
 
 import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberId, MemberStatus, MemberView } from "#cluster/ports.ts";

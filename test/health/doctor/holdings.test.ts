@@ -1,4 +1,6 @@
-/** The check-up's findings about tasks, handlers, services and settings that not all members have. */
+/**
+ * The check-up's findings about tasks, handlers, services and settings that not all members have.
+ */
 
 import { expect, test } from "bun:test";
 import { type Holdings, holdingProblems } from "#health/doctor/inventory.ts";
