@@ -1,9 +1,9 @@
 /**
- * Problems of a rota that somebody has to look after before they happen: nobody is on call, somebody is away during the own
- * turn, or somebody cannot be notified. Hours that a rota leaves out without naming another one for them are nobody's on
- * purpose.
+ * Finds upcoming coverage gaps in a rota: nobody is on call, someone has time off during their
+ * shift, or someone cannot be notified.
  *
- * Reporting those hours as gaps would cause a permanent warning that hides the real problems.
+ * Hours that a rota excludes without an off-hours rota are intentional. Reporting them would cause
+ * a permanent warning that hides real gaps.
  */
 
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
@@ -14,13 +14,13 @@ import { isLeftOut, type Turn } from "./shifts.ts";
 export interface DutyProblem extends Span {
   readonly rota: string;
   readonly kind: "gap" | "absence" | "no-way";
-  /** ID of the person whom it is about; a gap is about nobody. */
+  /** The ID of the affected person. Absent for kind `gap`. */
   readonly who?: string;
-  /** For people, without the times. */
+  /** A description without the times. */
   readonly says: string;
 }
 
-/** With its times, where they say something: for messages. */
+/** Formats a gap for a message, with its times if they are relevant. */
 export function problemText({ kind, from, until, says }: DutyProblem, zone: string): string {
   if (kind === "no-way") return says;
   return `${says} (from ${formatLocalTime(zone, from)}, until ${formatLocalTime(zone, until)}; ${zone})`;
@@ -29,10 +29,10 @@ export function problemText({ kind, from, until, says }: DutyProblem, zone: stri
 export class ProblemFinder {
   readonly #people: ReadonlyMap<string, PersonDefinition>;
   readonly #whyUnreached: (person: PersonDefinition) => string | undefined;
-  /** By ID: somebody may be in many rotas. */
+  /** Cached by person ID, because a person can be in many rotas. */
   readonly #unreached = new Map<string, string | undefined>();
 
-  /** `whyUnreached`: why a person cannot be notified. */
+  /** `whyUnreached` returns why a person cannot be notified. */
   constructor(
     people: readonly PersonDefinition[],
     whyUnreached: (person: PersonDefinition) => string | undefined,
@@ -41,7 +41,7 @@ export class ProblemFinder {
     this.#whyUnreached = whyUnreached;
   }
 
-  /** `turns`: all of the rota in the time that is asked; what is over is no problem. */
+  /** `shifts` are all of the rota's shifts in the period of interest. Past shifts are ignored. */
   find({ id, people }: Rota, turns: readonly Turn[], nowMs: number): readonly DutyProblem[] {
     const coming = turns.filter(({ until }) => until > nowMs);
     const [first, last] = [coming.at(0), coming.at(-1)];
@@ -66,7 +66,10 @@ export class ProblemFinder {
   }
 }
 
-/** Gaps and absences; one that goes on after hours that are nobody's on purpose is one problem. */
+/**
+ * Finds gaps and absences, and merges those that are separated only by intentionally uncovered
+ * hours.
+ */
 function joined(rota: string, turns: readonly Turn[]): readonly DutyProblem[] {
   const problems: DutyProblem[] = [];
   let isGoingOn = false;

@@ -1,4 +1,4 @@
-/** The rotas, from the records that members share. */
+/** Resolves who is on call from the replicated people, rotas and swaps. */
 
 import type { SharedTable } from "#lib/shared-records.ts";
 import type { Person, Roster } from "./directory.ts";
@@ -25,10 +25,10 @@ export interface OncallTables {
   readonly swaps: SharedTable<Swap>;
 }
 
-/** A swap that begins so soon after it was made was not planned, ms. */
+/** A swap that starts within this time of its creation counts as an immediate takeover, in ms. */
 const SUDDEN_MS = 60_000;
 
-/** Clocks that are further apart are wrong, and said to be; ms. */
+/** The maximum tolerated clock skew between members, in ms. */
 const CLOCKS_APART_MS = 5 * 60_000;
 
 interface KnownDuty extends Duty {
@@ -40,7 +40,7 @@ export class RosterService implements Roster, CalendarRecords {
   readonly #people = new Map<string, Versions<PersonState>>();
   readonly #rotas = new Map<string, Versions<RotaState>>();
   readonly #swaps = new Map<string, readonly Swap[]>();
-  /** The last answer for each rota: alerts of a storm ask for the same moments. */
+  /** Caches the last result per rota, because an alert storm asks for the same times repeatedly. */
   readonly #duties = new Map<string, KnownDuty>();
   readonly #listeners: (() => void)[] = [];
 
@@ -79,7 +79,10 @@ export class RosterService implements Roster, CalendarRecords {
       .map(({ definition: { id, name, ways } }) => ({ id, name, ways: ways.map(wayOf) }));
   }
 
-  /** Also whoever was in the rota, and may be notified of what began then. */
+  /**
+   * Returns everyone who can be on call for the rota, including former members, who may be notified
+   * of older alerts.
+   */
   #taking(wanted: string): ReadonlySet<string> {
     const rotas = new Set([wanted]);
     const taking = new Set<string>();
@@ -111,8 +114,8 @@ export class RosterService implements Roster, CalendarRecords {
   }
 
   /**
-   * The people of a rota that is made have the alerts that were open before, and so have those who are left when somebody is taken
-   * out. By the clock of a member that is behind it may be made soon.
+   * When the rota was last created or lost a person. Its current people then take over the alerts
+   * that were already firing. With clock skew, this time can be slightly in the future.
    */
   #madeAt(rota: string): number {
     const versions = this.rota(rota);
@@ -128,7 +131,7 @@ export class RosterService implements Roster, CalendarRecords {
     this.#listeners.push(listener);
   }
 
-  // Records of the calendar.
+  // This and the following methods implement `ScheduleRecords`.
 
   rota(id: string): Versions<RotaState> {
     return this.#rotas.get(id) ?? [];
@@ -143,8 +146,8 @@ export class RosterService implements Roster, CalendarRecords {
   }
 
   /**
-   * The present moment, ms, by this member's clock: clocks of members differ, and a change on a member that is ahead has begun
-   * on all.
+   * Returns the current time in ms, advanced to the latest edit. An edit made on a member whose
+   * clock is ahead then applies on all members.
    */
   now(clockMs: number): number {
     const { people, rotas, swaps } = this.#tables;
@@ -158,7 +161,7 @@ export class RosterService implements Roster, CalendarRecords {
     return now;
   }
 
-  /** Swaps that were made, accepted or undone since a moment, ms. */
+  /** The swaps that were created, accepted or undone since the given time, in ms. */
   changedSwaps(since: number): readonly Swap[] {
     return this.#tables.swaps.list().filter(({ at, undone }) => (undone?.at ?? at) >= since);
   }

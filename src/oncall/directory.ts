@@ -1,40 +1,43 @@
 /**
- * People, and the rotas in which they take turns.
+ * The interface through which handlers look up people and on-call schedules.
  *
- * Handlers ask them here. All members answer alike, because the answers follow from records that they share and from a moment
- * that they agree on, as the beginning of an incident.
+ * All members get the same results, because these depend only on replicated records and an agreed
+ * time, such as the start of an alert.
  */
 
-/** One way to notify a person: a kind of handler with its options, used after `afterMs` without an answer. */
+/**
+ * A contact method: a handler kind with its options, used if the alert is still unacknowledged
+ * after `afterMs`.
+ */
 export interface Way {
   readonly kind: string;
   readonly options: Readonly<Record<string, unknown>> | null;
-  /** From the moment at which the person is notified, ms. */
+  /** The delay from the moment when it is the person's turn in the escalation, in ms. */
   readonly afterMs: number;
 }
 
 export interface Person {
   readonly id: string;
   readonly name: string;
-  /** In the order in which they are tried. */
+  /** The contact methods, in the order in which they are tried. */
   readonly ways: readonly Way[];
 }
 
-/** Somebody's place in the line: the first is notified at once, the others when those before have not answered. */
+/** Provides people and the escalation order of rotas. */
 export interface Roster {
-  /** Everybody, or those who may be in the line of a rota; in order of IDs. */
+  /** Returns all people, or those who can be on call for a rota, sorted by ID. */
   people(rota?: string): readonly Person[];
   has(rota: string): boolean;
   /**
-   * The people who are notified of an incident that begins at a moment (wall clock, ms), in order, each once; empty where
-   * nobody is on call.
+   * Returns the escalation order for an alert that starts at `atMs` (wall clock). Empty if nobody
+   * is on call.
    */
   line(rota: string, atMs: number): readonly string[];
   /**
-   * When somebody took over last at once, who also takes the alerts that were open then: by a swap, or because the rota was made or
-   * lost somebody. Wall clock, ms; 0: never.
+   * The wall time in ms of the last immediate takeover, which also transfers firing alerts, or 0.
+   * It is caused by a swap, by creating the rota, or by removing a person.
    */
   takenOverAt(rota: string): number;
-  /** Called when answers may be others from now on. */
+  /** Registers a listener for changes to people, rotas or swaps. */
   onChange(listener: () => void): void;
 }

@@ -1,21 +1,21 @@
-/** `turn` of a rota: how long somebody has it, and when the next one takes over. */
+/** Parses a rota's `turn` key, which sets the shift length and the handoff time. */
 
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { quoteValue, textOf, ValidationError } from "#lib/input/validation.ts";
 import { type LocalTime, localTime, momentOf, remainder, weekday } from "#lib/zones/wall-time.ts";
 
 export interface TurnRule {
-  /** 1, or weeks. */
+  /** The shift length: 1, or a multiple of 7. */
   readonly days: number;
-  /** 0 is Monday; of a turn of a day it says nothing. */
+  /** The handoff day, where 0 is Monday. Ignored for daily shifts. */
   readonly weekday: number;
-  /** The minute of the day at which turns begin. */
+  /** The handoff time, in minutes after midnight. */
   readonly minute: number;
 }
 
-/** A turn by the rule, on the clocks of a zone. */
+/** One regular shift period in a time zone. */
 export interface Slot {
-  /** The day on which it begins, since 1970. */
+  /** The start day, in days since 1970. */
   readonly day: number;
   readonly from: number;
   readonly until: number;
@@ -62,12 +62,12 @@ export function isSameTurn(a: TurnRule, b: TurnRule): boolean {
   return a.days === b.days && a.weekday === b.weekday && a.minute === b.minute;
 }
 
-/** The turn that a moment lies in. `aligned`: a day on which one of them begins. */
+/** Returns the shift period that contains `ms`. `aligned` is any day on which a shift starts. */
 export function slotAt(rule: TurnRule, zone: string, aligned: number, ms: number): Slot {
   const { day, minute }: LocalTime = localTime(zone, ms);
   const begun = minute < rule.minute ? day - 1 : day;
   const first = begun - remainder(begun - aligned, rule.days);
-  // Where clocks change, the time of a day is not the order of moments.
+  // Check the neighbours too, because local time is not monotonic at a daylight saving time change.
   const near = [first - rule.days, first, first + rule.days];
   const begin = near.findLast((one) => momentOf(zone, one, rule.minute) <= ms) ?? first;
   return {
@@ -77,7 +77,7 @@ export function slotAt(rule: TurnRule, zone: string, aligned: number, ms: number
   };
 }
 
-/** The last day up to a moment on which a turn may begin. */
+/** Returns the latest possible handoff day at or before `ms`. */
 export function lastBegin(rule: TurnRule, zone: string, ms: number): number {
   if (rule.days === 1) return slotAt(rule, zone, 0, ms).day;
   const { day } = localTime(zone, ms);

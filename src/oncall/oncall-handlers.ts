@@ -1,8 +1,9 @@
 /**
- * Handlers that notify the person on call: each way of each person is a handler of its own, with steps of its own.
+ * Implements the `oncall` handler, which escalates through the people of a rota.
  *
- * The first in the line is notified at once, the next one when nobody has the alert after some time, and so on. So order,
- * takeover, repeats and "once" hold as for any handler with `after`, and lists name the person.
+ * It expands to one handler per contact method, each with its own escalation delay. The first
+ * person is notified immediately, and the next if the alert stays unacknowledged. Ordering,
+ * failover, repeats and deduplication therefore work as for any handler with `after`.
  */
 
 import { withRecoveries } from "#alert/escalation-properties.ts";
@@ -16,12 +17,12 @@ import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type { Roster, Way } from "./directory.ts";
 
-/** The options of such a handler. */
+/** The options of an `oncall` handler. */
 export interface OnCall {
   readonly rota: string;
-  /** From one person to the next, ms; `undefined`: nobody is next. */
+  /** The escalation delay from one person to the next, in ms. `undefined` disables escalation. */
   readonly nextMs: number | undefined;
-  /** A handler of the same topic that notifies when nobody is left; empty: none. */
+  /** The ID of a fallback handler on the same topic, used when nobody is left. May be empty. */
   readonly otherwise: string;
 }
 
@@ -32,15 +33,15 @@ export interface OnCallHost {
   attach(spec: HandlerSpec, checked: Checked): void;
   detach(topic: string, id: string): void;
   find(topic: string, id: string): ActiveHandler | undefined;
-  /** Open alerts of a topic may be somebody's turn that were not before. */
+  /** Evaluates a topic's firing alerts again, because the escalation order may have changed. */
   reconsider(topic: string): void;
 }
 
-/** A handler by which the defined one notifies. */
+/** One of the handlers that an `oncall` handler expands to. */
 interface Part {
   readonly spec: HandlerSpec;
   readonly checked: CheckedHandler;
-  /** Equal texts: nothing has changed. */
+  /** The serialized definition, to detect changes. */
   readonly text: string;
 }
 
@@ -48,7 +49,7 @@ interface Defined {
   readonly spec: HandlerSpec;
   readonly checked: CheckedHandler;
   readonly onCall: OnCall;
-  /** By ID. */
+  /** Keyed by handler ID. */
   parts: ReadonlyMap<string, Part>;
 }
 
@@ -69,14 +70,17 @@ export class OnCallHandlers {
       for (const defined of this.#defined.values()) this.#follow(defined);
     };
     roster.onChange(() => {
-      // Many people and rotas are often saved at once.
+      // Defer the sync, because many people and rotas are often saved together.
       if (!isPlanned) this.#host.clock.after(0, followAll);
       isPlanned = true;
     });
     followAll();
   }
 
-  /** The handler that is attached for the definition itself: it passes test messages on to the first in the line. */
+  /**
+   * Expands an `oncall` handler. Returns the handler for the definition itself, which only forwards
+   * test messages to the person on call.
+   */
   define(spec: HandlerSpec, checked: CheckedHandler, onCall: OnCall): CheckedHandler {
     const { topic, id } = spec;
     this.remove(topic, id);
@@ -95,7 +99,7 @@ export class OnCallHandlers {
     for (const part of defined.parts.keys()) this.#host.detach(topic, part);
   }
 
-  /** Makes its parts those of the people that there are now. */
+  /** Syncs the expanded handlers with the current people. */
   #follow(defined: Defined): void {
     const { attach, detach, reconsider } = this.#host;
     const { topic } = defined.spec;
@@ -132,7 +136,7 @@ export class OnCallHandlers {
     const afterMs = (beganMs: number): number => {
       const place = this.#lineOf(onCall.rota, beganMs).indexOf(person);
       if (place < 0) return Number.POSITIVE_INFINITY;
-      // Not times infinity, which is no number.
+      // 0 * Infinity is NaN, so the first person is a special case.
       const waitMs = place === 0 ? 0 : place * (onCall.nextMs ?? Number.POSITIVE_INFINITY);
       return (steps?.afterMs(beganMs) ?? 0) + waitMs + way.afterMs;
     };
@@ -150,7 +154,10 @@ export class OnCallHandlers {
     return [{ spec: part, checked: handler, text }];
   }
 
-  /** A handler of the topic, whatever its own `match` says, when nobody is on call or left. */
+  /**
+   * The fallback, which notifies through another handler when nobody is on call or left. That
+   * handler's own `match` is ignored.
+   */
   #otherwise({ spec, checked, onCall }: Defined): Part {
     const { nextMs = Number.POSITIVE_INFINITY, otherwise, rota } = onCall;
     const afterMs = (beganMs: number): number => {
@@ -173,12 +180,15 @@ export class OnCallHandlers {
     return { spec: part, checked: handler, text: encodeJson(part) };
   }
 
-  /** The line for an incident. A person who took over since the alert began has it with the turn. */
+  /**
+   * Returns the escalation order for an alert. Someone who took over after the alert began also
+   * takes over the alert.
+   */
   #lineOf(rota: string, beganMs: number): readonly string[] {
     return this.#roster.line(rota, Math.max(beganMs, this.#roster.takenOverAt(rota)));
   }
 
-  /** The parts by which whoever is first now is notified at once. */
+  /** Returns the handler that notifies the person on call now, or the fallback. */
   #first({ onCall, parts, spec }: Defined): readonly string[] {
     const [person] = this.#lineOf(onCall.rota, this.#host.clock.now().ms);
     if (person === undefined) return onCall.otherwise === "" ? [] : [onCall.otherwise];
@@ -186,7 +196,7 @@ export class OnCallHandlers {
     return ids.filter((id) => id === partId(spec.id, person, 0));
   }
 
-  /** A kind whose handlers notify by others of the topic, with these IDs. */
+  /** Returns a handler kind that forwards to the topic's handlers with the given IDs. */
   #relaying(kind: HandlerKind, topic: string, ids: () => readonly string[]): HandlerKind {
     const send: Handler["send"] = async (delivery, signal) => {
       const outcomes = await Promise.all(
@@ -212,7 +222,7 @@ export class OnCallHandlers {
   }
 }
 
-/** As lists show it: `night:anna`, `night:anna:2` for the second way. */
+/** The ID shown in lists: `night:anna`, or `night:anna:2` for the second contact method. */
 function partId(handler: string, person: string, at: number): string {
   return at === 0 ? `${handler}:${person}` : `${handler}:${person}:${at + 1}`;
 }

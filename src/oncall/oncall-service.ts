@@ -1,4 +1,7 @@
-/** People, rotas and swaps from the API's side: read, checked against each other, and saved for all members. */
+/**
+ * The API's service for people, rotas and swaps. It validates them against each other and
+ * replicates them.
+ */
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import { ONCALL_PAST_KEPT_MS, ONCALL_SWEEP_MS, ONCALL_WARNED_MS } from "#alert/limits.ts";
@@ -39,11 +42,11 @@ export interface OncallParts extends OncallTables {
   readonly random: Random;
   readonly log: Log;
   readonly calendarLinks: SharedTable<CalendarLink>;
-  /** The mistake for which a handler would be refused; undefined when there is none. */
+  /** Returns a handler's validation error, or `undefined`. */
   check(handler: HandlerSpec): string | undefined;
-  /** The reason why a handler without mistakes cannot send here; undefined when it can. */
+  /** Returns why a valid handler cannot send from this member, or `undefined`. */
   whyMute(handler: HandlerSpec): string | undefined;
-  /** See `RehearsalParts`. */
+  /** See `TestNotifierDeps`. */
   send: RehearsalParts["send"];
 }
 
@@ -72,7 +75,7 @@ export class OncallService {
     this.swaps = new Swaps({ ...parts, ...shared, table: parts.swaps });
   }
 
-  /** Starts to forget what is long past. */
+  /** Starts the periodic removal of old records. */
   open(): void {
     this.#cancelSweep = every(this.#parts.clock, ONCALL_SWEEP_MS, () => void this.#sweep());
   }
@@ -112,7 +115,7 @@ export class OncallService {
     });
   }
 
-  /** Names what would be refused of people and rotas that are saved together. */
+  /** Validates people and rotas that are to be saved together, and returns their errors. */
   check(set: {
     readonly people: readonly unknown[];
     readonly rotas: readonly unknown[];
@@ -130,7 +133,7 @@ export class OncallService {
     ];
   }
 
-  /** The turns as if a rota were saved now. */
+  /** Returns the shifts that a rota would have if it were saved now. */
   preview(given: unknown, span: Span): Read<readonly Turn[]> {
     const read = readRota(given);
     if (!read.ok) return read;
@@ -146,7 +149,9 @@ export class OncallService {
     return { ok: true, value: turnsBetween(records, definition.id, span) };
   }
 
-  /** Finds problems, with people as they are now. `health`: of handlers, as far as it is known. */
+  /**
+   * Creates a gap finder for the current people. `health` lists the handlers known to be failing.
+   */
   problemFinder(health: readonly HandlerHealth[] = []): ProblemFinder {
     const failing = new Map(
       health.flatMap(({ topic, id, reason }) => (topic === PEOPLE_TOPIC ? [[id, reason]] : [])),
@@ -154,7 +159,7 @@ export class OncallService {
     return new ProblemFinder(this.people(), (person) => this.#whyUnreached(person, failing));
   }
 
-  /** Problems of all rotas in the next days. */
+  /** Returns the coverage gaps of all rotas in the coming days. */
   async comingProblems(health?: readonly HandlerHealth[]): Promise<readonly DutyProblem[]> {
     const { clock } = this.#parts;
     const nowMs = clock.now().ms;
@@ -167,7 +172,7 @@ export class OncallService {
     return problems;
   }
 
-  /** `undefined`: there is no such rota. */
+  /** Sends test notifications for a rota. Returns `undefined` if the rota does not exist. */
   async rehearse(id: string): Promise<readonly RehearsedWay[] | undefined> {
     const rota = this.rotas().find((one) => one.id === id);
     return rota && this.#rehearsals.rehearse(rota, this.people());
@@ -207,7 +212,7 @@ export class OncallService {
     return { definition, start: startOf(definition, known, edit.since), ...edit };
   }
 
-  /** `failing`: why handlers of ways did not send last time. */
+  /** `failing` has the last send error of each contact method's handler. */
   #whyUnreached(
     { id, ways }: PersonDefinition,
     failing: ReadonlyMap<string, string>,
@@ -221,7 +226,7 @@ export class OncallService {
     return whys.includes(undefined) ? undefined : [...new Set(whys)].join("; ");
   }
 
-  /** The first mistake in the ways to notify a person; undefined when there is none. */
+  /** Returns the first error in a person's contact methods, or `undefined`. */
   #waysProblem({ ways }: PersonDefinition): string | undefined {
     const problems = ways.map((way) => this.#wayProblem(way));
     const at = problems.findIndex((problem) => problem !== undefined);
@@ -234,7 +239,7 @@ export class OncallService {
     const handler = handlerOf(way);
     const problem = this.#parts.check(handler);
     if (problem !== undefined) return problem;
-    // Only what leaves the cluster can wait for somebody.
+    // Internal handler kinds reject `after`, which makes them easy to detect.
     const isInside = this.#parts.check({ ...handler, after: "1m" }) !== undefined;
     return isInside ? `${kind} notifies nobody outside; name a kind that does` : undefined;
   }

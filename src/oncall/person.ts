@@ -1,4 +1,4 @@
-/** A person who can be on call: as users write it, and when that person is away. */
+/** Parses and validates the definition of a person who can be on call. */
 
 import { AWAY_MAX, PERSON_NAME_MAX, WAY_AFTER_MAX_MS, WAYS_MAX } from "#alert/limits.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
@@ -15,26 +15,26 @@ import { readZone } from "#lib/input/zone.ts";
 import { momentOf, readDay } from "#lib/zones/wall-time.ts";
 import type { Way } from "./directory.ts";
 
-/** `people/anna.yaml`. */
+/** The content of a file such as `people/anna.yaml`. */
 export interface PersonDefinition {
   readonly id: string;
   readonly name: string;
-  /** IANA name; its clocks say when days of an absence begin. */
+  /** The IANA time zone in which the days in `away` are interpreted. */
   readonly zone: string;
-  /** In the order in which they are tried. */
+  /** The contact methods, in the order in which they are tried. */
   readonly ways: readonly WayDefinition[];
-  /** `2027-04-02/2027-04-09`: both days included. Or one day. */
+  /** Time off, as single days or inclusive ranges such as `2027-04-02/2027-04-09`. */
   readonly away: readonly string[];
 }
 
 export interface WayDefinition {
   readonly kind: string;
-  /** `3m`; absent: at once. */
+  /** A delay such as `3m`. If absent, the method is used immediately. */
   readonly after?: string;
   readonly options?: Readonly<Record<string, unknown>>;
 }
 
-/** From a moment on, and up to another one. */
+/** A time range in ms. `until` is exclusive. */
 export interface Span {
   readonly from: number;
   readonly until: number;
@@ -58,7 +58,7 @@ export function readPerson(given: unknown): Read<PersonDefinition> {
   });
 }
 
-/** When a person is away. */
+/** Returns a person's time off as time ranges. */
 export function absencesOf({ zone, away }: Pick<PersonDefinition, "zone" | "away">): Span[] {
   return away.map((text, i) => {
     const { first, last } = readDays(text, i);

@@ -1,4 +1,4 @@
-/** People, rotas and swaps as members share them, with what held before an edit. */
+/** The replicated records of people, rotas and swaps, including their earlier revisions. */
 
 import { PEOPLE_MAX, ROTA_LENGTH_MAX, ROTAS_MAX, SWAPS_MAX } from "#alert/limits.ts";
 import type { Read } from "#lib/input/validation.ts";
@@ -10,21 +10,24 @@ import { type Rota, readRota, ruleOf } from "./rota.ts";
 import type { PersonState, RotaState, Swapped } from "./schedule.ts";
 
 export interface Edited<T> {
-  /** When it was edited last, ms. */
+  /** The time of the last edit, in ms. */
   readonly since: number;
-  /** Deleted, and kept for its past. */
+  /** True if the record is deleted and kept only for its history. */
   readonly isGone: boolean;
   readonly past: Versions<T>;
 }
 
-/** The days of a person, for the calendar. */
+/** The parts of a person that affect the schedule. */
 type PersonDays = Pick<PersonDefinition, "zone" | "away">;
 
 export interface PersonRecord extends Edited<PersonDays> {
   readonly definition: PersonDefinition;
 }
 
-/** The person whose turn began on a day: from there on the turns are counted. */
+/**
+ * The anchor of the rotation: the shift that starts on `day` belongs to the person at index
+ * `place`.
+ */
 export interface RotaStart {
   readonly day: number;
   readonly place: number;
@@ -37,21 +40,24 @@ export interface RotaRecord extends Edited<RotaPast> {
   readonly start: RotaStart;
 }
 
-/** A turn, or a part of it, that somebody has in place of another. */
+/** A swap, or override: one person covers all or part of another's shift. */
 export interface Swap extends Swapped {
   readonly rota: string;
   /** When it was made, ms. */
   readonly at: number;
   /** The person who made it. */
   readonly by: string;
-  /** The person is asked to take over at once, and has not answered: it does not count yet. */
+  /**
+   * Set while an immediate takeover has been requested but not accepted. The swap does not apply
+   * yet.
+   */
   readonly isAsked?: true;
-  /** The swap was undone; `from` and `until` say what was left of it. */
+  /** Set if the swap was undone. Its `from` and `until` are the cancelled part. */
   readonly undone?: Undone;
 }
 
 interface Undone extends Span {
-  /** When that was, ms, and by whom; empty: nobody said it. */
+  /** When the swap was undone, in ms, and by whom. `by` is empty if unknown. */
   readonly at: number;
   readonly by: string;
 }
@@ -128,14 +134,14 @@ export function rotaVersions(record: RotaRecord): Versions<RotaState> {
   return versionsOf(record, now, ({ day, place, ...rota }) => ({ ...ruleOf(rota), day, place }));
 }
 
-/** An edit at a moment of what was edited before; `held`: what holds until then. */
+/** Returns the history after an edit at `nowMs`. `held` is the value that applied until then. */
 function editedAt<T>(known: Edited<T>, held: T, nowMs: number): Edited<T> {
   const versions = allVersions(known, held);
   const since = nextMoment(versions, nowMs);
   return { since, isGone: false, past: pastAt(versions, since) };
 }
 
-/** `now` is of no account for what was deleted. */
+/** `now` is ignored if the record is deleted. */
 function allVersions<T>({ past, since, isGone }: Edited<T>, now: T): Versions<T> {
   return [...past, isGone ? { since } : { since, value: now }];
 }
@@ -170,7 +176,7 @@ function readStart({ day, place }: Fields): RotaStart {
   return { day: readNumber(day), place: readNumber(place) };
 }
 
-/** Throws on what is refused. */
+/** Throws if validation failed. */
 function accepted<T>(read: Read<T>): T {
   if (read.ok) return read.value;
   throw new Error(read.error);

@@ -1,17 +1,17 @@
 /**
- * Versions of a record: an edit holds from its moment on, so it changes nothing of the past. Earlier versions are kept for a
- * year.
+ * The revisions of a record. An edit applies from its time on and never changes the past. Old
+ * revisions are kept for a year.
  */
 
 import { ONCALL_PAST_KEPT_MS, ONCALL_VERSIONS_MAX } from "#alert/limits.ts";
 
-/** The last one holds from its moment on, each other one until the next. In the order of their moments. */
+/** Sorted by time. Each revision applies until the next one. */
 export type Versions<T> = readonly Version<T>[];
 
 export interface Version<T> {
   /** By the wall clock of the member that made it, ms. */
   readonly since: number;
-  /** Absent: it was deleted. */
+  /** Absent if the record was deleted. */
   readonly value?: T;
 }
 
@@ -26,12 +26,14 @@ export function heldAt<T>(versions: Versions<T>, ms: number): Held<T> {
   return { value: versions[at]?.value, until };
 }
 
-/** Clocks of members differ: an edit never holds before the one that it changes. */
+/**
+ * Returns the time for a new revision. It is never before the previous one, even with clock skew.
+ */
 export function nextMoment<T>(versions: Versions<T>, nowMs: number): number {
   return Math.max(nowMs, versions.at(-1)?.since ?? 0);
 }
 
-/** The versions that are kept when another one holds from a moment on. */
+/** Returns the old revisions to keep when a new one starts at `since`. */
 export function pastAt<T>(versions: Versions<T>, since: number): Versions<T> {
   const before = versions.filter((version) => version.since < since);
   const oldest = since - ONCALL_PAST_KEPT_MS;

@@ -1,4 +1,4 @@
-/** The needs of an edit of a rota: the people and rotas that it names, and whose turn goes on. */
+/** Validates the references in an edited rota, and keeps its rotation continuous. */
 
 import { isSameTurn, lastBegin, slotAt } from "./handoff-rule.ts";
 import type { PersonDefinition } from "./person.ts";
@@ -9,11 +9,11 @@ import { orderAt } from "./schedule.ts";
 
 export interface KnownDefinitions {
   people(): readonly Pick<PersonDefinition, "id">[];
-  /** All rotas; of two with an ID the first counts. */
+  /** All rotas. If an ID occurs twice, the first one counts. */
   rotas(): readonly Rota[];
 }
 
-/** The mistake in a rota, which is refused for it; undefined when there is none. */
+/** Returns a rota's validation error, or `undefined`. */
 export function rotaProblem(rota: Rota, known: KnownDefinitions): string | undefined {
   const people = new Set(known.people().map(({ id }) => id));
   const at = rota.people.findIndex((id) => !people.has(id));
@@ -39,8 +39,8 @@ export function rotaProblem(rota: Rota, known: KnownDefinitions): string | undef
 }
 
 /**
- * The turn from which the turns of a rota are counted. The present person keeps it; when that one is no longer in the rota, the
- * next one has it.
+ * Returns the anchor of an edited rota's rotation. The person on call keeps the current shift, or
+ * the next person gets it if they were removed.
  */
 export function startOf(rota: Rota, known: RotaRecord | undefined, nowMs: number): RotaStart {
   const rule = ruleOf(rota);
@@ -52,6 +52,6 @@ export function startOf(rota: Rota, known: RotaRecord | undefined, nowMs: number
   if (!isSameTurn(before.turn, rule.turn)) {
     return { day: lastBegin(rule.turn, rule.zone, nowMs), place };
   }
-  // In another zone the next turn may have begun.
+  // In a new time zone, the next shift may already have begun.
   return { day: Math.max(day, slotAt(rule.turn, rule.zone, day, nowMs).day), place };
 }

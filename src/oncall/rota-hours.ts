@@ -1,10 +1,10 @@
-/** `hours` of a rota: the times of a week at which its people are on call. */
+/** Evaluates a rota's `hours`, the times of the week at which it applies. */
 
 import type { WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { DAY_MINUTES, localTime, momentOf, remainder, weekday } from "#lib/zones/wall-time.ts";
 import type { TurnRule } from "./handoff-rule.ts";
 
-/** Is a moment within the hours, and until when may that stay so? */
+/** Returns whether `ms` is within the hours, and the next time at which that can change. */
 export function hoursAt(
   hours: WeeklyHours,
   zone: string,
@@ -13,7 +13,7 @@ export function hoursAt(
   const { day: today } = localTime(zone, ms);
   let isOpen = false;
   let change = Number.POSITIVE_INFINITY;
-  // A range of yesterday may go on; the next one begins within a week.
+  // Yesterday's range may still be running, and the next range starts within a week.
   for (let day = today - 1; day <= today + 8; day++) {
     if (day > today + 1 && change < Number.POSITIVE_INFINITY) break;
     for (const range of hours) {
@@ -28,7 +28,7 @@ export function hoursAt(
   return { isOpen, until: change };
 }
 
-/** For turns of a day that begin on Monday to Sunday: are any hours in them? */
+/** For each weekday from Monday, whether the daily shift that starts on it overlaps the hours. */
 export function daysWithHours(hours: WeeklyHours, { minute }: TurnRule): readonly boolean[] {
   return Array.from({ length: 7 }, (_, day) =>
     hours.some(({ days, from, until }) =>

@@ -1,4 +1,4 @@
-/** A rota: people who take turns, as users write it, and what it means. */
+/** Parses and validates a rota, which is an on-call schedule. */
 
 import { ROTA_PEOPLE_MAX } from "#alert/limits.ts";
 import {
@@ -16,17 +16,17 @@ import { readZone } from "#lib/input/zone.ts";
 import { readTurn, type TurnRule } from "./handoff-rule.ts";
 import { daysWithHours } from "./rota-hours.ts";
 
-/** `rotas/storage.yaml`. */
+/** The content of a file such as `rotas/storage.yaml`. */
 export interface Rota {
   readonly id: string;
-  /** IANA name; its clocks say when turns change and what the hours are. */
+  /** The IANA time zone for handoffs and `hours`. */
   readonly zone: string;
-  /** IDs, in the order of their turns. */
+  /** Person IDs in rotation order. */
   readonly people: readonly string[];
   readonly turn: string;
-  /** Absent: always. */
+  /** If absent, the rota applies around the clock. */
   readonly hours?: string;
-  /** ID of the rota for the other hours. */
+  /** The ID of the off-hours rota. */
   readonly rest?: string;
 }
 
@@ -36,7 +36,10 @@ export interface RotaRule {
   readonly turn: TurnRule;
   readonly hours: WeeklyHours | undefined;
   readonly rest: string | undefined;
-  /** For turns of a day that begin on Monday to Sunday: does somebody have them? One without hours is nobody's. */
+  /**
+   * For each weekday from Monday, whether its daily shift counts in the rotation. A shift without
+   * hours is skipped.
+   */
   readonly countedDays: readonly boolean[];
 }
 

@@ -1,10 +1,10 @@
 /**
- * The calendar of rotas: who is on call at a moment, until when that holds, and why nobody is.
+ * Computes the on-call schedule: who is on call at a given time, until when, or why nobody is.
  *
- * It is a function of records and a moment, so all members answer alike. At each moment the records count as they were then.
- * The people of a rota are in line: first the one whose turn it is, then those who come next. A swap puts somebody in front and
- * the one who gave the turn away behind all others; nobody else's turn moves. A person who is away, or has left, is not in
- * line: the next one stands in.
+ * The result depends only on the records as they were at that time, so all members agree. The
+ * escalation order starts with the person whose shift it is and follows the rotation. A swap (an
+ * override) puts the covering person first and the replaced person last, without moving other
+ * shifts. People who have time off or were deleted are skipped.
  */
 
 import { weekday } from "#lib/zones/wall-time.ts";
@@ -15,9 +15,9 @@ import type { RotaRule } from "./rota.ts";
 import { hoursAt } from "./rota-hours.ts";
 
 export interface RotaState extends RotaRule {
-  /** The turn that begins on this day … */
+  /** The start day of the anchor shift. */
   readonly day: number;
-  /** … is that of the person at this place. */
+  /** The index of the person who has the anchor shift. */
   readonly place: number;
 }
 
@@ -25,7 +25,7 @@ export interface PersonState {
   readonly away: readonly Span[];
 }
 
-/** Somebody has a rota for a while, in place of whose turn it is. */
+/** A period in which someone covers another person's shift. */
 export interface Swapped extends Span {
   readonly id: string;
   readonly who: string;
@@ -34,23 +34,23 @@ export interface Swapped extends Span {
 export interface CalendarRecords {
   rota(id: string): Versions<RotaState>;
   person(id: string): Versions<PersonState>;
-  /** Swaps of a rota; of two for the same moment the later one counts. */
+  /** A rota's swaps. If two overlap, the later one in the list wins. */
   swaps(rota: string): readonly Swapped[];
 }
 
-/** The line of people from a moment on. */
+/** The escalation order at a point in time. */
 export interface Duty {
-  /** IDs of people, each once; none: nobody is on call. */
+  /** Distinct person IDs in escalation order. Empty if nobody is on call. */
   readonly line: readonly string[];
-  /** The line may be another from this moment on, ms. */
+  /** The time at which the order can next change, in ms. */
   readonly until: number;
-  /** The rota that says so: the one asked for, or the one for its other hours. */
+  /** The rota that applies: the requested one or its off-hours rota. */
   readonly rota: string;
-  /** The person whose turn it is by the order of the rota. */
+  /** The person whose shift it is in the regular rotation. */
   readonly turnOf?: string;
-  /** ID of the swap by which another person has it. */
+  /** The ID of the swap in effect. */
   readonly swap?: string;
-  /** The person who should be first, and is not there. */
+  /** The person who should be first but is unavailable. */
   readonly missing?: Missing;
   /** The reason why nobody is on call; absent when somebody is. */
   readonly gap?: string;
@@ -86,7 +86,7 @@ function findDuty(
       gap: `${rota} has no hours then, and no other rota for them`,
     };
   }
-  // Two people who edit at once may close a circle.
+  // Concurrent edits can create a cycle of off-hours rotas.
   if (asked.includes(rest)) {
     const gap = `${asked.join(", ")} and ${rest} have no hours then, and each leaves them to the next`;
     return { line: [], until: ends, rota, gap };
@@ -134,8 +134,8 @@ function inHours(
 }
 
 /**
- * People, beginning with the one whose turn begins on a day. Turns without hours are nobody's, and are not counted. After a change
- * to a zone whose clocks are behind, the first turn is longer.
+ * Returns the rotation, starting with the person whose shift begins on day `begin`. Shifts without
+ * hours are skipped. After a change to a time zone that is behind, the first shift is longer.
  */
 export function orderAt(state: RotaState, begin: number): readonly string[] {
   const { people, place, turn } = state;
@@ -145,7 +145,7 @@ export function orderAt(state: RotaState, begin: number): readonly string[] {
   return [...people.slice(at), ...people.slice(0, at)];
 }
 
-/** Turns of a day with hours, from the first known one up to a day. */
+/** Counts the daily shifts that have hours, from the anchor day up to `day`. */
 function countedDays({ countedDays: counts, day: first }: RotaState, day: number): number {
   const weeks = Math.floor((day - first) / 7);
   let count = weeks * counts.filter(Boolean).length;

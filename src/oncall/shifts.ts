@@ -1,4 +1,4 @@
-/** Turns as people read them: who has a rota from when until when, and what is to be known of it. */
+/** Lists shifts for display: who is on call for a rota, and from when to when. */
 
 import { ONCALL_AHEAD_MAX_MS, ROTAS_AT_ONCE } from "#alert/limits.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -7,17 +7,19 @@ import { yieldToEventLoop } from "#lib/yield.ts";
 import type { Span } from "./person.ts";
 import { type CalendarRecords, type Duty, dutyAt } from "./schedule.ts";
 
-/** Somebody's, or nobody's: then `gap` says why. */
+/** A period with the same person on call. If `who` is undefined, `gap` has the reason. */
 export interface Turn extends Span, Omit<Duty, "until" | "line"> {
   readonly who: string | undefined;
 }
 
-/** Hours that a rota leaves out without naming another one for them, or a time before there was the rota. */
+/**
+ * True for hours that the rota excludes without an off-hours rota, and for times before it existed.
+ */
 export function isLeftOut(rota: string, turn: Turn): boolean {
   return turn.rota === rota && turn.turnOf === undefined;
 }
 
-/** Without a hole, from a moment up to another one. The first and the last may go on beyond. */
+/** Returns contiguous shifts that cover the span. The first and last are clipped to it. */
 export function turnsBetween(
   records: CalendarRecords,
   rota: string,
@@ -37,20 +39,20 @@ export function turnsBetween(
   return turns;
 }
 
-/** A turn as whoever has it knows it: hours that are nobody's, or another rota's, do not end it. */
+/** One person's whole shift, which off-hours do not interrupt. */
 export interface Stint extends Span {
   readonly who: string;
-  /** The person whose turn it is by the order of the rota, where that is another. */
+  /** The person whose shift it is in the regular rotation, if that is someone else. */
   readonly insteadOf?: string;
   /** ID of the swap that it begins with. */
   readonly swap?: string;
-  /** Nobody has planned it: that person is not there. */
+  /** True if the person covers without a swap, because the regular person is unavailable. */
   readonly isStandIn: boolean;
-  /** For so long the person has not had the rota, ms; infinite: for a week at least. */
+  /** The time since the person's previous shift, in ms. Infinity if it was more than a week ago. */
   readonly pauseMs: number;
 }
 
-/** Stints of a rota that begin in a time. */
+/** Returns the rota's stints that start within the span. */
 export function stintsFrom(
   records: CalendarRecords,
   rota: string,
@@ -79,7 +81,7 @@ export function stintsFrom(
   return stints;
 }
 
-/** Infinite for whoever has it for months. */
+/** Returns Infinity if the same person stays on call for months. */
 function endOfStint(records: CalendarRecords, rota: string, first: Turn): number {
   let { until } = first;
   for (const { from, who, ...turn } of ownTurns(records, rota, first.until)) {
@@ -90,7 +92,7 @@ function endOfStint(records: CalendarRecords, rota: string, first: Turn): number
   return Number.POSITIVE_INFINITY;
 }
 
-/** In the hours of the rota, one after the other, as long as there are any. */
+/** Yields the shifts within the rota's own hours, in order. */
 function* ownTurns(records: CalendarRecords, rota: string, from: number): Generator<Turn> {
   const last = from + 2 * ONCALL_AHEAD_MAX_MS;
   for (let at = from; at < last; ) {
@@ -100,10 +102,10 @@ function* ownTurns(records: CalendarRecords, rota: string, from: number): Genera
   }
 }
 
-/** The person who has a rota at a moment, and the next one. */
+/** The current shift and the next one. */
 export interface NowAndNext {
   readonly now: Turn;
-  /** Absent: it stays so for months. */
+  /** Absent if nothing changes for months. */
   readonly next?: Turn;
 }
 
@@ -117,7 +119,10 @@ export function nowAndNext(records: CalendarRecords, rota: string, ms: number): 
   return { now: { ...now, until: Number.POSITIVE_INFINITY } };
 }
 
-/** A turn as long as the same person has it; infinite: for months. */
+/**
+ * Extends a shift for as long as the same person is on call, or to Infinity if that lasts for
+ * months.
+ */
 function endOf(records: CalendarRecords, rota: string, turn: Turn): Turn {
   let { until } = turn;
   while (until < turn.from + ONCALL_AHEAD_MAX_MS) {
@@ -145,7 +150,10 @@ function isSame(a: Turn, b: Turn): boolean {
   );
 }
 
-/** To count the turns of many rotas takes long, and alerts must not wait for it. */
+/**
+ * Iterates over rotas and yields to the event loop regularly, because computing many schedules
+ * would delay alerts.
+ */
 export async function* unhurried<T>(rotas: readonly T[], clock: Clock): AsyncGenerator<T> {
   for (const [i, rota] of rotas.entries()) {
     if (i > 0 && i % ROTAS_AT_ONCE === 0) {

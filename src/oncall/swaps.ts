@@ -1,7 +1,9 @@
 /**
- * Swaps: somebody takes a turn, or a part of it, in place of another. Nobody else's turn moves.
+ * Swaps, known elsewhere as schedule overrides: someone covers all or part of another person's
+ * shift, and no other shift moves.
  *
- * A person who gives away a running turn keeps it until the other one accepts: nobody is given a night in their sleep.
+ * Giving away a running shift needs the other person to accept it, so nobody is put on call while
+ * asleep.
  */
 
 import { ONCALL_AHEAD_MAX_MS } from "#alert/limits.ts";
@@ -18,13 +20,13 @@ import { turnsBetween } from "./shifts.ts";
 
 export interface SwapDraft {
   readonly rota: string;
-  /** ID of the person who is to have it. */
+  /** The ID of the person who covers the shift. */
   readonly who: string;
-  /** ms; absent: from now on. */
+  /** The start, in ms. Defaults to now. */
   readonly from?: number;
-  /** Absent: to the end of the turn in which it begins. */
+  /** Defaults to the end of the shift in which the swap starts. */
   readonly until?: number;
-  /** Name of who makes it. */
+  /** The user or person who creates the swap. */
   readonly by: string;
 }
 
@@ -43,7 +45,7 @@ export class Swaps {
     this.#parts = parts;
   }
 
-  /** Swaps of a rota that are not over, by their beginning. */
+  /** Returns a rota's current and future swaps, sorted by start. */
   of(rota: string): readonly Swap[] {
     const nowMs = this.#parts.clock.now().ms;
     return this.#parts.table
@@ -81,7 +83,7 @@ export class Swaps {
     });
   }
 
-  /** The person who was asked takes over. */
+  /** Accepts a requested takeover. */
   accept(id: string): Promise<EditResult<Swap>> {
     const { edits, table } = this.#parts;
     return edits.edit({ ok: true, value: id }, (_, nowMs) => {
@@ -93,7 +95,7 @@ export class Swaps {
     });
   }
 
-  /** From now on everything is as without it. `by`: who wants that, as far as it is known. */
+  /** Undoes a swap from now on. `by` is the user who asks for it, if known. */
   end(id: string, by = ""): Promise<EditResult<Swap>> {
     const { edits, table } = this.#parts;
     return edits.edit({ ok: true, value: id }, (_, nowMs) => {
@@ -106,7 +108,7 @@ export class Swaps {
     });
   }
 
-  /** The turn that somebody has at a moment, by the order of the rota or by a swap. */
+  /** Returns the end of the regular shift or swap that contains `ms`. */
   #endOfTurn(rota: string, ms: number): number {
     const { records } = this.#parts;
     const { value: state } = heldAt(records.rota(rota), ms);

@@ -1,6 +1,7 @@
 /**
- * Rotas of a year beside a naive calendar on luxon's clocks: people come, go and are away, turns and hours are changed, and
- * people take over from each other, in zones whose clocks change in every way that there is.
+ * Rotas of a year beside a naive calendar on luxon's clocks: people come, go and are away, turns
+ * and hours are changed, and people take over from each other, in zones whose clocks change in
+ * every way that there is.
  */
 
 import { describe, expect, test } from "bun:test";

@@ -1,4 +1,6 @@
-/** The calendar of one rota as a naive reader would count it: turn by turn, on the clocks of luxon. */
+/**
+ * The calendar of one rota as a naive reader would count it: turn by turn, on the clocks of luxon.
+ */
 
 import { DateTime } from "luxon";
 
@@ -71,7 +73,9 @@ export class LuxonCalendar {
     return this.#rota;
   }
 
-  /** The person who has the turn keeps it. If the new rota lacks this person, the next one gets it. */
+  /**
+   * The person who has the turn keeps it. If the new rota lacks this person, the next one gets it.
+   */
   edit(rota: NaiveRota, nowMs: number): void {
     const { day, order } = this.#turnAt(nowMs);
     const goesOn = order.find((who) => rota.people.includes(who)) ?? "";

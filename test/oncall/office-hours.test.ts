@@ -1,4 +1,7 @@
-/** Hours that are proposed to a rule: when they are, on whose clocks they count, and how many alerts are left. */
+/**
+ * Hours that are proposed to a rule: when they are, on whose clocks they count, and how many alerts
+ * are left.
+ */
 
 import { expect, test } from "bun:test";
 import { officeHoursFor } from "#oncall/report/office-hours.ts";

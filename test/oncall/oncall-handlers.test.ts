@@ -1,4 +1,7 @@
-/** A handler of the kind `oncall` notifies whoever is on call, then the next, until somebody has the alert. */
+/**
+ * A handler of the kind `oncall` notifies whoever is on call, then the next, until somebody has the
+ * alert.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";

@@ -1,4 +1,6 @@
-/** People of a rota are notified one after the other, also when the time of several of them has passed. */
+/**
+ * People of a rota are notified one at a time, also when the time of several of them has passed.
+ */
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";

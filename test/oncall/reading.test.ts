@@ -1,4 +1,7 @@
-/** Definitions of people and rotas are read, or refused with the name of the key, whatever they contain. */
+/**
+ * Definitions of people and rotas are read, or rejected with the name of the key, whatever they
+ * contain.
+ */
 
 import { expect, test } from "bun:test";
 import fc from "fast-check";

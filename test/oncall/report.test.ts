@@ -1,4 +1,7 @@
-/** The report on the history: who was woken, when somebody had it, and how long a rule should have waited. */
+/**
+ * The report on the history: who was woken, when somebody had it, and how long a rule should have
+ * waited.
+ */
 
 import { expect, test } from "bun:test";
 import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";

@@ -1,4 +1,7 @@
-/** The people on call, in the order in which handlers notify them, while people and rotas change and time passes. */
+/**
+ * The people on call, in the order in which handlers notify them, while people and rotas change and
+ * time passes.
+ */
 
 import { describe, expect, test } from "bun:test";
 import { nowAndNext } from "#oncall/shifts.ts";

@@ -1,7 +1,7 @@
 /**
- * Addresses at which people subscribe to a rota as a calendar: each ends in a random word, and opens without a login.
+ * Secret URLs for subscribing to a rota's calendar. Each ends in a random token and needs no login.
  *
- * A rota has one at most. A new address ends the one before.
+ * A rota has at most one link. Creating a new one revokes the old one.
  */
 
 import { ROTAS_MAX } from "#alert/limits.ts";
@@ -26,7 +26,7 @@ export const calendarLinks = sharedRecord<CalendarLink>({
   },
 });
 
-/** As many as nobody guesses, and of letters that no program takes for the end of an address. */
+/** Long enough to be unguessable. The token is hex, so that no client cuts the URL short. */
 const TOKEN_BYTES = 24;
 
 export interface CalendarParts {
@@ -45,12 +45,12 @@ export class CalendarLinks {
     return this.#parts.table.get(rota)?.token;
   }
 
-  /** ID of the rota that a token opens. */
+  /** Returns the ID of the rota that a token belongs to. */
   rotaOf(token: string): string | undefined {
     return this.#parts.table.list().find((link) => link.token === token)?.rota;
   }
 
-  /** Makes the first one, or another one. Rejects like `SharedTable.put`. */
+  /** Creates or replaces the rota's token. Rejects like `SharedTable.put`. */
   async renew(rota: string, user?: string): Promise<string> {
     const { random, table } = this.#parts;
     const token = Buffer.from(random.bytes(TOKEN_BYTES)).toString("hex");

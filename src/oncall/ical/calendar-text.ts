@@ -1,22 +1,22 @@
-/** Turns as an iCalendar (RFC 5545): names and times alone. */
+/** Formats shifts as an iCalendar (RFC 5545) that contains only names and times. */
 
 export interface CalendarEvent {
-  /** Unlike that of any other event of the calendar. */
+  /** Unique within the calendar. */
   readonly id: string;
   readonly title: string;
-  /** ms. */
+  /** Start and end, in ms. */
   readonly from: number;
   readonly until: number;
 }
 
 export interface Calendar {
   readonly name: string;
-  /** When it is made, ms. */
+  /** The generation time, in ms. */
   readonly at: number;
   readonly events: readonly CalendarEvent[];
 }
 
-/** The time after which programs that subscribe to a calendar are asked to load it again. */
+/** The refresh interval suggested to calendar clients. */
 const REFRESH = "PT1H";
 
 export function calendarText({ name, at, events }: Calendar): string {
@@ -35,7 +35,7 @@ export function calendarText({ name, at, events }: Calendar): string {
       `DTSTAMP:${timeText(at)}`,
       `DTSTART:${timeText(from)}`,
       `DTEND:${timeText(until)}`,
-      // A person on call can have other plans.
+      // The event is transparent, so it does not block the person's calendar.
       `SUMMARY:${escaped(title)}`,
       "TRANSP:TRANSPARENT",
       "END:VEVENT",
@@ -56,10 +56,10 @@ function escaped(text: string): string {
     .replaceAll(/\p{Cc}/gu, " ");
 }
 
-/** Bytes of a line, without its end. */
+/** Maximum bytes per line, without the line ending. */
 const LINE_MAX = 75;
 
-/** A long line goes on below, behind a space. Characters stay whole. */
+/** Folds a long line as RFC 5545 requires, without splitting a character. */
 function folded(line: string): string {
   if (Buffer.byteLength(line) <= LINE_MAX) return line;
   const parts: string[] = [];

@@ -1,4 +1,4 @@
-/** The calendar of a rota: who has it from when until when, or that nobody has. */
+/** Builds a rota's calendar of shifts and coverage gaps. */
 
 import { WEEK_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "../person.ts";
@@ -6,7 +6,7 @@ import type { CalendarRecords } from "../schedule.ts";
 import { isLeftOut, turnsBetween } from "../shifts.ts";
 import type { Calendar, CalendarEvent } from "./calendar-text.ts";
 
-/** So much of what is over, and of what comes. */
+/** The range of weeks that the calendar covers. */
 const WEEKS_BEFORE = 4;
 const WEEKS_AHEAD = 14;
 
@@ -17,7 +17,7 @@ export function rotaCalendar(
   nowMs: number,
 ): Calendar {
   const names = new Map(people.map(({ id, name }) => [id, name]));
-  // The first turn begins there, and keeps its ID for a week.
+  // Align the range to whole weeks, so that the first event's ID is stable for a week.
   const week = Math.floor(nowMs / WEEK_MS);
   const span = { from: (week - WEEKS_BEFORE) * WEEK_MS, until: (week + WEEKS_AHEAD) * WEEK_MS };
   const events: CalendarEvent[] = [];

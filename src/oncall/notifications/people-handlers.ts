@@ -1,7 +1,9 @@
 /**
- * Handlers that notify people of their turns, and try their ways: one for each way of each person, on a topic of their own.
+ * The internal handlers for shift reminders and test notifications: one per contact method, on a
+ * dedicated topic.
  *
- * Nobody defines these handlers: they follow the records of people. Each sends only notices that are meant for it by name.
+ * They are generated from the people records. Each sends only the notifications that are addressed
+ * to it.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -34,9 +36,9 @@ export interface PeopleHost {
 export class PeopleHandlers implements NoticeSender {
   readonly #host: PeopleHost;
   #roster: Pick<Roster, "people"> = { people: () => [] };
-  /** The definition that each was made of, by ID. */
+  /** Each handler's serialized definition by ID, to detect changes. */
   #texts: ReadonlyMap<string, string> = new Map();
-  /** Ways whose handlers are still to be attached, by their IDs. */
+  /** The contact methods whose handlers are not attached yet, by handler ID. */
   readonly #waiting = new Map<string, Way>();
   #isFollowing = true;
   #isOpen = false;
@@ -50,14 +52,14 @@ export class PeopleHandlers implements NoticeSender {
     const changed = (): void => {
       if (!this.#isFollowing) return;
       this.#isFollowing = false;
-      // Many people are often saved at once.
+      // Defer the sync, because many people are often saved together.
       this.#host.clock.after(0, () => this.#follow());
     };
     roster.onChange(changed);
     changed();
   }
 
-  /** Notices that an earlier start left are taken up, and new ones may be sent from now on. */
+  /** Enables sending. Call it once the notifications pending from before a restart are loaded. */
   open(): void {
     this.#isOpen = true;
   }
@@ -74,7 +76,10 @@ export class PeopleHandlers implements NoticeSender {
     return true;
   }
 
-  /** Sends from this member by one of the ways, from 0 on; see `RehearsalParts`. */
+  /**
+   * Sends an event from this member through one contact method, by 0-based index. See
+   * `TestNotifierDeps`.
+   */
   async try(person: string, way: number, event: AlertEvent): Promise<string> {
     const handler = this.#find(person, way);
     if (handler === undefined) return "there is no such way any more";
@@ -89,7 +94,7 @@ export class PeopleHandlers implements NoticeSender {
     return this.#host.find(PEOPLE_TOPIC, id);
   }
 
-  /** Makes them those of the people that there are now. */
+  /** Syncs the handlers with the current people. */
   #follow(): void {
     if (this.#isFollowing) return;
     this.#isFollowing = true;
@@ -110,7 +115,7 @@ export class PeopleHandlers implements NoticeSender {
     this.#attachSome();
   }
 
-  /** Attaches some of thousands at a time: alerts must not wait for them. */
+  /** Attaches handlers in small batches, so that thousands of them do not delay alerts. */
   #attachSome(): void {
     for (const [id, way] of [...this.#waiting].slice(0, AT_ONCE)) this.#attach(id, way);
     if (this.#waiting.size > 0) this.#host.clock.after(0, () => this.#attachSome());
@@ -131,10 +136,10 @@ export class PeopleHandlers implements NoticeSender {
   }
 }
 
-/** Handlers that are attached without letting others work: some milliseconds. */
+/** Number of handlers attached before yielding to the event loop, a few milliseconds of work. */
 const AT_ONCE = 50;
 
-/** The same handler, which sends notices alone. */
+/** Restricts a handler to shift notifications. */
 function noticing(handler: CheckedHandler): CheckedHandler {
   return {
     ...handler,
@@ -144,7 +149,10 @@ function noticing(handler: CheckedHandler): CheckedHandler {
   };
 }
 
-/** The same kind, for notices: one that comes too late is left out, and no incident stays open. */
+/**
+ * Adapts a handler kind for shift notifications: expired ones are skipped, and any incident that
+ * one opens is resolved immediately.
+ */
 function noticingKind(kind: HandlerKind): HandlerKind {
   return {
     ...kind,

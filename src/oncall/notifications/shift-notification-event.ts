@@ -1,20 +1,25 @@
-/** Messages to people that are no alerts: nobody can have them, and no list shows them as open. */
+/**
+ * Creates the events for shift notifications. They are not alerts: they cannot be acknowledged and
+ * are never listed as firing.
+ */
 
 import type { AlertEvent } from "#alert/event.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 
-/** Topics of users have other names. */
+/** The colon prevents a collision with user-defined topics. */
 export const PEOPLE_TOPIC = "kapacitor:oncall";
 
-/** ID of the handler of a person's way, which counts from 0: `anna`, `anna:2` for the second one. */
+/** The handler ID for a person's contact method at 0-based index `at`: `anna`, then `anna:2`. */
 export function wayId(person: string, at: number): string {
   return at === 0 ? person : `${person}:${at + 1}`;
 }
 
-/** In messages it stands for the address of that page, where people reach it by one. */
+/**
+ * A placeholder in messages, replaced by the URL of the on-call page if a public URL is configured.
+ */
 export const ONCALL_PAGE = "the page On call";
 
-/** The tag `until` says until when it is worth something, as RFC 3339; absent: always. */
+/** The optional tag `until` is the RFC 3339 time at which the notification expires. */
 export function noticeEvent(
   about: Pick<AlertEvent, "id" | "time" | "level" | "message" | "tags">,
 ): AlertEvent {

@@ -1,8 +1,8 @@
 /**
- * Notifies people of their turns and of swaps, each once.
+ * Sends shift reminders and swap notifications, each once.
  *
- * Every member that owns the topic of notices asks for each when its time has come; `Ownership` sees to it that one of them
- * sends it, as for alerts. A late notice is sent while it is worth something.
+ * Every owner of the notification topic submits each one when it is due, and `Ownership` ensures
+ * that only one member sends it, as for alerts. A late notification is still sent until it expires.
  */
 
 import type { AlertEvent } from "#alert/event.ts";
@@ -20,11 +20,14 @@ import { unhurried } from "../shifts.ts";
 import { type Named, type Notice, swapNotices, turnNotices } from "./shift-notification.ts";
 import { noticeEvent } from "./shift-notification-event.ts";
 
-/** The sender of notices; the alert service. */
+/** Implemented by the alert service. */
 export interface NoticeSender {
-  /** Does this member send them, or stand by? */
+  /** True if this member is an owner of the notification topic. */
   readonly isOwner: boolean;
-  /** Sends one by the person's first way, whichever owners ask for it. False: not now. */
+  /**
+   * Sends an event through the person's first contact method, deduplicated across owners. Returns
+   * false if it must be retried later.
+   */
   send(person: string, event: AlertEvent): boolean;
 }
 
@@ -42,10 +45,10 @@ export interface NoticeParts {
 export class NoticeService {
   readonly #parts: NoticeParts;
   #planned: readonly Notice[] = [];
-  /** When they were planned, monotonic ms. */
+  /** When `#planned` was computed, in monotonic ms. */
   #plannedMs = Number.NEGATIVE_INFINITY;
   #isPlanning = false;
-  /** IDs of those that were asked for, and until when they could be once more. */
+  /** The IDs of submitted notifications, with their expiry times. */
   readonly #asked = new Map<string, number>();
   #cancel: Cancel = () => {};
 

@@ -1,7 +1,8 @@
 /**
- * Notices to people beside alerts: their turns before they begin, and swaps that concern them.
+ * Computes shift reminders and swap notifications.
  *
- * Notices follow from records that all members share, so every member knows the same ones under the same IDs.
+ * They depend only on replicated records, so all members produce the same notifications with the
+ * same IDs.
  *
  * Daily shifts get no reminder a day ahead, because people ignore messages that arrive every day.
  */
@@ -15,12 +16,12 @@ import { type Stint, stintsFrom, turnsBetween } from "../shifts.ts";
 import { ONCALL_PAGE } from "./shift-notification-event.ts";
 
 export interface Notice extends Span {
-  /** The same on all members, and only for this news. */
+  /** Unique per notification, and the same on all members. */
   readonly id: string;
   readonly rota: string;
   /** ID of the person. */
   readonly who: string;
-  /** The data time of its event, ms; `from` and `until` say when it is worth sending. */
+  /** The event's timestamp, in ms. It may be sent between `from` and `until`. */
   readonly at: number;
   readonly message: string;
 }
@@ -29,18 +30,18 @@ interface SwapRecords extends CalendarRecords {
   swaps(rota: string): readonly Swap[];
 }
 
-/** Names and zones of people, for texts. */
+/** Looks up people's names and time zones for messages. */
 export interface Named {
-  /** IDs that are nobody's stay as they are. */
+  /** Returns unknown IDs unchanged. */
   nameOf(id: string): string;
-  /** The zone whose clocks the person reads. */
+  /** Returns the person's time zone. */
   zoneOf(id: string): string;
 }
 
-/** Turns of a day are the longest that are not announced a day ahead: on a day of 25 hours, too. */
+/** Shifts up to this length count as daily. A day can have 25 hours. */
 const SHORT_MS = 25 * HOUR_MS;
 
-/** Notices of turns of a rota that begin in a time. */
+/** Returns the reminders for a rota's shifts that start within `span`. */
 export function turnNotices(
   records: SwapRecords,
   rota: string,
@@ -56,17 +57,20 @@ export function turnNotices(
     const hour = { ...about, id: idOf("hour"), at: hourBefore, from: hourBefore, until: begin };
     const day = { ...about, id: idOf("day"), at: dayBefore, from: dayBefore, until: hourBefore };
     const swap = records.swaps(rota).find(({ id }) => id === stint.swap);
-    // A person who had it until just before has not forgotten it.
+    // Skip reminders for a person whose previous shift ended only recently.
     const notices = [
       ...(isLong(stint) && stint.pauseMs >= DAY_MS ? [day] : []),
       ...(stint.pauseMs >= HOUR_MS ? [hour] : []),
     ];
-    // A swap that was made after that time has a notice of its own.
+    // A swap made after the reminder time has its own notification.
     return notices.filter(({ at }) => swap === undefined || swap.at <= at);
   });
 }
 
-/** Is the turn announced a day ahead? A person who has a turn each few days knows that; one who stands in does not. */
+/**
+ * True if the shift gets a reminder a day ahead: it is longer than a day, or the person is covering
+ * for someone.
+ */
 function isLong({ from, until, isStandIn }: Stint): boolean {
   return isStandIn || until - from > SHORT_MS;
 }
@@ -80,7 +84,10 @@ function turnText(rota: string, stint: Stint, named: Named): string {
   return `You are on call for ${rota} ${timesText(stint, named.zoneOf(who))}${why}.`;
 }
 
-/** Notices of a swap as it is: the person who made the last change knows of it. */
+/**
+ * Returns the notifications about a swap's current state, for everyone affected except the person
+ * who made the last change.
+ */
 export function swapNotices(records: CalendarRecords, swap: Swap, named: Named): readonly Notice[] {
   const { id, rota, who, by, isAsked, undone } = swap;
   const { at, until } = undone ?? swap;
@@ -97,7 +104,7 @@ export function swapNotices(records: CalendarRecords, swap: Swap, named: Named):
       who: person,
       at,
       message: told(person),
-      // Clocks of members differ.
+      // Send immediately, even if this member's clock is behind.
       from: 0,
       until,
     }));
@@ -117,7 +124,7 @@ function swapText(swap: Swap, person: string, { nameOf, zoneOf }: Named): string
   return `${nameOf(who)} has ${rota} ${times}, in your place.`;
 }
 
-/** The people who had the rota before the swap. */
+/** The people who would have been on call without the swap. */
 function othersOf(records: CalendarRecords, { id, rota, who, undone, ...swap }: Swap): string[] {
   const { from, until } = undone ?? swap;
   const without: CalendarRecords = {

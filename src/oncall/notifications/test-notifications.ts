@@ -1,4 +1,7 @@
-/** Rehearsals: a marked test goes through all ways of all people of a rota, so that no night is the first try. */
+/**
+ * Sends a test notification through every contact method of everyone in a rota, so that problems
+ * show up before a real alert.
+ */
 
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL } from "#alert/level.ts";
@@ -10,7 +13,7 @@ import { noticeEvent } from "./shift-notification-event.ts";
 export interface RehearsedWay {
   /** ID of the person. */
   readonly who: string;
-  /** Its place among the person's ways, from 1 on; 0: there is none. */
+  /** The 1-based index of the contact method, or 0 if the person has none. */
   readonly way: number;
   /** The kind of the handler. */
   readonly kind: string;
@@ -20,13 +23,18 @@ export interface RehearsedWay {
 
 export interface RehearsalParts {
   readonly clock: Clock;
-  /** Sends to a person by one of the ways, from 0 on; resolves with why it was not accepted, or "". Bounded in time. */
+  /**
+   * Sends an event through a contact method, by 0-based index, with a timeout. Resolves with the
+   * error, or "".
+   */
   send(person: string, way: number, event: AlertEvent): Promise<string>;
 }
 
 export class Rehearsals {
   readonly #parts: RehearsalParts;
-  /** Running rehearsals by rota: a second request meanwhile gets the same answer, and nobody is notified twice. */
+  /**
+   * The running tests by rota. A concurrent request shares the result, so nobody is notified twice.
+   */
   readonly #running = new Map<string, Promise<readonly RehearsedWay[]>>();
 
   constructor(parts: RehearsalParts) {

@@ -1,4 +1,4 @@
-/** A report in words, for a terminal and for whoever copies it into a chat. */
+/** Formats the on-call report as text for a terminal or a chat. */
 
 import { levelName } from "#alert/level.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
@@ -9,16 +9,16 @@ import { type People, wokenBy } from "./night-hours.ts";
 export interface Report {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Clocks by which times are shown. */
+  /** The time zone in which times are shown. */
   readonly zone: string;
   readonly people: People;
-  /** IDs of those who take turns in what is reported. */
+  /** The IDs of the people in the reported rotas. */
   readonly members: readonly string[];
-  /** Notified in this time, the latest first. */
+  /** The alerts that notified someone in this period, newest first. */
   readonly wakes: readonly Wake[];
-  /** So many alerts reached other handlers only. */
+  /** Number of alerts that went only to other handlers. */
   readonly others: number;
-  /** When somebody was woken last, also before this time, ms; absent: not within a month. */
+  /** When someone was last woken, in ms, even before this period. Absent if not within a month. */
   readonly lastMs?: number;
 }
 
@@ -60,10 +60,10 @@ function hadWords(wakes: readonly Wake[]): string {
   return `Somebody had ${held.length} of them ${within}; nobody took the others.`;
 }
 
-/** From the first notification until somebody had the alert, ms. */
+/** The time from the first notification to the acknowledgement, in ms. */
 export const heldAfter = (wake: Wake): number => (wake.holder?.atMs ?? 0) - firstOf(wake);
 
-/** The end of an alert in words: who had it, and when it was over. */
+/** Describes who acknowledged an alert and when it resolved. */
 export function outcomeWords(wake: Wake, people: People): readonly [had: string, over: string] {
   const { beganMs, holder, overMs } = wake;
   const had =
@@ -75,15 +75,15 @@ export function outcomeWords(wake: Wake, people: People): readonly [had: string,
   return [had, holder === undefined ? `${over}, by itself` : over];
 }
 
-/** A rule that woke people, and what would have spared them that. */
+/** A rule that woke people, with a suggestion to make it less noisy. */
 export interface NoisyRule {
   readonly task: string;
   readonly woke: number;
-  /** `for 5 min leaves 7 of 37`, or why there is no proposal. */
+  /** The suggestion, or the reason why there is none. */
   readonly says: string;
 }
 
-/** The report without marks, line by line. */
+/** Formats the report as plain text. */
 export function reportText(report: Report, rules: readonly NoisyRule[]): string {
   const { people, wakes, zone } = report;
   const { title, lead } = wordsOf(report);
@@ -110,7 +110,7 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
 
 const oneLine = (text: string): string => text.replace(/\s+/g, " ").trimEnd();
 
-/** The name of a person; others, as users who signed in, are called as they signed. */
+/** Returns a person's name. Other IDs, such as usernames, are returned unchanged. */
 export const nameOf = (who: string, people: People): string => people.get(who)?.name ?? who;
 
 const many = (count: number, one: string): string => `${count} ${one}${count === 1 ? "" : "s"}`;

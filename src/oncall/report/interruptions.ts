@@ -1,17 +1,19 @@
 /**
- * Finds the alerts in the history that notified people on call, with the times at which somebody took them and they ended.
+ * Finds the alerts in the history that notified someone on call, with their acknowledgement and
+ * recovery times.
  *
- * An alert lasts from OK to OK. The history is given from its latest event back, so an alert's end is known before its beginning.
+ * An alert lasts from OK to OK. The history is read newest first, so an alert's recovery is seen
+ * before its start.
  */
 
 import { type HistoryEvent, joinHolders, outcomeOf } from "#alert/history/entry.ts";
 import { type Level, OK } from "#alert/level.ts";
 
-/** Somebody on call was notified. */
+/** A notification to a person on call. */
 export interface Notice {
   /** ID of the person. */
   readonly who: string;
-  /** In which of the person's ways; the first is 0. */
+  /** The 0-based index of the contact method. */
   readonly way: number;
   /** Wall-clock time, ms. */
   readonly atMs: number;
@@ -21,21 +23,26 @@ export interface Wake {
   readonly topic: string;
   readonly id: string;
   readonly taskName: string;
-  /** The worst. */
+  /** The highest level reached. */
   readonly level: Level;
-  /** The message of the event by which somebody was notified first. */
+  /** The message of the first event that notified someone. */
   readonly message: string;
-  /** By its data, ms. */
+  /** The start, in ms of data time. */
   readonly beganMs: number;
-  /** The same; absent: it goes on, or nobody knows. */
+  /**
+   * The recovery, in ms of data time. Absent if the alert is still firing or its end is unknown.
+   */
   readonly overMs?: number;
-  /** The first one first. */
+  /** Sorted oldest first. */
   readonly notices: readonly Notice[];
-  /** The person who took it first after that. */
+  /** The first acknowledgement after the first notification. */
   readonly holder?: { readonly who: string; readonly comment: string; readonly atMs: number };
 }
 
-/** Whom a handler notifies; `undefined`: nobody on call. */
+/**
+ * Returns the person and contact method behind a handler, or `undefined` if it is not an on-call
+ * handler.
+ */
 export type PersonOf = (topic: string, handler: string) => Omit<Notice, "atMs"> | undefined;
 
 /** An alert whose beginning has not been read yet. */
@@ -55,7 +62,7 @@ export class WakeReader {
   readonly #personOf: PersonOf;
   readonly #tracks = new Map<string, Track & Pick<Wake, "topic" | "id">>();
   readonly #wakes: Wake[] = [];
-  /** When alerts began that handlers sent, but to nobody on call, ms. */
+  /** The start times of alerts that went only to other handlers, in ms. */
   readonly #others: number[] = [];
 
   constructor(personOf: PersonOf) {
@@ -96,7 +103,10 @@ export class WakeReader {
     if (previousLevel === OK) this.#end(key);
   }
 
-  /** The latest first; `others`: when further alerts began, which only other handlers sent. */
+  /**
+   * Returns the interruptions, newest first, and the start times of alerts that went only to other
+   * handlers.
+   */
   read(): { readonly wakes: readonly Wake[]; readonly others: readonly number[] } {
     for (const key of [...this.#tracks.keys()]) this.#end(key);
     const wakes = this.#wakes.toSorted((a, b) => firstOf(b) - firstOf(a));
@@ -126,5 +136,5 @@ export class WakeReader {
   }
 }
 
-/** When somebody was notified first. */
+/** The time of the first notification. */
 export const firstOf = ({ notices }: Wake): number => notices[0]?.atMs ?? 0;

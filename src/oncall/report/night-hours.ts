@@ -1,15 +1,15 @@
-/** Whom an alert woke: somebody who was notified while it was night where that person lives. */
+/** Decides whom an alert woke: anyone who was notified at night in their own time zone. */
 
 import { localTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Notice, Wake } from "./interruptions.ts";
 
-/** Minutes of the day between which people sleep. */
+/** The start and end of the night, in minutes after midnight. */
 const [FROM, UNTIL] = [22 * 60, 8 * 60];
 
 export type People = ReadonlyMap<string, Pick<PersonDefinition, "name" | "zone">>;
 
-/** `zone`: where nobody knows the person any more. */
+/** `zone` is the fallback for a person who has been deleted. */
 export function isAtNight({ who, atMs }: Notice, people: People, zone: string): boolean {
   const { minute } = localTime(people.get(who)?.zone ?? zone, atMs);
   return minute >= FROM || minute < UNTIL;

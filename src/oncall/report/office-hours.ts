@@ -1,4 +1,7 @@
-/** Hours outside of which a rule's alerts need not begin, where most of those that woke people needed nobody at night. */
+/**
+ * Suggests limiting a rule to office hours if most of its night-time alerts needed no action at
+ * night.
+ */
 
 import { localTime } from "#lib/zones/wall-time.ts";
 import type { Wake } from "./interruptions.ts";
@@ -6,25 +9,27 @@ import type { Wake } from "./interruptions.ts";
 /** Hours of the day between which people work. */
 export const OFFICE_HOURS = { from: 8, until: 18 } as const;
 
-/** Fewer say nothing of a rule. */
+/** Minimum number of alerts for a suggestion. */
 const WAKES_MIN = 2;
 
 export interface OfficeHours {
-  /** So many alerts would have woken somebody all the same. */
+  /** Number of alerts that would still have notified someone. */
   readonly leaves: number;
-  /** So many were over by themselves, or were taken by day. */
+  /**
+   * Number of alerts that resolved without acknowledgement, or were acknowledged in office hours.
+   */
   readonly idle: number;
 }
 
 type Known = Pick<Wake, "beganMs" | "overMs" | "holder">;
 
-/** `zone`: where people live. `undefined`: these hours would not help. */
+/** `zone` is the team's time zone. Returns `undefined` if office hours would not help. */
 export function officeHoursFor(wakes: readonly Known[], zone: string): OfficeHours | undefined {
   const isOpen = (ms: number): boolean => {
     const { minute } = localTime(zone, ms);
     return minute >= OFFICE_HOURS.from * 60 && minute < OFFICE_HOURS.until * 60;
   };
-  // Nobody did anything about it at night.
+  // True if nobody acted on the alert at night.
   const canWait = ({ holder, overMs }: Known): boolean =>
     holder === undefined ? overMs !== undefined : isOpen(holder.atMs);
   const idle = wakes.filter(canWait).length;

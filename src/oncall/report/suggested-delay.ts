@@ -1,6 +1,5 @@
 /**
- * For how long a level would have to last before anybody is notified, so that short alerts wake
- * nobody.
+ * Suggests a `.for()` duration, so that short-lived alerts wake nobody.
  *
  * Delays can be derived from the durations of past alerts. Thresholds need a backtest instead,
  * because the history stores only the first value of each alert.
@@ -11,19 +10,22 @@ import type { Wake } from "./interruptions.ts";
 
 export interface Patience {
   readonly minutes: number;
-  /** So many alerts would have notified all the same. */
+  /** Number of alerts that would still have notified someone. */
   readonly leaves: number;
 }
 
 const OFFERS = [1, 2, 5, 10, 15, 30];
 
-/** The share of alerts that a minute of waiting must spare at least: it is also lost where the alert is real. */
+/**
+ * The fraction of alerts that each minute of delay must suppress, since it also delays real
+ * incidents.
+ */
 const PER_MINUTE = 1 / 60;
 
-/** Fewer say nothing of a rule. */
+/** Minimum number of alerts for a suggestion. */
 const WAKES_MIN = 2;
 
-/** `waitedMs`: for so long the rule waits already. `undefined`: waiting would not help. */
+/** `waitedMs` is the rule's current delay. Returns `undefined` if a longer delay would not help. */
 export function patienceFor(
   wakes: readonly Pick<Wake, "beganMs" | "overMs">[],
   waitedMs = 0,
