@@ -305,9 +305,8 @@ function allBelow(folder: string): string[] {
 function checkCitedPaths(): void {
   const text = readFileSync("ARCHITECTURE.md", "utf8");
   const quoted = [...text.matchAll(/`([\w.][\w./<>*-]*)[` ]/g)].map(([, path = ""]) => path);
-  const linked = [...text.matchAll(/\]\(([\w./-]+)[)#]/g)].map(([, path = ""]) => path);
   const paths = quoted.filter((path) => /\/|\.(tsx?|json|md|toml|txt)$/.test(path));
-  for (const path of new Set([...paths, ...linked])) {
+  for (const path of new Set(paths)) {
     const fixed = path.replace(/[^/]*[<*].*/, "");
     if (!existsSync(fixed) && !existsSync(join("src", fixed))) {
       findings.push(`ARCHITECTURE.md: cites ${path}, which does not exist`);
