@@ -178,7 +178,9 @@ function checkOptions(kind: HandlerKind, given: unknown): CheckedOptions {
   const decoded = decodeOptions(kind.options, given);
   if (!decoded.ok) {
     const type = kind.goType ?? `*${kind.kind}.HandlerConfig`;
-    return refuse(`failed to decode options into ${type}: ${decoded.error}`);
+    const hint = kind.optionsHint?.(Object.keys(Object(given)));
+    const error = `failed to decode options into ${type}: ${decoded.error}`;
+    return refuse(hint === undefined ? error : `${error}\nhint: ${hint}`);
   }
   const problem = optionProblem(kind, decoded.value);
   return problem === undefined ? decoded : refuse(problem);

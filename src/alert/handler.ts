@@ -156,6 +156,8 @@ export interface HandlerKind<Options = unknown> {
   readonly doc: string;
   /** Closed object schema of the options; keys as users write them. */
   readonly options: TSchema;
+  /** Explains options that could not be decoded, such as those of another kind. */
+  optionsHint?(keys: readonly string[]): string | undefined;
   /** The configuration section whose `global = true` adds the handler to every alert node; absent when it has none. */
   readonly globalSection?: string;
   /** Sends outside the process? `publish` and `aggregate` do not, and run on every owner. */

@@ -80,6 +80,12 @@ export function ineffectiveSettings(draft: ConfigDraft): readonly string[] {
           "[auth] enabled has no effect because [http] auth-enabled is false: no credentials are required",
         ]
       : []),
+    ...(http["auth-enabled"] === true && auth["enabled"] === false && http["shared-secret"] === ""
+      ? [
+          "[http] auth-enabled is true but [auth] is not enabled, so passwords are not checked and other hosts " +
+            "can only write points: set enabled = true in [auth], then run kapacitor user add NAME -admin",
+        ]
+      : []),
     ...(http["shared-secret"] === "" ? unsigned : []).map(
       ({ name }) =>
         `[[influxdb]] ${JSON.stringify(name)}: http-shared-secret has no effect: [http] shared-secret is empty`,

@@ -271,7 +271,10 @@ function withSectionHint(error: FieldError, { globals, sections }: DeclaredSecti
   if (error.code !== "unrelated-key") return error;
   const has = ({ fields }: Section): boolean =>
     knownName(String(error.path.at(-1)), Object.keys(fields)) !== undefined;
-  const owners = sections.filter(has);
+  const all = sections.filter(has);
+  // The key may be from a later version of the same service, such as [pagerduty2].
+  const successor = all.filter(({ name }) => name === `${error.path[0]}2`);
+  const owners = successor.length > 0 ? successor : all;
   const [owner] = owners;
   if (has(globals))
     return new FieldError(

@@ -158,3 +158,6 @@ export const ONCALL_DAYS_MAX = 100;
  * next.
  */
 export const LIST_TIME_SLICE_MS = 5;
+
+/** With more tasks than this, defining a handler does not check its topic for typos. */
+export const TOPIC_HINT_TASKS_MAX = 2_000;

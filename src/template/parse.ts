@@ -362,7 +362,8 @@ class Parser {
 
   #slotOf(name: string): number {
     const slot = this.#variables.lastIndexOf(name);
-    if (slot < 0) this.#fail(`undefined variable ${quoteGo(name)}`);
+    if (slot < 0)
+      this.#fail(`undefined variable ${quoteGo(name)}`, { code: "undefined-variable", name });
     return slot;
   }
 

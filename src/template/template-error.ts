@@ -1,7 +1,7 @@
 /** Identifies the errors that callers treat specially. */
 export type TemplateErrorDetail =
   | { readonly code: "unknown-field"; readonly name: string; readonly goType: string }
-  | { readonly code: "undefined-function"; readonly name: string }
+  | { readonly code: "undefined-function" | "undefined-variable"; readonly name: string }
   | { readonly code: "unexpected-token"; readonly text: string }
   | { readonly code: "bad-character" | "bad-arguments" | "incomparable" | "unknown-zone" };
 

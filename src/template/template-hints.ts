@@ -24,6 +24,8 @@ function templateHint(detail: TemplateErrorDetail, source: string): string | und
       return detail.text === "}" ? "write }} at its end" : undefined;
     case "undefined-function":
       return bareWordHint(detail.name, source);
+    case "undefined-variable":
+      return prometheusVariableHint(detail.name, source);
     case "unknown-field":
       return detail.goType.startsWith("kapacitor.") ? fieldHint(detail.name) : undefined;
     default:
@@ -41,6 +43,13 @@ function bareWordHint(word: string, source: string): string | undefined {
   if (FIELDS.includes(word)) return `write .${word}`;
   const isIndexKey = new RegExp(`index\\s+\\.\\w+\\s+${word}\\b`).test(source);
   return isIndexKey ? `write "${word}"` : undefined;
+}
+
+function prometheusVariableHint(name: string, source: string): string | undefined {
+  if (name === "$value") return 'this is Prometheus syntax; use {{ index .Fields "FIELD" }}';
+  if (name !== "$labels") return undefined;
+  const [, tag = "TAG"] = /\$labels\.(\w+)/.exec(source) ?? [];
+  return `this is Prometheus syntax; use {{ index .Tags "${tag}" }}`;
 }
 
 function fieldHint(name: string): string {

@@ -44,6 +44,10 @@ export const pagerduty = defineHandler<Static<typeof options>>({
   kind: "pagerduty",
   doc: "Triggers and resolves PagerDuty incidents through the legacy Events API v1.",
   options,
+  optionsHint: (keys) =>
+    keys.some((key) => /^routing[-_]?key$/i.test(key))
+      ? "routing keys belong to the Events API v2: use kind: pagerduty2 with the option routing-key"
+      : undefined,
   external: true,
   hearsOfAcks: true,
   test: {

@@ -21,14 +21,19 @@ class HttpCounters {
   failed = 0;
   /** Written lines that were not UTF-8 and were decoded as Windows-1252. */
   recoded = 0;
-  /** Clients that have already been logged for sending such lines. */
-  readonly #recodedFrom = new Set<string>();
+  /** The clients that have already been logged, by the kind of warning. */
+  readonly #warned = { encoding: new Set<string>(), precision: new Set<string>() };
 
   /** Returns true the first time for each client, so that the caller logs a warning once. */
   countRecoded(lines: number, sender: string): boolean {
     this.recoded += lines;
-    const isNew = !this.#recodedFrom.has(sender) && this.#recodedFrom.size < SENDERS_NAMED_MAX;
-    if (isNew) this.#recodedFrom.add(sender);
+    return this.isFirstWarning("encoding", sender);
+  }
+
+  isFirstWarning(kind: "encoding" | "precision", sender: string): boolean {
+    const warned = this.#warned[kind];
+    const isNew = !warned.has(sender) && warned.size < SENDERS_NAMED_MAX;
+    if (isNew) warned.add(sender);
     return isNew;
   }
 

@@ -6,6 +6,7 @@
 import type { RefusedPoints, SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { headerText, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import {
   BAD_TIMESTAMP,
   INVALID_BOOLEAN,
@@ -22,11 +23,13 @@ import {
   WRITES_IN_FLIGHT_MAX,
 } from "../limits.ts";
 import { httpCounters } from "../metrics/http-counters.ts";
-import { WRITTEN } from "../response.ts";
+import { noContent, WRITTEN } from "../response.ts";
 import type { RouteRequest } from "../route.ts";
+import { V2_WRITE } from "../route.ts";
 import type { HttpServices } from "../services.ts";
 import { authorizeWrite } from "./authenticate.ts";
 import { gunzipBody, readBody, releaseBody } from "./body.ts";
+import { likelyUnit, precisionHint, type TimestampUnit } from "./precision-hint.ts";
 
 /**
  * Determines the database, retention policy and precision. Throws `ApiError` if the request lacks
@@ -97,11 +100,12 @@ export async function handleWrite(
         : doubled.isOpen
           ? await doubled.write(routeOf(call.query), chunk, (one) => engine.write(one))
           : await engine.write(chunk);
+    const unit = isLines && precision === "ns" ? likelyUnit(body, services.clock) : undefined;
     if (body !== sent) releaseBody(body);
     if (outcome.kind !== "written") throw rejectionOf(outcome);
     if (outcome.recoded !== undefined) warnRecoded(outcome.recoded, call, services);
     if (outcome.refused !== undefined) throw partialWriteError(outcome.refused);
-    return WRITTEN;
+    return unit === undefined ? WRITTEN : warnOfPrecision(unit, call, services);
   } catch (error) {
     throw formatError(writeFailure(error, services));
   } finally {
@@ -170,6 +174,21 @@ function checkCapacity(active: { readonly count: number }): void {
 function readLines({ request }: RouteRequest, sent: Uint8Array): Uint8Array | Promise<Uint8Array> {
   const isCompressed = request.headers.get("content-encoding") === "gzip";
   return isCompressed ? gunzipBody(sent, WRITE_BODY_BYTES_MAX) : sent;
+}
+
+/** Agents ignore response headers, so the warning is also logged, once per client. */
+function warnOfPrecision(
+  unit: TimestampUnit,
+  call: RouteRequest,
+  services: HttpServices,
+): Response {
+  const hint = precisionHint(unit, call.uri.endsWith(V2_WRITE));
+  const host = call.sender();
+  if (httpCounters(services).isFirstWarning("precision", host))
+    services.log.warn(hint, { service: "http", host });
+  const response = noContent();
+  response.headers.set(WARNING_HEADER, headerText(hint));
+  return response;
 }
 
 /** The 204 response cannot tell the client that its encoding was guessed, so log it. */

@@ -23,6 +23,7 @@ import { stableUriWithQuery } from "../middleware/request-path.ts";
 import { jsonResponse, link, noContent, pathPart, sortedDeep } from "../response.ts";
 import { defineResource, type RouteRequest } from "../route.ts";
 import type { HttpServices } from "../services.ts";
+import { misspeltTopicHint } from "../topic-hint.ts";
 import { withWarnings } from "../warnings.ts";
 
 const text = Type.Optional(Type.Union([Type.String(), Type.Null()]));
@@ -180,9 +181,9 @@ function savedResponse(
   spec: HandlerSpec,
   services: HttpServices,
 ): Response {
-  const hint = matchAdvice(spec.match, services.clock);
+  const hints = [misspeltTopicHint(spec.topic, services), matchAdvice(spec.match, services.clock)];
   const more = [
-    ...(hint === undefined ? [] : [hint]),
+    ...hints.filter((hint) => hint !== undefined),
     ...services.delivery.flaws(spec).map((flaw) => `handler ${spec.id}: ${flaw}`),
   ];
   return withWarnings(jsonResponse(handlerJson(user, spec)), services, { spec }, more);

@@ -172,6 +172,17 @@ function functionsFor(
   return functions;
 }
 
+const EVENT_FUNCTIONS = ["changed", "name", "taskName", "alertDuration", "acknowledged"];
+
+/** The properties of an event are functions, which users tend to write without parentheses. */
+function identifierHint(name: string, script: string): string {
+  if (EVENT_FUNCTIONS.includes(name)) return `; use ${name}()`;
+  if (name !== "level") return "";
+  const [, operator = "==", level = "CRITICAL"] =
+    /\blevel\s*([=!<>]=|[<>])\s*['"]?(OK|INFO|WARNING|CRITICAL)\b/i.exec(script) ?? [];
+  return `; use level() ${operator} ${level.toUpperCase()}`;
+}
+
 /** Replaces level names with their numbers. */
 function withLevels(node: Expression, script: string): Expression {
   const replace = (inner: Expression): Expression => withLevels(inner, script);
@@ -181,7 +192,10 @@ function withLevels(node: Expression, script: string): Expression {
       if (value !== undefined) {
         return { kind: "int", value, octal: false, position: node.position };
       }
-      throw new TickError(`unknown identifier "${node.name}"`, { script, position: node.position });
+      throw new TickError(`unknown identifier "${node.name}"${identifierHint(node.name, script)}`, {
+        script,
+        position: node.position,
+      });
     }
     case "unary":
       return { ...node, operand: replace(node.operand) } satisfies Unary;
