@@ -36,7 +36,7 @@ test("people, rotas and swaps are the same on every member, and on one that was 
   const { process: away } = cluster.at(2);
   await away.kill("SIGKILL");
   run(1, "oncall", "take", "storage", "-for", "4h", "-user", "ben");
-  expect(run(0, "oncall")).toMatch(/^storage ben .* anna instead of anna/m);
+  expect(run(0, "oncall")).toMatch(/^storage ben .* anna covering for anna/m);
   await away.start();
   await until("it knows who took over", async () => run(2, "oncall") === run(0, "oncall"));
   expect(run(2, "diff", directory)).toBe("no differences\n");
@@ -129,7 +129,7 @@ if (FULL)
       await until("anna's notice of the swap", () => received.length > 1);
       expect(received).toEqual([
         expect.stringContaining("You are on call for storage from "),
-        expect.stringContaining("ben has storage from "),
+        expect.stringContaining("ben is on call for storage from "),
       ]);
     } finally {
       await daemon.close();

@@ -94,7 +94,7 @@ async function upgradeByMembers(version: string): Promise<void> {
           ),
         );
     }
-    expect(doctor()).toContain("nothing is wrong");
+    expect(doctor()).toContain("no problems");
     const { lost, extra, alerts } = await outcomeOf(cluster, feed, { quietMs: 1_000 });
     expect({ lost, extra, alerts }).toEqual({ lost: 0, extra: 0, alerts: 900 });
   } finally {

@@ -124,7 +124,7 @@ describe("the file", () => {
     loadConfig({ file: { path, text: readFileSync(path, "utf8") } }).config;
 
   test("is the user's own, and stays when it is there", async () => {
-    expect(await init([])).toMatchObject({ code: 0, said: `${own()} is written\n` });
+    expect(await init([])).toMatchObject({ code: 0, said: `wrote ${own()}\n` });
     expect(read().data_dir).toBe(join(home, ".kapacitor"));
     const before = readFileSync(own(), "utf8");
     const again = await init(["-notify", "https://ntfy.sh/a"]);

@@ -45,7 +45,7 @@ test("a second person hears of what nobody has, once, and of its end", async () 
     cluster.write(hosts.map((host) => point(host, level, second)).join(""), members);
   await write("CRITICAL", 0);
   const said = mustRun(...client(1), "alert", "ack", "t", "*7", "-user", "anna");
-  expect(said).toContain("host7: anna has it");
+  expect(said).toContain("host7: acknowledged by anna");
   expect(said).not.toContain("may still send notifications");
   expect(mustRun(...client(2), "alert", "list")).toMatch(/host7 .* anna +host7 is CRITICAL/);
 

@@ -62,10 +62,10 @@ describe("a cluster on one host", () => {
     return { child, seen, reading };
   }
 
-  test("nothing is wrong: one line, exit 0, and every check in JSON", async () => {
+  test("no problems: one line, exit 0, and every check in JSON", async () => {
     for (const at of [0, 1, 2]) {
       await says(() => doctor(at), {
-        stdout: "3 members, 3 answered, 33 checks: nothing is wrong\n",
+        stdout: "3 members, 3 responded, 33 checks: no problems\n",
         stderr: "",
         code: 0,
       });
@@ -92,7 +92,7 @@ describe("a cluster on one host", () => {
     cluster.members.pop();
     try {
       expect(cli("kapacitorctl", "doctor", "-url", alone.process.url)).toMatchObject({
-        stdout: "1 member, 1 answered, 1 check: nothing is wrong\n",
+        stdout: "1 member, 1 responded, 1 check: no problems\n",
         code: 0,
       });
     } finally {
@@ -107,7 +107,7 @@ describe("a cluster on one host", () => {
     const api = down.process.url.slice("http://".length);
     await until("all are listed", () => seen.text.includes(`${id} ${api} alive\n`) || seen.text);
     await down.process.kill("SIGKILL");
-    const head = "3 members, 2 answered, 22 checks: 1 problem\n";
+    const head = "3 members, 2 responded, 22 checks: 1 problem\n";
     const stdout = await found("one problem", () => {
       const { stdout: text, code } = doctor(0);
       return code === 1 && text.startsWith(head) && text;

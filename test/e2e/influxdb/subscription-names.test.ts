@@ -102,7 +102,7 @@ describe.skipIf(missing !== undefined)(
         return Bun.deepEquals(rows, each) || rows;
       });
       expect([await modeOf(first), await modeOf(second)]).toEqual(["server", "server"]);
-      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("nothing is wrong");
+      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("no problems");
 
       mustRun("kapacitorctl", "member", "remove", "-url", first.url, other);
       await until("the name of a member alone", async () => {
@@ -147,7 +147,7 @@ describe.skipIf(missing !== undefined)(
       await until("all points", () => points.length >= written || points.length);
       expect([new Set(points).size, points.length]).toEqual([written, written]);
       expect([await modeOf(first), await modeOf(second)]).toEqual(["cluster", "cluster"]);
-      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("nothing is wrong");
+      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("no problems");
     });
 
     test("where the file says cluster it stays so, and log and check-up say what that means", async () => {

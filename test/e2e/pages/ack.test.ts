@@ -121,7 +121,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     const { page, faults } = await openPhone();
     await page.goto(`${origin}/chat`);
     await page.getByRole("link", { name: "answer" }).tap();
-    const take = page.getByRole("button", { name: "Acknowledge" });
+    const take = page.getByRole("button", { name: "Acknowledge", exact: true });
     await take.waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     const place = await take.boundingBox();
@@ -143,7 +143,7 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     await fact.waitFor();
     await page.getByRole("button", { name: "Unacknowledge" }).tap();
     await take.waitFor();
-    await page.getByRole("button", { name: "Hand to …" }).tap();
+    await page.getByRole("button", { name: "Reassign…" }).tap();
     await page.getByRole("button", { name: "second" }).tap();
     await page.getByText("second is notified.").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
@@ -157,11 +157,11 @@ describe.skipIf(missing !== undefined)(`the acknowledgement page ${missing ?? ""
     const { page } = await openPhone();
     await page.goto(addressIn(message));
     isCutOff = true;
-    await page.getByRole("button", { name: "Acknowledge" }).tap();
+    await page.getByRole("button", { name: "Acknowledge", exact: true }).tap();
     await page.getByText("No response yet.").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     isCutOff = false;
-    await page.getByRole("button", { name: "Try now" }).tap();
+    await page.getByRole("button", { name: "Retry now" }).tap();
     await page.getByText(/You acknowledged this/).waitFor();
     await page.close();
   });
