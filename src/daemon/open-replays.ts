@@ -74,8 +74,8 @@ export async function openReplays(parts: ReplayParts, closers: Closers) {
       );
     },
   });
-  const runApart = backtestProcess(clock);
-  const asked = { queries, rawQueries, runApart };
+  const runInChildProcess = backtestProcess(clock);
+  const asked = { queries, rawQueries, runInChildProcess };
   const backtests = new BacktestService({ recordings, language, clock, random, ...asked });
   await recordings.open();
   await replays.open();

@@ -11,7 +11,7 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { WriteChunk } from "#engine/ports.ts";
 import { trustsLocalRequests, usersState } from "#health/doctor/api-exposure.ts";
-import { holdingsOf, sharedDefinitions } from "#health/doctor/local-inventory.ts";
+import { inventoryOf, sharedDefinitions } from "#health/doctor/local-inventory.ts";
 import type { HttpServices } from "#http/services.ts";
 import { serverTls } from "#http/tls.ts";
 import { dataAddresses } from "#ingest/subscriptions/config.ts";
@@ -81,7 +81,7 @@ export async function wire(
     apiAuth: config.http["auth-enabled"],
     onClusterId: () => clusterIdChanged(),
     holdings: () =>
-      holdingsOf({
+      inventoryOf({
         tasks: tasks.tasks,
         handlers: cluster.handlers,
         overrides: base.overrides,

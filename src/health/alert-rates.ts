@@ -19,7 +19,7 @@ export class AlertRates {
     this.#slot = this.#now();
   }
 
-  took({ topic, taskName, level }: AlertEvent, previousLevel: Level): void {
+  record({ topic, taskName, level }: AlertEvent, previousLevel: Level): void {
     if (level === OK || level === previousLevel || taskName === "") return;
     if (topic === TROUBLE_TOPIC) return;
     this.#advance();

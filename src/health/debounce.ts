@@ -1,6 +1,6 @@
 /** Finds the keys that have been present in every check for a minimum time. */
 
-export class Lasting {
+export class Debouncer {
   readonly #since = new Map<string, number>();
 
   /** Returns those of `keys` that have been present for at least `afterMs`. Times are monotonic. */

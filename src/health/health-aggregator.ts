@@ -8,7 +8,7 @@
 
 import { type Level, OK } from "#alert/level.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { type Trouble, troubleId } from "./health-issue.ts";
+import { type HealthIssue, issueId } from "./health-issue.ts";
 
 /**
  * An alert resolves when its issue has not been reported for this long, in ms. That is three
@@ -19,30 +19,30 @@ export const QUIET_MS = 15_000;
 const REPORT_HOLDS_MS = 60_000;
 
 /** A firing health alert, as stored in the topic. */
-export interface RaisedTrouble {
+export interface FiringIssue {
   readonly id: string;
   readonly level: Level;
   readonly member?: string | undefined;
 }
 
-export interface BoardMember {
+export interface AggregatedMember {
   readonly id: MemberId;
   readonly isThere: boolean;
 }
 
 /** An alert to raise. `issue` is absent for a recovery. */
-export interface BoardChange {
+export interface HealthChange {
   readonly id: string;
   readonly level: Level;
-  readonly trouble?: Trouble;
+  readonly issue?: HealthIssue;
 }
 
 interface Report {
   readonly atMs: number;
-  readonly troubles: readonly Trouble[];
+  readonly issues: readonly HealthIssue[];
 }
 
-export class TroubleBoard {
+export class HealthAggregator {
   readonly #reports = new Map<MemberId, Report>();
   /** When each issue was last reported, by ID. */
   readonly #seen = new Map<string, number>();
@@ -50,8 +50,8 @@ export class TroubleBoard {
   readonly #raised = new Map<string, { readonly level: Level; readonly atMs: number }>();
   #sinceMs: number | undefined;
 
-  report(member: MemberId, troubles: readonly Trouble[], nowMs: number): void {
-    this.#reports.set(member, { atMs: nowMs, troubles });
+  report(member: MemberId, issues: readonly HealthIssue[], nowMs: number): void {
+    this.#reports.set(member, { atMs: nowMs, issues });
   }
 
   /** Resets the state when another member becomes the aggregator. */
@@ -67,22 +67,22 @@ export class TroubleBoard {
    * monotonic.
    */
   changes(
-    raised: readonly RaisedTrouble[],
-    members: readonly BoardMember[],
+    raised: readonly FiringIssue[],
+    members: readonly AggregatedMember[],
     nowMs: number,
-  ): readonly BoardChange[] {
+  ): readonly HealthChange[] {
     this.#sinceMs ??= nowMs;
     const now = this.#current(members, nowMs);
     const known = new Map(raised.map((one) => [one.id, one]));
-    const changes: BoardChange[] = [];
-    for (const [id, trouble] of now) {
+    const changes: HealthChange[] = [];
+    for (const [id, issue] of now) {
       this.#seen.set(id, nowMs);
-      if (this.#levelOf(id, known.get(id)?.level ?? OK, nowMs) === trouble.level) continue;
-      changes.push({ id, level: trouble.level, trouble });
+      if (this.#levelOf(id, known.get(id)?.level ?? OK, nowMs) === issue.level) continue;
+      changes.push({ id, level: issue.level, issue });
     }
     for (const { id, level, member } of raised) {
       if (now.has(id) || this.#levelOf(id, level, nowMs) === OK) continue;
-      if (member !== undefined && !maySay(member, members)) continue;
+      if (member !== undefined && !canResolve(member, members)) continue;
       if (nowMs - Math.max(this.#seen.get(id) ?? 0, this.#sinceMs) < QUIET_MS) continue;
       changes.push({ id, level: OK });
       this.#seen.delete(id);
@@ -92,17 +92,17 @@ export class TroubleBoard {
   }
 
   /** Returns the reported issues by ID, each at its highest level. */
-  #current(members: readonly BoardMember[], nowMs: number): ReadonlyMap<string, Trouble> {
+  #current(members: readonly AggregatedMember[], nowMs: number): ReadonlyMap<string, HealthIssue> {
     const there = new Set(members.filter(({ isThere }) => isThere).map(({ id }) => id));
-    const all = new Map<string, Trouble>();
-    for (const [member, { atMs, troubles }] of this.#reports) {
+    const all = new Map<string, HealthIssue>();
+    for (const [member, { atMs, issues: troubles }] of this.#reports) {
       if (!there.has(member) || nowMs - atMs > REPORT_HOLDS_MS) {
         this.#reports.delete(member);
         continue;
       }
-      for (const trouble of troubles) {
-        const id = troubleId(trouble);
-        if (trouble.level > (all.get(id)?.level ?? OK)) all.set(id, trouble);
+      for (const issue of troubles) {
+        const id = issueId(issue);
+        if (issue.level > (all.get(id)?.level ?? OK)) all.set(id, issue);
       }
     }
     return all;
@@ -121,6 +121,6 @@ export class TroubleBoard {
  * False while a member is down, because only it can report that its machine has recovered. True
  * once it is removed.
  */
-function maySay(member: string, members: readonly BoardMember[]): boolean {
+function canResolve(member: string, members: readonly AggregatedMember[]): boolean {
   return members.find(({ id }) => id === member)?.isThere ?? true;
 }

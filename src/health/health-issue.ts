@@ -4,7 +4,7 @@ import type { Level } from "#alert/level.ts";
 import { wireCount, wireList, wireRecord, wireText } from "#cluster/rpc/define-call.ts";
 
 /** The first part of event IDs, before their first colon. */
-export const TROUBLE_KINDS: readonly string[] = [
+export const ISSUE_KINDS: readonly string[] = [
   "handler",
   "task",
   "input",
@@ -17,7 +17,7 @@ export const TROUBLE_KINDS: readonly string[] = [
   "person",
 ];
 
-export interface Trouble {
+export interface HealthIssue {
   readonly kind: string;
   /** What the issue is about. The event's ID is `kind:name`. */
   readonly name: string;
@@ -28,15 +28,15 @@ export interface Trouble {
 }
 
 /** Maximum issues per report. More notifications than this would be useless. */
-export const TROUBLES_MAX = 1_000;
+export const ISSUES_MAX = 1_000;
 
-export function troubleId({ kind, name }: Pick<Trouble, "kind" | "name">): string {
+export function issueId({ kind, name }: Pick<HealthIssue, "kind" | "name">): string {
   return `${kind}:${name}`;
 }
 
 /** Throws `WireError` if the input is malformed. */
-export function readTroubles(input: unknown): readonly Trouble[] {
-  return wireList(input, "troubles", TROUBLES_MAX).map((item) => {
+export function readHealthIssues(input: unknown): readonly HealthIssue[] {
+  return wireList(input, "troubles", ISSUES_MAX).map((item) => {
     const raw = wireRecord(item, "trouble");
     const member = raw["member"];
     return {

@@ -10,29 +10,29 @@ import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
-import { reportTroubles } from "./calls/report-troubles.ts";
-import { type BoardChange, type RaisedTrouble, TroubleBoard } from "./health-aggregator.ts";
-import { TROUBLES_MAX, type Trouble } from "./health-issue.ts";
+import { reportHealthIssues } from "./calls/report-troubles.ts";
+import { type FiringIssue, HealthAggregator, type HealthChange } from "./health-aggregator.ts";
+import { type HealthIssue, ISSUES_MAX } from "./health-issue.ts";
 
 /** The interval between health checks, in ms. */
-export const LOOK_MS = 5_000;
+export const CHECK_INTERVAL_MS = 5_000;
 const REPORT_TIMEOUT_MS = 2_000;
 /**
  * Interval for probing whether a member on an older release was upgraded, in ms. It must be less
  * than `QUIET_MS`, so that the upgraded member gets all reports before it resolves any alert.
  */
-const DEAF_MS = 10_000;
+const PROBE_UNSUPPORTED_MS = 10_000;
 /**
  * A member acts as the aggregator for this long after it receives a report, in ms. It must be less
  * than `QUIET_MS`.
  */
-const HEARD_MS = 12_000;
+const AGGREGATE_AFTER_REPORT_MS = 12_000;
 /**
  * Number of empty reports sent after the last issue. Together they must span more than `QUIET_MS`.
  */
-const LAST_WORDS = 5;
+const EMPTY_REPORTS = 5;
 
-export interface ClusterTroublesParts {
+export interface HealthReporterDeps {
   readonly clock: Clock;
   readonly rpc: Rpc;
   readonly membership: { view(): ClusterView };
@@ -41,89 +41,92 @@ export interface ClusterTroublesParts {
 }
 
 /** This member's health checks and alerts. Provided once the rest of the daemon has started. */
-export interface TroubleWatch {
-  look(): readonly Trouble[];
+export interface HealthSource {
+  check(): readonly HealthIssue[];
   /** The firing health alerts. */
-  raised(): readonly RaisedTrouble[];
-  raise(change: BoardChange): void;
+  raised(): readonly FiringIssue[];
+  raise(change: HealthChange): void;
 }
 
-export class ClusterTroubles {
-  readonly #parts: ClusterTroublesParts;
-  readonly #board = new TroubleBoard();
+export class HealthReporter {
+  readonly #deps: HealthReporterDeps;
+  readonly #aggregator = new HealthAggregator();
   /**
    * Members on an older release that do not support reports, and when to probe them again, in
    * monotonic ms.
    */
-  readonly #deaf = new Map<MemberId, number>();
+  readonly #unsupported = new Map<MemberId, number>();
   /** When another member last reported here. */
-  #heardMs = Number.NEGATIVE_INFINITY;
+  #lastReportMs = Number.NEGATIVE_INFINITY;
   /** Number of empty reports still to send. */
-  #lastWords = 0;
-  #isKeeper = false;
+  #emptyReportsLeft = 0;
+  #isAggregator = false;
   #cancel: Cancel = () => {};
 
-  constructor(parts: ClusterTroublesParts) {
-    this.#parts = parts;
+  constructor(deps: HealthReporterDeps) {
+    this.#deps = deps;
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */
   open(): void {
-    const { rpc, clock } = this.#parts;
-    serve(rpc, reportTroubles, (from, troubles) => {
-      this.#heardMs = clock.monoMs();
-      this.#board.report(from, troubles, this.#heardMs);
+    const { rpc, clock } = this.#deps;
+    serve(rpc, reportHealthIssues, (from, issues) => {
+      this.#lastReportMs = clock.monoMs();
+      this.#aggregator.report(from, issues, this.#lastReportMs);
       return null;
     });
   }
 
-  start(watch: TroubleWatch): void {
-    this.#cancel = everyAligned(this.#parts.clock, LOOK_MS, () => this.#beat(watch));
+  start(watch: HealthSource): void {
+    this.#cancel = everyAligned(this.#deps.clock, CHECK_INTERVAL_MS, () => this.#tick(watch));
   }
 
   close(): void {
     this.#cancel();
   }
 
-  #beat(watch: TroubleWatch): void {
-    const nowMs = this.#parts.clock.monoMs();
-    const { members, localId } = this.#parts.membership.view();
+  #tick(watch: HealthSource): void {
+    const nowMs = this.#deps.clock.monoMs();
+    const { members, localId } = this.#deps.membership.view();
     const all = members.map(({ id, status }) => ({ id, isThere: isThere(status) }));
     const there = new Set(all.filter((one) => one.isThere).map(({ id }) => id));
-    for (const [id, nextMs] of this.#deaf) if (nowMs >= nextMs) void this.#report(id, []);
-    const first = this.#parts.ranking().find((id) => there.has(id) && !this.#deaf.has(id));
-    const troubles = watch.look().slice(0, TROUBLES_MAX);
-    if (troubles.length > 0) this.#lastWords = LAST_WORDS;
+    for (const [id, nextMs] of this.#unsupported) if (nowMs >= nextMs) void this.#report(id, []);
+    const first = this.#deps.ranking().find((id) => there.has(id) && !this.#unsupported.has(id));
+    const issues = watch.check().slice(0, ISSUES_MAX);
+    if (issues.length > 0) this.#emptyReportsLeft = EMPTY_REPORTS;
     const isFirst = first === undefined || first === localId;
-    if (!isFirst && this.#lastWords > 0) {
-      this.#lastWords--;
-      void this.#report(first, troubles);
+    if (!isFirst && this.#emptyReportsLeft > 0) {
+      this.#emptyReportsLeft--;
+      void this.#report(first, issues);
     }
-    this.#keep(isFirst || nowMs - this.#heardMs < HEARD_MS);
-    if (!this.#isKeeper) return;
-    if (isFirst) this.#board.report(localId, troubles, nowMs);
-    for (const change of this.#board.changes(watch.raised(), all, nowMs)) watch.raise(change);
+    this.#setAggregator(isFirst || nowMs - this.#lastReportMs < AGGREGATE_AFTER_REPORT_MS);
+    if (!this.#isAggregator) return;
+    if (isFirst) this.#aggregator.report(localId, issues, nowMs);
+    for (const change of this.#aggregator.changes(watch.raised(), all, nowMs)) watch.raise(change);
   }
 
   /**
    * A member also aggregates when others report to it, because they may know that higher-ranked
    * members do not support reports.
    */
-  #keep(isKeeper: boolean): void {
-    if (this.#isKeeper && !isKeeper) this.#board.clear();
-    this.#isKeeper = isKeeper;
+  #setAggregator(isAggregator: boolean): void {
+    if (this.#isAggregator && !isAggregator) this.#aggregator.clear();
+    this.#isAggregator = isAggregator;
   }
 
-  async #report(to: MemberId, troubles: readonly Trouble[]): Promise<void> {
-    const { clock, rpc } = this.#parts;
-    if (this.#deaf.has(to)) this.#deaf.set(to, clock.monoMs() + DEAF_MS);
+  async #report(to: MemberId, issues: readonly HealthIssue[]): Promise<void> {
+    const { clock, rpc } = this.#deps;
+    if (this.#unsupported.has(to)) this.#unsupported.set(to, clock.monoMs() + PROBE_UNSUPPORTED_MS);
     try {
-      await callPeer(rpc, reportTroubles, to, { payload: troubles, timeoutMs: REPORT_TIMEOUT_MS });
-      this.#deaf.delete(to);
+      await callPeer(rpc, reportHealthIssues, to, {
+        payload: issues,
+        timeoutMs: REPORT_TIMEOUT_MS,
+      });
+      this.#unsupported.delete(to);
     } catch (error) {
       // The next report repeats the issues, so there is no retry. A member that lacks the call is
       // skipped.
-      if (isUnknownCall(error)) this.#deaf.set(to, clock.monoMs() + DEAF_MS);
+      if (isUnknownCall(error)) this.#unsupported.set(to, clock.monoMs() + PROBE_UNSUPPORTED_MS);
     }
   }
 }

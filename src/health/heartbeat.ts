@@ -30,7 +30,7 @@ export interface HeartbeatSettings {
   readonly pointsWithinMs: number;
 }
 
-export interface HeartbeatParts {
+export interface HeartbeatDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: HeartbeatSettings;
@@ -50,16 +50,16 @@ export interface HeartbeatStatus {
 }
 
 export class Heartbeat {
-  readonly #parts: HeartbeatParts;
+  readonly #deps: HeartbeatDeps;
   #cancel: Cancel = () => {};
   #problem = "";
 
-  constructor(parts: HeartbeatParts) {
-    this.#parts = parts;
+  constructor(deps: HeartbeatDeps) {
+    this.#deps = deps;
   }
 
   open(): void {
-    const { clock, settings } = this.#parts;
+    const { clock, settings } = this.#deps;
     this.#cancel = every(clock, settings.intervalMs, () => void this.beat());
     void this.beat();
   }
@@ -70,7 +70,7 @@ export class Heartbeat {
 
   /** Checks the status and calls the service once. Never rejects. */
   async beat(): Promise<void> {
-    const { url, failUrl } = this.#parts.settings;
+    const { url, failUrl } = this.#deps.settings;
     const status = await this.#status();
     const address = status.status === "ok" ? url : failUrl;
     if (address === "") return;
@@ -83,8 +83,12 @@ export class Heartbeat {
   }
 
   async #status(): Promise<HeartbeatStatus> {
-    const { settings, directory, pointsAgeMs, lateAlerts } = this.#parts;
-    const [ageMs, late, isWritable] = [pointsAgeMs(), lateAlerts(), await takesWrites(directory)];
+    const { settings, directory, pointsAgeMs, lateAlerts } = this.#deps;
+    const [ageMs, late, isWritable] = [
+      pointsAgeMs(),
+      lateAlerts(),
+      await isDiskWritable(directory),
+    ];
     const isQuiet = settings.pointsWithinMs > 0 && ageMs > settings.pointsWithinMs;
     return {
       status: !isQuiet && late === 0 && isWritable ? "ok" : "failing",
@@ -98,7 +102,7 @@ export class Heartbeat {
   #warn(host: string, problem: string): void {
     if (problem === this.#problem) return;
     this.#problem = problem;
-    this.#parts.log.warn("the service that watches this daemon cannot be called", {
+    this.#deps.log.warn("the service that watches this daemon cannot be called", {
       host,
       err: problem,
     });
@@ -133,7 +137,7 @@ async function call(address: string, body: string): Promise<void> {
 }
 
 /** Tests the disk by writing and syncing a small file. */
-async function takesWrites(directory: string): Promise<boolean> {
+async function isDiskWritable(directory: string): Promise<boolean> {
   const path = join(directory, `.heartbeat-${process.pid}`);
   const write = async (): Promise<boolean> => {
     try {

@@ -35,7 +35,7 @@ export interface MemberClock extends ClockReading {
   readonly id: MemberId;
 }
 
-export interface MemberWatchParts {
+export interface MemberWatchDeps {
   readonly clock: Clock;
   readonly membership: {
     view(): ClusterView;
@@ -50,7 +50,7 @@ export interface MemberWatchParts {
 }
 
 export class MemberWatch {
-  readonly #parts: MemberWatchParts;
+  readonly #deps: MemberWatchDeps;
   readonly #connected = new Set<MemberId>();
   /** The members without an RPC connection, and since when. */
   readonly #cut = new Map<MemberId, MonoMs>();
@@ -58,13 +58,13 @@ export class MemberWatch {
   readonly #clocks = new Map<MemberId, ClockReading>();
   #openedAt: MonoMs = 0;
 
-  constructor(parts: MemberWatchParts) {
-    this.#parts = parts;
+  constructor(deps: MemberWatchDeps) {
+    this.#deps = deps;
   }
 
   /** Call it before RPC connects. */
   open(): void {
-    const { clock, membership, rpc } = this.#parts;
+    const { clock, membership, rpc } = this.#deps;
     rpc.onConnectionChange((member, state) => {
       if (state === "up") this.#connected.add(member);
       else this.#connected.delete(member);
@@ -94,7 +94,7 @@ export class MemberWatch {
    * until the others notice, so only a lasting entry is meaningful.
    */
   cutPairs(): readonly CutPair[] {
-    const { localId } = this.#parts.membership.view();
+    const { localId } = this.#deps.membership.view();
     return this.#others().flatMap(({ id, status }) => {
       const at = this.#cut.get(id);
       if (at === undefined || status !== "alive") return [];
@@ -111,7 +111,7 @@ export class MemberWatch {
   }
 
   #follow(): void {
-    const now = this.#parts.clock.monoMs();
+    const now = this.#deps.clock.monoMs();
     const others = this.#others();
     for (const { id, status } of others) {
       if (this.#connected.has(id)) this.#cut.delete(id);
@@ -129,12 +129,12 @@ export class MemberWatch {
   }
 
   #others(): ClusterView["members"] {
-    const { members, localId } = this.#parts.membership.view();
+    const { members, localId } = this.#deps.membership.view();
     return members.filter(({ id }) => id !== localId);
   }
 
   #wallMs(at: MonoMs): number {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     return Math.round(clock.now().ms - (clock.monoMs() - at));
   }
 }

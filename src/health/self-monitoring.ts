@@ -12,13 +12,13 @@ import type { DeliveryReports } from "#alert/ports.ts";
 import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
-import { Lasting } from "./debounce.ts";
-import type { BoardChange, RaisedTrouble } from "./health-aggregator.ts";
-import type { Trouble } from "./health-issue.ts";
-import { TROUBLE_KINDS, troubleId } from "./health-issue.ts";
-import type { TroubleWatch } from "./health-reporter.ts";
+import { Debouncer } from "./debounce.ts";
+import type { FiringIssue, HealthChange } from "./health-aggregator.ts";
+import type { HealthIssue } from "./health-issue.ts";
+import { ISSUE_KINDS, issueId } from "./health-issue.ts";
+import type { HealthSource } from "./health-reporter.ts";
 
-export interface SelfAlertSettings {
+export interface SelfMonitoringSettings {
   /** A notification that is pending for longer than this is a health issue, in ms. */
   readonly lateMs: number;
   /** How long a debounced issue must persist before it is reported, in ms. */
@@ -33,44 +33,44 @@ export interface WatchedAlerts {
   publish(event: AlertEvent, scope: "cluster"): void;
 }
 
-export interface SelfAlertParts {
+export interface SelfMonitoringDeps {
   readonly clock: Clock;
   readonly alerts: WatchedAlerts;
-  readonly settings: SelfAlertSettings;
+  readonly settings: SelfMonitoringSettings;
   /** Checks whose issues are reported only after they have persisted for `lastingMs`. */
-  readonly lasting: readonly ((nowMs: number) => Iterable<Trouble>)[];
+  readonly lasting: readonly ((nowMs: number) => Iterable<HealthIssue>)[];
   /** Checks whose issues are reported immediately. */
-  readonly immediate: readonly ((nowMs: number) => Iterable<Trouble>)[];
+  readonly immediate: readonly ((nowMs: number) => Iterable<HealthIssue>)[];
 }
 
-export class SelfAlerts implements TroubleWatch {
-  readonly #parts: SelfAlertParts;
-  readonly #lasting = new Lasting();
+export class SelfMonitoring implements HealthSource {
+  readonly #deps: SelfMonitoringDeps;
+  readonly #debouncer = new Debouncer();
 
-  constructor(parts: SelfAlertParts) {
-    this.#parts = parts;
+  constructor(deps: SelfMonitoringDeps) {
+    this.#deps = deps;
   }
 
-  look(): readonly Trouble[] {
-    const { clock, settings, lasting, immediate } = this.#parts;
+  check(): readonly HealthIssue[] {
+    const { clock, settings, lasting, immediate } = this.#deps;
     const nowMs = clock.monoMs();
     const some = [...this.#handlers(), ...lasting.flatMap((source) => [...source(nowMs)])];
-    const long = this.#lasting.of(some.map(troubleId), settings.lastingMs, nowMs);
+    const long = this.#debouncer.of(some.map(issueId), settings.lastingMs, nowMs);
     return [
-      ...some.filter((trouble) => long.has(troubleId(trouble))),
+      ...some.filter((issue) => long.has(issueId(issue))),
       ...immediate.flatMap((source) => [...source(nowMs)]),
     ];
   }
 
-  raised(): readonly RaisedTrouble[] {
-    const events = this.#parts.alerts.events(TROUBLE_TOPIC, INFO) ?? [];
+  raised(): readonly FiringIssue[] {
+    const events = this.#deps.alerts.events(TROUBLE_TOPIC, INFO) ?? [];
     return events
-      .filter(({ id, tags }) => TROUBLE_KINDS.includes(tags?.["kind"] ?? "") && id.includes(":"))
+      .filter(({ id, tags }) => ISSUE_KINDS.includes(tags?.["kind"] ?? "") && id.includes(":"))
       .map(({ id, level, tags }) => ({ id, level, member: tags?.["member"] }));
   }
 
-  raise({ id, level, trouble }: BoardChange): void {
-    const { alerts, clock } = this.#parts;
+  raise({ id, level, issue: trouble }: HealthChange): void {
+    const { alerts, clock } = this.#deps;
     const before = alerts.event(TROUBLE_TOPIC, id);
     const time = clock.now();
     const message = trouble?.message ?? `Over: ${before?.message ?? id}`;
@@ -103,8 +103,8 @@ export class SelfAlerts implements TroubleWatch {
     );
   }
 
-  *#handlers(): Generator<Trouble> {
-    const { alerts, settings } = this.#parts;
+  *#handlers(): Generator<HealthIssue> {
+    const { alerts, settings } = this.#deps;
     for (const { topic, id, reason, waitedMs } of alerts.reports.handlerTroubles(settings.lateMs)) {
       const why =
         reason === ""

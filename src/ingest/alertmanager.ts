@@ -23,7 +23,7 @@ import {
 } from "#tasks/limits.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import { RULES_TOPIC } from "#tasks/prometheus-rules/rule-script.ts";
-import { levelOfSeverity, TELLING_ANNOTATIONS } from "#tasks/prometheus-rules/severity.ts";
+import { DESCRIPTIVE_ANNOTATIONS, levelOfSeverity } from "#tasks/prometheus-rules/severity.ts";
 
 /** An alert as posted by its sender. */
 export interface PostedAlert {
@@ -281,7 +281,7 @@ function detailsOf(fields: Readonly<Record<string, string>>): string {
  * host.
  */
 function textOf(labels: PostedAlert["labels"], annotations: PostedAlert["annotations"]): string {
-  const texts = TELLING_ANNOTATIONS.flatMap((name) => annotations[name] || []);
+  const texts = DESCRIPTIVE_ANNOTATIONS.flatMap((name) => annotations[name] || []);
   const [first = ""] = texts;
   const { alertname: _, severity: _severity, ...others } = labels;
   const isEnough = Object.values(others).some((value) => first.includes(value));

@@ -9,9 +9,9 @@
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition, Span } from "./person.ts";
 import type { Rota } from "./rota.ts";
-import { isLeftOut, type Turn } from "./shifts.ts";
+import { isLeftOut, type Shift } from "./shifts.ts";
 
-export interface DutyProblem extends Span {
+export interface CoverageGap extends Span {
   readonly rota: string;
   readonly kind: "gap" | "absence" | "no-way";
   /** The ID of the affected person. Absent for kind `gap`. */
@@ -21,12 +21,12 @@ export interface DutyProblem extends Span {
 }
 
 /** Formats a gap for a message, with its times if they are relevant. */
-export function problemText({ kind, from, until, says }: DutyProblem, zone: string): string {
+export function formatGap({ kind, from, until, says }: CoverageGap, zone: string): string {
   if (kind === "no-way") return says;
   return `${says} (from ${formatLocalTime(zone, from)}, until ${formatLocalTime(zone, until)}; ${zone})`;
 }
 
-export class ProblemFinder {
+export class CoverageGapFinder {
   readonly #people: ReadonlyMap<string, PersonDefinition>;
   readonly #whyUnreached: (person: PersonDefinition) => string | undefined;
   /** Cached by person ID, because a person can be in many rotas. */
@@ -42,21 +42,21 @@ export class ProblemFinder {
   }
 
   /** `shifts` are all of the rota's shifts in the period of interest. Past shifts are ignored. */
-  find({ id, people }: Rota, turns: readonly Turn[], nowMs: number): readonly DutyProblem[] {
-    const coming = turns.filter(({ until }) => until > nowMs);
+  find({ id, people }: Rota, shifts: readonly Shift[], nowMs: number): readonly CoverageGap[] {
+    const coming = shifts.filter(({ until }) => until > nowMs);
     const [first, last] = [coming.at(0), coming.at(-1)];
     if (first === undefined || last === undefined) return [];
     const span = { from: Math.max(nowMs, first.from), until: last.until };
     const taking = coming.flatMap(({ rota, who }) => (rota !== id || who === undefined ? [] : who));
-    const unreached = [...new Set([...people, ...taking])].flatMap((who): DutyProblem[] => {
-      const says = this.#unreachedSays(who);
+    const unreached = [...new Set([...people, ...taking])].flatMap((who): CoverageGap[] => {
+      const says = this.#describeUnreachable(who);
       return says === undefined ? [] : [{ ...span, rota: id, kind: "no-way", who, says }];
     });
     const own = joined(id, coming).map((one) => ({ ...one, from: Math.max(nowMs, one.from) }));
     return [...own, ...unreached];
   }
 
-  #unreachedSays(id: string): string | undefined {
+  #describeUnreachable(id: string): string | undefined {
     if (this.#unreached.has(id)) return this.#unreached.get(id);
     const person = this.#people.get(id);
     const why = person && this.#whyUnreached(person);
@@ -70,15 +70,15 @@ export class ProblemFinder {
  * Finds gaps and absences, and merges those that are separated only by intentionally uncovered
  * hours.
  */
-function joined(rota: string, turns: readonly Turn[]): readonly DutyProblem[] {
-  const problems: DutyProblem[] = [];
+function joined(rota: string, shifts: readonly Shift[]): readonly CoverageGap[] {
+  const problems: CoverageGap[] = [];
   let isGoingOn = false;
-  for (const turn of turns) {
-    const problem = problemOf(rota, turn);
+  for (const shift of shifts) {
+    const problem = gapOf(rota, shift);
     const before = problems.at(-1);
     if (problem === undefined) {
-      const isOwn = turn.rota === rota && turn.turnOf !== undefined;
-      if (isOwn || (before?.kind === "gap" && turn.who !== undefined)) isGoingOn = false;
+      const isOwn = shift.rota === rota && shift.turnOf !== undefined;
+      if (isOwn || (before?.kind === "gap" && shift.who !== undefined)) isGoingOn = false;
     } else if (isGoingOn && before !== undefined && isSame(before, problem)) {
       problems[problems.length - 1] = { ...before, until: problem.until };
     } else {
@@ -89,13 +89,13 @@ function joined(rota: string, turns: readonly Turn[]): readonly DutyProblem[] {
   return problems;
 }
 
-function problemOf(rota: string, turn: Turn): DutyProblem | undefined {
-  const { from, until, who, turnOf, missing, gap } = turn;
+function gapOf(rota: string, shift: Shift): CoverageGap | undefined {
+  const { from, until, who, turnOf, missing, gap } = shift;
   const span = { from, until, rota };
-  const isOwn = turn.rota === rota;
+  const isOwn = shift.rota === rota;
   if (who === undefined) {
     const isOfOther = !isOwn && turnOf !== undefined;
-    if (isOfOther || isLeftOut(rota, turn)) return undefined;
+    if (isOfOther || isLeftOut(rota, shift)) return undefined;
     return { ...span, kind: "gap", says: `Nobody is on call for ${rota}: ${gap}` };
   }
   if (!isOwn || missing === undefined) return undefined;
@@ -104,6 +104,6 @@ function problemOf(rota: string, turn: Turn): DutyProblem | undefined {
   return { ...span, kind: "absence", who: missing.who, says };
 }
 
-function isSame(a: DutyProblem, b: DutyProblem): boolean {
+function isSame(a: CoverageGap, b: CoverageGap): boolean {
   return a.kind === b.kind && a.who === b.who && a.says === b.says;
 }

@@ -2,21 +2,21 @@
 
 import type { SharedTable } from "#lib/shared-records.ts";
 import type { Person, Roster } from "./directory.ts";
-import { wayOf } from "./person.ts";
+import { contactMethodOf } from "./person.ts";
 import {
   type PersonRecord,
-  personVersions,
+  personRevisions,
   type RotaRecord,
-  rotaVersions,
+  rotaRevisions,
   type Swap,
 } from "./records.ts";
-import type { Versions } from "./revisions.ts";
+import type { Revisions } from "./revisions.ts";
 import {
-  type CalendarRecords,
   type Duty,
   dutyAt,
   type PersonState,
   type RotaState,
+  type ScheduleRecords,
 } from "./schedule.ts";
 
 export interface OncallTables {
@@ -35,10 +35,10 @@ interface KnownDuty extends Duty {
   readonly from: number;
 }
 
-export class RosterService implements Roster, CalendarRecords {
+export class DirectoryService implements Roster, ScheduleRecords {
   readonly #tables: OncallTables;
-  readonly #people = new Map<string, Versions<PersonState>>();
-  readonly #rotas = new Map<string, Versions<RotaState>>();
+  readonly #people = new Map<string, Revisions<PersonState>>();
+  readonly #rotas = new Map<string, Revisions<RotaState>>();
   readonly #swaps = new Map<string, readonly Swap[]>();
   /** Caches the last result per rota, because an alert storm asks for the same times repeatedly. */
   readonly #duties = new Map<string, KnownDuty>();
@@ -48,20 +48,20 @@ export class RosterService implements Roster, CalendarRecords {
     this.#tables = tables;
     const { people, rotas, swaps } = tables;
     for (const record of people.list())
-      this.#people.set(record.definition.id, personVersions(record));
-    for (const record of rotas.list()) this.#rotas.set(record.definition.id, rotaVersions(record));
+      this.#people.set(record.definition.id, personRevisions(record));
+    for (const record of rotas.list()) this.#rotas.set(record.definition.id, rotaRevisions(record));
     this.#readSwaps();
     people.onChange((changes) => {
       for (const { id, now } of changes) {
         if (now === undefined) this.#people.delete(id);
-        else this.#people.set(id, personVersions(now));
+        else this.#people.set(id, personRevisions(now));
       }
       this.#changed();
     });
     rotas.onChange((changes) => {
       for (const { id, now } of changes) {
         if (now === undefined) this.#rotas.delete(id);
-        else this.#rotas.set(id, rotaVersions(now));
+        else this.#rotas.set(id, rotaRevisions(now));
       }
       this.#changed();
     });
@@ -72,28 +72,29 @@ export class RosterService implements Roster, CalendarRecords {
   }
 
   people(rota?: string): readonly Person[] {
-    const taking = rota === undefined ? undefined : this.#taking(rota);
+    const participants = rota === undefined ? undefined : this.#participants(rota);
     return this.#tables.people
       .list()
-      .filter(({ isGone, definition: { id } }) => !isGone && taking?.has(id) !== false)
-      .map(({ definition: { id, name, ways } }) => ({ id, name, ways: ways.map(wayOf) }));
+      .filter(({ isGone, definition: { id } }) => !isGone && participants?.has(id) !== false)
+      .map(({ definition: { id, name, ways } }) => ({ id, name, ways: ways.map(contactMethodOf) }));
   }
 
   /**
    * Returns everyone who can be on call for the rota, including former members, who may be notified
    * of older alerts.
    */
-  #taking(wanted: string): ReadonlySet<string> {
+  #participants(wanted: string): ReadonlySet<string> {
     const rotas = new Set([wanted]);
-    const taking = new Set<string>();
+    const participants = new Set<string>();
     for (const id of rotas) {
       for (const { value } of this.rota(id)) {
-        for (const person of value?.people ?? []) taking.add(person);
+        for (const person of value?.people ?? []) participants.add(person);
         if (value?.rest !== undefined) rotas.add(value.rest);
       }
     }
-    for (const { rota, who } of this.#tables.swaps.list()) if (rotas.has(rota)) taking.add(who);
-    return taking;
+    for (const { rota, who } of this.#tables.swaps.list())
+      if (rotas.has(rota)) participants.add(who);
+    return participants;
   }
 
   has(rota: string): boolean {
@@ -133,11 +134,11 @@ export class RosterService implements Roster, CalendarRecords {
 
   // This and the following methods implement `ScheduleRecords`.
 
-  rota(id: string): Versions<RotaState> {
+  rota(id: string): Revisions<RotaState> {
     return this.#rotas.get(id) ?? [];
   }
 
-  person(id: string): Versions<PersonState> {
+  person(id: string): Revisions<PersonState> {
     return this.#people.get(id) ?? [];
   }
 

@@ -9,7 +9,7 @@
  * A contact method: a handler kind with its options, used if the alert is still unacknowledged
  * after `afterMs`.
  */
-export interface Way {
+export interface ContactMethod {
   readonly kind: string;
   readonly options: Readonly<Record<string, unknown>> | null;
   /** The delay from the moment when it is the person's turn in the escalation, in ms. */
@@ -20,7 +20,7 @@ export interface Person {
   readonly id: string;
   readonly name: string;
   /** The contact methods, in the order in which they are tried. */
-  readonly ways: readonly Way[];
+  readonly ways: readonly ContactMethod[];
 }
 
 /** Provides people and the escalation order of rotas. */

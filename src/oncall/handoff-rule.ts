@@ -4,7 +4,7 @@ import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
 import { quoteValue, textOf, ValidationError } from "#lib/input/validation.ts";
 import { type LocalTime, localTime, momentOf, remainder, weekday } from "#lib/zones/wall-time.ts";
 
-export interface TurnRule {
+export interface HandoffRule {
   /** The shift length: 1, or a multiple of 7. */
   readonly days: number;
   /** The handoff day, where 0 is Monday. Ignored for daily shifts. */
@@ -24,30 +24,29 @@ export interface Slot {
 const WEEKS_MAX = 12;
 const FORM =
   /^(?:(daily)|(weekly)|every (\d{1,2}) weeks)(?:,? (?:on )?([a-z]+))?(?:,? (?:at )?(\d\d?):(\d\d))?$/;
-const RIGHT =
-  'write turn: weekly, monday 09:00, or "daily 09:00", or "every 2 weeks, monday 09:00"';
+const HINT = 'write turn: weekly, monday 09:00, or "daily 09:00", or "every 2 weeks, monday 09:00"';
 
-export function readTurn(given: unknown): TurnRule {
-  if (given == null) throw new ValidationError(`turn: is missing; ${RIGHT}`);
+export function readHandoffRule(given: unknown): HandoffRule {
+  if (given == null) throw new ValidationError(`turn: is missing; ${HINT}`);
   const match = FORM.exec(textOf(given).trim().toLowerCase().replaceAll(/\s+/g, " "));
-  if (match === null) throw new ValidationError(`turn: ${quoteValue(given)} is no turn; ${RIGHT}`);
+  if (match === null) throw new ValidationError(`turn: ${quoteValue(given)} is no turn; ${HINT}`);
   const [, daily, weekly, weeks, day, hour = "9", minute = "0"] = match;
   const length = daily === undefined ? (weekly === undefined ? Number(weeks) : 1) * 7 : 1;
   if (length < 1 || length > WEEKS_MAX * 7) {
     throw new ValidationError(
-      `turn: ${quoteValue(given)} is not between 1 and ${WEEKS_MAX} weeks; ${RIGHT}`,
+      `turn: ${quoteValue(given)} is not between 1 and ${WEEKS_MAX} weeks; ${HINT}`,
     );
   }
   if (daily !== undefined && day !== undefined) {
     throw new ValidationError(
-      `turn: ${quoteValue(given)} names a day, and begins on each; ${RIGHT}`,
+      `turn: ${quoteValue(given)} names a day, and begins on each; ${HINT}`,
     );
   }
   const at = day === undefined ? 0 : readWeekday(day);
   if (at === undefined)
-    throw new ValidationError(`turn: ${quoteValue(day)} is no day of a week; ${RIGHT}`);
+    throw new ValidationError(`turn: ${quoteValue(day)} is no day of a week; ${HINT}`);
   if (Number(hour) > 23 || Number(minute) > 59) {
-    throw new ValidationError(`turn: ${hour}:${minute} is no time of a day; ${RIGHT}`);
+    throw new ValidationError(`turn: ${hour}:${minute} is no time of a day; ${HINT}`);
   }
   return { days: length, weekday: at, minute: Number(hour) * 60 + Number(minute) };
 }
@@ -58,12 +57,12 @@ function readWeekday(text: string): number | undefined {
   return at === -1 ? undefined : at;
 }
 
-export function isSameTurn(a: TurnRule, b: TurnRule): boolean {
+export function isSameHandoffRule(a: HandoffRule, b: HandoffRule): boolean {
   return a.days === b.days && a.weekday === b.weekday && a.minute === b.minute;
 }
 
 /** Returns the shift period that contains `ms`. `aligned` is any day on which a shift starts. */
-export function slotAt(rule: TurnRule, zone: string, aligned: number, ms: number): Slot {
+export function slotAt(rule: HandoffRule, zone: string, aligned: number, ms: number): Slot {
   const { day, minute }: LocalTime = localTime(zone, ms);
   const begun = minute < rule.minute ? day - 1 : day;
   const first = begun - remainder(begun - aligned, rule.days);
@@ -78,7 +77,7 @@ export function slotAt(rule: TurnRule, zone: string, aligned: number, ms: number
 }
 
 /** Returns the latest possible handoff day at or before `ms`. */
-export function lastBegin(rule: TurnRule, zone: string, ms: number): number {
+export function lastHandoffDay(rule: HandoffRule, zone: string, ms: number): number {
   if (rule.days === 1) return slotAt(rule, zone, 0, ms).day;
   const { day } = localTime(zone, ms);
   const monday = day - weekday(day);

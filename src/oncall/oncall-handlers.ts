@@ -15,7 +15,7 @@ import { notificationOf } from "#delivery/notification.ts";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
-import type { Roster, Way } from "./directory.ts";
+import type { ContactMethod, Roster } from "./directory.ts";
 
 /** The options of an `oncall` handler. */
 export interface OnCall {
@@ -54,27 +54,27 @@ interface Defined {
 }
 
 export class OnCallHandlers {
-  readonly #host: OnCallHost;
+  readonly #deps: OnCallHost;
   readonly #defined = new Map<string, Defined>();
   #roster: Roster = NOBODY;
 
-  constructor(host: OnCallHost) {
-    this.#host = host;
+  constructor(deps: OnCallHost) {
+    this.#deps = deps;
   }
 
   setRoster(roster: Roster): void {
     this.#roster = roster;
     let isPlanned = false;
-    const followAll = (): void => {
+    const syncAll = (): void => {
       isPlanned = false;
-      for (const defined of this.#defined.values()) this.#follow(defined);
+      for (const defined of this.#defined.values()) this.#sync(defined);
     };
     roster.onChange(() => {
       // Defer the sync, because many people and rotas are often saved together.
-      if (!isPlanned) this.#host.clock.after(0, followAll);
+      if (!isPlanned) this.#deps.clock.after(0, syncAll);
       isPlanned = true;
     });
-    followAll();
+    syncAll();
   }
 
   /**
@@ -86,7 +86,7 @@ export class OnCallHandlers {
     this.remove(topic, id);
     const defined: Defined = { spec, checked, onCall, parts: new Map() };
     this.#defined.set(keyOf(topic, id), defined);
-    this.#follow(defined);
+    this.#sync(defined);
     const kind = this.#relaying(checked.kind, topic, () => this.#first(defined));
     const { escalation: _, group: __, ...rest } = checked;
     return { ...rest, kind, match: () => ({ kind: "differs" }), keepsAll: false };
@@ -96,12 +96,12 @@ export class OnCallHandlers {
     const defined = this.#defined.get(keyOf(topic, id));
     if (defined === undefined) return;
     this.#defined.delete(keyOf(topic, id));
-    for (const part of defined.parts.keys()) this.#host.detach(topic, part);
+    for (const part of defined.parts.keys()) this.#deps.detach(topic, part);
   }
 
   /** Syncs the expanded handlers with the current people. */
-  #follow(defined: Defined): void {
-    const { attach, detach, reconsider } = this.#host;
+  #sync(defined: Defined): void {
+    const { attach, detach, reconsider } = this.#deps;
     const { topic } = defined.spec;
     const parts = new Map(this.#partsOf(defined).map((part) => [part.spec.id, part]));
     const before = defined.parts;
@@ -116,29 +116,36 @@ export class OnCallHandlers {
   #partsOf(defined: Defined): readonly Part[] {
     const parts = this.#roster
       .people(defined.onCall.rota)
-      .flatMap(({ id, ways }) => ways.flatMap((way, at) => this.#partOf(defined, id, way, at)));
-    return defined.onCall.otherwise === "" ? parts : [...parts, this.#otherwise(defined)];
+      .flatMap(({ id, ways }) =>
+        ways.flatMap((method, at) => this.#partOf(defined, id, method, at)),
+      );
+    return defined.onCall.otherwise === "" ? parts : [...parts, this.#fallback(defined)];
   }
 
-  #partOf({ spec, checked, onCall, parts }: Defined, person: string, way: Way, at: number): Part[] {
-    const { kind, options } = way;
+  #partOf(
+    { spec, checked, onCall, parts }: Defined,
+    person: string,
+    method: ContactMethod,
+    at: number,
+  ): Part[] {
+    const { kind, options } = method;
     const part: HandlerSpec = { ...spec, id: partId(spec.id, person, at), kind, options };
-    const text = encodeJson([part, way.afterMs]);
+    const text = encodeJson([part, method.afterMs]);
     const known = parts.get(part.id);
     if (known?.text === text) return [known];
-    const found = this.#host.check(part);
+    const found = this.#deps.check(part);
     if (!found.ok) {
-      const { log } = this.#host;
+      const { log } = this.#deps;
       log.error("a person cannot be notified in this way", { person, kind, err: found.error });
       return [];
     }
-    const { escalation: steps } = checked;
+    const { escalation } = checked;
     const afterMs = (beganMs: number): number => {
-      const place = this.#lineOf(onCall.rota, beganMs).indexOf(person);
-      if (place < 0) return Number.POSITIVE_INFINITY;
+      const position = this.#escalationOrder(onCall.rota, beganMs).indexOf(person);
+      if (position < 0) return Number.POSITIVE_INFINITY;
       // 0 * Infinity is NaN, so the first person is a special case.
-      const waitMs = place === 0 ? 0 : place * (onCall.nextMs ?? Number.POSITIVE_INFINITY);
-      return (steps?.afterMs(beganMs) ?? 0) + waitMs + way.afterMs;
+      const waitMs = position === 0 ? 0 : position * (onCall.nextMs ?? Number.POSITIVE_INFINITY);
+      return (escalation?.afterMs(beganMs) ?? 0) + waitMs + method.afterMs;
     };
     const handler: CheckedHandler = {
       ...found.handler,
@@ -146,7 +153,7 @@ export class OnCallHandlers {
       match: withRecoveries(checked.match),
       escalation: {
         afterMs,
-        repeatMs: steps?.repeatMs,
+        repeatMs: escalation?.repeatMs,
         onCall: { id: spec.id, person, isFirstMethod: at === 0 },
       },
       person,
@@ -158,10 +165,10 @@ export class OnCallHandlers {
    * The fallback, which notifies through another handler when nobody is on call or left. That
    * handler's own `match` is ignored.
    */
-  #otherwise({ spec, checked, onCall }: Defined): Part {
+  #fallback({ spec, checked, onCall }: Defined): Part {
     const { nextMs = Number.POSITIVE_INFINITY, otherwise, rota } = onCall;
     const afterMs = (beganMs: number): number => {
-      const { length } = this.#lineOf(rota, beganMs);
+      const { length } = this.#escalationOrder(rota, beganMs);
       return (checked.escalation?.afterMs(beganMs) ?? 0) + (length === 0 ? 0 : length * nextMs);
     };
     const kind = this.#relaying(checked.kind, spec.topic, () => [otherwise]);
@@ -184,13 +191,13 @@ export class OnCallHandlers {
    * Returns the escalation order for an alert. Someone who took over after the alert began also
    * takes over the alert.
    */
-  #lineOf(rota: string, beganMs: number): readonly string[] {
+  #escalationOrder(rota: string, beganMs: number): readonly string[] {
     return this.#roster.line(rota, Math.max(beganMs, this.#roster.takenOverAt(rota)));
   }
 
   /** Returns the handler that notifies the person on call now, or the fallback. */
   #first({ onCall, parts, spec }: Defined): readonly string[] {
-    const [person] = this.#lineOf(onCall.rota, this.#host.clock.now().ms);
+    const [person] = this.#escalationOrder(onCall.rota, this.#deps.clock.now().ms);
     if (person === undefined) return onCall.otherwise === "" ? [] : [onCall.otherwise];
     const ids = [...parts.keys()];
     return ids.filter((id) => id === partId(spec.id, person, 0));
@@ -209,7 +216,7 @@ export class OnCallHandlers {
   }
 
   #relay(topic: string, id: string, delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
-    const handler = this.#host.find(topic, id);
+    const handler = this.#deps.find(topic, id);
     if (handler === undefined) {
       const error = `topic ${JSON.stringify(topic)} has no handler ${JSON.stringify(id)}`;
       return Promise.resolve({ kind: "retry", error });

@@ -14,30 +14,35 @@ import type { Read } from "#lib/input/validation.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
-import { type DutyProblem, ProblemFinder } from "./coverage-gaps.ts";
-import { type OncallTables, RosterService } from "./directory-service.ts";
+import { type CoverageGap, CoverageGapFinder } from "./coverage-gaps.ts";
+import { DirectoryService, type OncallTables } from "./directory-service.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
-import { PEOPLE_TOPIC, wayId } from "./notifications/shift-notification-event.ts";
+import { contactMethodId, PEOPLE_TOPIC } from "./notifications/shift-notification-event.ts";
 import {
-  type RehearsalParts,
-  Rehearsals,
-  type RehearsedWay,
+  TestNotifier,
+  type TestNotifierDeps,
+  type TestResult,
 } from "./notifications/test-notifications.ts";
-import { type PersonDefinition, readPerson, type Span, type WayDefinition } from "./person.ts";
+import {
+  type ContactMethodDefinition,
+  type PersonDefinition,
+  readPerson,
+  type Span,
+} from "./person.ts";
 import {
   type PersonRecord,
   personEdit,
   type RotaRecord,
   rotaEdit,
-  rotaVersions,
+  rotaRevisions,
 } from "./records.ts";
 import { type Rota, readRota } from "./rota.ts";
-import { rotaProblem, startOf } from "./rota-edits.ts";
-import type { CalendarRecords } from "./schedule.ts";
-import { type Turn, turnsBetween, unhurried } from "./shifts.ts";
+import { rotaError, startOf } from "./rota-edits.ts";
+import type { ScheduleRecords } from "./schedule.ts";
+import { type Shift, shiftsBetween, withYields } from "./shifts.ts";
 import { Swaps } from "./swaps.ts";
 
-export interface OncallParts extends OncallTables {
+export interface OncallDeps extends OncallTables {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -47,7 +52,7 @@ export interface OncallParts extends OncallTables {
   /** Returns why a valid handler cannot send from this member, or `undefined`. */
   whyMute(handler: HandlerSpec): string | undefined;
   /** See `TestNotifierDeps`. */
-  send: RehearsalParts["send"];
+  send: TestNotifierDeps["send"];
 }
 
 export interface OncallProblem {
@@ -57,27 +62,27 @@ export interface OncallProblem {
 }
 
 export class OncallService {
-  readonly roster: RosterService;
+  readonly roster: DirectoryService;
   readonly swaps: Swaps;
   readonly calendars: CalendarLinks;
-  readonly #parts: OncallParts;
+  readonly #deps: OncallDeps;
   readonly #edits: Edits;
-  readonly #rehearsals: Rehearsals;
+  readonly #testNotifier: TestNotifier;
   #cancelSweep: Cancel = () => {};
 
-  constructor(parts: OncallParts) {
-    this.#parts = parts;
-    this.roster = new RosterService(parts);
-    this.calendars = new CalendarLinks({ random: parts.random, table: parts.calendarLinks });
-    this.#rehearsals = new Rehearsals(parts);
-    this.#edits = new Edits(() => this.roster.now(parts.clock.now().ms));
+  constructor(deps: OncallDeps) {
+    this.#deps = deps;
+    this.roster = new DirectoryService(deps);
+    this.calendars = new CalendarLinks({ random: deps.random, table: deps.calendarLinks });
+    this.#testNotifier = new TestNotifier(deps);
+    this.#edits = new Edits(() => this.roster.now(deps.clock.now().ms));
     const shared = { edits: this.#edits, records: this.roster };
-    this.swaps = new Swaps({ ...parts, ...shared, table: parts.swaps });
+    this.swaps = new Swaps({ ...deps, ...shared, table: deps.swaps });
   }
 
   /** Starts the periodic removal of old records. */
   open(): void {
-    this.#cancelSweep = every(this.#parts.clock, ONCALL_SWEEP_MS, () => void this.#sweep());
+    this.#cancelSweep = every(this.#deps.clock, ONCALL_SWEEP_MS, () => void this.#sweep());
   }
 
   close(): void {
@@ -85,19 +90,19 @@ export class OncallService {
   }
 
   people(): readonly PersonDefinition[] {
-    return definitions(this.#parts.people.list());
+    return definitions(this.#deps.people.list());
   }
 
   rotas(): readonly Rota[] {
-    return definitions(this.#parts.rotas.list());
+    return definitions(this.#deps.rotas.list());
   }
 
   savePerson(given: unknown): Promise<EditResult<PersonDefinition>> {
     return this.#edits.edit(readPerson(given), (definition, nowMs) => {
-      const { people } = this.#parts;
+      const { people } = this.#deps;
       const known = people.get(definition.id);
       if (isSame(known, definition)) return saving(definition);
-      const problem = this.#waysProblem(definition);
+      const problem = this.#contactMethodsError(definition);
       if (problem !== undefined) return refused("invalid", problem);
       const record = { definition, ...personEdit(known, nowMs) };
       return saving(definition, people.put(record));
@@ -106,10 +111,10 @@ export class OncallService {
 
   saveRota(given: unknown): Promise<EditResult<Rota>> {
     return this.#edits.edit(readRota(given), (definition, nowMs) => {
-      const { rotas } = this.#parts;
+      const { rotas } = this.#deps;
       const known = rotas.get(definition.id);
       if (isSame(known, definition)) return saving(definition);
-      const problem = rotaProblem(definition, this);
+      const problem = rotaError(definition, this);
       if (problem !== undefined) return refused("invalid", problem);
       return saving(definition, rotas.put(this.#recordOf(definition, nowMs)));
     });
@@ -128,59 +133,59 @@ export class OncallService {
       rotas: () => [...valid(rotas), ...this.rotas()],
     };
     return [
-      ...problemsOf("person", set.people, people, (person) => this.#waysProblem(person)),
-      ...problemsOf("rota", set.rotas, rotas, (rota) => rotaProblem(rota, others)),
+      ...problemsOf("person", set.people, people, (person) => this.#contactMethodsError(person)),
+      ...problemsOf("rota", set.rotas, rotas, (rota) => rotaError(rota, others)),
     ];
   }
 
   /** Returns the shifts that a rota would have if it were saved now. */
-  preview(given: unknown, span: Span): Read<readonly Turn[]> {
+  preview(given: unknown, span: Span): Read<readonly Shift[]> {
     const read = readRota(given);
     if (!read.ok) return read;
     const { value: definition } = read;
-    const problem = rotaProblem(definition, this);
+    const problem = rotaError(definition, this);
     if (problem !== undefined) return { ok: false, error: problem };
-    const versions = rotaVersions(this.#recordOf(definition, this.#parts.clock.now().ms));
-    const records: CalendarRecords = {
+    const versions = rotaRevisions(this.#recordOf(definition, this.#deps.clock.now().ms));
+    const records: ScheduleRecords = {
       rota: (id) => (id === definition.id ? versions : this.roster.rota(id)),
       person: (id) => this.roster.person(id),
       swaps: (id) => this.roster.swaps(id),
     };
-    return { ok: true, value: turnsBetween(records, definition.id, span) };
+    return { ok: true, value: shiftsBetween(records, definition.id, span) };
   }
 
   /**
    * Creates a gap finder for the current people. `health` lists the handlers known to be failing.
    */
-  problemFinder(health: readonly HandlerHealth[] = []): ProblemFinder {
+  gapFinder(health: readonly HandlerHealth[] = []): CoverageGapFinder {
     const failing = new Map(
       health.flatMap(({ topic, id, reason }) => (topic === PEOPLE_TOPIC ? [[id, reason]] : [])),
     );
-    return new ProblemFinder(this.people(), (person) => this.#whyUnreached(person, failing));
+    return new CoverageGapFinder(this.people(), (person) => this.#whyUnreached(person, failing));
   }
 
   /** Returns the coverage gaps of all rotas in the coming days. */
-  async comingProblems(health?: readonly HandlerHealth[]): Promise<readonly DutyProblem[]> {
-    const { clock } = this.#parts;
+  async upcomingGaps(health?: readonly HandlerHealth[]): Promise<readonly CoverageGap[]> {
+    const { clock } = this.#deps;
     const nowMs = clock.now().ms;
     const span = { from: nowMs, until: nowMs + ONCALL_WARNED_MS };
-    const finder = this.problemFinder(health);
-    const problems: DutyProblem[] = [];
-    for await (const rota of unhurried(this.rotas(), clock)) {
-      problems.push(...finder.find(rota, turnsBetween(this.roster, rota.id, span), nowMs));
+    const finder = this.gapFinder(health);
+    const problems: CoverageGap[] = [];
+    for await (const rota of withYields(this.rotas(), clock)) {
+      problems.push(...finder.find(rota, shiftsBetween(this.roster, rota.id, span), nowMs));
     }
     return problems;
   }
 
   /** Sends test notifications for a rota. Returns `undefined` if the rota does not exist. */
-  async rehearse(id: string): Promise<readonly RehearsedWay[] | undefined> {
+  async sendTestNotifications(id: string): Promise<readonly TestResult[] | undefined> {
     const rota = this.rotas().find((one) => one.id === id);
-    return rota && this.#rehearsals.rehearse(rota, this.people());
+    return rota && this.#testNotifier.sendTests(rota, this.people());
   }
 
   deletePerson(id: string): Promise<EditResult<string>> {
     return this.#edits.edit({ ok: true, value: id }, (_, nowMs) => {
-      const { people } = this.#parts;
+      const { people } = this.#deps;
       const known = people.get(id);
       if (known === undefined || known.isGone) return unknown("person", id);
       const uses = this.rotas().filter((rota) => rota.people.includes(id));
@@ -192,7 +197,7 @@ export class OncallService {
 
   deleteRota(id: string): Promise<EditResult<string>> {
     return this.#edits.edit({ ok: true, value: id }, (_, nowMs) => {
-      const { rotas } = this.#parts;
+      const { rotas } = this.#deps;
       const known = rotas.get(id);
       if (known === undefined || known.isGone) return unknown("rota", id);
       const uses = this.rotas().filter(({ rest }) => rest === id);
@@ -207,7 +212,7 @@ export class OncallService {
   }
 
   #recordOf(definition: Rota, nowMs: number): RotaRecord {
-    const known = this.#parts.rotas.get(definition.id);
+    const known = this.#deps.rotas.get(definition.id);
     const edit = rotaEdit(known, nowMs);
     return { definition, start: startOf(definition, known, edit.since), ...edit };
   }
@@ -218,34 +223,34 @@ export class OncallService {
     failing: ReadonlyMap<string, string>,
   ): string | undefined {
     if (ways.length === 0) return "there is no way to do it; add ways";
-    const { check, whyMute } = this.#parts;
-    const whys = ways.map((way, at) => {
-      const handler = handlerOf(way);
-      return check(handler) ?? whyMute(handler) ?? failing.get(wayId(id, at));
+    const { check, whyMute } = this.#deps;
+    const whys = ways.map((method, at) => {
+      const handler = handlerOf(method);
+      return check(handler) ?? whyMute(handler) ?? failing.get(contactMethodId(id, at));
     });
     return whys.includes(undefined) ? undefined : [...new Set(whys)].join("; ");
   }
 
   /** Returns the first error in a person's contact methods, or `undefined`. */
-  #waysProblem({ ways }: PersonDefinition): string | undefined {
-    const problems = ways.map((way) => this.#wayProblem(way));
+  #contactMethodsError({ ways }: PersonDefinition): string | undefined {
+    const problems = ways.map((method) => this.#contactMethodError(method));
     const at = problems.findIndex((problem) => problem !== undefined);
     return at === -1 ? undefined : `ways[${at}]: ${problems[at]}`;
   }
 
-  #wayProblem(way: WayDefinition): string | undefined {
-    const { kind } = way;
+  #contactMethodError(method: ContactMethodDefinition): string | undefined {
+    const { kind } = method;
     if (kind === "oncall") return "oncall leads to people; name a kind that reaches this one";
-    const handler = handlerOf(way);
-    const problem = this.#parts.check(handler);
+    const handler = handlerOf(method);
+    const problem = this.#deps.check(handler);
     if (problem !== undefined) return problem;
     // Internal handler kinds reject `after`, which makes them easy to detect.
-    const isInside = this.#parts.check({ ...handler, after: "1m" }) !== undefined;
+    const isInside = this.#deps.check({ ...handler, after: "1m" }) !== undefined;
     return isInside ? `${kind} notifies nobody outside; name a kind that does` : undefined;
   }
 
   async #sweep(): Promise<void> {
-    const { clock, log, people, rotas, swaps } = this.#parts;
+    const { clock, log, people, rotas, swaps } = this.#deps;
     const oldest = clock.now().ms - ONCALL_PAST_KEPT_MS;
     const isOver = ({ isGone, since }: PersonRecord | RotaRecord): boolean =>
       isGone && since < oldest;
@@ -259,7 +264,7 @@ export class OncallService {
   }
 }
 
-function handlerOf({ kind, options }: WayDefinition): HandlerSpec {
+function handlerOf({ kind, options }: ContactMethodDefinition): HandlerSpec {
   return { id: "way", topic: "oncall", kind, match: "", options: options ?? null };
 }
 

@@ -13,7 +13,7 @@ import {
 } from "#lib/input/validation.ts";
 import { readZone } from "#lib/input/zone.ts";
 import { momentOf, readDay } from "#lib/zones/wall-time.ts";
-import type { Way } from "./directory.ts";
+import type { ContactMethod } from "./directory.ts";
 
 /** The content of a file such as `people/anna.yaml`. */
 export interface PersonDefinition {
@@ -22,12 +22,12 @@ export interface PersonDefinition {
   /** The IANA time zone in which the days in `away` are interpreted. */
   readonly zone: string;
   /** The contact methods, in the order in which they are tried. */
-  readonly ways: readonly WayDefinition[];
+  readonly ways: readonly ContactMethodDefinition[];
   /** Time off, as single days or inclusive ranges such as `2027-04-02/2027-04-09`. */
   readonly away: readonly string[];
 }
 
-export interface WayDefinition {
+export interface ContactMethodDefinition {
   readonly kind: string;
   /** A delay such as `3m`. If absent, the method is used immediately. */
   readonly after?: string;
@@ -52,8 +52,8 @@ export function readPerson(given: unknown): Read<PersonDefinition> {
       id: known,
       name: name == null ? known : readName(name),
       zone: readZone(zone),
-      ways: ways == null ? [] : readWays(ways),
-      away: away == null ? [] : readAway(away),
+      ways: ways == null ? [] : readContactMethods(ways),
+      away: away == null ? [] : readTimeOff(away),
     };
   });
 }
@@ -66,7 +66,7 @@ export function absencesOf({ zone, away }: Pick<PersonDefinition, "zone" | "away
   });
 }
 
-export function wayOf({ kind, after, options }: WayDefinition): Way {
+export function contactMethodOf({ kind, after, options }: ContactMethodDefinition): ContactMethod {
   const afterMs = after === undefined ? 0 : Number(parseInfluxDuration(after) ?? 0n) / 1e6;
   return { kind, options: options ?? null, afterMs };
 }
@@ -79,7 +79,7 @@ function readName(given: unknown): string {
   );
 }
 
-function readWays(given: unknown): readonly WayDefinition[] {
+function readContactMethods(given: unknown): readonly ContactMethodDefinition[] {
   const right = "write ways: [{kind: ntfy, after: 3m, options: {topic: anna}}]";
   return readList("ways", given, { max: WAYS_MAX, right }).map((one, i) => {
     const place = `ways[${i}]`;
@@ -107,7 +107,7 @@ function readAfter(key: string, given: unknown): string {
   throw new ValidationError(`${key}: ${quoteValue(given)} ${why}; write after: 3m`);
 }
 
-function readAway(given: unknown): readonly string[] {
+function readTimeOff(given: unknown): readonly string[] {
   const right = "write away: [2027-04-02/2027-04-09], both days included";
   return readList("away", given, { max: AWAY_MAX, right }).map((one, i) => {
     const text = typeof one === "string" ? one.trim() : quoteValue(one);

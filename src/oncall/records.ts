@@ -5,7 +5,7 @@ import type { Read } from "#lib/input/validation.ts";
 import { upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { type Fields, sharedRecord } from "#lib/shared-records.ts";
 import { absencesOf, type PersonDefinition, readPerson, type Span } from "./person.ts";
-import { nextMoment, pastAt, type Version, type Versions } from "./revisions.ts";
+import { nextRevisionTime, pastAt, type Revision, type Revisions } from "./revisions.ts";
 import { type Rota, readRota, ruleOf } from "./rota.ts";
 import type { PersonState, RotaState, Swapped } from "./schedule.ts";
 
@@ -14,7 +14,7 @@ export interface Edited<T> {
   readonly since: number;
   /** True if the record is deleted and kept only for its history. */
   readonly isGone: boolean;
-  readonly past: Versions<T>;
+  readonly past: Revisions<T>;
 }
 
 /** The parts of a person that affect the schedule. */
@@ -125,43 +125,43 @@ export function rotaEdit(known: RotaRecord | undefined, nowMs: number): Edited<R
   return editedAt(known, { ...held, ...known.start }, nowMs);
 }
 
-export function personVersions(record: PersonRecord): Versions<PersonState> {
-  return versionsOf(record, record.definition, (days) => ({ away: absencesOf(days) }));
+export function personRevisions(record: PersonRecord): Revisions<PersonState> {
+  return revisionsOf(record, record.definition, (days) => ({ away: absencesOf(days) }));
 }
 
-export function rotaVersions(record: RotaRecord): Versions<RotaState> {
+export function rotaRevisions(record: RotaRecord): Revisions<RotaState> {
   const now = { ...record.definition, ...record.start };
-  return versionsOf(record, now, ({ day, place, ...rota }) => ({ ...ruleOf(rota), day, place }));
+  return revisionsOf(record, now, ({ day, place, ...rota }) => ({ ...ruleOf(rota), day, place }));
 }
 
 /** Returns the history after an edit at `nowMs`. `held` is the value that applied until then. */
 function editedAt<T>(known: Edited<T>, held: T, nowMs: number): Edited<T> {
-  const versions = allVersions(known, held);
-  const since = nextMoment(versions, nowMs);
-  return { since, isGone: false, past: pastAt(versions, since) };
+  const revisions = allRevisions(known, held);
+  const since = nextRevisionTime(revisions, nowMs);
+  return { since, isGone: false, past: pastAt(revisions, since) };
 }
 
 /** `now` is ignored if the record is deleted. */
-function allVersions<T>({ past, since, isGone }: Edited<T>, now: T): Versions<T> {
+function allRevisions<T>({ past, since, isGone }: Edited<T>, now: T): Revisions<T> {
   return [...past, isGone ? { since } : { since, value: now }];
 }
 
-function versionsOf<T, State>(
+function revisionsOf<T, State>(
   edited: Edited<T>,
   now: T,
   stateOf: (value: T) => State,
-): Versions<State> {
-  return allVersions(edited, now).map(({ since, value }) =>
+): Revisions<State> {
+  return allRevisions(edited, now).map(({ since, value }) =>
     value === undefined ? { since } : { since, value: stateOf(value) },
   );
 }
 
 function readEdited<T>({ since, isGone, past }: Fields, read: (value: Fields) => T): Edited<T> {
-  const versions = Array.isArray(past) ? past.map((one) => readVersion(one, read)) : [];
-  return { since: readNumber(since), isGone: isGone === true, past: versions };
+  const revisions = Array.isArray(past) ? past.map((one) => readRevision(one, read)) : [];
+  return { since: readNumber(since), isGone: isGone === true, past: revisions };
 }
 
-function readVersion<T>(given: unknown, read: (value: Fields) => T): Version<T> {
+function readRevision<T>(given: unknown, read: (value: Fields) => T): Revision<T> {
   const { since, value }: Fields = { ...Object(given) };
   if (value == null) return { since: readNumber(since) };
   return { since: readNumber(since), value: read({ ...Object(value) }) };

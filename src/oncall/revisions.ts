@@ -6,36 +6,36 @@
 import { ONCALL_PAST_KEPT_MS, ONCALL_VERSIONS_MAX } from "#alert/limits.ts";
 
 /** Sorted by time. Each revision applies until the next one. */
-export type Versions<T> = readonly Version<T>[];
+export type Revisions<T> = readonly Revision<T>[];
 
-export interface Version<T> {
+export interface Revision<T> {
   /** By the wall clock of the member that made it, ms. */
   readonly since: number;
   /** Absent if the record was deleted. */
   readonly value?: T;
 }
 
-export interface Held<T> {
+export interface ActiveRevision<T> {
   readonly value: T | undefined;
   readonly until: number;
 }
 
-export function heldAt<T>(versions: Versions<T>, ms: number): Held<T> {
-  const at = versions.findLastIndex(({ since }) => since <= ms);
-  const until = versions[at + 1]?.since ?? Number.POSITIVE_INFINITY;
-  return { value: versions[at]?.value, until };
+export function revisionAt<T>(revisions: Revisions<T>, ms: number): ActiveRevision<T> {
+  const at = revisions.findLastIndex(({ since }) => since <= ms);
+  const until = revisions[at + 1]?.since ?? Number.POSITIVE_INFINITY;
+  return { value: revisions[at]?.value, until };
 }
 
 /**
  * Returns the time for a new revision. It is never before the previous one, even with clock skew.
  */
-export function nextMoment<T>(versions: Versions<T>, nowMs: number): number {
-  return Math.max(nowMs, versions.at(-1)?.since ?? 0);
+export function nextRevisionTime<T>(revisions: Revisions<T>, nowMs: number): number {
+  return Math.max(nowMs, revisions.at(-1)?.since ?? 0);
 }
 
 /** Returns the old revisions to keep when a new one starts at `since`. */
-export function pastAt<T>(versions: Versions<T>, since: number): Versions<T> {
-  const before = versions.filter((version) => version.since < since);
+export function pastAt<T>(revisions: Revisions<T>, since: number): Revisions<T> {
+  const before = revisions.filter((revision) => revision.since < since);
   const oldest = since - ONCALL_PAST_KEPT_MS;
   const kept = before.filter((_, i) => (before[i + 1]?.since ?? since) > oldest);
   return kept.slice(-ONCALL_VERSIONS_MAX);

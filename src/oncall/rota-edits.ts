@@ -1,9 +1,9 @@
 /** Validates the references in an edited rota, and keeps its rotation continuous. */
 
-import { isSameTurn, lastBegin, slotAt } from "./handoff-rule.ts";
+import { isSameHandoffRule, lastHandoffDay, slotAt } from "./handoff-rule.ts";
 import type { PersonDefinition } from "./person.ts";
-import { type RotaRecord, type RotaStart, rotaVersions } from "./records.ts";
-import { heldAt } from "./revisions.ts";
+import { type RotaRecord, type RotaStart, rotaRevisions } from "./records.ts";
+import { revisionAt } from "./revisions.ts";
 import { type Rota, ruleOf } from "./rota.ts";
 import { orderAt } from "./schedule.ts";
 
@@ -14,7 +14,7 @@ export interface KnownDefinitions {
 }
 
 /** Returns a rota's validation error, or `undefined`. */
-export function rotaProblem(rota: Rota, known: KnownDefinitions): string | undefined {
+export function rotaError(rota: Rota, known: KnownDefinitions): string | undefined {
   const people = new Set(known.people().map(({ id }) => id));
   const at = rota.people.findIndex((id) => !people.has(id));
   if (at !== -1) {
@@ -44,13 +44,13 @@ export function rotaProblem(rota: Rota, known: KnownDefinitions): string | undef
  */
 export function startOf(rota: Rota, known: RotaRecord | undefined, nowMs: number): RotaStart {
   const rule = ruleOf(rota);
-  const before = known === undefined ? undefined : heldAt(rotaVersions(known), nowMs).value;
-  if (before === undefined) return { day: lastBegin(rule.turn, rule.zone, nowMs), place: 0 };
+  const before = known === undefined ? undefined : revisionAt(rotaRevisions(known), nowMs).value;
+  if (before === undefined) return { day: lastHandoffDay(rule.turn, rule.zone, nowMs), place: 0 };
   const day = Math.max(before.day, slotAt(before.turn, before.zone, before.day, nowMs).day);
   const places = orderAt(before, day).map((id) => rota.people.indexOf(id));
   const place = places.find((one) => one >= 0) ?? 0;
-  if (!isSameTurn(before.turn, rule.turn)) {
-    return { day: lastBegin(rule.turn, rule.zone, nowMs), place };
+  if (!isSameHandoffRule(before.turn, rule.turn)) {
+    return { day: lastHandoffDay(rule.turn, rule.zone, nowMs), place };
   }
   // In a new time zone, the next shift may already have begun.
   return { day: Math.max(day, slotAt(rule.turn, rule.zone, day, nowMs).day), place };

@@ -2,7 +2,7 @@
 
 import type { WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { DAY_MINUTES, localTime, momentOf, remainder, weekday } from "#lib/zones/wall-time.ts";
-import type { TurnRule } from "./handoff-rule.ts";
+import type { HandoffRule } from "./handoff-rule.ts";
 
 /** Returns whether `ms` is within the hours, and the next time at which that can change. */
 export function hoursAt(
@@ -29,7 +29,7 @@ export function hoursAt(
 }
 
 /** For each weekday from Monday, whether the daily shift that starts on it overlaps the hours. */
-export function daysWithHours(hours: WeeklyHours, { minute }: TurnRule): readonly boolean[] {
+export function daysWithHours(hours: WeeklyHours, { minute }: HandoffRule): readonly boolean[] {
   return Array.from({ length: 7 }, (_, day) =>
     hours.some(({ days, from, until }) =>
       [-1, 0, 1].some((off) => {

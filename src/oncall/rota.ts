@@ -13,7 +13,7 @@ import {
 } from "#lib/input/validation.ts";
 import { normalizeHours, parseWeeklyHours, type WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
-import { readTurn, type TurnRule } from "./handoff-rule.ts";
+import { type HandoffRule, readHandoffRule } from "./handoff-rule.ts";
 import { daysWithHours } from "./rota-hours.ts";
 
 /** The content of a file such as `rotas/storage.yaml`. */
@@ -33,7 +33,7 @@ export interface Rota {
 export interface RotaRule {
   readonly zone: string;
   readonly people: readonly string[];
-  readonly turn: TurnRule;
+  readonly turn: HandoffRule;
   readonly hours: WeeklyHours | undefined;
   readonly rest: string | undefined;
   /**
@@ -61,7 +61,7 @@ export function readRota(given: unknown): Read<Rota> {
       ...(hours == null ? {} : { hours: normalizeHours(hours) }),
       ...(rest == null ? {} : { rest: readId("rest", rest, "web") }),
     };
-    readTurn(turn);
+    readHandoffRule(turn);
     if (rest == null) return rota;
     if (hours == null) {
       throw new ValidationError(
@@ -75,7 +75,7 @@ export function readRota(given: unknown): Read<Rota> {
 
 /** Throws `ValidationError`. */
 export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
-  const turn = readTurn(rota.turn);
+  const turn = readHandoffRule(rota.turn);
   const hours = rota.hours === undefined ? undefined : parseWeeklyHours(rota.hours);
   const countedDays =
     hours === undefined ? Array<boolean>(7).fill(true) : daysWithHours(hours, turn);

@@ -10,7 +10,7 @@
 import { weekday } from "#lib/zones/wall-time.ts";
 import { slotAt } from "./handoff-rule.ts";
 import type { Span } from "./person.ts";
-import { heldAt, type Versions } from "./revisions.ts";
+import { type Revisions, revisionAt } from "./revisions.ts";
 import type { RotaRule } from "./rota.ts";
 import { hoursAt } from "./rota-hours.ts";
 
@@ -31,9 +31,9 @@ export interface Swapped extends Span {
   readonly who: string;
 }
 
-export interface CalendarRecords {
-  rota(id: string): Versions<RotaState>;
-  person(id: string): Versions<PersonState>;
+export interface ScheduleRecords {
+  rota(id: string): Revisions<RotaState>;
+  person(id: string): Revisions<PersonState>;
   /** A rota's swaps. If two overlap, the later one in the list wins. */
   swaps(rota: string): readonly Swapped[];
 }
@@ -61,23 +61,23 @@ export interface Missing {
   readonly why: "away" | "gone";
 }
 
-export function dutyAt(records: CalendarRecords, rota: string, ms: number): Duty {
+export function dutyAt(records: ScheduleRecords, rota: string, ms: number): Duty {
   return findDuty(records, rota, ms, []);
 }
 
 function findDuty(
-  records: CalendarRecords,
+  records: ScheduleRecords,
   rota: string,
   ms: number,
   before: readonly string[],
 ): Duty {
-  const { value: state, until } = heldAt(records.rota(rota), ms);
+  const { value: state, until } = revisionAt(records.rota(rota), ms);
   if (state === undefined) return { line: [], until, rota, gap: `there is no rota ${rota}` };
   const { hours, rest, zone } = state;
   const open = hours === undefined ? { isOpen: true, until } : hoursAt(hours, zone, ms);
   const ends = Math.min(until, open.until);
   if (open.isOpen) return inHours(records, { id: rota, state, ends }, ms);
-  const asked = [...before, rota];
+  const visited = [...before, rota];
   if (rest === undefined) {
     return {
       line: [],
@@ -87,16 +87,16 @@ function findDuty(
     };
   }
   // Concurrent edits can create a cycle of off-hours rotas.
-  if (asked.includes(rest)) {
-    const gap = `${asked.join(", ")} and ${rest} have no hours then, and each leaves them to the next`;
+  if (visited.includes(rest)) {
+    const gap = `${visited.join(", ")} and ${rest} have no hours then, and each leaves them to the next`;
     return { line: [], until: ends, rota, gap };
   }
-  const other = findDuty(records, rest, ms, asked);
+  const other = findDuty(records, rest, ms, visited);
   return { ...other, until: Math.min(ends, other.until) };
 }
 
 function inHours(
-  records: CalendarRecords,
+  records: ScheduleRecords,
   { id, state, ends }: { readonly id: string; readonly state: RotaState; readonly ends: number },
   ms: number,
 ): Duty {
@@ -129,7 +129,7 @@ function inHours(
     turnOf,
     ...(swap === undefined ? {} : { swap: swap.id }),
     ...(first === undefined ? {} : { missing: first }),
-    ...(line.length > 0 ? {} : { gap: missing.map(sayMissing).toSorted().join(", ") }),
+    ...(line.length > 0 ? {} : { gap: missing.map(formatMissing).toSorted().join(", ") }),
   };
 }
 
@@ -154,10 +154,10 @@ function countedDays({ countedDays: counts, day: first }: RotaState, day: number
 }
 
 function presence(
-  versions: Versions<PersonState>,
+  revisions: Revisions<PersonState>,
   ms: number,
 ): { readonly until: number; readonly why?: Missing["why"] } {
-  const { value: person, until } = heldAt(versions, ms);
+  const { value: person, until } = revisionAt(revisions, ms);
   if (person === undefined) return { until, why: "gone" };
   let change = until;
   let isAway = false;
@@ -171,6 +171,6 @@ function presence(
   return isAway ? { until: change, why: "away" } : { until: change };
 }
 
-function sayMissing({ who, why }: Missing): string {
+function formatMissing({ who, why }: Missing): string {
   return why === "away" ? `${who} is away` : `${who} is no longer there`;
 }

@@ -5,38 +5,39 @@ import type { Clock } from "#lib/clock.ts";
 import { WEEK_MS } from "#lib/time-units.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
 import type { Span } from "./person.ts";
-import { type CalendarRecords, type Duty, dutyAt } from "./schedule.ts";
+import { type Duty, dutyAt, type ScheduleRecords } from "./schedule.ts";
 
 /** A period with the same person on call. If `who` is undefined, `gap` has the reason. */
-export interface Turn extends Span, Omit<Duty, "until" | "line"> {
+export interface Shift extends Span, Omit<Duty, "until" | "line"> {
   readonly who: string | undefined;
 }
 
 /**
  * True for hours that the rota excludes without an off-hours rota, and for times before it existed.
  */
-export function isLeftOut(rota: string, turn: Turn): boolean {
-  return turn.rota === rota && turn.turnOf === undefined;
+export function isLeftOut(rota: string, shift: Shift): boolean {
+  return shift.rota === rota && shift.turnOf === undefined;
 }
 
 /** Returns contiguous shifts that cover the span. The first and last are clipped to it. */
-export function turnsBetween(
-  records: CalendarRecords,
+export function shiftsBetween(
+  records: ScheduleRecords,
   rota: string,
   { from, until }: Span,
-): readonly Turn[] {
-  const turns: Turn[] = [];
+): readonly Shift[] {
+  const shifts: Shift[] = [];
   for (let at = from; at < until; ) {
-    const turn = turnAt(records, rota, at);
-    const before = turns.at(-1);
-    if (before !== undefined && isSame(before, turn)) {
-      turns[turns.length - 1] = { ...before, until: turn.until };
-    } else turns.push(turn);
-    at = turn.until;
+    const shift = shiftAt(records, rota, at);
+    const before = shifts.at(-1);
+    if (before !== undefined && isSame(before, shift)) {
+      shifts[shifts.length - 1] = { ...before, until: shift.until };
+    } else shifts.push(shift);
+    at = shift.until;
   }
-  const last = turns.at(-1);
-  if (last !== undefined) turns[turns.length - 1] = { ...last, until: Math.min(last.until, until) };
-  return turns;
+  const last = shifts.at(-1);
+  if (last !== undefined)
+    shifts[shifts.length - 1] = { ...last, until: Math.min(last.until, until) };
+  return shifts;
 }
 
 /** One person's whole shift, which off-hours do not interrupt. */
@@ -54,65 +55,65 @@ export interface Stint extends Span {
 
 /** Returns the rota's stints that start within the span. */
 export function stintsFrom(
-  records: CalendarRecords,
+  records: ScheduleRecords,
   rota: string,
   { from, until }: Span,
 ): readonly Stint[] {
   const stints: Stint[] = [];
   let before: string | undefined;
   const ends = new Map<string, number>();
-  for (const turn of ownTurns(records, rota, from - WEEK_MS)) {
-    if (turn.from >= until) break;
-    const { who, turnOf, missing, swap } = turn;
-    if (who !== undefined && who !== before && turn.from >= from) {
+  for (const shift of ownShifts(records, rota, from - WEEK_MS)) {
+    if (shift.from >= until) break;
+    const { who, turnOf, missing, swap } = shift;
+    if (who !== undefined && who !== before && shift.from >= from) {
       stints.push({
         who,
-        from: turn.from,
-        until: endOfStint(records, rota, turn),
+        from: shift.from,
+        until: endOfStint(records, rota, shift),
         ...(turnOf === undefined || turnOf === who ? {} : { insteadOf: turnOf }),
         ...(swap === undefined ? {} : { swap }),
         isStandIn: missing !== undefined,
-        pauseMs: turn.from - (ends.get(who) ?? Number.NEGATIVE_INFINITY),
+        pauseMs: shift.from - (ends.get(who) ?? Number.NEGATIVE_INFINITY),
       });
     }
     before = who;
-    if (who !== undefined) ends.set(who, turn.until);
+    if (who !== undefined) ends.set(who, shift.until);
   }
   return stints;
 }
 
 /** Returns Infinity if the same person stays on call for months. */
-function endOfStint(records: CalendarRecords, rota: string, first: Turn): number {
+function endOfStint(records: ScheduleRecords, rota: string, first: Shift): number {
   let { until } = first;
-  for (const { from, who, ...turn } of ownTurns(records, rota, first.until)) {
+  for (const { from, who, ...shift } of ownShifts(records, rota, first.until)) {
     if (who !== first.who) return until;
     if (from > first.from + ONCALL_AHEAD_MAX_MS) break;
-    until = turn.until;
+    until = shift.until;
   }
   return Number.POSITIVE_INFINITY;
 }
 
 /** Yields the shifts within the rota's own hours, in order. */
-function* ownTurns(records: CalendarRecords, rota: string, from: number): Generator<Turn> {
+function* ownShifts(records: ScheduleRecords, rota: string, from: number): Generator<Shift> {
   const last = from + 2 * ONCALL_AHEAD_MAX_MS;
   for (let at = from; at < last; ) {
-    const turn = turnAt(records, rota, at);
-    if (turn.rota === rota && turn.turnOf !== undefined) yield turn;
-    at = turn.until;
+    const shift = shiftAt(records, rota, at);
+    if (shift.rota === rota && shift.turnOf !== undefined) yield shift;
+    at = shift.until;
   }
 }
 
 /** The current shift and the next one. */
 export interface NowAndNext {
-  readonly now: Turn;
+  readonly now: Shift;
   /** Absent if nothing changes for months. */
-  readonly next?: Turn;
+  readonly next?: Shift;
 }
 
-export function nowAndNext(records: CalendarRecords, rota: string, ms: number): NowAndNext {
-  let now = turnAt(records, rota, ms);
+export function nowAndNext(records: ScheduleRecords, rota: string, ms: number): NowAndNext {
+  let now = shiftAt(records, rota, ms);
   while (now.until < ms + ONCALL_AHEAD_MAX_MS) {
-    const next = turnAt(records, rota, now.until);
+    const next = shiftAt(records, rota, now.until);
     if (next.who !== now.who) return { now, next: endOf(records, rota, next) };
     now = { ...now, until: next.until };
   }
@@ -123,22 +124,22 @@ export function nowAndNext(records: CalendarRecords, rota: string, ms: number): 
  * Extends a shift for as long as the same person is on call, or to Infinity if that lasts for
  * months.
  */
-function endOf(records: CalendarRecords, rota: string, turn: Turn): Turn {
-  let { until } = turn;
-  while (until < turn.from + ONCALL_AHEAD_MAX_MS) {
-    const next = turnAt(records, rota, until);
-    if (next.who !== turn.who) return { ...turn, until };
+function endOf(records: ScheduleRecords, rota: string, shift: Shift): Shift {
+  let { until } = shift;
+  while (until < shift.from + ONCALL_AHEAD_MAX_MS) {
+    const next = shiftAt(records, rota, until);
+    if (next.who !== shift.who) return { ...shift, until };
     until = next.until;
   }
-  return { ...turn, until: Number.POSITIVE_INFINITY };
+  return { ...shift, until: Number.POSITIVE_INFINITY };
 }
 
-function turnAt(records: CalendarRecords, rota: string, from: number): Turn {
+function shiftAt(records: ScheduleRecords, rota: string, from: number): Shift {
   const { line, ...duty } = dutyAt(records, rota, from);
   return { ...duty, from, who: line[0] };
 }
 
-function isSame(a: Turn, b: Turn): boolean {
+function isSame(a: Shift, b: Shift): boolean {
   return (
     a.who === b.who &&
     a.rota === b.rota &&
@@ -154,7 +155,7 @@ function isSame(a: Turn, b: Turn): boolean {
  * Iterates over rotas and yields to the event loop regularly, because computing many schedules
  * would delay alerts.
  */
-export async function* unhurried<T>(rotas: readonly T[], clock: Clock): AsyncGenerator<T> {
+export async function* withYields<T>(rotas: readonly T[], clock: Clock): AsyncGenerator<T> {
   for (const [i, rota] of rotas.entries()) {
     if (i > 0 && i % ROTAS_AT_ONCE === 0) {
       await yieldToEventLoop(clock);

@@ -14,9 +14,9 @@ import type { SharedTable } from "#lib/shared-records.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { slotAt } from "./handoff-rule.ts";
 import type { Swap } from "./records.ts";
-import { heldAt } from "./revisions.ts";
-import type { CalendarRecords } from "./schedule.ts";
-import { turnsBetween } from "./shifts.ts";
+import { revisionAt } from "./revisions.ts";
+import type { ScheduleRecords } from "./schedule.ts";
+import { shiftsBetween } from "./shifts.ts";
 
 export interface SwapDraft {
   readonly rota: string;
@@ -30,42 +30,42 @@ export interface SwapDraft {
   readonly by: string;
 }
 
-export interface SwapParts {
+export interface SwapsDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly table: SharedTable<Swap>;
-  readonly records: CalendarRecords;
+  readonly records: ScheduleRecords;
   readonly edits: Edits;
 }
 
 export class Swaps {
-  readonly #parts: SwapParts;
+  readonly #deps: SwapsDeps;
 
-  constructor(parts: SwapParts) {
-    this.#parts = parts;
+  constructor(deps: SwapsDeps) {
+    this.#deps = deps;
   }
 
   /** Returns a rota's current and future swaps, sorted by start. */
   of(rota: string): readonly Swap[] {
-    const nowMs = this.#parts.clock.now().ms;
-    return this.#parts.table
+    const nowMs = this.#deps.clock.now().ms;
+    return this.#deps.table
       .list()
       .filter((swap) => swap.rota === rota && swap.until > nowMs)
       .toSorted((a, b) => a.from - b.from);
   }
 
   make(draft: SwapDraft): Promise<EditResult<Swap>> {
-    const { edits, random, records, table } = this.#parts;
+    const { edits, random, records, table } = this.#deps;
     return edits.edit({ ok: true, value: draft }, ({ rota, who, by, ...span }, nowMs) => {
-      if (heldAt(records.rota(rota), nowMs).value === undefined) {
+      if (revisionAt(records.rota(rota), nowMs).value === undefined) {
         return refused("unknown", `there is no rota ${rota}`);
       }
-      if (heldAt(records.person(who), nowMs).value === undefined) {
+      if (revisionAt(records.person(who), nowMs).value === undefined) {
         const advice = who === by ? "; say who you are, or define that person" : "";
         return refused("unknown", `there is no person ${who}${advice}`);
       }
       const from = Math.max(nowMs, span.from ?? nowMs);
-      const until = span.until ?? this.#endOfTurn(rota, from);
+      const until = span.until ?? this.#endOfShift(rota, from);
       const problem = this.#problemOf(rota, { from, until }, nowMs);
       if (problem !== undefined) return problem;
       const isAsked = from === nowMs && by !== who;
@@ -85,7 +85,7 @@ export class Swaps {
 
   /** Accepts a requested takeover. */
   accept(id: string): Promise<EditResult<Swap>> {
-    const { edits, table } = this.#parts;
+    const { edits, table } = this.#deps;
     return edits.edit({ ok: true, value: id }, (_, nowMs) => {
       const known = table.get(id);
       if (known === undefined || known.until <= nowMs) return over(id);
@@ -97,7 +97,7 @@ export class Swaps {
 
   /** Undoes a swap from now on. `by` is the user who asks for it, if known. */
   end(id: string, by = ""): Promise<EditResult<Swap>> {
-    const { edits, table } = this.#parts;
+    const { edits, table } = this.#deps;
     return edits.edit({ ok: true, value: id }, (_, nowMs) => {
       const known = table.get(id);
       if (known === undefined || known.until <= nowMs) return over(id);
@@ -109,9 +109,9 @@ export class Swaps {
   }
 
   /** Returns the end of the regular shift or swap that contains `ms`. */
-  #endOfTurn(rota: string, ms: number): number {
-    const { records } = this.#parts;
-    const { value: state } = heldAt(records.rota(rota), ms);
+  #endOfShift(rota: string, ms: number): number {
+    const { records } = this.#deps;
+    const { value: state } = revisionAt(records.rota(rota), ms);
     const swap = records.swaps(rota).findLast(({ from, until }) => from <= ms && until > ms);
     const ends = state && slotAt(state.turn, state.zone, state.day, ms).until;
     return Math.min(ends ?? ms, swap?.until ?? Number.POSITIVE_INFINITY);
@@ -127,9 +127,9 @@ export class Swaps {
       const days = ONCALL_AHEAD_MAX_MS / (24 * 60 * 60 * 1000);
       return refused("invalid", `it ends in more than ${days} days`);
     }
-    const turns = turnsBetween(this.#parts.records, rota, { from, until });
-    if (turns.some((turn) => turn.rota === rota && turn.turnOf !== undefined)) return undefined;
-    const others = [...new Set(turns.map((turn) => turn.rota))].filter((id) => id !== rota);
+    const shifts = shiftsBetween(this.#deps.records, rota, { from, until });
+    if (shifts.some((shift) => shift.rota === rota && shift.turnOf !== undefined)) return undefined;
+    const others = [...new Set(shifts.map((shift) => shift.rota))].filter((id) => id !== rota);
     const advice = others.length === 0 ? "" : `; the rota for them is ${others.join(", ")}`;
     return refused("invalid", `${rota} has no hours then${advice}`);
   }

@@ -21,13 +21,13 @@ export const TaskSet = Type.Object({
   ),
 });
 
-export interface DefinitionProblem {
+export interface DefinitionError {
   readonly kind: "template" | "task" | "handler" | "silence" | "plan" | "person" | "rota";
   readonly id: string;
   readonly error: string;
 }
 
-export interface SetServices {
+export interface SetDeps {
   readonly tasks: TaskService;
   readonly templates: TemplateService;
   readonly language: Language;
@@ -37,28 +37,26 @@ export interface SetServices {
  * Finds the definitions of a set that would be rejected, with the errors that they would get.
  * Changes nothing.
  */
-export function taskSetProblems(
+export function taskSetErrors(
   set: Static<typeof TaskSet>,
-  services: SetServices,
-): readonly DefinitionProblem[] {
+  services: SetDeps,
+): readonly DefinitionError[] {
   const { templates = [], tasks = [], "deleted-tasks": deleted = [] } = set;
   const scripts = new Map(templates.map(({ id, script }) => [id ?? "", script ?? ""]));
   const moved = new Set([...deleted, ...tasks.map(({ id }) => id ?? "")]);
   return [
     ...templates.flatMap((template) =>
-      problemOf("template", template.id, () => checkTemplate(template, moved, services)),
+      errorOf("template", template.id, () => checkTemplate(template, moved, services)),
     ),
-    ...tasks.flatMap((task) =>
-      problemOf("task", task.id, () => checkTask(task, scripts, services)),
-    ),
+    ...tasks.flatMap((task) => errorOf("task", task.id, () => checkTask(task, scripts, services))),
   ];
 }
 
-export function problemOf(
-  kind: DefinitionProblem["kind"],
+export function errorOf(
+  kind: DefinitionError["kind"],
   id: string | null | undefined,
   check: () => void,
-): readonly DefinitionProblem[] {
+): readonly DefinitionError[] {
   try {
     check();
     return [];
@@ -70,7 +68,7 @@ export function problemOf(
 function checkTemplate(
   body: Static<typeof TemplateBody>,
   moved: ReadonlySet<string>,
-  { templates, tasks, language }: SetServices,
+  { templates, tasks, language }: SetDeps,
 ): void {
   const { id, script } = parseTemplateChange(body);
   checkId("template", id);
@@ -89,7 +87,7 @@ function checkTemplate(
 function checkTask(
   body: Static<typeof TaskBody>,
   scripts: ReadonlyMap<string, string>,
-  { templates, language }: SetServices,
+  { templates, language }: SetDeps,
 ): void {
   const change = parseTaskChange(body, language);
   checkId("task", change.id);

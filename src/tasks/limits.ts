@@ -41,38 +41,38 @@ export const DELETION_START_MS = 3_000;
  * Members stagger resolving a deleted task's alerts by this delay, so that only the first one sends
  * recoveries.
  */
-export const DELETION_TURN_MS = 250;
+export const DELETION_STAGGER_MS = 250;
 /**
  * How long a member remembers the alerts it has resolved, for members that were down at the time.
  */
 export const DELETION_KEPT_MS = 7 * 24 * 60 * 60_000;
 
 /** Interval between checks for firing alerts of deleted rules. */
-export const GONE_LOOK_MS = 15_000;
+export const DELETED_CHECK_MS = 15_000;
 /**
  * Members that delete the same rule stagger resolving its alerts by this delay, so that later ones
  * find nothing to do.
  */
-export const GONE_TURN_MS = 2_000;
+export const DELETED_RULE_STAGGER_MS = 2_000;
 /** The handlers of a deleted task retry its recoveries for this long. */
-export const GONE_TELL_MAX_MS = 60 * 60_000;
+export const DELETED_SEND_MAX_MS = 60 * 60_000;
 /** Interval at which a deletion checks whether pending notifications were sent. */
 export const GONE_POLL_MS = 50;
 /** Maximum number of alert IDs in the log line about undelivered recoveries. */
-export const GONE_NAMED_MAX = 20;
+export const DELETED_LOGGED_MAX = 20;
 /** Time for members to discover each other after opening the handlers of a deleted task. */
-export const GONE_MEET_MS = 1_000;
+export const DELETED_DISCOVERY_MS = 1_000;
 /**
  * After `DELETION_WAIT_MS`, an alert waits this long for a similar rule whose query still fails.
  */
-export const GONE_WAIT_MAX_MS = 10 * 60_000;
+export const DELETED_RULE_WAIT_MAX_MS = 10 * 60_000;
 
 /** Maximum time that deleting a handler waits for it to send the recoveries of orphaned alerts. */
 export const FAREWELL_MAX_MS = 3_000;
 
 /** Lifetime in ms and maximum size of the cache of which tasks exist on other members. */
-export const STUCK_FRESH_MS = 30_000;
-export const STUCK_TASKS_MAX = 10_000;
+export const ORPHAN_CACHE_MS = 30_000;
+export const ORPHAN_CACHE_MAX = 10_000;
 
 /** Lifetime of a received alert that has no end time, like Alertmanager's `resolve_timeout`. */
 export const RECEIVED_LAST_MS = 5 * 60_000;

@@ -13,7 +13,7 @@ import type { Random } from "#lib/random.ts";
 import type { Store, Write } from "#storage/store.ts";
 import type { ScriptResult, TaskType, Var } from "#tick/environment.ts";
 import type { SharedTasks } from "./cluster/shared-tasks.ts";
-import type { GoneRules } from "./orphans/deleted-rules.ts";
+import type { DeletedRules } from "./orphans/deleted-rules.ts";
 import type { DeletedTasks } from "./orphans/deleted-tasks.ts";
 import type { ScriptWords, VettedScript } from "./vetted-script.ts";
 
@@ -67,7 +67,7 @@ export interface TaskServices {
   /** Used to drop the snapshots of deleted tasks. Absent if there are no snapshots. */
   readonly snapshots?: { delete(task: string): Promise<void> };
   /** Called before a task is deleted; absent: the alerts of deleted rules stay open. */
-  readonly gone?: Pick<GoneRules, "expect">;
+  readonly gone?: Pick<DeletedRules, "expect">;
   /** Absent: the inline topics of a task are deleted with it, and its handlers get no recovery. */
   readonly deleted?: Pick<DeletedTasks, "record" | "retire">;
   /**
@@ -96,7 +96,7 @@ export interface TaskServices {
 export type SharedFields = Readonly<Record<string, unknown>> | null;
 
 /** Sends an edit to the other members; resolves within a bounded time and never rejects. */
-export type Spread = () => Promise<void>;
+export type Replicate = () => Promise<void>;
 
 /**
  * The definitions of cluster tasks and templates that all members share, by `task/ID` and
@@ -115,7 +115,7 @@ export interface SharedTable {
   save(
     edits: readonly { readonly key: string; readonly value: SharedFields }[],
     more: readonly Write[],
-  ): Promise<Spread>;
+  ): Promise<Replicate>;
   /**
    * Registers a callback for keys that other members have changed. Its promise is awaited, with a
    * timeout.
@@ -147,7 +147,7 @@ export interface LocalTasks {
   resolvedOf?(task: string): string | undefined;
 }
 
-export type TaskQuestion =
+export type TaskQuery =
   | { readonly what: "resolved"; readonly task: string }
   | { readonly what: "runs"; readonly tasks: readonly string[] }
   | { readonly what: "show"; readonly task: string; readonly view: "attributes" | "labels" }
@@ -169,7 +169,7 @@ export interface TaskRunners {
   /** Live members that have a local task with this ID. */
   owners(task: string): Promise<readonly TaskMember[]>;
   /** Rejects if the member does not respond. */
-  ask(member: string, question: TaskQuestion): Promise<string | undefined>;
+  ask(member: string, query: TaskQuery): Promise<string | undefined>;
   /** Refreshes topic states from the peers, for at most one second. */
   refreshStates(): Promise<void>;
 }

@@ -7,33 +7,35 @@ import { functionWords, templateWords } from "#alert/required-capabilities.ts";
 import type { PropertyCall, ScriptResult, TickValue } from "#tick/environment.ts";
 
 /** The escalation properties that every inline handler accepts, named as in handler files. */
-const STEPS: ReadonlySet<string> = new Set(["after", "repeat"]);
+const ESCALATION_PROPERTIES: ReadonlySet<string> = new Set(["after", "repeat"]);
 
-export function wordsOfScript({ nodes }: Pick<ScriptResult, "nodes">): readonly string[] {
-  const words = new Set<string>();
+export function capabilitiesOfScript({ nodes }: Pick<ScriptResult, "nodes">): readonly string[] {
+  const capabilities = new Set<string>();
   const addFunctions = (values: readonly TickValue[]): void => {
     for (const value of values) {
       if (value.kind === "list") addFunctions(value.value);
-      if (value.kind === "string") for (const word of templateWords(value.value)) words.add(word);
+      if (value.kind === "string")
+        for (const capability of templateWords(value.value)) capabilities.add(capability);
       if (value.kind !== "lambda") continue;
-      for (const word of functionWords(value.value)) words.add(word);
+      for (const capability of functionWords(value.value)) capabilities.add(capability);
     }
   };
   const addCalls = (of: string, calls: readonly PropertyCall[]): void => {
     for (const { name, written, args, calls: inner } of calls) {
-      if (written !== undefined) words.add("property url");
-      if (of.includes(".") && STEPS.has(name)) words.add(`handler-key ${name}`);
-      const word = `${of}.${name}`;
-      words.add(word);
+      if (written !== undefined) capabilities.add("property url");
+      if (of.includes(".") && ESCALATION_PROPERTIES.has(name))
+        capabilities.add(`handler-key ${name}`);
+      const capability = `${of}.${name}`;
+      capabilities.add(capability);
       addFunctions(args);
-      addCalls(word, inner);
+      addCalls(capability, inner);
     }
   };
   for (const { type, args, calls } of nodes) {
-    const word = `node ${type.method}`;
-    words.add(word);
+    const capability = `node ${type.method}`;
+    capabilities.add(capability);
     addFunctions(args);
-    addCalls(word, calls);
+    addCalls(capability, calls);
   }
-  return [...words];
+  return [...capabilities];
 }

@@ -31,7 +31,7 @@ export class RunningJobs {
   }
 
   /** Throws a `failed` `TaskError` if the limit is reached. */
-  checkRoom(): void {
+  checkCapacity(): void {
     if (this.#jobs.size < this.#most) return;
     throw failed(`too many ${this.#noun} are running, at most ${this.#most} may`);
   }

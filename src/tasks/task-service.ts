@@ -23,8 +23,8 @@ import { taskKey } from "./cluster/shared-tasks.ts";
 import { checkScript, dbrpsOfChanged, dbrpsOfNew } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
 import { KeyedLock } from "./keyed-lock.ts";
-import { deleteOwnTopics } from "./orphans/inline-topics.ts";
-import type { Spread, StartCheck, TaskServices } from "./ports.ts";
+import { deleteInlineTopics } from "./orphans/inline-topics.ts";
+import type { Replicate, StartCheck, TaskServices } from "./ports.ts";
 import { untilStored } from "./running-jobs.ts";
 import type { TaskChange } from "./task-change.ts";
 import { failed, invalid, notFound, TaskError } from "./task-error.ts";
@@ -65,7 +65,7 @@ export class TaskService {
       index: this.#index,
       start: (task, check) => this.#start(task, check),
       forget: (id) => this.#forget(id),
-      leave: (task) => this.#leave(task, true),
+      leave: (task) => this.#retire(task, true),
     });
   }
 
@@ -148,7 +148,7 @@ export class TaskService {
   async update(id: string, change: TaskChange, check: StartCheck = "checked"): Promise<StoredTask> {
     const keys = await this.#keysOf(id, change);
     const task = await this.#finish(this.#lock.run(keys, () => this.#update(id, change, check)));
-    if (task.id !== id) await this.#uncover(id);
+    if (task.id !== id) await this.#startShadowedClusterTask(id);
     return task;
   }
 
@@ -167,20 +167,20 @@ export class TaskService {
         const old = this.get(id);
         const edit = await this.#update(id, change, check, true);
         if (edit.error === "" || old === undefined) return edit;
-        await this.#tell((await this.#putBack(edit.task, old)).spread);
+        await this.#replicate((await this.#rollBack(edit.task, old)).replicate);
         throw invalid(`${edit.error}; the task is as it was before`);
       }),
     );
-    if (task.id !== id) await this.#uncover(id);
+    if (task.id !== id) await this.#startShadowedClusterTask(id);
     return task;
   }
 
   /** Stops and deletes a task and its inline topics. An unknown ID is ignored. */
   async delete(id: string): Promise<void> {
-    await this.#leaves(id);
-    const spread = await this.#lock.run([id], () => this.#delete(id));
-    await this.#tell(spread);
-    await this.#uncover(id);
+    await this.#recordDeletionIntent(id);
+    const replicate = await this.#lock.run([id], () => this.#deleteLocally(id));
+    await this.#replicate(replicate);
+    await this.#startShadowedClusterTask(id);
   }
 
   /**
@@ -188,11 +188,11 @@ export class TaskService {
    */
   async #keysOf(id: string, change: TaskChange): Promise<readonly string[]> {
     if (change.id === "" || change.id === id) return [id];
-    await this.#leaves(id);
+    await this.#recordDeletionIntent(id);
     return [id, change.id];
   }
 
-  async #leaves(id: string): Promise<void> {
+  async #recordDeletionIntent(id: string): Promise<void> {
     const task = this.get(id);
     if (task !== undefined) await this.#services.gone?.expect(task);
   }
@@ -313,10 +313,10 @@ export class TaskService {
     return { task, error: task.status === "enabled" ? await this.#start(task, check, result) : "" };
   }
 
-  async #putBack(task: StoredTask, old: StoredTask): Promise<TaskEdit> {
+  async #rollBack(task: StoredTask, old: StoredTask): Promise<TaskEdit> {
     if (task.cluster !== undefined && old.cluster !== undefined)
       return this.#rows.save(task, old, { check: "as stored", again: true });
-    const spread =
+    const replicate =
       task.cluster === undefined
         ? undefined
         : await this.#rows.shared().save({ deleted: [taskKey(task.id)] }, []);
@@ -327,7 +327,7 @@ export class TaskService {
     ]);
     await this.#rows.stop(task.id);
     const error = old.status === "enabled" ? await this.#start(old, "as stored") : "";
-    return spread === undefined ? { task: old, error } : { task: old, error, spread };
+    return replicate === undefined ? { task: old, error } : { task: old, error, replicate };
   }
 
   async #update(
@@ -359,15 +359,15 @@ export class TaskService {
     await this.#services.store.commit(writes);
     // Refresh before stopping, to keep the gap between the old and the new task short.
     if (renamed) await this.#services.refreshStates?.();
-    if (renamed) await this.#leave(old, true);
+    if (renamed) await this.#retire(old, true);
     else if (restarts || task.status === "disabled") await this.#rows.stop(id);
     const starts = task.status === "enabled" && (renamed || again || old.status === "disabled");
     return { task, error: starts ? await this.#start(task, check, script) : "" };
   }
 
   async #finish(work: Promise<TaskEdit>): Promise<StoredTask> {
-    const { task, error, spread } = await work;
-    await this.#tell(spread);
+    const { task, error, replicate: spread } = await work;
+    await this.#replicate(spread);
     if (error !== "") throw failed(error);
     // Starting only changes the row if it clears an earlier error.
     return task.error === "" ? task : (this.get(task.id) ?? task);
@@ -376,7 +376,7 @@ export class TaskService {
   /**
    * After a local task is gone, starts the cluster task with the same ID that it may have shadowed.
    */
-  async #uncover(id: string): Promise<void> {
+  async #startShadowedClusterTask(id: string): Promise<void> {
     const { shared } = this.#services;
     if (shared?.task(id) === undefined || this.get(id) !== undefined) return;
     // First tell the other members that this one can run the task now.
@@ -385,10 +385,10 @@ export class TaskService {
     shared.runners.report();
   }
 
-  async #tell(spread: Spread | undefined): Promise<void> {
-    if (spread === undefined) return;
+  async #replicate(replicate: Replicate | undefined): Promise<void> {
+    if (replicate === undefined) return;
     this.#services.shared?.runners.report();
-    await spread();
+    await replicate();
   }
 
   /** Returns the new row, and the evaluated script if it had to be evaluated. */
@@ -432,7 +432,7 @@ export class TaskService {
     }
   }
 
-  async #delete(id: string): Promise<Spread | undefined> {
+  async #deleteLocally(id: string): Promise<Replicate | undefined> {
     if (this.get(id)?.cluster !== undefined) return this.#rows.delete(id);
     await this.#forget(id);
     return undefined;
@@ -447,16 +447,16 @@ export class TaskService {
     const isOver = task.cluster === undefined || shared?.isDeleted(id) === true;
     const record = isOver ? (deleted?.record(task) ?? []) : [];
     await store.commit([remove(taskKind, id), ...record]);
-    await this.#leave(task, isOver);
+    await this.#retire(task, isOver);
   }
 
   /** Stops a task permanently. `isOver` is true if it stops on all members. */
-  async #leave(task: StoredTask, isOver: boolean): Promise<void> {
+  async #retire(task: StoredTask, isOver: boolean): Promise<void> {
     const { deleted, snapshots, topics } = this.#services;
     await this.#rows.stop(task.id);
     await snapshots?.delete(task.id);
     if (isOver && deleted !== undefined) await deleted.retire(task);
-    else await deleteOwnTopics(topics, { engine: "main", task: task.id });
+    else await deleteInlineTopics(topics, { engine: "main", task: task.id });
   }
 
   /**

@@ -16,7 +16,7 @@ import { type SharedTasks, templateKey, templateRow } from "./cluster/shared-tas
 import { checkTemplateScript } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
 import { KeyedLock } from "./keyed-lock.ts";
-import type { Spread, TaskServices, VarsJson } from "./ports.ts";
+import type { Replicate, TaskServices, VarsJson } from "./ports.ts";
 import type { TaskChange, TemplateChange } from "./task-change.ts";
 import { failed, invalid, notFound } from "./task-error.ts";
 import type { TaskService } from "./task-service.ts";
@@ -43,7 +43,7 @@ export class TemplateService {
   /**
    * Cluster templates that are shadowed by a local template with the same ID. Each is logged once.
    */
-  readonly #hidden = new Set<string>();
+  readonly #shadowed = new Set<string>();
 
   constructor(services: TaskServices, tasks: TaskService) {
     this.#services = services;
@@ -103,10 +103,10 @@ export class TemplateService {
   ): Promise<StoredTemplate> {
     const keys = change.id === "" ? [id] : [id, change.id];
     if (change.id !== "" && change.id !== id) checkId("template", change.id);
-    const { template, spread } = await this.#lock.run(keys, () =>
+    const { template, replicate } = await this.#lock.run(keys, () =>
       this.#update(id, change, changes),
     );
-    await spread?.();
+    await replicate?.();
     return template;
   }
 
@@ -114,7 +114,7 @@ export class TemplateService {
    * Deletes a template. Its tasks keep running with their current script. An unknown ID is ignored.
    */
   async delete(id: string): Promise<void> {
-    const spread = await this.#lock.run([id], async () => {
+    const replicate = await this.#lock.run([id], async () => {
       const template = this.get(id);
       if (template === undefined) return undefined;
       const gone = [remove(templateKind, id)];
@@ -122,7 +122,7 @@ export class TemplateService {
       await this.#services.store.commit(gone);
       return undefined;
     });
-    await spread?.();
+    await replicate?.();
   }
 
   /**
@@ -138,7 +138,7 @@ export class TemplateService {
       else if (row === undefined) await this.#store(templateRow(template));
       else if (row.script === template.script)
         await this.#store({ ...row, ...templateRow(template) });
-      else if (row.cluster !== true) this.#reportHidden(id);
+      else if (row.cluster !== true) this.#reportShadowed(id);
       else await this.#adopt(row, templateRow(template));
     });
   }
@@ -173,9 +173,9 @@ export class TemplateService {
     }
   }
 
-  #reportHidden(id: string): void {
-    if (this.#hidden.has(id)) return;
-    this.#hidden.add(id);
+  #reportShadowed(id: string): void {
+    if (this.#shadowed.has(id)) return;
+    this.#shadowed.add(id);
     this.#services.log.warn("a template of this member replaces the cluster's template here", {
       template: id,
     });
@@ -185,7 +185,7 @@ export class TemplateService {
    * Copies the script into the template's cluster tasks, so that members that sync later get it
    * too.
    */
-  #deleteShared(template: StoredTemplate, gone: readonly Write[]): Promise<Spread> {
+  #deleteShared(template: StoredTemplate, gone: readonly Write[]): Promise<Replicate> {
     const shared = this.#shared();
     const { id, script, type } = template;
     const tasks = shared
@@ -206,7 +206,7 @@ export class TemplateService {
     id: string,
     change: TemplateChange,
     changes: ReadonlyMap<string, TaskChange>,
-  ): Promise<{ readonly template: StoredTemplate; readonly spread?: Spread }> {
+  ): Promise<{ readonly template: StoredTemplate; readonly replicate?: Replicate }> {
     const old = this.get(id);
     if (old === undefined) throw notFound("template does not exist, cannot update");
     if (old.cluster === true && change.id !== "" && change.id !== id) {
@@ -215,7 +215,7 @@ export class TemplateService {
     const script = change.script === "" ? old.script : change.script;
     const { type } = checkTemplateScript(this.#services.language, script);
     checkType(change.type, type);
-    if (old.cluster === true) this.#shared().refuseUnknown(script);
+    if (old.cluster === true) this.#shared().checkCapabilities(script);
     const template: StoredTemplate = {
       ...old,
       error: "",
@@ -229,7 +229,7 @@ export class TemplateService {
     }
     await this.#replace(old, template, changes);
     if (old.cluster !== true) return { template };
-    return { template, spread: await this.#shared().save({ templates: [template] }, []) };
+    return { template, replicate: await this.#shared().save({ templates: [template] }, []) };
   }
 
   async #replace(

@@ -8,7 +8,7 @@ import { builtins } from "#tick/functions/builtins.ts";
 import { varsToJson } from "#tick/vars.ts";
 import type { VarsJson } from "./ports.ts";
 
-export interface ScriptFault {
+export interface ScriptDiagnostic {
   /** 1-based, or 0 if the error applies to the whole script. */
   readonly line: number;
   /** 1-based byte column. */
@@ -26,7 +26,7 @@ export interface VettedNode {
 
 /** A script's errors. Its type, vars and pipeline are set only if there are none. */
 export interface VettedScript {
-  readonly faults: readonly ScriptFault[];
+  readonly faults: readonly ScriptDiagnostic[];
   readonly type: TaskType | "";
   /**
    * True if the script declares vars without a value, so it is a template unless a task sets them.
@@ -40,7 +40,7 @@ export interface VettedScript {
 
 export function vettedScript(script: string, environment: TickEnvironment): VettedScript {
   const template = hasOpenVars(script);
-  const faults = validateScript(script, { environment, template }).map(faultOf);
+  const faults = validateScript(script, { environment, template }).map(diagnosticOf);
   if (faults.length > 0) return { faults, type: "", template, vars: {}, dbrps: [], nodes: [] };
   const { type, vars, dbrps, nodes } = evaluateScript(script, { environment, template });
   return {
@@ -59,7 +59,7 @@ export function vettedScript(script: string, environment: TickEnvironment): Vett
   };
 }
 
-function faultOf(error: TickError): ScriptFault {
+function diagnosticOf(error: TickError): ScriptDiagnostic {
   const { line = 0, char = 0, hint = "" } = error;
   return { line, char, message: error.withoutPosition, hint };
 }

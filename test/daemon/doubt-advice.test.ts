@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
-import { doubtAdvice } from "#tasks/lint/warning-hints.ts";
+import { warningHints } from "#tasks/lint/warning-hints.ts";
 
 const environment = offlineEnvironment();
 
@@ -22,14 +22,14 @@ test.each([
   ["stream|from()|deadman(0.0, 1m)", []],
   ['stream|from()|nope(lambda: "a" == "b")|alert()', []],
 ])("%j", (script, said) => {
-  expect(doubtAdvice(environment, { id: "t", script, type: "stream", vars: {} })).toEqual(said);
+  expect(warningHints(environment, { id: "t", script, type: "stream", vars: {} })).toEqual(said);
 });
 
 test("a var that the script does not have is named: its value has no effect", () => {
   const script = 'var crit = 90.0\nstream|from()|alert().crit(lambda: "v" > crit)';
   const value = { type: "float", value: 95, description: "" };
   const said = (vars: Record<string, unknown>) =>
-    doubtAdvice(environment, { id: "t", script, type: "stream", vars });
+    warningHints(environment, { id: "t", script, type: "stream", vars });
   expect(said({ crit: value })).toEqual([]);
   expect(said({ krit: value })).toEqual(["task t: its script has no var krit"]);
 });

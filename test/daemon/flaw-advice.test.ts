@@ -2,14 +2,14 @@
 
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
-import { flawAdvice } from "#tasks/lint/error-hints.ts";
+import { errorHints } from "#tasks/lint/error-hints.ts";
 
 const environment = offlineEnvironment();
 
 function advice(script: string, vars: Readonly<Record<string, unknown>> = {}) {
   const task = { id: "t", script, type: "stream", vars } as const;
   const row = "{{ .Nmae }}";
-  return flawAdvice(environment, task, () => ({ url: "http://x", headers: {}, rowTemplate: row }));
+  return errorHints(environment, task, () => ({ url: "http://x", headers: {}, rowTemplate: row }));
 }
 
 test.each([

@@ -5,7 +5,7 @@ import { loadConfig } from "#config/load.ts";
 import { PrometheusQueries } from "#daemon/adapters/prometheus-queries.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { queryAdvice } from "#tasks/lint/query-hints.ts";
+import { queryHints } from "#tasks/lint/query-hints.ts";
 import { PrometheusMock } from "#test/support/prometheus/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
 
@@ -21,7 +21,7 @@ const environment = offlineEnvironment();
 
 function adviceOn(query: string): Promise<readonly string[]> {
   const script = `dbrp "p"."m"\nbatch\n    |queryProm('${query}')\n        .every(1h)\n    |alert()`;
-  return queryAdvice(environment, { id: "cpu", script, type: "batch", vars: {} }, (spec) =>
+  return queryHints(environment, { id: "cpu", script, type: "batch", vars: {} }, (spec) =>
     queries.mistakeIn(spec),
   );
 }

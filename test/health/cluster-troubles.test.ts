@@ -3,24 +3,24 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import type { BoardChange, RaisedTrouble } from "#health/health-aggregator.ts";
-import type { Trouble } from "#health/health-issue.ts";
-import { ClusterTroubles, LOOK_MS } from "#health/health-reporter.ts";
+import type { FiringIssue, HealthChange } from "#health/health-aggregator.ts";
+import type { HealthIssue } from "#health/health-issue.ts";
+import { CHECK_INTERVAL_MS, HealthReporter } from "#health/health-reporter.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
 
-const broken: Trouble = { kind: "handler", name: "t:h", level: CRITICAL, message: "refused" };
+const broken: HealthIssue = { kind: "handler", name: "t:h", level: CRITICAL, message: "refused" };
 
 /** `old`: the first one is of an earlier release until `upgrade` is called. */
 function members(old = false) {
   const network = new FakeNetwork();
   const clock = new VirtualClock();
-  const raised = new Map<string, RaisedTrouble>();
+  const raised = new Map<string, FiringIssue>();
   const said: string[] = [];
   const sites = [1, 2, 3].map((n) => {
     const member = network.add(n);
-    const site = { member, troubles: [] as readonly Trouble[], upgrade: () => {} };
-    const all = new ClusterTroubles({
+    const site = { member, troubles: [] as readonly HealthIssue[], upgrade: () => {} };
+    const all = new HealthReporter({
       clock,
       rpc: member,
       membership: member,
@@ -28,9 +28,9 @@ function members(old = false) {
     });
     all.open();
     const watch = {
-      look: () => site.troubles,
+      check: () => site.troubles,
       raised: () => [...raised.values()],
-      raise({ id, level }: BoardChange) {
+      raise({ id, level }: HealthChange) {
         said.push(`${n}: ${id} ${level}`);
         if (level === OK) raised.delete(id);
         else raised.set(id, { id, level });
@@ -47,7 +47,7 @@ function members(old = false) {
   for (const { member } of sites) member.join("cluster", [1, 2, 3]);
   const pass = async (steps: number) => {
     for (let i = 0; i < steps; i++) {
-      clock.advance(LOOK_MS);
+      clock.advance(CHECK_INTERVAL_MS);
       for (let turn = 0; turn < 20; turn++) await Promise.resolve();
     }
   };

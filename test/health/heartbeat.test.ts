@@ -4,7 +4,7 @@ import { afterAll, beforeEach, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Heartbeat, type HeartbeatParts } from "#health/heartbeat.ts";
+import { Heartbeat, type HeartbeatDeps } from "#health/heartbeat.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 
@@ -35,7 +35,7 @@ beforeEach(() => {
   log.length = 0;
 });
 
-function heartbeat(more: Partial<HeartbeatParts> = {}, urls = { url: at("/ok"), failUrl: "" }) {
+function heartbeat(more: Partial<HeartbeatDeps> = {}, urls = { url: at("/ok"), failUrl: "" }) {
   return new Heartbeat({
     clock: new VirtualClock(),
     log: logTo((entry) => log.push(entry)),

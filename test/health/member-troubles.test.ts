@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
-import { memberTroubles } from "#health/checks/members.ts";
+import { memberIssues } from "#health/checks/members.ts";
 import type { MemberClock } from "#health/member-watch.ts";
 
 const IDS = ["a", "b", "c"] as MemberId[];
@@ -19,7 +19,7 @@ function said(self: string, clocks: Readonly<Record<string, number>>): readonly 
     .filter((id) => id !== self)
     .map((id): MemberClock => ({ id, offsetMs: (clocks[id] ?? 0) - own, errorMs: 10 }));
   const watch = { missing: () => [], cutPairs: () => [], clocks: () => readings };
-  return [...memberTroubles({ watch, view: () => view }, 5_000)].map(({ name }) => name);
+  return [...memberIssues({ watch, view: () => view }, 5_000)].map(({ name }) => name);
 }
 
 test("all members name the clock that differs from most", () => {

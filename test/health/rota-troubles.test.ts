@@ -2,14 +2,14 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, WARNING } from "#alert/level.ts";
-import { RotaTroubles } from "#health/checks/rotas.ts";
-import type { DutyProblem } from "#oncall/coverage-gaps.ts";
+import { RotaCheck } from "#health/checks/rotas.ts";
+import type { CoverageGap } from "#oncall/coverage-gaps.ts";
 
 const NOON = Date.parse("2027-03-16T11:00Z");
 const HOUR = 3_600_000;
 
 test("the next gap of a rota is a trouble, and critical a day before", async () => {
-  const gap = (from: number): DutyProblem => ({
+  const gap = (from: number): CoverageGap => ({
     rota: "storage",
     kind: "gap",
     from,
@@ -28,14 +28,14 @@ test("the next gap of a rota is a trouble, and critical a day before", async () 
       },
     },
   };
-  const troubles = new RotaTroubles(sources, () => now);
+  const troubles = new RotaCheck(sources, () => now);
   const look = async (monoMs: number) => {
-    troubles.look(monoMs);
+    troubles.check(monoMs);
     await Promise.resolve();
-    return troubles.look(monoMs).map(({ kind, name, level }) => [`${kind}:${name}`, level]);
+    return troubles.check(monoMs).map(({ kind, name, level }) => [`${kind}:${name}`, level]);
   };
   expect(await look(0)).toEqual([["rota:storage", WARNING]]);
-  expect(troubles.look(0)[0]?.message).toBe(
+  expect(troubles.check(0)[0]?.message).toBe(
     "Nobody is there (from Wed 17 March, 18:00, until Wed 17 March, 19:00; Europe/Berlin)",
   );
   now += 7 * HOUR;

@@ -3,13 +3,13 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import type { MemberId } from "#cluster/ports.ts";
-import { QUIET_MS, type RaisedTrouble, TroubleBoard } from "#health/health-aggregator.ts";
-import type { Trouble } from "#health/health-issue.ts";
+import { type FiringIssue, HealthAggregator, QUIET_MS } from "#health/health-aggregator.ts";
+import type { HealthIssue } from "#health/health-issue.ts";
 
 const [A, B] = ["a", "b"] as MemberId[] as [MemberId, MemberId];
 const STEP_MS = 5_000;
 
-const trouble = (name: string, more: Partial<Trouble> = {}): Trouble => ({
+const trouble = (name: string, more: Partial<HealthIssue> = {}): HealthIssue => ({
   kind: "handler",
   name,
   level: CRITICAL,
@@ -19,14 +19,14 @@ const trouble = (name: string, more: Partial<Trouble> = {}): Trouble => ({
 
 /** A topic that takes what the board says, as the real one does. */
 class World {
-  board = new TroubleBoard();
+  board = new HealthAggregator();
   readonly there = new Map([A, B].map((id) => [id, true]));
-  readonly topic = new Map<string, RaisedTrouble>();
+  readonly topic = new Map<string, FiringIssue>();
   readonly said: string[] = [];
   #nowMs = 100_000;
 
   /** Time passes while members go on reporting. */
-  step(reports: Partial<Record<"a" | "b", readonly Trouble[]>>, times = 1): readonly string[] {
+  step(reports: Partial<Record<"a" | "b", readonly HealthIssue[]>>, times = 1): readonly string[] {
     const before = this.said.length;
     for (let i = 0; i < times; i++) {
       this.#nowMs += STEP_MS;
@@ -34,7 +34,7 @@ class World {
         this.board.report(member as MemberId, troubles, this.#nowMs);
       const members = [...this.there].map(([id, isThere]) => ({ id, isThere }));
       const raised = [...this.topic.values()].filter(({ level }) => level !== OK);
-      for (const { id, level, trouble: of } of this.board.changes(raised, members, this.#nowMs)) {
+      for (const { id, level, issue: of } of this.board.changes(raised, members, this.#nowMs)) {
         this.topic.set(id, { id, level, member: of?.member ?? this.topic.get(id)?.member });
         this.said.push(`${id} ${level}`);
       }
@@ -47,7 +47,10 @@ const LEVELS: readonly [Level, Level] = [WARNING, CRITICAL];
 
 test("an alert is raised once, whoever reports it, with the worst level, and is over when nobody does", () => {
   const world = new World();
-  const [low, high] = LEVELS.map((level) => trouble("t:h", { level })) as [Trouble, Trouble];
+  const [low, high] = LEVELS.map((level) => trouble("t:h", { level })) as [
+    HealthIssue,
+    HealthIssue,
+  ];
   expect(world.step({ a: [low] }, 3)).toEqual(["handler:t:h 2"]);
   expect(world.step({ a: [low], b: [high] }, 3)).toEqual(["handler:t:h 3"]);
   expect(world.step({ a: [], b: [high] }, 5)).toEqual([]);
@@ -58,7 +61,7 @@ test("an alert is raised once, whoever reports it, with the worst level, and is 
 test("the next keeper of the board repeats nothing, and hears all before an alert is over", () => {
   const world = new World();
   world.step({ a: [trouble("x")], b: [trouble("y")] });
-  world.board = new TroubleBoard();
+  world.board = new HealthAggregator();
   expect(world.step({ a: [trouble("x")] }, 2)).toEqual([]);
   expect(world.step({ a: [trouble("x")], b: [trouble("y")] }, 9)).toEqual([]);
   expect(world.step({ a: [trouble("x")], b: [] }, 9)).toEqual(["handler:y 0"]);

@@ -4,16 +4,16 @@ import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { IngressCount, TaskWork } from "#engine/ports.ts";
 import { AlertRates } from "#health/alert-rates.ts";
-import { InputTroubles } from "#health/checks/inputs.ts";
-import { TaskTroubles } from "#health/checks/tasks.ts";
-import { Lasting } from "#health/debounce.ts";
+import { InputCheck } from "#health/checks/inputs.ts";
+import { TaskCheck } from "#health/checks/tasks.ts";
+import { Debouncer } from "#health/debounce.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { event } from "../alert/support.ts";
 
 const MINUTE = 60_000;
 
 test("what ends meanwhile has not lasted", () => {
-  const lasting = new Lasting();
+  const lasting = new Debouncer();
   const at = (minute: number, ...keys: string[]) => [...lasting.of(keys, MINUTE, minute * MINUTE)];
   expect(at(0, "a", "b")).toEqual([]);
   expect(at(0.5, "a")).toEqual([]);
@@ -25,7 +25,7 @@ test("alerts of a task are counted for an hour, a level that stays and recoverie
   const clock = new VirtualClock();
   const rates = new AlertRates(clock);
   const raise = (level = CRITICAL, before = OK): void =>
-    rates.took(event({ taskName: "disk", level }), before);
+    rates.record(event({ taskName: "disk", level }), before);
   for (let i = 0; i < 3; i++) raise();
   raise(CRITICAL, CRITICAL);
   raise(OK, CRITICAL);
@@ -42,11 +42,11 @@ test("alerts of a task are counted for an hour, a level that stays and recoverie
 test("a database that had points and gets none is silent, the daemon's own is not looked at", () => {
   const counts: IngressCount[] = [];
   const points = (db: string, n: number) => ({ db, rp: "r", measurement: "m", points: n });
-  const inputs = new InputTroubles(
+  const inputs = new InputCheck(
     { broken: () => [], ingress: () => counts, ownDatabase: "_kapacitor" },
     10 * MINUTE,
   );
-  const at = (minute: number) => [...inputs.look(minute * MINUTE)].map(({ message }) => message);
+  const at = (minute: number) => [...inputs.check(minute * MINUTE)].map(({ message }) => message);
   expect([at(0), inputs.lastPointMs]).toEqual([[], undefined]);
   counts.push(points("telegraf", 1), points("_kapacitor", 1));
   expect([at(1), inputs.lastPointMs]).toEqual([[], MINUTE]);
@@ -59,10 +59,10 @@ test("a database that had points and gets none is silent, the daemon's own is no
 class Tasks {
   readonly works = new Map<string, TaskWork>();
   readonly current = new Map<string, string>();
-  readonly troubles = new TaskTroubles(
+  readonly troubles = new TaskCheck(
     {
       works: () => this.works.values(),
-      trouble: (task) => this.current.get(task) ?? "",
+      failure: (task) => this.current.get(task) ?? "",
       ingress: () => [{ db: "d", rp: "two_weeks", measurement: "cpu", points: 5 }],
       failing: () => [{ id: "dead", error: "no such field" }],
     },
@@ -83,9 +83,9 @@ class Tasks {
 
   /** A look at each minute, and one to end the round. */
   at(minute: number): readonly string[] {
-    this.troubles.look(minute * MINUTE);
+    this.troubles.check(minute * MINUTE);
     return this.troubles
-      .look(minute * MINUTE)
+      .check(minute * MINUTE)
       .map(({ message }) => message)
       .filter((message) => !message.includes("dead"));
   }
@@ -118,7 +118,7 @@ test("a task whose database does not answer is in trouble until it does", () => 
 });
 
 test("an enabled task that does not run is named with the reason, a disabled one is not", () => {
-  const [trouble, ...others] = new Tasks().troubles.look(0);
+  const [trouble, ...others] = new Tasks().troubles.check(0);
   expect(trouble?.message).toBe("The task dead does not run: no such field");
   expect(others).toEqual([]);
 });

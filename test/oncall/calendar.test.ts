@@ -6,9 +6,9 @@
 
 import { describe, expect, test } from "bun:test";
 import { type Random, SeededRandom, shuffle } from "#lib/random.ts";
-import type { DutyProblem } from "#oncall/coverage-gaps.ts";
+import type { CoverageGap } from "#oncall/coverage-gaps.ts";
 import type { Span } from "#oncall/person.ts";
-import { type Stint, stintsFrom, turnsBetween } from "#oncall/shifts.ts";
+import { type Stint, shiftsBetween, stintsFrom } from "#oncall/shifts.ts";
 import { sized } from "#test/support/full.ts";
 import {
   LuxonCalendar,
@@ -115,7 +115,7 @@ class Year {
     const { roster } = this.#site.service;
     const span = { from: this.#nowMs, until: this.#nowMs + 40 * DAY_MS };
     let at = span.from;
-    for (const { from, until, who, gap = "" } of turnsBetween(roster, "main", span)) {
+    for (const { from, until, who, gap = "" } of shiftsBetween(roster, "main", span)) {
       expect(from).toBe(at);
       expect(who === undefined).toBe(gap !== "");
       this.#compare(from);
@@ -132,17 +132,17 @@ class Year {
     }
   }
 
-  #gaps(span: Span): readonly DutyProblem[] {
+  #gaps(span: Span): readonly CoverageGap[] {
     const { service } = this.#site;
     const [rota] = service.rotas();
     if (rota === undefined) throw new Error("a rota");
-    const turns = turnsBetween(service.roster, "main", span);
-    const problems = service.problemFinder().find(rota, turns, this.#nowMs);
+    const turns = shiftsBetween(service.roster, "main", span);
+    const problems = service.gapFinder().find(rota, turns, this.#nowMs);
     return problems.filter(({ kind }) => kind === "gap");
   }
 
   /** The person who was announced last has it; hours of the rota that nobody has are a gap. */
-  #checkAnnounced(ms: number, gaps: readonly DutyProblem[], stints: readonly Stint[]): void {
+  #checkAnnounced(ms: number, gaps: readonly CoverageGap[], stints: readonly Stint[]): void {
     if (!this.#naive.isOpen(ms)) return;
     const when = new Date(ms).toISOString();
     const [first] = this.#naive.line(ms);

@@ -5,11 +5,11 @@ import type { AlertEvent } from "#alert/event.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { silentLog } from "#lib/log.ts";
 import {
-  noticeEvent,
   ONCALL_PAGE,
   PEOPLE_TOPIC,
+  shiftNotificationEvent,
 } from "#oncall/notifications/shift-notification-event.ts";
-import { NoticeService } from "#oncall/notifications/shift-notification-service.ts";
+import { ShiftNotificationService } from "#oncall/notifications/shift-notification-service.ts";
 import { bench, FakeKind, MemoryOwed, MemoryTopicStore, quiet } from "../alert/support.ts";
 import { oncallSite } from "./oncall-site.ts";
 
@@ -33,7 +33,7 @@ async function begin(rotas: readonly object[] = [], at = MONDAY) {
     },
   };
   const { service, clock } = site;
-  const notices = new NoticeService({ clock, log: silentLog, oncall: service, sender });
+  const notices = new ShiftNotificationService({ clock, log: silentLog, oncall: service, sender });
   notices.open();
   const people = [{ id: "anna", name: "Anna" }, { id: "ben" }, { id: "chris" }];
   for (const person of people) await service.savePerson({ zone, ...person });
@@ -102,7 +102,7 @@ describe("a turn", () => {
     sender.isOwner = false;
     expect(await pass(DAY)).toEqual([]);
     sender.isOwner = true;
-    await notices.look();
+    await notices.tick();
     expect(await pass(DAY)).toEqual([]);
   });
 });
@@ -174,7 +174,7 @@ describe("a swap", () => {
 
 describe("on its way", () => {
   const notice = (until = "2099-01-01T00:00:00Z") =>
-    noticeEvent({
+    shiftNotificationEvent({
       id: "hour:a:anna:1",
       time: { ms: 1_600_000_000_000, ns: 0 },
       level: INFO,

@@ -7,7 +7,7 @@ import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { SharedRecord, SharedTable } from "#lib/shared-records.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
-import { type OncallParts, OncallService } from "#oncall/oncall-service.ts";
+import { type OncallDeps, OncallService } from "#oncall/oncall-service.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
 import { MemoryStore } from "#storage/memory.ts";
 import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
@@ -15,7 +15,7 @@ import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
 /** The tables with people, rotas, swaps and calendar links, which all members share. */
 export function tablesOf(shared: {
   of<T extends object>(kind: SharedRecord<T>): SharedTable<T>;
-}): Pick<OncallParts, "people" | "rotas" | "swaps" | "calendarLinks"> {
+}): Pick<OncallDeps, "people" | "rotas" | "swaps" | "calendarLinks"> {
   return {
     people: shared.of(people),
     rotas: shared.of(rotas),

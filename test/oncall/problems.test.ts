@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
-import { turnsBetween } from "#oncall/shifts.ts";
+import { shiftsBetween } from "#oncall/shifts.ts";
 import { oncallSite } from "./oncall-site.ts";
 
 /** Monday, 15 March 2027, 10:00 in Berlin. */
@@ -31,7 +31,7 @@ async function found(team: Team): Promise<readonly string[]> {
 }
 
 async function shown({ service }: Awaited<ReturnType<typeof siteOf>>): Promise<readonly string[]> {
-  return (await service.comingProblems()).map(({ rota, kind, from, until, who = "-", says }) =>
+  return (await service.upcomingGaps()).map(({ rota, kind, from, until, who = "-", says }) =>
     [rota, kind, ...[from, until].map(textOf), who, says].join(" "),
   );
 }
@@ -98,8 +98,8 @@ describe("absences", () => {
     const span = { from: Date.parse("2027-03-15T09:00Z"), until: Date.parse("2027-03-17T12:00Z") };
     const [rota] = site.service.rotas();
     if (rota === undefined) throw new Error("a rota");
-    const turns = turnsBetween(site.roster, "a", span);
-    expect(site.service.problemFinder().find(rota, turns, site.clock.now().ms)).toEqual([]);
+    const turns = shiftsBetween(site.roster, "a", span);
+    expect(site.service.gapFinder().find(rota, turns, site.clock.now().ms)).toEqual([]);
   });
 });
 
@@ -129,7 +129,7 @@ test("people whose ways all failed last time are named with the reasons", async 
     reason,
   });
   const says = async (...health: readonly ReturnType<typeof failing>[]) =>
-    (await service.comingProblems(health)).map((one) => one.says);
+    (await service.upcomingGaps(health)).map((one) => one.says);
   const second = failing("anna:2", "no such channel");
   expect(await says(second)).toEqual([]);
   expect(await says(second, { ...failing("anna", "gone"), topic: "disk" })).toEqual([]);

@@ -5,7 +5,7 @@
 
 import { expect, test } from "bun:test";
 import fc from "fast-check";
-import { lastBegin } from "#oncall/handoff-rule.ts";
+import { lastHandoffDay } from "#oncall/handoff-rule.ts";
 import { absencesOf, readPerson } from "#oncall/person.ts";
 import { readRota, ruleOf } from "#oncall/rota.ts";
 
@@ -47,7 +47,7 @@ test("a rota", () => {
     const read = readRota({ id: "r", zone: "Europe/Berlin", people: ["anna"], ...given });
     if (!read.ok) return expect(read.error).toMatch(KEY);
     const { turn, zone } = ruleOf(read.value);
-    return expect(lastBegin(turn, zone, 0)).toBeLessThanOrEqual(0);
+    return expect(lastHandoffDay(turn, zone, 0)).toBeLessThanOrEqual(0);
   });
   fc.assert(check, { seed: 1, numRuns: 2_000 });
 });

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
 import type { HandlerKind } from "#alert/handler.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { Rehearsals } from "#oncall/notifications/test-notifications.ts";
+import { TestNotifier } from "#oncall/notifications/test-notifications.ts";
 import { bench, event, FakeKind, quiet } from "../alert/support.ts";
 import { oncallSite } from "./oncall-site.ts";
 
@@ -42,11 +42,11 @@ test("each way of each person of the rota is tried once, and says why it fails",
   service.setRoster(site.roster);
   const rota = { id: "storage", zone, people: ["anna", "ben", "chris"], turn: "daily" };
   await site.service.saveRota(rota);
-  const rehearsals = new Rehearsals({
+  const rehearsals = new TestNotifier({
     clock,
     send: (...notice) => service.people.try(...notice),
   });
-  const [first, second] = [0, 1].map(() => rehearsals.rehearse(rota, site.service.people()));
+  const [first, second] = [0, 1].map(() => rehearsals.sendTests(rota, site.service.people()));
   expect(await first).toEqual([
     { who: "anna", way: 1, kind: "chat" },
     { who: "anna", way: 2, kind: "pager" },

@@ -6,9 +6,9 @@
 import { expect, test } from "bun:test";
 import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import { type Report, reportText, wordsOf } from "#oncall/report/format.ts";
-import { type Wake, WakeReader } from "#oncall/report/interruptions.ts";
-import { patienceFor } from "#oncall/report/suggested-delay.ts";
+import { type Report, reportText, summaryOf } from "#oncall/report/format.ts";
+import { type Interruption, InterruptionReader } from "#oncall/report/interruptions.ts";
+import { suggestDelay } from "#oncall/report/suggested-delay.ts";
 import fc from "#test/support/fc.ts";
 
 const MINUTE = 60_000;
@@ -51,7 +51,7 @@ const told = (handler: string, minute: number): HistoryEnd => ({
 
 /** Events in the order in which they came. */
 function wakesOf(...events: readonly HistoryEvent[]) {
-  const reader = new WakeReader((_, handler) => {
+  const reader = new InterruptionReader((_, handler) => {
     const [, who, way = "1"] = handler.split(":");
     return who === undefined ? undefined : { who, way: Number(way) - 1 };
   });
@@ -65,7 +65,7 @@ const people = new Map([
   ["sue", { name: "Sue", zone: "Australia/Sydney" }],
 ]);
 
-const report = (wakes: readonly Wake[], more: Partial<Report> = {}): Report => ({
+const report = (wakes: readonly Interruption[], more: Partial<Report> = {}): Report => ({
   fromMs: NIGHT,
   untilMs: NIGHT + 8 * 60 * MINUTE,
   zone: "Europe/Berlin",
@@ -117,12 +117,12 @@ Tue 16 March, 01:02  CRITICAL  db1 is full
 test("it is night where the person lives who was notified", () => {
   const { wakes } = wakesOf(at(0, [OK, CRITICAL], { ends: [told("night:sue", 0)] }));
   const members = ["sue"];
-  expect(wordsOf(report(wakes, { members }))).toEqual({
+  expect(summaryOf(report(wakes, { members }))).toEqual({
     title: "Everybody slept",
     lead: "1 alert notified people by day.",
   });
   const lastMs = NIGHT - 26 * 60 * MINUTE;
-  expect(wordsOf(report([], { others: 5, lastMs })).lead).toBe(
+  expect(summaryOf(report([], { others: 5, lastMs })).lead).toBe(
     "5 alerts went to channels only. Somebody was woken last on Sun 14 March, 23:00.",
   );
 });
@@ -145,22 +145,22 @@ const lasting = (...minutes: readonly number[]) =>
 
 test("a rule waits as long as it takes to spare most of its short alerts, and no longer", () => {
   const short = Array.from({ length: 30 }, () => 3);
-  expect(patienceFor(lasting(...short, 20, 30, 40, 50, 60, 70, 80))).toEqual({
+  expect(suggestDelay(lasting(...short, 20, 30, 40, 50, 60, 70, 80))).toEqual({
     minutes: 5,
     leaves: 7,
   });
-  expect(patienceFor(lasting(60, 90, 120))).toBeUndefined();
-  expect(patienceFor(lasting(1))).toBeUndefined();
+  expect(suggestDelay(lasting(60, 90, 120))).toBeUndefined();
+  expect(suggestDelay(lasting(1))).toBeUndefined();
   // The rule waits for 5 minutes already.
-  expect(patienceFor(lasting(3, 3, 4, 50), 5 * MINUTE)).toEqual({ minutes: 10, leaves: 1 });
-  expect(patienceFor([{ beganMs: 0 }, { beganMs: 0 }])).toBeUndefined();
+  expect(suggestDelay(lasting(3, 3, 4, 50), 5 * MINUTE)).toEqual({ minutes: 10, leaves: 1 });
+  expect(suggestDelay([{ beganMs: 0 }, { beganMs: 0 }])).toBeUndefined();
 });
 
 test("what would be left is what lasts as long as the rule would wait", () => {
   const lengths = fc.array(fc.integer({ min: 0, max: 100 }), { minLength: 2, maxLength: 50 });
   fc.assert(
     fc.property(lengths, (minutes) => {
-      const found = patienceFor(lasting(...minutes));
+      const found = suggestDelay(lasting(...minutes));
       if (found === undefined) return;
       expect(found.leaves).toBe(minutes.filter((length) => length >= found.minutes).length);
       expect(found.leaves).toBeLessThanOrEqual(minutes.length / 2);

@@ -4,13 +4,13 @@
 
 import { expect, test } from "bun:test";
 import { VirtualClock } from "#lib/clock.ts";
-import { PastFiles } from "#tasks/backtest/history-files.ts";
+import { HistoryCache } from "#tasks/backtest/history-files.ts";
 import { PAST_FILES_MAX, PAST_KEPT_MS } from "#tasks/backtest/limits.ts";
 
 function open() {
   const clock = new VirtualClock();
   const removed: string[] = [];
-  return { clock, removed, files: new PastFiles(clock, (path) => removed.push(path)) };
+  return { clock, removed, files: new HistoryCache(clock, (path) => removed.push(path)) };
 }
 
 test("a file is lent again until it has rested", () => {

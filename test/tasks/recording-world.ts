@@ -87,7 +87,7 @@ export class RecordingWorld {
       recordings: this.recordings,
       queries,
       rawQueries,
-      runApart: async ({ report: _, wants, ...run }) => {
+      runInChildProcess: async ({ report: _, wants, ...run }) => {
         const isCase = wants === "case";
         const found = isCase ? { case: await caseOffline(run) } : await backtestOffline(run);
         return Bun.gzipSync(encodeJson(found, 4));

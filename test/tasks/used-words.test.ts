@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { wordsOfScript } from "#tasks/required-capabilities.ts";
+import { capabilitiesOfScript } from "#tasks/required-capabilities.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 
 const environment = makeTickEnvironment({
@@ -15,7 +15,7 @@ test("a script's words are its nodes, their properties, those of handlers, and f
     data|where(lambda: strLength("host") > 3)
       |alert().crit(lambda: "v" > limit).mattermost().channel('ops')
     data|eval(lambda: sqrt("v"), lambda: abs("v")).as('a', 'b')`;
-  const words = wordsOfScript(evaluateScript(script, { environment, template: true }));
+  const words = capabilitiesOfScript(evaluateScript(script, { environment, template: true }));
   expect([...words].sort()).toEqual([
     "function abs",
     "function sqrt",
@@ -35,7 +35,7 @@ test("a script's words are its nodes, their properties, those of handlers, and f
 
 test("hours in a zone that the call names have a word, others are known to all members", () => {
   const words = (call: string) =>
-    wordsOfScript(
+    capabilitiesOfScript(
       evaluateScript(`stream|from()|where(lambda: ${call} > 8)`, { environment }),
     ).filter((word) => !word.startsWith("node "));
   expect(words('hour("time")')).toEqual(["function hour"]);
@@ -47,7 +47,8 @@ test("hours in a zone that the call names have a word, others are known to all m
 
 test("an address that earlier releases call uRL alone has a word of its own", () => {
   const script = (name: string) => `stream|from()|alert().pushover().${name}('http://x')`;
-  const wordsOf = (name: string) => wordsOfScript(evaluateScript(script(name), { environment }));
+  const wordsOf = (name: string) =>
+    capabilitiesOfScript(evaluateScript(script(name), { environment }));
   expect(wordsOf("url")).toContain("property url");
   expect(wordsOf("uRL")).not.toContain("property url");
 });

@@ -29,7 +29,7 @@ import { OwnershipService } from "#delivery/ownership/ownership-service.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
-import { ClusterTroubles } from "#health/health-reporter.ts";
+import { HealthReporter } from "#health/health-reporter.ts";
 import { MemberWatch } from "#health/member-watch.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -37,8 +37,8 @@ import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
 import {
-  type NoticeSender,
-  NoticeService,
+  type ShiftNotificationSender,
+  ShiftNotificationService,
 } from "#oncall/notifications/shift-notification-service.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
@@ -77,13 +77,13 @@ export interface ClusterParts extends Omit<PartServices, "silences" | "marks" | 
   readonly shared: SharedRecords;
   readonly acks: AckService;
   readonly oncall: OncallService;
-  readonly notices: NoticeService;
+  readonly notices: ShiftNotificationService;
   readonly silences: RecordReplication<SilenceChange>;
   readonly plans: PlanService;
   readonly marks: RecordReplication<MarkChange>;
   readonly history: ClusterHistory;
   readonly dutyTimes: LastRunTimes;
-  readonly troubles: ClusterTroubles;
+  readonly troubles: HealthReporter;
   readonly watch: MemberWatch;
 }
 
@@ -150,7 +150,11 @@ export function makeParts(
   });
   closers.push(() => oncall.close());
   alerts.setRoster(oncall.roster);
-  const notices = new NoticeService({ ...services, oncall, sender: noticeSender(services) });
+  const notices = new ShiftNotificationService({
+    ...services,
+    oncall,
+    sender: noticeSender(services),
+  });
   closers.push(() => notices.close());
   const silences = new RecordReplication(parts, silenceTable, SILENCES);
   const plans = new PlanService({
@@ -162,7 +166,7 @@ export function makeParts(
   const marks = new RecordReplication(parts, markTable, MARKS);
   const history = new ClusterHistory({ ...parts, history: own });
   const dutyTimes = new LastRunTimes(parts);
-  const troubles = new ClusterTroubles({
+  const troubles = new HealthReporter({
     ...parts,
     ranking: () => ownership.owners(TROUBLE_TOPIC).ranking,
   });
@@ -198,7 +202,7 @@ export function makeParts(
 function noticeSender({
   alerts: { people: handlers },
   membership,
-}: Pick<PartServices, "alerts" | "membership">): NoticeSender {
+}: Pick<PartServices, "alerts" | "membership">): ShiftNotificationSender {
   return {
     get isOwner() {
       return handlers.isOwner && isKnownToAll(membership, "handler oncall");

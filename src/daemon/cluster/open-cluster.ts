@@ -30,13 +30,13 @@ import { OWNERSHIP_KINDS } from "#delivery/ownership/tables.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
 import { exposureWarnings, rpcAddressProblem } from "#health/doctor/cluster-exposure.ts";
 import { Doctor } from "#health/doctor/doctor.ts";
-import type { Holdings } from "#health/doctor/inventory.ts";
+import type { Inventory } from "#health/doctor/inventory.ts";
 import { keyFingerprint } from "#health/doctor/key-fingerprint.ts";
-import { type Defined, misunderstood } from "#health/doctor/missing-capabilities.ts";
+import { type Defined, describeMissingCapabilities } from "#health/doctor/missing-capabilities.ts";
 import { pingApi } from "#health/doctor/ping-api.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
-import type { ClusterTroubles } from "#health/health-reporter.ts";
+import type { HealthReporter } from "#health/health-reporter.ts";
 import type { MemberWatch } from "#health/member-watch.ts";
 import type { Statistic } from "#http/services.ts";
 import { JOIN_TOKEN_REQUIRED } from "#lib/api-error-texts.ts";
@@ -84,7 +84,7 @@ export interface OpenClusterOptions {
   /** The cluster ID on disk has changed; subscriptions hang on it. */
   readonly onClusterId: () => void;
   /** The description of this member that other members get in a check-up; called when everything is open. */
-  readonly holdings: () => Holdings;
+  readonly holdings: () => Inventory;
   /** Another member passes on a change of the configuration; resolves with why it was not taken, or an empty text. */
   readonly changeSettings: SettingsDeps["change"];
   /** The definitions that all members share, with the words that they use; called when everything is open. */
@@ -113,7 +113,7 @@ export interface OpenCluster {
   /** Check-ups of the ways between members. */
   readonly doctor: ClusterDoctor;
   /** Alerts about alerting itself, raised by one member for all. */
-  readonly troubles: ClusterTroubles;
+  readonly troubles: HealthReporter;
   /** Notices missing members, members that do not reach each other, and clocks that differ. */
   readonly watch: MemberWatch;
   /** Topics for the API: asks owners where this member is none. */
@@ -287,7 +287,7 @@ function refuseMisunderstood(
   defined: () => Iterable<Defined>,
 ): void {
   const view = membership.view().members.find(({ id }) => id === member);
-  const wrong = view === undefined ? undefined : misunderstood(view, defined);
+  const wrong = view === undefined ? undefined : describeMissingCapabilities(view, defined);
   if (wrong !== undefined) throw new Error(`member ${member} was added, but ${wrong}: upgrade it`);
 }
 

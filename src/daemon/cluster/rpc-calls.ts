@@ -27,7 +27,7 @@ import { syncHandlers } from "#delivery/replication/calls/sync-handlers.ts";
 import { syncTopic } from "#delivery/replication/calls/sync-topic.ts";
 import { checkMembers } from "#health/calls/check-members.ts";
 import { memberFacts } from "#health/calls/member-facts.ts";
-import { reportTroubles } from "#health/calls/report-troubles.ts";
+import { reportHealthIssues } from "#health/calls/report-troubles.ts";
 import { askTasks } from "#tasks/cluster/calls/ask-tasks.ts";
 import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
 import { syncTasks } from "#tasks/cluster/calls/sync-tasks.ts";
@@ -56,7 +56,7 @@ export const CALLS: readonly Call[] = [
   syncMarks, // 21
   readHistory, // 22
   shareTimes, // 23
-  reportTroubles, // 24
+  reportHealthIssues, // 24
   pushShared, // 25
   syncShared, // 26
   changeSettings, // 27

@@ -20,7 +20,7 @@ import {
   parseCase,
   type Section,
 } from "#tasks/test-runner/case-file.ts";
-import type { OfflineSurroundings } from "#tasks/test-runner/offline-engine.ts";
+import type { OfflineDeps } from "#tasks/test-runner/offline-engine.ts";
 import { runCase } from "#tasks/test-runner/run-case.ts";
 import { offlineEnvironment } from "./offline.ts";
 
@@ -42,7 +42,7 @@ export interface CaseDifference {
 }
 
 /** Parts for offline runs; build them once. Times are in UTC whatever the machine's zone is. */
-export function offlineSurroundings(): OfflineSurroundings {
+export function offlineSurroundings(): OfflineDeps {
   return {
     kinds: HANDLER_KINDS,
     environment: offlineEnvironment(),
@@ -83,7 +83,7 @@ function caseFiles(path: string): readonly string[] {
     .sort();
 }
 
-async function outcomeOf(file: string, surroundings: OfflineSurroundings): Promise<CaseOutcome> {
+async function outcomeOf(file: string, surroundings: OfflineDeps): Promise<CaseOutcome> {
   let text = "";
   try {
     text = readUserText(readFileSync(file), file);

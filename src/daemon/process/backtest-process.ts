@@ -7,7 +7,7 @@ import { readFileSync, statSync } from "node:fs";
 import { setPriority } from "node:os";
 import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import type { BacktestJob, BacktestServices } from "#tasks/backtest/backtest-service.ts";
+import type { BacktestDeps, BacktestJob } from "#tasks/backtest/backtest-service.ts";
 import { BACKTEST_MEMORY_BYTES_MAX, REPORT_BYTES_MAX } from "#tasks/backtest/limits.ts";
 import { thisProgram } from "./this-program.ts";
 
@@ -17,7 +17,7 @@ const NICE = 10;
 const LOOK_MS = 100;
 const PAGE_BYTES = 4096;
 
-export function backtestProcess(clock: Clock): BacktestServices["runApart"] {
+export function backtestProcess(clock: Clock): BacktestDeps["runInChildProcess"] {
   return async (job, signal) => {
     signal.throwIfAborted();
     const { TZ } = process.env;

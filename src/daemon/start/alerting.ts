@@ -114,7 +114,7 @@ function openAlerts(
     gathered: new StoredDeferredEvents(store, gatheredEvents),
     steps: new StoredDeferredEvents(store, alertSteps),
     history: history.recorder,
-    raised: (event, previousLevel) => rates.took(event, previousLevel),
+    raised: (event, previousLevel) => rates.record(event, previousLevel),
     clock,
     random,
     log: services.log,

@@ -5,7 +5,7 @@ import { advertisedApiAddress, milliseconds } from "#config/cluster-settings.ts"
 import { splitAddress } from "#config/sections/shared.ts";
 import type { EdgeCount } from "#engine/runtime/stats.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { findingAlerts } from "#health/doctor/alert-findings.ts";
+import { withAlertFindings } from "#health/doctor/alert-findings.ts";
 import { apiWarnings, usersState } from "#health/doctor/api-exposure.ts";
 import { createApp } from "#http/app.ts";
 import { statisticsOf } from "#http/metrics/statistics.ts";
@@ -17,10 +17,10 @@ import type { ServerTls } from "#http/tls.ts";
 import { binding } from "#lib/bind-error.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { BacktestService } from "#tasks/backtest/backtest-service.ts";
-import { flawAdvice } from "#tasks/lint/error-hints.ts";
-import { kafkaAdvice } from "#tasks/lint/kafka-hints.ts";
-import { queryAdvice } from "#tasks/lint/query-hints.ts";
-import { doubtAdvice } from "#tasks/lint/warning-hints.ts";
+import { errorHints } from "#tasks/lint/error-hints.ts";
+import { kafkaHints } from "#tasks/lint/kafka-hints.ts";
+import { queryHints } from "#tasks/lint/query-hints.ts";
+import { warningHints } from "#tasks/lint/warning-hints.ts";
 import type { RecordingService } from "#tasks/recordings/recording-service.ts";
 import type { ReplayService } from "#tasks/replays/replay-service.ts";
 import { pingInflux } from "../adapters/ping-influx.ts";
@@ -111,12 +111,12 @@ function apiServices(parts: Parts): HttpServices {
     handlers: tasks.handlers,
     delivery: alerts.reports,
     advice: async (task) => [
-      ...kafkaAdvice(config, engine.options.environment, task),
-      ...flawAdvice(engine.options.environment, task, (name) =>
+      ...kafkaHints(config, engine.options.environment, task),
+      ...errorHints(engine.options.environment, task, (name) =>
         engine.outside.posts.endpoint(name),
       ),
-      ...doubtAdvice(engine.options.environment, task),
-      ...(await queryAdvice(engine.options.environment, task, (query) =>
+      ...warningHints(engine.options.environment, task),
+      ...(await queryHints(engine.options.environment, task, (query) =>
         engine.outside.prometheus.mistakeIn(query),
       )),
     ],
@@ -146,7 +146,7 @@ function apiServices(parts: Parts): HttpServices {
     membership: cluster.membership,
     joinTokens: cluster.joinTokens,
     aside: cluster.aside,
-    doctor: findingAlerts(cluster.doctor, tasks),
+    doctor: withAlertFindings(cluster.doctor, tasks),
     keyReport: () => cluster.keyReport(),
     store,
     config: overrides,

@@ -23,7 +23,7 @@ import { KINDS } from "#storage/kinds/registry.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
 import { loadKind } from "#tasks/load/load-directory.ts";
-import { goneRuleKind } from "#tasks/orphans/deleted-rules.ts";
+import { deletedRuleKind } from "#tasks/orphans/deleted-rules.ts";
 import { deletedTaskKind } from "#tasks/orphans/deleted-tasks.ts";
 import { RECORDING_KINDS } from "#tasks/recordings/recording-store.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
@@ -37,7 +37,7 @@ import type { RunOptions } from "../run-options.ts";
 const DEFINITION_KINDS: readonly AnyTableCodec[] = [
   configOverrides,
   deletedTaskKind,
-  goneRuleKind,
+  deletedRuleKind,
   loadKind,
   ...RECORDING_KINDS,
   subscriptionTokenKind,

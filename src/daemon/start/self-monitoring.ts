@@ -6,14 +6,14 @@ import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import type { AlertRates } from "#health/alert-rates.ts";
 import { evictionIssues } from "#health/checks/evictions.ts";
-import { InputTroubles } from "#health/checks/inputs.ts";
-import { MachineTroubles } from "#health/checks/machine.ts";
-import { memberTroubles } from "#health/checks/members.ts";
-import { type RotaSources, RotaTroubles } from "#health/checks/rotas.ts";
-import { TaskTroubles } from "#health/checks/tasks.ts";
-import { TROUBLES_MAX } from "#health/health-issue.ts";
+import { InputCheck } from "#health/checks/inputs.ts";
+import { MachineCheck } from "#health/checks/machine.ts";
+import { memberIssues } from "#health/checks/members.ts";
+import { RotaCheck, type RotaCheckDeps } from "#health/checks/rotas.ts";
+import { TaskCheck } from "#health/checks/tasks.ts";
+import { ISSUES_MAX } from "#health/health-issue.ts";
 import { Heartbeat } from "#health/heartbeat.ts";
-import { SelfAlerts } from "#health/self-monitoring.ts";
+import { SelfMonitoring } from "#health/self-monitoring.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import type { PointInputs } from "../inputs/point-inputs.ts";
@@ -38,7 +38,7 @@ export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
   const { config, run } = base;
   const { alert } = config;
   const inputs = inputTroubles(parts);
-  const machine = new MachineTroubles(
+  const machine = new MachineCheck(
     dirname(config.storage.boltdb),
     {
       diskFreeMin: byteSize(alert["disk-free-min"]) ?? 0,
@@ -47,22 +47,22 @@ export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
     () => localMember(cluster),
   );
   const tasks = taskTroubles(parts);
-  const rotas = new RotaTroubles(rotaSources(parts), () => run.clock.now().ms);
+  const rotas = new RotaCheck(rotaSources(parts), () => run.clock.now().ms);
   const lateMs = milliseconds(alert["late-after"]);
   const members = { watch: cluster.watch, view: () => cluster.membership.view() };
-  const watch = new SelfAlerts({
+  const watch = new SelfMonitoring({
     clock: run.clock,
     alerts: alerting.alerts,
     settings: { lateMs, lastingMs: milliseconds(alert["trouble-after"]) },
     lasting: [
-      (nowMs) => tasks.look(nowMs),
-      (nowMs) => inputs.look(nowMs),
-      () => memberTroubles(members, milliseconds(alert["clock-difference-max"])),
+      (nowMs) => tasks.check(nowMs),
+      (nowMs) => inputs.check(nowMs),
+      () => memberIssues(members, milliseconds(alert["clock-difference-max"])),
     ],
     immediate: [
-      () => machine.look(),
+      () => machine.check(),
       () => evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
-      (nowMs) => rotas.look(nowMs),
+      (nowMs) => rotas.check(nowMs),
       () => busyTasks(alerting.rates, alert["alerts-per-hour-max"]),
     ],
   });
@@ -72,11 +72,11 @@ export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
 }
 
 /** Each member says which ways do not work from where it is. */
-function rotaSources({ alerting, cluster: { oncall } }: WatchedParts): RotaSources {
+function rotaSources({ alerting, cluster: { oncall } }: WatchedParts): RotaCheckDeps {
   return {
     rotas: () => oncall.rotas(),
     roster: oncall.roster,
-    comingProblems: () => oncall.comingProblems(alerting.alerts.reports.handlerHealth()),
+    comingProblems: () => oncall.upcomingGaps(alerting.alerts.reports.handlerHealth()),
   };
 }
 
@@ -86,7 +86,7 @@ function localMember({ membership }: OpenCluster): { readonly id: string; readon
   return { id: localId, name };
 }
 
-function inputTroubles({ base, engine, subscribing, inputs }: WatchedParts): InputTroubles {
+function inputTroubles({ base, engine, subscribing, inputs }: WatchedParts): InputCheck {
   const { config } = base;
   const sources = {
     ownDatabase: config.stats.database,
@@ -100,17 +100,17 @@ function inputTroubles({ base, engine, subscribing, inputs }: WatchedParts): Inp
       ...(inputs.behind?.() ?? []).map((name) => ({ name, problem: "is read far too late" })),
     ],
   };
-  return new InputTroubles(sources, milliseconds(config.alert["silent-after"]));
+  return new InputCheck(sources, milliseconds(config.alert["silent-after"]));
 }
 
-function taskTroubles({ base, engine, tasks }: WatchedParts): TaskTroubles {
+function taskTroubles({ base, engine, tasks }: WatchedParts): TaskCheck {
   const host = engine.engine;
-  return new TaskTroubles(
+  return new TaskCheck(
     {
       works: () => host.works(),
-      trouble: (task) => host.failure(task),
+      failure: (task) => host.failure(task),
       ingress: () => host.ingress(),
-      failing: () => tasks.tasks.failing(TROUBLES_MAX),
+      failing: () => tasks.tasks.failing(ISSUES_MAX),
     },
     10 * milliseconds(base.config.alert["trouble-after"]),
   );
@@ -126,7 +126,7 @@ function busyTasks(rates: AlertRates, max: number) {
 
 function openHeartbeat(
   { base, alerting }: WatchedParts,
-  inputs: InputTroubles,
+  inputs: InputCheck,
   lateMs: number,
   closers: Closers,
 ): void {

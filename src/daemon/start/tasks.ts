@@ -6,7 +6,7 @@ import { ReceivedAlerts } from "#ingest/alertmanager.ts";
 import type { Closers } from "#lib/closers.ts";
 import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
-import { GoneRules } from "#tasks/orphans/deleted-rules.ts";
+import { DeletedRules } from "#tasks/orphans/deleted-rules.ts";
 import { DeletedTasks } from "#tasks/orphans/deleted-tasks.ts";
 import { OpenAlerts } from "#tasks/orphans/open-alerts.ts";
 import { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
@@ -28,7 +28,7 @@ export interface Tasks {
   readonly shared: SharedTasks;
   readonly openAlerts: OpenAlerts;
   /** Not opened yet. */
-  readonly goneRules: GoneRules;
+  readonly goneRules: DeletedRules;
   readonly deletedTasks: DeletedTasks;
   readonly stuck: StuckAlerts;
   readonly receivedAlerts: ReceivedAlerts;
@@ -105,7 +105,7 @@ export function openTasks(
     isDeleted: (task) => tasks.get(task) === undefined,
     publish: (event, scope) => alerts.publish(event, scope),
   });
-  const goneRules = new GoneRules({
+  const goneRules = new DeletedRules({
     store,
     tasks,
     shared,

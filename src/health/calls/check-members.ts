@@ -14,7 +14,7 @@ import {
   wireText,
 } from "#cluster/rpc/define-call.ts";
 import { readMember } from "#cluster/rpc/wire-member.ts";
-import type { Holdings } from "../doctor/inventory.ts";
+import type { Inventory } from "../doctor/inventory.ts";
 import { FAULTS, type MemberReport, PATH_CHECKS, type PathCheck } from "../doctor/report.ts";
 import { readFacts } from "./member-facts.ts";
 
@@ -59,7 +59,7 @@ export const checkMembers = defineCall<null, MemberReport>({
   },
 });
 
-function readInventory(input: unknown): Holdings {
+function readInventory(input: unknown): Inventory {
   const raw = wireRecord(input, "holdings");
   const strings = (name: string): readonly string[] =>
     wireList(raw[name], name, INVENTORY_MAX).map((item) => wireText(item, name));

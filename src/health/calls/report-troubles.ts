@@ -1,11 +1,11 @@
 /** `report-troubles`: sends a member's health issues to the member that raises health alerts. */
 
 import { defineCall, wireNothing } from "#cluster/rpc/define-call.ts";
-import { readTroubles, type Trouble } from "../health-issue.ts";
+import { type HealthIssue, readHealthIssues } from "../health-issue.ts";
 
-export const reportTroubles = defineCall<readonly Trouble[], null>({
+export const reportHealthIssues = defineCall<readonly HealthIssue[], null>({
   number: 24,
   name: "report-troubles",
-  parseRequest: readTroubles,
+  parseRequest: readHealthIssues,
   parseAnswer: wireNothing,
 });

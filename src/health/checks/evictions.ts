@@ -5,12 +5,12 @@
 
 import { WARNING } from "#alert/level.ts";
 import type { Evictions } from "#engine/groups/idle-groups.ts";
-import type { Trouble } from "../health-issue.ts";
+import type { HealthIssue } from "../health-issue.ts";
 
 export function evictionIssues(
   evictions: Evictions | undefined,
   member: { readonly id: string; readonly name: string },
-): readonly Trouble[] {
+): readonly HealthIssue[] {
   if (evictions === undefined) return [];
   const message =
     `Memory is short on ${member.name}: the state of ${evictions.groups} idle groups was evicted, ` +

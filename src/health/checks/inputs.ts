@@ -3,7 +3,7 @@
 import { WARNING } from "#alert/level.ts";
 import type { IngressCount } from "#engine/ports.ts";
 import { formatDbrp } from "#model/dbrp.ts";
-import type { Trouble } from "../health-issue.ts";
+import type { HealthIssue } from "../health-issue.ts";
 
 /** A source that does not work, and why. */
 export interface BrokenSource {
@@ -11,7 +11,7 @@ export interface BrokenSource {
   readonly problem: string;
 }
 
-export interface InputSources {
+export interface InputCheckDeps {
   broken(): Iterable<BrokenSource>;
   ingress(): readonly IngressCount[];
   /** The database for the daemon's own statistics, which does not count as incoming data. */
@@ -23,15 +23,15 @@ interface Stream {
   readonly atMs: number;
 }
 
-export class InputTroubles {
-  readonly #sources: InputSources;
+export class InputCheck {
+  readonly #deps: InputCheckDeps;
   /** How long a database may go without points, in ms. 0 disables the check. */
   readonly #silentMs: number;
   readonly #streams = new Map<string, Stream>();
   #lastPointMs: number | undefined;
 
-  constructor(sources: InputSources, silentMs: number) {
-    this.#sources = sources;
+  constructor(deps: InputCheckDeps, silentMs: number) {
+    this.#deps = deps;
     this.#silentMs = silentMs;
   }
 
@@ -40,9 +40,9 @@ export class InputTroubles {
     return this.#lastPointMs;
   }
 
-  *look(nowMs: number): Generator<Trouble> {
-    for (const { name, problem } of this.#sources.broken()) {
-      yield troubleOf(name, `The source ${name} ${problem}`);
+  *check(nowMs: number): Generator<HealthIssue> {
+    for (const { name, problem } of this.#deps.broken()) {
+      yield issueOf(name, `The source ${name} ${problem}`);
     }
     this.#count(nowMs);
     if (this.#silentMs === 0) return;
@@ -50,14 +50,14 @@ export class InputTroubles {
       if (nowMs - atMs < this.#silentMs) continue;
       const hours = Math.floor((nowMs - atMs) / 3_600_000);
       const time = hours > 0 ? `${hours} h` : `${Math.floor((nowMs - atMs) / 60_000)} min`;
-      yield troubleOf(name, `No points have come for ${name} in the last ${time}`);
+      yield issueOf(name, `No points have come for ${name} in the last ${time}`);
     }
   }
 
   #count(nowMs: number): void {
     const sums = new Map<string, number>();
-    for (const { db, rp, points } of this.#sources.ingress()) {
-      if (db === this.#sources.ownDatabase) continue;
+    for (const { db, rp, points } of this.#deps.ingress()) {
+      if (db === this.#deps.ownDatabase) continue;
       const name = formatDbrp({ db, rp });
       sums.set(name, (sums.get(name) ?? 0) + points);
     }
@@ -69,6 +69,6 @@ export class InputTroubles {
   }
 }
 
-function troubleOf(name: string, message: string): Trouble {
+function issueOf(name: string, message: string): HealthIssue {
   return { kind: "input", name, level: WARNING, message };
 }

@@ -3,7 +3,7 @@
 import { statfs } from "node:fs/promises";
 import { CRITICAL } from "#alert/level.ts";
 import { freeMemory } from "../free-memory.ts";
-import type { Trouble } from "../health-issue.ts";
+import type { HealthIssue } from "../health-issue.ts";
 
 const MIB = 1024 * 1024;
 
@@ -13,13 +13,13 @@ export interface MachineLimits {
   readonly memoryFreeMin: number;
 }
 
-export class MachineTroubles {
+export class MachineCheck {
   readonly #directory: string;
   readonly #limits: MachineLimits;
   readonly #member: () => { readonly id: string; readonly name: string };
   /** The last known free space in bytes. It is kept if `statfs` hangs or fails. */
   #diskFree = Number.POSITIVE_INFINITY;
-  #isAsking = false;
+  #isRefreshing = false;
 
   constructor(
     directory: string,
@@ -35,8 +35,8 @@ export class MachineTroubles {
     return this.#diskFree;
   }
 
-  look(): readonly Trouble[] {
-    void this.#askDisk();
+  check(): readonly HealthIssue[] {
+    void this.#refreshDiskFree();
     const { diskFreeMin, memoryFreeMin } = this.#limits;
     const free = freeMemory();
     const { id, name } = this.#member();
@@ -44,26 +44,32 @@ export class MachineTroubles {
     return [
       ...(this.#diskFree >= diskFreeMin
         ? []
-        : [{ ...about, kind: "disk", message: `${room(this.#diskFree)} on the disk of ${name}` }]),
+        : [
+            {
+              ...about,
+              kind: "disk",
+              message: `${formatFree(this.#diskFree)} on the disk of ${name}`,
+            },
+          ]),
       ...(free === undefined || free >= memoryFreeMin
         ? []
-        : [{ ...about, kind: "memory", message: `${room(free)} in the memory of ${name}` }]),
+        : [{ ...about, kind: "memory", message: `${formatFree(free)} in the memory of ${name}` }]),
     ];
   }
 
-  async #askDisk(): Promise<void> {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+  async #refreshDiskFree(): Promise<void> {
+    if (this.#isRefreshing) return;
+    this.#isRefreshing = true;
     try {
       const { bavail, bsize } = await statfs(this.#directory);
       this.#diskFree = bavail * bsize;
     } catch {
       // Ignored here, because writes to an inaccessible directory report their own errors.
     }
-    this.#isAsking = false;
+    this.#isRefreshing = false;
   }
 }
 
-function room(bytes: number): string {
+function formatFree(bytes: number): string {
   return `Only ${Math.floor(bytes / MIB)} MiB are free`;
 }

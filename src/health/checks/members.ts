@@ -5,18 +5,18 @@
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
-import type { Trouble } from "../health-issue.ts";
+import type { HealthIssue } from "../health-issue.ts";
 import type { MemberWatch } from "../member-watch.ts";
 
-export interface MemberSources {
+export interface MemberCheckDeps {
   readonly watch: Pick<MemberWatch, "missing" | "cutPairs" | "clocks">;
   readonly view: () => ClusterView;
 }
 
-export function* memberTroubles(
-  { watch, view }: MemberSources,
+export function* memberIssues(
+  { watch, view }: MemberCheckDeps,
   clockMaxMs: number,
-): Generator<Trouble> {
+): Generator<HealthIssue> {
   const { members, localId } = view();
   const nameOf = (id: MemberId): string =>
     members.find((member) => member.id === id)?.apiAddress ?? id;

@@ -4,64 +4,64 @@
  */
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
-import { type DutyProblem, problemText } from "#oncall/coverage-gaps.ts";
-import type { Trouble } from "../health-issue.ts";
+import { type CoverageGap, formatGap } from "#oncall/coverage-gaps.ts";
+import type { HealthIssue } from "../health-issue.ts";
 
 /** Interval for recomputing shifts, in ms. They are also recomputed after every edit. */
 const COUNT_MS = 60_000;
 /** A gap becomes critical this long before it starts, in ms, on the last day to ask a colleague. */
 const CRITICAL_MS = 24 * 60 * 60_000;
 
-export interface RotaSources {
+export interface RotaCheckDeps {
   rotas(): readonly { readonly id: string; readonly zone: string }[];
-  comingProblems(): Promise<readonly DutyProblem[]>;
+  comingProblems(): Promise<readonly CoverageGap[]>;
   readonly roster: { onChange(listener: () => void): void };
 }
 
-export class RotaTroubles {
-  readonly #sources: RotaSources;
+export class RotaCheck {
+  readonly #deps: RotaCheckDeps;
   /** Wall clock, ms. */
   readonly #now: () => number;
-  #problems: readonly DutyProblem[] = [];
+  #problems: readonly CoverageGap[] = [];
   #countedMs = Number.NEGATIVE_INFINITY;
   #isCounting = false;
 
-  constructor(sources: RotaSources, now: () => number) {
-    this.#sources = sources;
+  constructor(deps: RotaCheckDeps, now: () => number) {
+    this.#deps = deps;
     this.#now = now;
-    sources.roster.onChange(() => {
+    deps.roster.onChange(() => {
       this.#countedMs = Number.NEGATIVE_INFINITY;
     });
   }
 
   /** `nowMs` is monotonic time. */
-  look(nowMs: number): readonly Trouble[] {
+  check(nowMs: number): readonly HealthIssue[] {
     if (!this.#isCounting && nowMs - this.#countedMs >= COUNT_MS) void this.#count(nowMs);
-    const zones = new Map(this.#sources.rotas().map(({ id, zone }) => [id, zone]));
-    const troubles = new Map<string, Trouble>();
+    const zones = new Map(this.#deps.rotas().map(({ id, zone }) => [id, zone]));
+    const issues = new Map<string, HealthIssue>();
     for (const problem of this.#problems) {
-      const trouble = troubleOf(problem, zones.get(problem.rota) ?? "UTC", this.#now());
-      const id = `${trouble.kind}:${trouble.name}`;
+      const issue = issueOf(problem, zones.get(problem.rota) ?? "UTC", this.#now());
+      const id = `${issue.kind}:${issue.name}`;
       // Gaps are sorted by time, so keep the first.
-      if (!troubles.has(id)) troubles.set(id, trouble);
+      if (!issues.has(id)) issues.set(id, issue);
     }
-    return [...troubles.values()];
+    return [...issues.values()];
   }
 
   async #count(nowMs: number): Promise<void> {
     this.#isCounting = true;
     this.#countedMs = nowMs;
     try {
-      this.#problems = await this.#sources.comingProblems();
+      this.#problems = await this.#deps.comingProblems();
     } finally {
       this.#isCounting = false;
     }
   }
 }
 
-function troubleOf(problem: DutyProblem, zone: string, nowMs: number): Trouble {
+function issueOf(problem: CoverageGap, zone: string, nowMs: number): HealthIssue {
   const { rota, kind, who, from } = problem;
-  const message = problemText(problem, zone);
+  const message = formatGap(problem, zone);
   if (kind === "no-way") return { kind: "person", name: who ?? "", level: WARNING, message };
   const isSoon = kind === "gap" && from < nowMs + CRITICAL_MS;
   const name = who === undefined ? rota : `${rota}:${who}`;

@@ -7,15 +7,15 @@
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { IngressCount, TaskWork } from "#engine/ports.ts";
 import { type Arrivals, arrivalsOf, diagnoseWrongDbrp } from "#engine/runtime/no-data-diagnosis.ts";
-import type { Trouble } from "../health-issue.ts";
+import type { HealthIssue } from "../health-issue.ts";
 
 const VISITS_MAX = 2_000;
 /** Minimum time between two visits of a task, in ms. Shorter samples are not meaningful. */
 const VISIT_MS = 60_000;
 
-export interface TaskSources {
+export interface TaskCheckDeps {
   works(): Iterable<TaskWork>;
-  trouble(task: string): string;
+  failure(task: string): string;
   ingress(): readonly IngressCount[];
   /** A sample of the enabled tasks that are not running, with their errors. */
   failing(): Iterable<{ readonly id: string; readonly error: string }>;
@@ -28,8 +28,8 @@ interface Visit {
   readonly problem: string;
 }
 
-export class TaskTroubles {
-  readonly #sources: TaskSources;
+export class TaskCheck {
+  readonly #deps: TaskCheckDeps;
   /** How long a task may run without any point before that is reported, in ms. */
   readonly #emptyMs: number;
   #visits = new Map<string, Visit>();
@@ -39,19 +39,19 @@ export class TaskTroubles {
   #roundMs = Number.NEGATIVE_INFINITY;
   #arrivals: Arrivals = new Map();
 
-  constructor(sources: TaskSources, emptyMs: number) {
-    this.#sources = sources;
+  constructor(deps: TaskCheckDeps, emptyMs: number) {
+    this.#deps = deps;
     this.#emptyMs = emptyMs;
   }
 
-  look(nowMs: number): readonly Trouble[] {
+  check(nowMs: number): readonly HealthIssue[] {
     this.#visit(nowMs);
-    const troubles: Trouble[] = [];
-    for (const { id, error } of this.#sources.failing())
-      troubles.push(troubleOf(id, `does not run: ${error}`, CRITICAL));
+    const issues: HealthIssue[] = [];
+    for (const { id, error } of this.#deps.failing())
+      issues.push(issueOf(id, `does not run: ${error}`, CRITICAL));
     for (const [id, { problem }] of this.#visits)
-      if (problem !== "") troubles.push(troubleOf(id, problem, WARNING));
-    return troubles;
+      if (problem !== "") issues.push(issueOf(id, problem, WARNING));
+    return issues;
   }
 
   /** Continues the current round, or starts a new one when it is due. */
@@ -59,8 +59,8 @@ export class TaskTroubles {
     if (this.#round === undefined) {
       if (nowMs - this.#roundMs < VISIT_MS) return;
       this.#roundMs = nowMs;
-      this.#round = this.#sources.works()[Symbol.iterator]();
-      this.#arrivals = arrivalsOf(this.#sources.ingress());
+      this.#round = this.#deps.works()[Symbol.iterator]();
+      this.#arrivals = arrivalsOf(this.#deps.ingress());
     }
     for (let i = 0; i < VISITS_MAX; i++) {
       const { done, value } = this.#round.next();
@@ -77,15 +77,15 @@ export class TaskTroubles {
   #visited(work: TaskWork, atMs: number): Visit {
     const { id, received, errors } = work;
     const before = this.#visits.get(id);
-    const trouble = this.#sources.trouble(id);
+    const failure = this.#deps.failure(id);
     const problem =
-      trouble === ""
-        ? failsOnAll(work, before) || this.#waitsInVain(work)
-        : `cannot do its work: ${trouble}`;
+      failure === ""
+        ? failsOnAll(work, before) || this.#noDataProblem(work)
+        : `cannot do its work: ${failure}`;
     return { atMs, received, errors, problem };
   }
 
-  #waitsInVain(work: TaskWork): string {
+  #noDataProblem(work: TaskWork): string {
     const reason = work.runsMs < this.#emptyMs ? "" : diagnoseWrongDbrp(work, this.#arrivals);
     return reason === "" ? "" : `gets nothing: ${reason}`;
   }
@@ -99,6 +99,6 @@ function failsOnAll({ received, errors }: TaskWork, before: Visit | undefined): 
   return `fails on every point: the last ${points} gave ${errors - before.errors} errors`;
 }
 
-function troubleOf(id: string, problem: string, level: Trouble["level"]): Trouble {
+function issueOf(id: string, problem: string, level: HealthIssue["level"]): HealthIssue {
   return { kind: "task", name: id, level, message: `The task ${id} ${problem}` };
 }

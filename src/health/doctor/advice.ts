@@ -15,7 +15,7 @@ const PORTS = {
   names: "hostname",
 } as const;
 
-const WAYS: Readonly<Record<PathCheck["check"], string>> = {
+const CHECK_LABELS: Readonly<Record<PathCheck["check"], string>> = {
   "gossip-udp": "gossip by UDP",
   "gossip-tcp": "gossip by TCP",
   rpc: "RPC",
@@ -27,12 +27,12 @@ const WAYS: Readonly<Record<PathCheck["check"], string>> = {
 export function pathAdvice(check: PathCheck, facts: MemberFacts | undefined): Advice {
   const { fault = "silent", address, detail } = check;
   return {
-    problem: `${WAYS[check.check]} fails at ${address}: ${detail === "" ? WORDS[fault] : detail}`,
+    problem: `${CHECK_LABELS[check.check]} fails at ${address}: ${detail === "" ? FAULT_LABELS[fault] : detail}`,
     advice: adviceFor(check, fault, facts),
   };
 }
 
-const WORDS: Readonly<Record<Fault, string>> = {
+const FAULT_LABELS: Readonly<Record<Fault, string>> = {
   unresolved: "the name does not resolve",
   refused: "connection refused",
   silent: "no answer in time",

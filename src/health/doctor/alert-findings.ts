@@ -2,30 +2,30 @@
 
 import type { OpenAlert, OpenAlerts } from "#tasks/orphans/open-alerts.ts";
 import type { StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
-import { troubleFindings } from "./health-findings.ts";
+import { healthFindings } from "./health-findings.ts";
 import { few } from "./inventory.ts";
 import type { ClusterDoctor, Problem } from "./report.ts";
 
-export interface StuckParts {
+export interface AlertFindingsDeps {
   readonly openAlerts: Pick<OpenAlerts, "all">;
   readonly stuck: Pick<StuckAlerts, "learn" | "why">;
 }
 
 /** Wraps a doctor so that its report includes these findings. */
-export function findingAlerts(doctor: ClusterDoctor, parts: StuckParts): ClusterDoctor {
+export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps): ClusterDoctor {
   return {
     async examine() {
-      const [report, open] = await Promise.all([doctor.examine(), parts.openAlerts.all()]);
-      const found = [...troubleFindings(open), ...(await stuckFindings(open, parts.stuck))];
+      const [report, open] = await Promise.all([doctor.examine(), deps.openAlerts.all()]);
+      const found = [...healthFindings(open), ...(await orphanFindings(open, deps.stuck))];
       return { ...report, problems: [...report.problems, ...found] };
     },
   };
 }
 
 /** Returns one finding per reason, because a single task can leave thousands of alerts. */
-export async function stuckFindings(
+export async function orphanFindings(
   open: readonly OpenAlert[],
-  stuck: StuckParts["stuck"],
+  stuck: AlertFindingsDeps["stuck"],
 ): Promise<readonly Problem[]> {
   await stuck.learn(open);
   const byReason = Map.groupBy(open, (alert) => stuck.why(alert));

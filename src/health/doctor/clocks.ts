@@ -11,9 +11,9 @@ const CLOCK_MAX_MS = 1_000;
 
 const ADVICE = "let NTP or chrony set the clocks; notifications do not depend on them, logs do";
 
-export interface Asked {
+export interface ClockContext {
   /** The name of the member whose clock is the reference. */
-  readonly asked: string;
+  readonly reference: string;
   /** The number of other members. */
   readonly others: number;
   readonly nameOf: (id: MemberId) => string;
@@ -21,7 +21,7 @@ export interface Asked {
 
 export function clockProblems(
   clocks: readonly ClockOffset[],
-  { asked, others, nameOf }: Asked,
+  { reference: asked, others, nameOf }: ClockContext,
 ): readonly Problem[] {
   const wrong = clocks.filter((one) => Math.abs(one.offsetMs) - one.errorMs > CLOCK_MAX_MS);
   const [first] = wrong;

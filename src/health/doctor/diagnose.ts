@@ -9,7 +9,7 @@ import type { ClusterView, MemberId, MemberView } from "#cluster/ports.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import { pathAdvice } from "./advice.ts";
 import { clockProblems } from "./clocks.ts";
-import { holdingProblems } from "./inventory.ts";
+import { inventoryProblems } from "./inventory.ts";
 import {
   type Fault,
   type MemberFacts,
@@ -18,7 +18,7 @@ import {
   type PathCheck,
   type Problem,
 } from "./report.ts";
-import { sharedFate } from "./single-failure-domain.ts";
+import { singleFailureDomain } from "./single-failure-domain.ts";
 
 /** A member's report, or the error from requesting it. */
 export interface Gathered {
@@ -78,20 +78,20 @@ class Diagnosis {
       ...this.#clusterIds(),
       ...this.#views(),
       ...this.#agreement(),
-      ...sharedFate(this.#view),
+      ...singleFailureDomain(this.#view),
       ...this.#clocks(),
       ...this.#paths(),
-      ...this.#holdings(),
+      ...this.#inventories(),
     ];
   }
 
-  #holdings(): readonly Problem[] {
+  #inventories(): readonly Problem[] {
     const members = this.#gathered.flatMap(({ id, report }) =>
       report?.holdings === undefined || this.#isElsewhere(id)
         ? []
         : { name: this.#name(id), holdings: report.holdings },
     );
-    return holdingProblems(members);
+    return inventoryProblems(members);
   }
 
   #name(id: string): string {
@@ -276,7 +276,7 @@ class Diagnosis {
     const { localId, members } = this.#view;
     const report = this.#gathered.find(({ id }) => id === localId)?.report;
     return clockProblems(report?.clocks ?? [], {
-      asked: this.#name(localId),
+      reference: this.#name(localId),
       others: members.length - 1,
       nameOf: (id) => this.#name(id),
     });
@@ -288,9 +288,9 @@ class Diagnosis {
       for (const seen of this.#checks) {
         if (seen.check !== check || seen.fault === undefined || this.#gone.has(seen.to)) continue;
         // A different cluster ID or key already has its own finding, which explains these failures.
-        const isTold = this.#isElsewhere(seen.to) || this.#isLocked(seen.to);
+        const isExplained = this.#isElsewhere(seen.to) || this.#isLocked(seen.to);
         if (this.#isReplaced(seen.to)) continue;
-        if (isTold && check !== "names" && check !== "api") continue;
+        if (isExplained && check !== "names" && check !== "api") continue;
         const key = `${seen.to} ${check} ${seen.fault} ${seen.address}`;
         const row = rows.get(key);
         if (row === undefined) rows.set(key, { seen, from: [seen.from] });

@@ -13,9 +13,9 @@ import { errorMessage } from "#lib/errors.ts";
 import { checkMembers } from "../calls/check-members.ts";
 import { memberFacts } from "../calls/member-facts.ts";
 import { diagnose, type Gathered } from "./diagnose.ts";
-import type { Holdings } from "./inventory.ts";
-import { CHECK_MS, type CheckParts, checkOthers, type GossipPaths } from "./member-checks.ts";
-import { type Defined, unknownWords } from "./missing-capabilities.ts";
+import type { Inventory } from "./inventory.ts";
+import { CHECK_MS, checkOthers, type GossipPaths, type MemberCheckDeps } from "./member-checks.ts";
+import { type Defined, missingCapabilityProblems } from "./missing-capabilities.ts";
 import type { ClusterDoctor, DoctorReport, MemberFacts, MemberReport, Problem } from "./report.ts";
 
 /** Timeout for a member's report, in ms: two consecutive checks plus the round trip. */
@@ -26,12 +26,12 @@ export interface DoctorPaths extends GossipPaths {
   pingAgeMs(member: MemberId): number | undefined;
 }
 
-export interface DoctorParts extends Omit<CheckParts, "facts"> {
+export interface DoctorDeps extends Omit<MemberCheckDeps, "facts"> {
   readonly paths: DoctorPaths;
   /** Facts that do not change while the daemon runs. */
   readonly own: Pick<MemberFacts, "version" | "build" | "keys" | "apiTls" | "redundancy">;
   /** Returns this member's current inventory of local tasks and settings. */
-  readonly holdings: () => Holdings;
+  readonly holdings: () => Inventory;
   /** Definitions that all members share. */
   readonly defined: () => Iterable<Defined>;
   /** Additional findings that need no checks between members. */
@@ -39,24 +39,24 @@ export interface DoctorParts extends Omit<CheckParts, "facts"> {
 }
 
 export class Doctor implements ClusterDoctor {
-  readonly #parts: DoctorParts;
-  readonly #checks: CheckParts;
+  readonly #deps: DoctorDeps;
+  readonly #checks: MemberCheckDeps;
   /** The running round of checks, which concurrent callers share. */
   #running: Promise<MemberReport> | undefined;
 
-  constructor(parts: DoctorParts) {
-    this.#parts = parts;
-    this.#checks = { ...parts, facts: (asker) => this.#facts(asker) };
+  constructor(deps: DoctorDeps) {
+    this.#deps = deps;
+    this.#checks = { ...deps, facts: (asker) => this.#facts(asker) };
   }
 
   /** Registers the RPC handlers. Call it before RPC accepts connections. */
   open(): void {
-    serve(this.#parts.rpc, memberFacts, (from) => this.#facts(from));
-    serve(this.#parts.rpc, checkMembers, () => this.#checkOthers());
+    serve(this.#deps.rpc, memberFacts, (from) => this.#facts(from));
+    serve(this.#deps.rpc, checkMembers, () => this.#checkOthers());
   }
 
   async examine(): Promise<DoctorReport> {
-    const { membership, rpc } = this.#parts;
+    const { membership, rpc } = this.#deps;
     const { localId, members } = membership.view();
     const gathered: Gathered[] = await Promise.all(
       members.map(async ({ id }) => {
@@ -69,7 +69,7 @@ export class Doctor implements ClusterDoctor {
         }
       }),
     );
-    const others = (await this.#parts.others?.()) ?? [];
+    const others = (await this.#deps.others?.()) ?? [];
     const view = membership.view();
     const reports = gathered.flatMap(({ id, report }) =>
       report === undefined ? [] : { id, report },
@@ -97,7 +97,7 @@ export class Doctor implements ClusterDoctor {
       ),
       problems: [
         ...diagnose(view, gathered),
-        ...unknownWords(view.members, this.#parts.defined),
+        ...missingCapabilityProblems(view.members, this.#deps.defined),
         ...others,
       ],
     };
@@ -105,7 +105,7 @@ export class Doctor implements ClusterDoctor {
 
   #checkOthers(): Promise<MemberReport> {
     this.#running ??= checkOthers(this.#checks)
-      .then((report) => ({ ...report, holdings: this.#parts.holdings() }))
+      .then((report) => ({ ...report, holdings: this.#deps.holdings() }))
       .finally(() => {
         this.#running = undefined;
       });
@@ -113,7 +113,7 @@ export class Doctor implements ClusterDoctor {
   }
 
   #facts(asker: MemberId): MemberFacts {
-    const { membership, clock, paths, own } = this.#parts;
+    const { membership, clock, paths, own } = this.#deps;
     const { localId, clusterId } = membership.view();
     return {
       id: localId,

@@ -19,7 +19,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   memory: "give it more memory, or set [task] groups-max",
 };
 
-export function troubleFindings(open: readonly OpenAlert[]): readonly Problem[] {
+export function healthFindings(open: readonly OpenAlert[]): readonly Problem[] {
   return open.flatMap(({ topic, state: { tags, message } }) => {
     const advice = topic === TROUBLE_TOPIC ? ADVICE[tags?.["kind"] ?? ""] : undefined;
     if (advice === undefined) return [];

@@ -7,7 +7,7 @@ import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
 import type { Problem } from "./report.ts";
 
 /** A member's inventory. It is only sent between members; users see the resulting findings. */
-export interface Holdings {
+export interface Inventory {
   /** Enabled local tasks. Absent if there are too many to compare. */
   readonly tasks?: readonly string[];
   /** `TOPIC/ID` of topic handlers; absent where there are too many. */
@@ -51,11 +51,11 @@ const NAMED_MAX = 5;
 interface Member {
   /** The member's display name, its API address. */
   readonly name: string;
-  readonly holdings: Holdings;
+  readonly holdings: Inventory;
 }
 
 /** Members without an inventory, such as older releases, are not included. */
-export function holdingProblems(members: readonly Member[]): readonly Problem[] {
+export function inventoryProblems(members: readonly Member[]): readonly Problem[] {
   return [
     ...missing(members, "task", ({ tasks }) => tasks, TASK_ADVICE),
     ...missing(members, "handler", ({ handlers }) => handlers, HANDLER_ADVICE),
@@ -202,7 +202,7 @@ const SECTION_ADVICE =
 function missing(
   members: readonly Member[],
   check: string,
-  namesIn: (holdings: Holdings) => readonly string[] | undefined,
+  namesIn: (holdings: Inventory) => readonly string[] | undefined,
   advice: string,
 ): readonly Problem[] {
   const known = members.flatMap(({ name, holdings }) => {

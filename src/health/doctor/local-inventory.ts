@@ -13,13 +13,13 @@ import type { ElementView } from "#config/overrides/redact.ts";
 import { PROMETHEUS_URL } from "#config/sections/prometheus.ts";
 import { protocolMismatches } from "#config/subscription-protocol.ts";
 import { encodeJson } from "#lib/formats/json.ts";
-import type { WayDefinition } from "#oncall/person.ts";
+import type { ContactMethodDefinition } from "#oncall/person.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import type { TaskService } from "#tasks/task-service.ts";
-import type { Holdings } from "./inventory.ts";
+import type { Inventory } from "./inventory.ts";
 import type { Defined } from "./missing-capabilities.ts";
 
-export interface HoldingParts {
+export interface InventoryDeps {
   readonly tasks: TaskService;
   readonly handlers: HandlerDefinitions;
   readonly overrides: ConfigService;
@@ -40,12 +40,12 @@ export interface HoldingParts {
   /** Number of distinct receivers of the health topic. */
   readonly receivers: number;
   /** The contact methods of all people. */
-  readonly ways: readonly WayDefinition[];
+  readonly ways: readonly ContactMethodDefinition[];
 }
 
 const ALL = { pattern: "", offset: 0, limit: -1 } as const;
 
-export function holdingsOf({
+export function inventoryOf({
   tasks,
   handlers,
   overrides,
@@ -58,7 +58,7 @@ export function holdingsOf({
   behind,
   receivers,
   ways,
-}: HoldingParts): Holdings {
+}: InventoryDeps): Inventory {
   // Avoid reading all tasks if there are too many to compare.
   const isLong = tasks.counts().enabled - tasks.sharedIds().length > INVENTORY_MAX;
   const own = (isLong ? [] : tasks.list(ALL))
@@ -87,7 +87,7 @@ export function holdingsOf({
   };
 }
 
-const isCall = ({ kind, options }: HandlerSpec | WayDefinition): boolean =>
+const isCall = ({ kind, options }: HandlerSpec | ContactMethodDefinition): boolean =>
   kind === "twilio" && Boolean(options?.["call"]);
 
 /** Returns the missing setting that prevents acknowledging by keypress in a phone call. */
@@ -107,8 +107,8 @@ function enabledServices(overrides: ConfigService): Readonly<Record<string, stri
     const isUnset = name === "prometheus" && enabled.every(isUnsetPrometheus);
     if (enabled.length === 0 || isUnset) return [];
     const isDatabase = name === "influxdb" || name === "prometheus";
-    const said = enabled.map(({ element, options }) => (isDatabase ? element : options));
-    const digest = createHash("sha256").update(encodeJson(said)).digest("hex").slice(0, 16);
+    const compared = enabled.map(({ element, options }) => (isDatabase ? element : options));
+    const digest = createHash("sha256").update(encodeJson(compared)).digest("hex").slice(0, 16);
     return [[name, digest] as const];
   });
   return Object.fromEntries(services);
@@ -132,7 +132,7 @@ export function* sharedDefinitions(
       yield { name: `handler ${topic}/${spec.id}`, words: handlerWords(spec) };
   const scripts = new Map<string, readonly string[]>();
   const wordsOf = (script = ""): readonly string[] => {
-    const words = scripts.get(script) ?? shared.wordsOf(script);
+    const words = scripts.get(script) ?? shared.capabilitiesOf(script);
     scripts.set(script, words);
     return words;
   };

@@ -30,13 +30,13 @@ export interface GossipPaths {
   checkPath(member: MemberId): Promise<PathOutcome>;
 }
 
-export interface CheckParts {
+export interface MemberCheckDeps {
   readonly clock: Clock;
   readonly rpc: Rpc;
   readonly membership: Membership;
   readonly paths: GossipPaths;
   /** Returns this member's facts as reported to `asker`. */
-  readonly facts: (asker: MemberId) => MemberFacts;
+  readonly facts: (caller: MemberId) => MemberFacts;
   /** Pings an HTTP API. Resolves with the failure, or `undefined` on success. */
   readonly pingApi: (
     address: string,
@@ -45,22 +45,22 @@ export interface CheckParts {
   ) => Promise<{ readonly fault: Fault; readonly detail: string } | undefined>;
 }
 
-interface Heard {
+interface RpcCheckResult {
   readonly check: PathCheck;
   readonly facts?: MemberFacts;
   readonly clock?: ClockOffset;
 }
 
 /** Resolves within about twice `CHECK_MS`. Never rejects. */
-export async function checkOthers(parts: CheckParts): Promise<MemberReport> {
-  const { localId, members } = parts.membership.view();
+export async function checkOthers(deps: MemberCheckDeps): Promise<MemberReport> {
+  const { localId, members } = deps.membership.view();
   const all = await Promise.all(
     members.map((member) =>
-      member.id === localId ? checkOwn(parts, member) : checkOne(parts, member),
+      member.id === localId ? checkOwn(deps, member) : checkOne(deps, member),
     ),
   );
   return {
-    facts: parts.facts(localId),
+    facts: deps.facts(localId),
     members: members.map(({ id, status }) => ({ id, status })),
     checks: all.flatMap(({ checks }) => checks),
     clocks: all.flatMap(({ heard }) => heard?.clock ?? []),
@@ -70,20 +70,20 @@ export async function checkOthers(parts: CheckParts): Promise<MemberReport> {
 
 interface Checked {
   readonly checks: readonly PathCheck[];
-  readonly heard?: Heard;
+  readonly heard?: RpcCheckResult;
 }
 
-async function checkOwn({ clock }: CheckParts, member: MemberView): Promise<Checked> {
+async function checkOwn({ clock }: MemberCheckDeps, member: MemberView): Promise<Checked> {
   return { checks: [await checkNames(clock, member)] };
 }
 
-async function checkOne(parts: CheckParts, member: MemberView): Promise<Checked> {
-  const hearing = checkRpc(parts, member);
+async function checkOne(deps: MemberCheckDeps, member: MemberView): Promise<Checked> {
+  const rpcCheck = checkRpc(deps, member);
   const [names, gossip, heard, api] = await Promise.all([
-    checkNames(parts.clock, member),
-    checkGossip(parts, member),
-    hearing,
-    hearing.then(({ facts }) => checkApi(parts, member, facts)),
+    checkNames(deps.clock, member),
+    checkGossip(deps, member),
+    rpcCheck,
+    rpcCheck.then(({ facts }) => checkApi(deps, member, facts)),
   ]);
   return { checks: [names, ...gossip, heard.check, api], heard };
 }
@@ -116,10 +116,13 @@ async function checkNames(clock: Clock, { id, ...member }: MemberView): Promise<
   };
 }
 
-async function checkGossip(parts: CheckParts, member: MemberView): Promise<readonly PathCheck[]> {
-  const { clock } = parts;
+async function checkGossip(
+  deps: MemberCheckDeps,
+  member: MemberView,
+): Promise<readonly PathCheck[]> {
+  const { clock } = deps;
   const start = clock.monoMs();
-  const outcome = await parts.paths.checkPath(member.id);
+  const outcome = await deps.paths.checkPath(member.id);
   const sinceMs = clock.monoMs() - start;
   const tcp: PathCheck = {
     to: member.id,
@@ -133,7 +136,7 @@ async function checkGossip(parts: CheckParts, member: MemberView): Promise<reado
     check: "gossip-udp",
     address: outcome.udpAddress === "" ? member.gossipAddress : outcome.udpAddress,
     ms: outcome.answered > 0 ? outcome.udpMs : sinceMs,
-    ...(await udpFault(parts, { member, outcome, sinceMs })),
+    ...(await udpFault(deps, { member, outcome, sinceMs })),
   };
   return [udp, tcp];
 }
@@ -162,7 +165,7 @@ function tcpFault(tcp: PathOutcome["tcp"]): Pick<PathCheck, "fault" | "detail"> 
  * Diagnoses UDP loss. If no ping was answered, asks the member over RPC whether the pings arrived.
  */
 async function udpFault(
-  { rpc }: CheckParts,
+  { rpc }: MemberCheckDeps,
   asked: {
     readonly member: MemberView;
     readonly outcome: PathOutcome;
@@ -187,9 +190,9 @@ async function udpFault(
 }
 
 async function checkRpc(
-  { clock, rpc, facts: ownFacts }: CheckParts,
+  { clock, rpc, facts: ownFacts }: MemberCheckDeps,
   { id, rpcAddress }: MemberView,
-): Promise<Heard> {
+): Promise<RpcCheckResult> {
   const start = clock.monoMs();
   const base = { to: id, check: "rpc", address: rpcAddress } as const;
   try {
@@ -244,7 +247,7 @@ function unreachableFault({ code }: RpcError): Fault {
 }
 
 async function checkApi(
-  { clock, pingApi, facts: ownFacts }: CheckParts,
+  { clock, pingApi, facts: ownFacts }: MemberCheckDeps,
   { id, apiAddress }: MemberView,
   facts: MemberFacts | undefined,
 ): Promise<PathCheck> {

@@ -21,7 +21,7 @@ const NAMED_MAX = 5;
  * Describes the capabilities that the member lacks and the definitions that need them, or returns
  * `undefined`.
  */
-export function misunderstood(
+export function describeMissingCapabilities(
   member: MemberView,
   defined: () => Iterable<Defined>,
 ): string | undefined {
@@ -40,12 +40,12 @@ export function misunderstood(
   return `it does not know ${[...words].join(", ")} (${where})`;
 }
 
-export function unknownWords(
+export function missingCapabilityProblems(
   members: readonly MemberView[],
   defined: () => Iterable<Defined>,
 ): readonly Problem[] {
   return members.flatMap((member) => {
-    const problem = misunderstood(member, defined);
+    const problem = describeMissingCapabilities(member, defined);
     if (problem === undefined) return [];
     const advice = "upgrade it: what it is to send or run of these is not sent and does not run";
     return [{ from: "all", to: member.apiAddress, check: "version", problem, advice }];

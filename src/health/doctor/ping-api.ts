@@ -15,13 +15,13 @@ export async function pingApi(
   signal: AbortSignal,
 ): Promise<{ readonly fault: Fault; readonly detail: string } | undefined> {
   try {
-    const answer = await fetch(`${tls ? "https" : "http"}://${address}/kapacitor/v1/ping`, {
+    const response = await fetch(`${tls ? "https" : "http"}://${address}/kapacitor/v1/ping`, {
       signal,
       tls: { rejectUnauthorized: false },
       redirect: "manual",
     });
-    if (answer.headers.has("x-kapacitor-version")) return undefined;
-    return { fault: "wrong-answer", detail: `status ${answer.status}, and not of a Kapacitor` };
+    if (response.headers.has("x-kapacitor-version")) return undefined;
+    return { fault: "wrong-answer", detail: `status ${response.status}, and not of a Kapacitor` };
   } catch (error) {
     if (signal.aborted) return { fault: "silent", detail: "" };
     return faultOf(error);

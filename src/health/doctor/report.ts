@@ -2,7 +2,7 @@
 
 import type { ClockReading } from "#cluster/clock-difference.ts";
 import type { MemberId, MemberStatus } from "#cluster/ports.ts";
-import type { Holdings } from "./inventory.ts";
+import type { Inventory } from "./inventory.ts";
 
 /** The checks between two members, in the order of listings. */
 export const PATH_CHECKS = ["names", "gossip-udp", "gossip-tcp", "rpc", "api"] as const;
@@ -76,7 +76,7 @@ export interface MemberReport {
   /** The facts that other members returned when this member called them. */
   readonly heard: readonly MemberFacts[];
   /** Absent from older members. */
-  readonly holdings?: Holdings;
+  readonly holdings?: Inventory;
 }
 
 /** One finding for the operator. `from` and `to` are API addresses, or `all`. */

@@ -1,7 +1,7 @@
 /** Adds upcoming coverage gaps in rotas to the doctor's findings, with advice. */
 
 import type { TopicReads } from "#alert/ports.ts";
-import { type DutyProblem, problemText } from "#oncall/coverage-gaps.ts";
+import { type CoverageGap, formatGap } from "#oncall/coverage-gaps.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Problem } from "./report.ts";
 
@@ -10,16 +10,16 @@ export async function rotaFindings(
   topics: Pick<TopicReads, "health">,
 ): Promise<readonly Problem[]> {
   const zones = new Map(oncall.rotas().map(({ id, zone }) => [id, zone]));
-  return (await oncall.comingProblems(await topics.health())).map((problem) => ({
+  return (await oncall.upcomingGaps(await topics.health())).map((problem) => ({
     from: "all",
     to: "all",
     check: "rota",
-    problem: problemText(problem, zones.get(problem.rota) ?? "UTC"),
+    problem: formatGap(problem, zones.get(problem.rota) ?? "UTC"),
     advice: adviceOn(problem),
   }));
 }
 
-function adviceOn({ kind, rota, who }: DutyProblem): string {
+function adviceOn({ kind, rota, who }: CoverageGap): string {
   if (kind === "no-way")
     return `change the ways of ${who}, then: kapacitor oncall rehearse ${rota}`;
   return `have somebody take over: kapacitor oncall give ${rota} PERSON -from TIME -until TIME`;

@@ -9,7 +9,7 @@ import type { Problem } from "./report.ts";
  * Applies only with a redundancy of at least 2, so that trying a cluster on one machine causes no
  * finding.
  */
-export function sharedFate({ members }: ClusterView): readonly Problem[] {
+export function singleFailureDomain({ members }: ClusterView): readonly Problem[] {
   const configured = members.map(({ redundancy }) => redundancy);
   if (configured.includes(0) || effectiveRedundancy(configured) < 2) return [];
   const hosts = new Set(members.map((member) => splitHostPort(member.gossipAddress)?.host));

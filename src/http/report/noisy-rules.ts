@@ -8,9 +8,9 @@ import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { firstOf, type Wake } from "#oncall/report/interruptions.ts";
+import { firstOf, type Interruption } from "#oncall/report/interruptions.ts";
 import { OFFICE_HOURS, officeHoursFor } from "#oncall/report/office-hours.ts";
-import { patienceFor } from "#oncall/report/suggested-delay.ts";
+import { suggestDelay } from "#oncall/report/suggested-delay.ts";
 import type { BacktestReport } from "#tasks/backtest/backtest.ts";
 import { higherThreshold } from "#tasks/backtest/higher-threshold.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
@@ -52,7 +52,7 @@ interface SuggestionOptions {
 }
 
 export async function noisyRules(
-  wakes: readonly Wake[],
+  wakes: readonly Interruption[],
   asked: SuggestionOptions,
   services: HttpServices,
   signal: AbortSignal,
@@ -78,7 +78,7 @@ type Suggestion = Pick<NoisyRule, "change" | "why">;
 
 async function changeFor(
   id: string,
-  wakes: readonly Wake[],
+  wakes: readonly Interruption[],
   { canBacktest, zone }: SuggestionOptions,
   services: HttpServices,
   signal: AbortSignal,
@@ -88,7 +88,7 @@ async function changeFor(
   const alert = alertOf(task, wakes, services);
   if (alert === undefined) return { why: "its script is invalid" };
   const { before = 0, after = 0 } = readAlertOptions(alert).forRule ?? {};
-  const delay = patienceFor(wakes, Number(BigInt(before) - BigInt(after)) / 1e6);
+  const delay = suggestDelay(wakes, Number(BigInt(before) - BigInt(after)) / 1e6);
   if (delay === undefined) {
     if (!canBacktest) return { why: "its alerts last too long for a delay to help" };
     const threshold = await thresholdFor(task, wakes, services, signal);
@@ -111,7 +111,7 @@ const DELAY_IS_A_VAR = "the delay is set by a var of the script";
 function hoursFor(
   { script, templateId }: StoredTask,
   alert: NonNullable<ReturnType<typeof alertOf>>,
-  wakes: readonly Wake[],
+  wakes: readonly Interruption[],
   zone: string,
 ): Suggestion | undefined {
   if (readAlertOptions(alert).startWhen !== undefined) return undefined;
@@ -132,7 +132,7 @@ function hoursFor(
 }
 
 /** The alert node that most likely raised them. */
-function alertOf(task: StoredTask, wakes: readonly Wake[], { language }: HttpServices) {
+function alertOf(task: StoredTask, wakes: readonly Interruption[], { language }: HttpServices) {
   try {
     const { nodes } = language.evaluate(task.script, language.parseVars(task.vars));
     const alerts = nodes.filter(({ type }) => type.method === "alert");
@@ -149,7 +149,7 @@ const BACKTEST_RANGE_MS = 7 * DAY_MS;
 /** Backtests the last week to find a threshold that would have prevented most alerts. */
 async function thresholdFor(
   task: StoredTask,
-  wakes: readonly Wake[],
+  wakes: readonly Interruption[],
   services: HttpServices,
   signal: AbortSignal,
 ): Promise<Suggestion> {

@@ -3,12 +3,16 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HistoryPlace } from "#alert/history/entry.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
-import { type PersonOf, type Wake, WakeReader } from "#oncall/report/interruptions.ts";
+import {
+  type Interruption,
+  InterruptionReader,
+  type PersonOf,
+} from "#oncall/report/interruptions.ts";
 import type { HttpServices } from "../services.ts";
 
 export interface Interruptions {
   /** The alerts whose first notification is in the time range, newest first. */
-  readonly wakes: readonly Wake[];
+  readonly wakes: readonly Interruption[];
   /** The start times of alerts in the same topics that notified only other handlers. */
   readonly others: readonly number[];
 }
@@ -29,7 +33,7 @@ export async function readInterruptions(
     .filter(({ kind, options }) => kind === "oncall" && rotas.has(String(options?.["rota"])));
   if (specs.length === 0) return { wakes: [], others: [] };
   const people = new Set(oncall.people().map(({ id }) => id));
-  const reader = new WakeReader(personsOf(specs, people));
+  const reader = new InterruptionReader(personsOf(specs, people));
   let after: HistoryPlace | undefined;
   do {
     const page = await history.read({

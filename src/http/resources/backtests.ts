@@ -1,6 +1,6 @@
 /** `/backtests`: the alerts that a script would have raised on past data. An extension. */
 
-import { BacktestBody, type Wanted } from "#tasks/backtest/backtest-service.ts";
+import { BacktestBody, type BacktestOutput } from "#tasks/backtest/backtest-service.ts";
 import { unknown } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
 import { jsonResponse, NO_COMPRESSION, textResponse } from "../response.ts";
@@ -53,7 +53,7 @@ function progressOf({ params }: RouteRequest, { backtests }: HttpServices): Resp
 async function run(
   call: RouteRequest,
   { backtests }: HttpServices,
-  wants: Wanted,
+  wants: BacktestOutput,
 ): Promise<Response> {
   const { request } = call;
   call.keepOpen();

@@ -2,12 +2,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { checkSilence } from "#alert/silences/silence.ts";
-import {
-  type DefinitionProblem,
-  problemOf,
-  TaskSet,
-  taskSetProblems,
-} from "#tasks/definition-set.ts";
+import { type DefinitionError, errorOf, TaskSet, taskSetErrors } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
 import { badRequest } from "../errors.ts";
 import { jsonOf } from "../middleware/body.ts";
@@ -50,22 +45,22 @@ async function check(call: RouteRequest, services: HttpServices): Promise<Respon
   const set = checked(DefinitionSet, await jsonOf(call.request));
   const isForced = call.query.get("force") === "true";
   const { handlers = [], silences = [], plans = [], people = [], rotas = [] } = set;
-  const problems: readonly DefinitionProblem[] = [
-    ...taskSetProblems(set, services),
+  const problems: readonly DefinitionError[] = [
+    ...taskSetErrors(set, services),
     ...handlers.flatMap((handler) =>
-      problemOf("handler", `${handler.topic ?? ""}/${handler.id ?? ""}`, () =>
+      errorOf("handler", `${handler.topic ?? ""}/${handler.id ?? ""}`, () =>
         checkHandler(handler, isForced, services),
       ),
     ),
     ...silences.flatMap((silence, number) =>
-      problemOf("silence", String(number), () => {
+      errorOf("silence", String(number), () => {
         const now = services.clock.now();
         throwIfError(checkSilence(draftOf(silence, now), now));
       }),
     ),
     ...plans.flatMap((plan) => {
       const id = String(Reflect.get(Object(plan), "id") ?? "");
-      return problemOf("plan", id, () => throwIfError(services.plans.check(plan)));
+      return errorOf("plan", id, () => throwIfError(services.plans.check(plan)));
     }),
     ...services.oncall.check({ people, rotas }),
   ];

@@ -7,8 +7,18 @@ import { levelName } from "#alert/level.ts";
 import { formatTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
-import { nameOf, outcomeWords, type Report, reportText, wordsOf } from "#oncall/report/format.ts";
-import { firstOf, type Notice, type Wake } from "#oncall/report/interruptions.ts";
+import {
+  formatOutcome,
+  nameOf,
+  type Report,
+  reportText,
+  summaryOf,
+} from "#oncall/report/format.ts";
+import {
+  firstOf,
+  type Interruption,
+  type PersonNotification,
+} from "#oncall/report/interruptions.ts";
 import { type People, wokenBy } from "#oncall/report/night-hours.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { REPORT_ALERTS_MAX } from "../limits.ts";
@@ -93,7 +103,7 @@ async function showReport(call: RouteRequest, services: HttpServices): Promise<R
     from: timeText(fromMs),
     until: timeText(untilMs),
     zone,
-    ...wordsOf(report),
+    ...summaryOf(report),
     text: reportText(report, described),
     alerts: report.wakes
       .slice(0, REPORT_ALERTS_MAX)
@@ -103,14 +113,14 @@ async function showReport(call: RouteRequest, services: HttpServices): Promise<R
 }
 
 function alertJson(
-  wake: Wake,
+  wake: Interruption,
   { people, zone }: Report,
   definitions: readonly PersonDefinition[],
 ): object {
   const { holder, id, level, message, notices, overMs, taskName, topic } = wake;
-  const kindOf = ({ who, way }: Notice): string =>
+  const kindOf = ({ who, way }: PersonNotification): string =>
     definitions.find((one) => one.id === who)?.ways[way]?.kind ?? "";
-  const [had, over] = outcomeWords(wake, people);
+  const [had, over] = formatOutcome(wake, people);
   return {
     topic,
     id,

@@ -6,12 +6,12 @@ import { parseInfluxDuration } from "#lib/duration.ts";
 import { schemaError } from "#lib/formats/schema-error.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import type { DutyProblem } from "#oncall/coverage-gaps.ts";
+import type { CoverageGap } from "#oncall/coverage-gaps.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Span } from "#oncall/person.ts";
 import type { Swap } from "#oncall/records.ts";
 import type { Rota } from "#oncall/rota.ts";
-import { nowAndNext, type Turn, turnsBetween, unhurried } from "#oncall/shifts.ts";
+import { nowAndNext, type Shift, shiftsBetween, withYields } from "#oncall/shifts.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { ONCALL_DAYS_MAX } from "../limits.ts";
 import { readJson } from "../middleware/body.ts";
@@ -99,10 +99,10 @@ async function showOncall({ query }: RouteRequest, services: HttpServices): Prom
   const selected = service.rotas().filter(({ id }) => wanted === null || id === wanted);
   if (wanted !== null && selected.length === 0)
     throw unknown(`there is no rota ${wanted}`, "unknown-rota");
-  const finder = service.problemFinder(await services.topicReads.health());
-  const [shown, problems]: [object[], DutyProblem[]] = [[], []];
-  for await (const rota of unhurried(withOffHoursRotas(service, selected), clock)) {
-    const turns = turnsBetween(service.roster, rota.id, span);
+  const finder = service.gapFinder(await services.topicReads.health());
+  const [shown, problems]: [object[], CoverageGap[]] = [[], []];
+  for await (const rota of withYields(withOffHoursRotas(service, selected), clock)) {
+    const turns = shiftsBetween(service.roster, rota.id, span);
     problems.push(...finder.find(rota, turns, nowMs));
     if (selected.includes(rota)) shown.push(rotaJson(service, rota, turns, nowMs));
   }
@@ -128,7 +128,7 @@ function withOffHoursRotas(service: OncallService, rotas: readonly Rota[]): read
 function rotaJson(
   { roster, swaps }: OncallService,
   rota: Rota,
-  turns: readonly Turn[],
+  turns: readonly Shift[],
   nowMs: number,
 ): object {
   const { now, next } = nowAndNext(roster, rota.id, nowMs);
@@ -188,7 +188,7 @@ function parseTimeValue(key: string, given: string): number {
   throw badRequest(`${key}: invalid time ${JSON.stringify(given)}; expected RFC 3339`);
 }
 
-export function shiftJson({ from, until, who, rota, turnOf, swap, missing, gap }: Turn): object {
+export function shiftJson({ from, until, who, rota, turnOf, swap, missing, gap }: Shift): object {
   return {
     from: timeText(from),
     until: until === Number.POSITIVE_INFINITY ? null : timeText(until),
@@ -201,7 +201,7 @@ export function shiftJson({ from, until, who, rota, turnOf, swap, missing, gap }
   };
 }
 
-function problemJson({ rota, kind, from, until, who, says }: DutyProblem): object {
+function problemJson({ rota, kind, from, until, who, says }: CoverageGap): object {
   const times = { from: timeText(from), until: timeText(until) };
   return { rota, kind, ...times, ...(who === undefined ? {} : { who }), says };
 }

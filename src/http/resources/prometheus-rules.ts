@@ -12,7 +12,7 @@ import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.
 import { SECOND } from "#lib/duration.ts";
 import { formatTime, ZERO_TIME } from "#lib/time.ts";
 import { Pace } from "#lib/yield.ts";
-import { asksPrometheus, ruleReportOf } from "#tasks/orphans/rule-reports.ts";
+import { ruleReportOf, usesPromql } from "#tasks/orphans/rule-reports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { compactJsonResponse, jsonResponse } from "../response.ts";
 import { defineResource, type RouteRequest } from "../route.ts";
@@ -155,7 +155,7 @@ async function rulesOf(services: HttpServices): Promise<readonly Rule[]> {
   const known = new Map<string, ParsedRules>();
   const rules: Rule[] = [];
   for (const all of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
-    const prometheusTasks = all.filter((task) => task.status === "enabled" && asksPrometheus(task));
+    const prometheusTasks = all.filter((task) => task.status === "enabled" && usesPromql(task));
     for (let i = 0; i < prometheusTasks.length; i += TASK_CONCURRENCY) {
       const batch: Promise<readonly Rule[]>[] = [];
       for (const task of prometheusTasks.slice(i, i + TASK_CONCURRENCY)) {

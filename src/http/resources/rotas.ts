@@ -147,7 +147,7 @@ function calendarResponse({ settings }: HttpServices, token: string | undefined)
 }
 
 async function rehearse({ params }: RouteRequest, { oncall }: HttpServices): Promise<Response> {
-  const sent = await oncall.rehearse(params["id"] ?? "");
+  const sent = await oncall.sendTestNotifications(params["id"] ?? "");
   if (sent === undefined) throw unknown(`there is no rota ${params["id"]}`, "unknown-rota");
   return jsonResponse({ sent });
 }

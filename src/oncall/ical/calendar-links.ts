@@ -29,42 +29,42 @@ export const calendarLinks = sharedRecord<CalendarLink>({
 /** Long enough to be unguessable. The token is hex, so that no client cuts the URL short. */
 const TOKEN_BYTES = 24;
 
-export interface CalendarParts {
+export interface CalendarLinksDeps {
   readonly random: Random;
   readonly table: SharedTable<CalendarLink>;
 }
 
 export class CalendarLinks {
-  readonly #parts: CalendarParts;
+  readonly #deps: CalendarLinksDeps;
 
-  constructor(parts: CalendarParts) {
-    this.#parts = parts;
+  constructor(deps: CalendarLinksDeps) {
+    this.#deps = deps;
   }
 
   tokenOf(rota: string): string | undefined {
-    return this.#parts.table.get(rota)?.token;
+    return this.#deps.table.get(rota)?.token;
   }
 
   /** Returns the ID of the rota that a token belongs to. */
   rotaOf(token: string): string | undefined {
-    return this.#parts.table.list().find((link) => link.token === token)?.rota;
+    return this.#deps.table.list().find((link) => link.token === token)?.rota;
   }
 
   /** Creates or replaces the rota's token. Rejects like `SharedTable.put`. */
   async renew(rota: string, user?: string): Promise<string> {
-    const { random, table } = this.#parts;
+    const { random, table } = this.#deps;
     const token = Buffer.from(random.bytes(TOKEN_BYTES)).toString("hex");
     await (await table.put({ rota, token, issuedTo: user ?? "" })).everywhere();
     return token;
   }
 
   async end(rota: string): Promise<void> {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     if (table.get(rota) !== undefined) await (await table.delete(rota)).everywhere();
   }
 
   async endIssuedTo(user: string): Promise<void> {
-    const links = this.#parts.table.list().filter(({ issuedTo }) => issuedTo === user);
+    const links = this.#deps.table.list().filter(({ issuedTo }) => issuedTo === user);
     await Promise.all(links.map(({ rota }) => this.end(rota)));
   }
 }

@@ -2,8 +2,8 @@
 
 import { WEEK_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "../person.ts";
-import type { CalendarRecords } from "../schedule.ts";
-import { isLeftOut, turnsBetween } from "../shifts.ts";
+import type { ScheduleRecords } from "../schedule.ts";
+import { isLeftOut, shiftsBetween } from "../shifts.ts";
 import type { Calendar, CalendarEvent } from "./calendar-text.ts";
 
 /** The range of weeks that the calendar covers. */
@@ -11,7 +11,7 @@ const WEEKS_BEFORE = 4;
 const WEEKS_AHEAD = 14;
 
 export function rotaCalendar(
-  records: CalendarRecords,
+  records: ScheduleRecords,
   rota: string,
   people: readonly PersonDefinition[],
   nowMs: number,
@@ -21,9 +21,9 @@ export function rotaCalendar(
   const week = Math.floor(nowMs / WEEK_MS);
   const span = { from: (week - WEEKS_BEFORE) * WEEK_MS, until: (week + WEEKS_AHEAD) * WEEK_MS };
   const events: CalendarEvent[] = [];
-  for (const turn of turnsBetween(records, rota, span)) {
-    const { from, until, who } = turn;
-    if (who === undefined && isLeftOut(rota, turn)) continue;
+  for (const shift of shiftsBetween(records, rota, span)) {
+    const { from, until, who } = shift;
+    if (who === undefined && isLeftOut(rota, shift)) continue;
     const title = `${rota}: ${who === undefined ? "nobody" : (names.get(who) ?? who)}`;
     const before = events.at(-1);
     if (before?.until === from && before.title === title) {

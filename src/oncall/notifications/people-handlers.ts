@@ -18,11 +18,11 @@ import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import { parseTime } from "#lib/time.ts";
-import type { Roster, Way } from "../directory.ts";
-import { ONCALL_PAGE, PEOPLE_TOPIC, wayId } from "./shift-notification-event.ts";
-import type { NoticeSender } from "./shift-notification-service.ts";
+import type { ContactMethod, Roster } from "../directory.ts";
+import { contactMethodId, ONCALL_PAGE, PEOPLE_TOPIC } from "./shift-notification-event.ts";
+import type { ShiftNotificationSender } from "./shift-notification-service.ts";
 
-export interface PeopleHost {
+export interface PeopleHandlersDeps {
   readonly clock: Clock;
   readonly log: Log;
   check(spec: HandlerSpec): Checked;
@@ -33,27 +33,27 @@ export interface PeopleHost {
   isSilenced(event: AlertEvent): boolean;
 }
 
-export class PeopleHandlers implements NoticeSender {
-  readonly #host: PeopleHost;
+export class PeopleHandlers implements ShiftNotificationSender {
+  readonly #deps: PeopleHandlersDeps;
   #roster: Pick<Roster, "people"> = { people: () => [] };
   /** Each handler's serialized definition by ID, to detect changes. */
   #texts: ReadonlyMap<string, string> = new Map();
   /** The contact methods whose handlers are not attached yet, by handler ID. */
-  readonly #waiting = new Map<string, Way>();
-  #isFollowing = true;
+  readonly #waiting = new Map<string, ContactMethod>();
+  #isInSync = true;
   #isOpen = false;
 
-  constructor(host: PeopleHost) {
-    this.#host = host;
+  constructor(deps: PeopleHandlersDeps) {
+    this.#deps = deps;
   }
 
   setRoster(roster: Pick<Roster, "people" | "onChange">): void {
     this.#roster = roster;
     const changed = (): void => {
-      if (!this.#isFollowing) return;
-      this.#isFollowing = false;
+      if (!this.#isInSync) return;
+      this.#isInSync = false;
       // Defer the sync, because many people are often saved together.
-      this.#host.clock.after(0, () => this.#follow());
+      this.#deps.clock.after(0, () => this.#sync());
     };
     roster.onChange(changed);
     changed();
@@ -65,12 +65,12 @@ export class PeopleHandlers implements NoticeSender {
   }
 
   get isOwner(): boolean {
-    return this.#isOpen && this.#host.ownership()?.isHomeOwner(PEOPLE_TOPIC) === true;
+    return this.#isOpen && this.#deps.ownership()?.isHomeOwner(PEOPLE_TOPIC) === true;
   }
 
   send(person: string, event: AlertEvent): boolean {
-    const ownership = this.#host.ownership();
-    if (ownership === undefined || this.#host.isSilenced(event)) return false;
+    const ownership = this.#deps.ownership();
+    if (ownership === undefined || this.#deps.isSilenced(event)) return false;
     if (this.#find(person, 0) === undefined) return false;
     if (ownership.lastSent(event, person) === undefined) ownership.sendDeferred(event, person);
     return true;
@@ -80,34 +80,34 @@ export class PeopleHandlers implements NoticeSender {
    * Sends an event from this member through one contact method, by 0-based index. See
    * `TestNotifierDeps`.
    */
-  async try(person: string, way: number, event: AlertEvent): Promise<string> {
-    const handler = this.#find(person, way);
+  async try(person: string, method: number, event: AlertEvent): Promise<string> {
+    const handler = this.#find(person, method);
     if (handler === undefined) return "there is no such way any more";
-    return sendOnce(handler, event, this.#host.clock);
+    return sendOnce(handler, event, this.#deps.clock);
   }
 
-  #find(person: string, way: number): ActiveHandler | undefined {
-    this.#follow();
-    const id = wayId(person, way);
+  #find(person: string, method: number): ActiveHandler | undefined {
+    this.#sync();
+    const id = contactMethodId(person, method);
     const waiting = this.#waiting.get(id);
     if (waiting !== undefined) this.#attach(id, waiting);
-    return this.#host.find(PEOPLE_TOPIC, id);
+    return this.#deps.find(PEOPLE_TOPIC, id);
   }
 
   /** Syncs the handlers with the current people. */
-  #follow(): void {
-    if (this.#isFollowing) return;
-    this.#isFollowing = true;
+  #sync(): void {
+    if (this.#isInSync) return;
+    this.#isInSync = true;
     const before = this.#texts;
     const texts = new Map<string, string>();
     for (const { id: person, ways } of this.#roster.people()) {
-      for (const [at, way] of ways.entries()) {
-        const id = wayId(person, at);
-        const text = encodeJson([way.kind, way.options]);
+      for (const [at, method] of ways.entries()) {
+        const id = contactMethodId(person, at);
+        const text = encodeJson([method.kind, method.options]);
         texts.set(id, text);
         if (before.get(id) === text) continue;
         if (before.has(id)) this.#detach(id);
-        this.#waiting.set(id, way);
+        this.#waiting.set(id, method);
       }
     }
     this.#texts = texts;
@@ -117,22 +117,22 @@ export class PeopleHandlers implements NoticeSender {
 
   /** Attaches handlers in small batches, so that thousands of them do not delay alerts. */
   #attachSome(): void {
-    for (const [id, way] of [...this.#waiting].slice(0, AT_ONCE)) this.#attach(id, way);
-    if (this.#waiting.size > 0) this.#host.clock.after(0, () => this.#attachSome());
+    for (const [id, method] of [...this.#waiting].slice(0, AT_ONCE)) this.#attach(id, method);
+    if (this.#waiting.size > 0) this.#deps.clock.after(0, () => this.#attachSome());
   }
 
-  #attach(id: string, { kind, options }: Way): void {
+  #attach(id: string, { kind, options }: ContactMethod): void {
     this.#waiting.delete(id);
     const spec = { id, topic: PEOPLE_TOPIC, kind, match: "", options };
-    const checked = this.#host.check(spec);
-    this.#host.attach(
+    const checked = this.#deps.check(spec);
+    this.#deps.attach(
       spec,
-      checked.ok ? { ok: true, handler: noticing(checked.handler) } : checked,
+      checked.ok ? { ok: true, handler: forShiftNotifications(checked.handler) } : checked,
     );
   }
 
   #detach(id: string): void {
-    if (!this.#waiting.delete(id)) this.#host.detach(PEOPLE_TOPIC, id);
+    if (!this.#waiting.delete(id)) this.#deps.detach(PEOPLE_TOPIC, id);
   }
 }
 
@@ -140,10 +140,10 @@ export class PeopleHandlers implements NoticeSender {
 const AT_ONCE = 50;
 
 /** Restricts a handler to shift notifications. */
-function noticing(handler: CheckedHandler): CheckedHandler {
+function forShiftNotifications(handler: CheckedHandler): CheckedHandler {
   return {
     ...handler,
-    kind: noticingKind(handler.kind),
+    kind: shiftNotificationKind(handler.kind),
     keepsAll: false,
     match: ({ name }) => ({ kind: name === PEOPLE_TOPIC ? "matches" : "differs" }),
   };
@@ -153,7 +153,7 @@ function noticing(handler: CheckedHandler): CheckedHandler {
  * Adapts a handler kind for shift notifications: expired ones are skipped, and any incident that
  * one opens is resolved immediately.
  */
-function noticingKind(kind: HandlerKind): HandlerKind {
+function shiftNotificationKind(kind: HandlerKind): HandlerKind {
   return {
     ...kind,
     open(options, services) {
@@ -161,19 +161,22 @@ function noticingKind(kind: HandlerKind): HandlerKind {
       const { publicUrl = "" } = services.server;
       const send: Handler["send"] = async (delivery, signal) => {
         const { ackUrl: _, ...event } = delivery.event;
-        const worthUntil = parseTime(event.tags["until"] ?? "");
-        if (worthUntil !== undefined && worthUntil.ms <= services.clock.now().ms) {
+        const expiry = parseTime(event.tags["until"] ?? "");
+        if (expiry !== undefined && expiry.ms <= services.clock.now().ms) {
           return { kind: "sent", note: "left out: it would come too late" };
         }
         const url = oncallAddress(publicUrl);
         const [message = "", details = ""] = [event.message, event.details].map((text) =>
           url === "" ? text : text.replace(ONCALL_PAGE, url),
         );
-        const notice = { ...event, url, message, details };
-        const outcome = await handler.send({ ...delivery, event: notice }, signal);
+        const notification = { ...event, url, message, details };
+        const outcome = await handler.send({ ...delivery, event: notification }, signal);
         if (outcome.kind === "sent" && kind.hearsOfAcks === true) {
-          const over = { ...notice, level: OK };
-          await handler.send({ event: over, previousLevel: event.level, standing: notice }, signal);
+          const over = { ...notification, level: OK };
+          await handler.send(
+            { event: over, previousLevel: event.level, standing: notification },
+            signal,
+          );
         }
         return outcome;
       };

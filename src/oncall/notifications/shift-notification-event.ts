@@ -10,7 +10,7 @@ import { escapeHtml } from "#template/html/escapes.ts";
 export const PEOPLE_TOPIC = "kapacitor:oncall";
 
 /** The handler ID for a person's contact method at 0-based index `at`: `anna`, then `anna:2`. */
-export function wayId(person: string, at: number): string {
+export function contactMethodId(person: string, at: number): string {
   return at === 0 ? person : `${person}:${at + 1}`;
 }
 
@@ -20,7 +20,7 @@ export function wayId(person: string, at: number): string {
 export const ONCALL_PAGE = "the page On call";
 
 /** The optional tag `until` is the RFC 3339 time at which the notification expires. */
-export function noticeEvent(
+export function shiftNotificationEvent(
   about: Pick<AlertEvent, "id" | "time" | "level" | "message" | "tags">,
 ): AlertEvent {
   return {

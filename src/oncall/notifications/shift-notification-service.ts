@@ -13,15 +13,20 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import type { RosterService } from "../directory-service.ts";
+import type { DirectoryService } from "../directory-service.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
-import { unhurried } from "../shifts.ts";
-import { type Named, type Notice, swapNotices, turnNotices } from "./shift-notification.ts";
-import { noticeEvent } from "./shift-notification-event.ts";
+import { withYields } from "../shifts.ts";
+import {
+  type PersonLookup,
+  type ShiftNotification,
+  shiftReminders,
+  swapNotifications,
+} from "./shift-notification.ts";
+import { shiftNotificationEvent } from "./shift-notification-event.ts";
 
 /** Implemented by the alert service. */
-export interface NoticeSender {
+export interface ShiftNotificationSender {
   /** True if this member is an owner of the notification topic. */
   readonly isOwner: boolean;
   /**
@@ -31,44 +36,44 @@ export interface NoticeSender {
   send(person: string, event: AlertEvent): boolean;
 }
 
-export interface NoticeParts {
+export interface ShiftNotificationDeps {
   readonly clock: Clock;
   readonly log: Log;
-  readonly sender: NoticeSender;
+  readonly sender: ShiftNotificationSender;
   readonly oncall: {
-    readonly roster: RosterService;
+    readonly roster: DirectoryService;
     people(): readonly PersonDefinition[];
     rotas(): readonly Rota[];
   };
 }
 
-export class NoticeService {
-  readonly #parts: NoticeParts;
-  #planned: readonly Notice[] = [];
+export class ShiftNotificationService {
+  readonly #deps: ShiftNotificationDeps;
+  #planned: readonly ShiftNotification[] = [];
   /** When `#planned` was computed, in monotonic ms. */
   #plannedMs = Number.NEGATIVE_INFINITY;
   #isPlanning = false;
   /** The IDs of submitted notifications, with their expiry times. */
-  readonly #asked = new Map<string, number>();
+  readonly #submitted = new Map<string, number>();
   #cancel: Cancel = () => {};
 
-  constructor(parts: NoticeParts) {
-    this.#parts = parts;
-    parts.oncall.roster.onChange(() => {
+  constructor(deps: ShiftNotificationDeps) {
+    this.#deps = deps;
+    deps.oncall.roster.onChange(() => {
       this.#plannedMs = Number.NEGATIVE_INFINITY;
     });
   }
 
   open(): void {
-    this.#cancel = everyAligned(this.#parts.clock, NOTICES_LOOK_MS, () => void this.look());
+    this.#cancel = everyAligned(this.#deps.clock, NOTICES_LOOK_MS, () => void this.tick());
   }
 
   close(): void {
     this.#cancel();
   }
 
-  async look(): Promise<void> {
-    const { clock, log, sender } = this.#parts;
+  async tick(): Promise<void> {
+    const { clock, log, sender } = this.#deps;
     if (!sender.isOwner || this.#isPlanning) return;
     if (clock.monoMs() - this.#plannedMs >= NOTICES_PLAN_MS) {
       this.#isPlanning = true;
@@ -81,38 +86,39 @@ export class NoticeService {
       this.#isPlanning = false;
     }
     const nowMs = clock.now().ms;
-    for (const notice of this.#planned) {
-      const isDue = notice.from <= nowMs && nowMs < notice.until;
-      if (!isDue || this.#asked.has(notice.id)) continue;
-      if (sender.send(notice.who, eventOf(notice))) this.#asked.set(notice.id, notice.until);
+    for (const notification of this.#planned) {
+      const isDue = notification.from <= nowMs && nowMs < notification.until;
+      if (!isDue || this.#submitted.has(notification.id)) continue;
+      if (sender.send(notification.who, eventOf(notification)))
+        this.#submitted.set(notification.id, notification.until);
     }
   }
 
-  async #plan(): Promise<readonly Notice[]> {
-    const { clock, oncall } = this.#parts;
+  async #plan(): Promise<readonly ShiftNotification[]> {
+    const { clock, oncall } = this.#deps;
     const { roster } = oncall;
     const nowMs = clock.now().ms;
-    for (const [id, until] of this.#asked) if (until <= nowMs) this.#asked.delete(id);
+    for (const [id, until] of this.#submitted) if (until <= nowMs) this.#submitted.delete(id);
     const people = oncall.people();
     const named = namesOf(people);
-    const notices = roster
+    const notifications = roster
       .changedSwaps(nowMs - SWAP_NOTICE_MS)
-      .flatMap((swap) => swapNotices(roster, swap, named));
+      .flatMap((swap) => swapNotifications(roster, swap, named));
     const span = { from: nowMs, until: nowMs + DAY_MS + 2 * NOTICES_PLAN_MS };
-    for await (const { id } of unhurried(oncall.rotas(), clock)) {
-      notices.push(...turnNotices(roster, id, span, named));
+    for await (const { id } of withYields(oncall.rotas(), clock)) {
+      notifications.push(...shiftReminders(roster, id, span, named));
     }
     const known = new Set(people.map(({ id }) => id));
-    return notices.filter(({ who }) => known.has(who));
+    return notifications.filter(({ who }) => known.has(who));
   }
 }
 
-function eventOf({ id, rota, who, at, until, message }: Notice): AlertEvent {
+function eventOf({ id, rota, who, at, until, message }: ShiftNotification): AlertEvent {
   const tags = { rota, person: who, until: formatTime(until, 0) };
-  return noticeEvent({ id, time: { ms: at, ns: 0 }, level: INFO, message, tags });
+  return shiftNotificationEvent({ id, time: { ms: at, ns: 0 }, level: INFO, message, tags });
 }
 
-function namesOf(people: readonly PersonDefinition[]): Named {
+function namesOf(people: readonly PersonDefinition[]): PersonLookup {
   const known = new Map(people.map((person) => [person.id, person]));
   return {
     nameOf: (id) => known.get(id)?.name ?? (id === "" ? "Somebody" : id),

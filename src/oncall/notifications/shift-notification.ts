@@ -11,11 +11,11 @@ import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { Span } from "../person.ts";
 import type { Swap } from "../records.ts";
-import type { CalendarRecords } from "../schedule.ts";
-import { type Stint, stintsFrom, turnsBetween } from "../shifts.ts";
+import type { ScheduleRecords } from "../schedule.ts";
+import { type Stint, shiftsBetween, stintsFrom } from "../shifts.ts";
 import { ONCALL_PAGE } from "./shift-notification-event.ts";
 
-export interface Notice extends Span {
+export interface ShiftNotification extends Span {
   /** Unique per notification, and the same on all members. */
   readonly id: string;
   readonly rota: string;
@@ -26,12 +26,12 @@ export interface Notice extends Span {
   readonly message: string;
 }
 
-interface SwapRecords extends CalendarRecords {
+interface SwapRecords extends ScheduleRecords {
   swaps(rota: string): readonly Swap[];
 }
 
 /** Looks up people's names and time zones for messages. */
-export interface Named {
+export interface PersonLookup {
   /** Returns unknown IDs unchanged. */
   nameOf(id: string): string;
   /** Returns the person's time zone. */
@@ -42,15 +42,15 @@ export interface Named {
 const SHORT_MS = 25 * HOUR_MS;
 
 /** Returns the reminders for a rota's shifts that start within `span`. */
-export function turnNotices(
+export function shiftReminders(
   records: SwapRecords,
   rota: string,
   span: Span,
-  named: Named,
-): readonly Notice[] {
+  lookup: PersonLookup,
+): readonly ShiftNotification[] {
   return stintsFrom(records, rota, span).flatMap((stint) => {
     const { who, from: begin } = stint;
-    const message = turnText(rota, stint, named);
+    const message = shiftText(rota, stint, lookup);
     const about = { rota, who, message };
     const idOf = (what: string): string => `${what}:${rota}:${who}:${begin / 1000}`;
     const [dayBefore, hourBefore] = [begin - DAY_MS, begin - HOUR_MS];
@@ -58,12 +58,12 @@ export function turnNotices(
     const day = { ...about, id: idOf("day"), at: dayBefore, from: dayBefore, until: hourBefore };
     const swap = records.swaps(rota).find(({ id }) => id === stint.swap);
     // Skip reminders for a person whose previous shift ended only recently.
-    const notices = [
+    const reminders = [
       ...(isLong(stint) && stint.pauseMs >= DAY_MS ? [day] : []),
       ...(stint.pauseMs >= HOUR_MS ? [hour] : []),
     ];
     // A swap made after the reminder time has its own notification.
-    return notices.filter(({ at }) => swap === undefined || swap.at <= at);
+    return reminders.filter(({ at }) => swap === undefined || swap.at <= at);
   });
 }
 
@@ -75,42 +75,46 @@ function isLong({ from, until, isStandIn }: Stint): boolean {
   return isStandIn || until - from > SHORT_MS;
 }
 
-function turnText(rota: string, stint: Stint, named: Named): string {
+function shiftText(rota: string, stint: Stint, lookup: PersonLookup): string {
   const { who, insteadOf, isStandIn } = stint;
   const why =
     isStandIn && insteadOf !== undefined
-      ? `, because ${named.nameOf(insteadOf)} is not there and nobody has taken over`
+      ? `, because ${lookup.nameOf(insteadOf)} is not there and nobody has taken over`
       : "";
-  return `You are on call for ${rota} ${timesText(stint, named.zoneOf(who))}${why}.`;
+  return `You are on call for ${rota} ${timesText(stint, lookup.zoneOf(who))}${why}.`;
 }
 
 /**
  * Returns the notifications about a swap's current state, for everyone affected except the person
  * who made the last change.
  */
-export function swapNotices(records: CalendarRecords, swap: Swap, named: Named): readonly Notice[] {
+export function swapNotifications(
+  records: ScheduleRecords,
+  swap: Swap,
+  lookup: PersonLookup,
+): readonly ShiftNotification[] {
   const { id, rota, who, by, isAsked, undone } = swap;
   const { at, until } = undone ?? swap;
   const isAccepted = undone === undefined && swap.from === swap.at && by !== who;
   const others = isAsked === true ? [] : othersOf(records, swap);
-  const told = (person: string): string => swapText(swap, person, named);
-  const knows = undone?.by ?? (isAccepted && isAsked !== true ? who : by);
+  const textFor = (person: string): string => swapText(swap, person, lookup);
+  const editor = undone?.by ?? (isAccepted && isAsked !== true ? who : by);
   const concerned = undone === undefined && isAsked === true ? [who] : [who, by, ...others];
   return [...new Set(concerned)]
-    .filter((person) => person !== knows)
+    .filter((person) => person !== editor)
     .map((person) => ({
       id: `swap:${id}:${at}:${person}`,
       rota,
       who: person,
       at,
-      message: told(person),
+      message: textFor(person),
       // Send immediately, even if this member's clock is behind.
       from: 0,
       until,
     }));
 }
 
-function swapText(swap: Swap, person: string, { nameOf, zoneOf }: Named): string {
+function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup): string {
   const { rota, who, by, isAsked, undone } = swap;
   const times = timesText(undone ?? swap, zoneOf(person));
   if (undone !== undefined) {
@@ -125,9 +129,9 @@ function swapText(swap: Swap, person: string, { nameOf, zoneOf }: Named): string
 }
 
 /** The people who would have been on call without the swap. */
-function othersOf(records: CalendarRecords, { id, rota, who, undone, ...swap }: Swap): string[] {
+function othersOf(records: ScheduleRecords, { id, rota, who, undone, ...swap }: Swap): string[] {
   const { from, until } = undone ?? swap;
-  const without: CalendarRecords = {
+  const without: ScheduleRecords = {
     rota: (other) => records.rota(other),
     person: (other) => records.person(other),
     swaps(other) {
@@ -136,8 +140,10 @@ function othersOf(records: CalendarRecords, { id, rota, who, undone, ...swap }: 
       return at === -1 ? all : all.slice(0, at);
     },
   };
-  const turns = turnsBetween(without, rota, { from, until }).filter((turn) => turn.rota === rota);
-  return turns.flatMap((turn) => (turn.who === undefined || turn.who === who ? [] : turn.who));
+  const shifts = shiftsBetween(without, rota, { from, until }).filter(
+    (shift) => shift.rota === rota,
+  );
+  return shifts.flatMap((shift) => (shift.who === undefined || shift.who === who ? [] : shift.who));
 }
 
 function timesText({ from, until }: Span, zone: string): string {

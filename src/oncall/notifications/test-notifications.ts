@@ -8,9 +8,9 @@ import { CRITICAL } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
-import { noticeEvent } from "./shift-notification-event.ts";
+import { shiftNotificationEvent } from "./shift-notification-event.ts";
 
-export interface RehearsedWay {
+export interface TestResult {
   /** ID of the person. */
   readonly who: string;
   /** The 1-based index of the contact method, or 0 if the person has none. */
@@ -21,7 +21,7 @@ export interface RehearsedWay {
   readonly error?: string;
 }
 
-export interface RehearsalParts {
+export interface TestNotifierDeps {
   readonly clock: Clock;
   /**
    * Sends an event through a contact method, by 0-based index, with a timeout. Resolves with the
@@ -30,21 +30,21 @@ export interface RehearsalParts {
   send(person: string, way: number, event: AlertEvent): Promise<string>;
 }
 
-export class Rehearsals {
-  readonly #parts: RehearsalParts;
+export class TestNotifier {
+  readonly #deps: TestNotifierDeps;
   /**
    * The running tests by rota. A concurrent request shares the result, so nobody is notified twice.
    */
-  readonly #running = new Map<string, Promise<readonly RehearsedWay[]>>();
+  readonly #running = new Map<string, Promise<readonly TestResult[]>>();
 
-  constructor(parts: RehearsalParts) {
-    this.#parts = parts;
+  constructor(deps: TestNotifierDeps) {
+    this.#deps = deps;
   }
 
-  rehearse(
+  sendTests(
     { id, people }: Rota,
     definitions: readonly PersonDefinition[],
-  ): Promise<readonly RehearsedWay[]> {
+  ): Promise<readonly TestResult[]> {
     const running = this.#running.get(id);
     if (running !== undefined) return running;
     const wanted = people.flatMap((who) => definitions.find((one) => one.id === who) ?? []);
@@ -54,21 +54,21 @@ export class Rehearsals {
     return begun;
   }
 
-  #try(rota: string, { id: who, name, ways }: PersonDefinition): readonly Promise<RehearsedWay>[] {
+  #try(rota: string, { id: who, name, ways }: PersonDefinition): readonly Promise<TestResult>[] {
     if (ways.length === 0) {
       const error = "there is no way to notify this person; add ways";
       return [Promise.resolve({ who, way: 0, kind: "", error })];
     }
     return ways.map(async ({ kind }, at) => {
       const place = ways.length === 1 ? "" : ` This is way ${at + 1} of ${ways.length}.`;
-      const event = noticeEvent({
+      const event = shiftNotificationEvent({
         id: `rehearsal:${rota}:${who}:${at + 1}`,
-        time: this.#parts.clock.now(),
+        time: this.#deps.clock.now(),
         level: CRITICAL,
         tags: { rota, person: who },
         message: `TEST for ${name}: the rota ${rota} is rehearsed, and nothing is wrong.${place}`,
       });
-      const error = await this.#parts.send(who, at, event);
+      const error = await this.#deps.send(who, at, event);
       return { who, way: at + 1, kind, ...(error === "" ? {} : { error }) };
     });
   }

@@ -3,7 +3,7 @@
 import { levelName } from "#alert/level.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
-import { firstOf, type Wake } from "./interruptions.ts";
+import { firstOf, type Interruption } from "./interruptions.ts";
 import { type People, wokenBy } from "./night-hours.ts";
 
 export interface Report {
@@ -15,22 +15,22 @@ export interface Report {
   /** The IDs of the people in the reported rotas. */
   readonly members: readonly string[];
   /** The alerts that notified someone in this period, newest first. */
-  readonly wakes: readonly Wake[];
+  readonly wakes: readonly Interruption[];
   /** Number of alerts that went only to other handlers. */
   readonly others: number;
   /** When someone was last woken, in ms, even before this period. Absent if not within a month. */
   readonly lastMs?: number;
 }
 
-export interface Words {
+export interface Summary {
   /** `3 alerts woke 2 people`. */
   readonly title: string;
   readonly lead: string;
 }
 
-export function wordsOf(report: Report): Words {
+export function summaryOf(report: Report): Summary {
   const { members, others, people, wakes, zone } = report;
-  const woken = wakes.map((wake) => wokenBy(wake, people, zone));
+  const woken = wakes.map((interruption) => wokenBy(interruption, people, zone));
   const night = wakes.filter((_, at) => woken[at]?.length !== 0);
   const awake = [...new Set(woken.flat())];
   const day = wakes.length - night.length;
@@ -47,12 +47,14 @@ export function wordsOf(report: Report): Words {
     asleep.length === 0 ? [] : [`${listed(asleep.map((who) => nameOf(who, people)))} slept.`];
   return {
     title: `${many(night.length, "alert")} woke ${awake.length === 1 ? "1 person" : `${awake.length} people`}`,
-    lead: [hadWords(night), ...slept, ...byDay].join(" "),
+    lead: [formatAcks(night), ...slept, ...byDay].join(" "),
   };
 }
 
-function hadWords(wakes: readonly Wake[]): string {
-  const held = wakes.flatMap((wake) => (wake.holder === undefined ? [] : [heldAfter(wake)]));
+function formatAcks(wakes: readonly Interruption[]): string {
+  const held = wakes.flatMap((interruption) =>
+    interruption.holder === undefined ? [] : [timeToAck(interruption)],
+  );
   const within = `within ${lengthText(Math.max(...held))}`;
   if (held.length === 0) return wakes.length === 1 ? "Nobody took it." : "Nobody took any of them.";
   if (wakes.length === 1) return `Somebody had it ${within}.`;
@@ -61,15 +63,19 @@ function hadWords(wakes: readonly Wake[]): string {
 }
 
 /** The time from the first notification to the acknowledgement, in ms. */
-export const heldAfter = (wake: Wake): number => (wake.holder?.atMs ?? 0) - firstOf(wake);
+export const timeToAck = (interruption: Interruption): number =>
+  (interruption.holder?.atMs ?? 0) - firstOf(interruption);
 
 /** Describes who acknowledged an alert and when it resolved. */
-export function outcomeWords(wake: Wake, people: People): readonly [had: string, over: string] {
-  const { beganMs, holder, overMs } = wake;
+export function formatOutcome(
+  interruption: Interruption,
+  people: People,
+): readonly [had: string, over: string] {
+  const { beganMs, holder, overMs } = interruption;
   const had =
     holder === undefined
       ? "nobody took it"
-      : `${nameOf(holder.who, people)} had it after ${lengthText(heldAfter(wake))}`;
+      : `${nameOf(holder.who, people)} had it after ${lengthText(timeToAck(interruption))}`;
   if (overMs === undefined) return [had, "not over yet"];
   const over = `over after ${lengthText(overMs - beganMs)}`;
   return [had, holder === undefined ? `${over}, by itself` : over];
@@ -86,14 +92,14 @@ export interface NoisyRule {
 /** Formats the report as plain text. */
 export function reportText(report: Report, rules: readonly NoisyRule[]): string {
   const { people, wakes, zone } = report;
-  const { title, lead } = wordsOf(report);
-  const happened = wakes.toReversed().flatMap((wake) => {
-    const { holder, id, level, message, notices } = wake;
+  const { title, lead } = summaryOf(report);
+  const happened = wakes.toReversed().flatMap((interruption) => {
+    const { holder, id, level, message, notices } = interruption;
     const who = [...new Set(notices.map((notice) => nameOf(notice.who, people)))];
     const { comment = "" } = holder ?? {};
     return [
-      `${formatLocalTime(zone, firstOf(wake))}  ${levelName(level)}  ${oneLine(message || id)}`,
-      `  notified ${listed(who)}; ${outcomeWords(wake, people).join("; ")}`,
+      `${formatLocalTime(zone, firstOf(interruption))}  ${levelName(level)}  ${oneLine(message || id)}`,
+      `  notified ${listed(who)}; ${formatOutcome(interruption, people).join("; ")}`,
       ...(comment === "" ? [] : [`  “${oneLine(comment)}”`]),
     ];
   });

@@ -10,7 +10,7 @@ import { type HistoryEvent, joinHolders, outcomeOf } from "#alert/history/entry.
 import { type Level, OK } from "#alert/level.ts";
 
 /** A notification to a person on call. */
-export interface Notice {
+export interface PersonNotification {
   /** ID of the person. */
   readonly who: string;
   /** The 0-based index of the contact method. */
@@ -19,7 +19,7 @@ export interface Notice {
   readonly atMs: number;
 }
 
-export interface Wake {
+export interface Interruption {
   readonly topic: string;
   readonly id: string;
   readonly taskName: string;
@@ -34,7 +34,7 @@ export interface Wake {
    */
   readonly overMs?: number;
   /** Sorted oldest first. */
-  readonly notices: readonly Notice[];
+  readonly notices: readonly PersonNotification[];
   /** The first acknowledgement after the first notification. */
   readonly holder?: { readonly who: string; readonly comment: string; readonly atMs: number };
 }
@@ -43,7 +43,10 @@ export interface Wake {
  * Returns the person and contact method behind a handler, or `undefined` if it is not an on-call
  * handler.
  */
-export type PersonOf = (topic: string, handler: string) => Omit<Notice, "atMs"> | undefined;
+export type PersonOf = (
+  topic: string,
+  handler: string,
+) => Omit<PersonNotification, "atMs"> | undefined;
 
 /** An alert whose beginning has not been read yet. */
 interface Track {
@@ -52,16 +55,16 @@ interface Track {
   message: string;
   taskName: string;
   beganMs: number;
-  readonly notices: Notice[];
+  readonly notices: PersonNotification[];
   readonly holders: NonNullable<HistoryEvent["holders"]>[number][];
   /** At least one handler has sent it. */
-  isHeard: boolean;
+  wasSent: boolean;
 }
 
-export class WakeReader {
+export class InterruptionReader {
   readonly #personOf: PersonOf;
-  readonly #tracks = new Map<string, Track & Pick<Wake, "topic" | "id">>();
-  readonly #wakes: Wake[] = [];
+  readonly #tracks = new Map<string, Track & Pick<Interruption, "topic" | "id">>();
+  readonly #interruptions: Interruption[] = [];
   /** The start times of alerts that went only to other handlers, in ms. */
   readonly #others: number[] = [];
 
@@ -74,7 +77,7 @@ export class WakeReader {
     // An inhibited event has changed nothing.
     if (event.ends.some(({ stage }) => stage === "inhibit")) return;
     const key = JSON.stringify([topic, id]);
-    const begun: Track & Pick<Wake, "topic" | "id"> = {
+    const begun: Track & Pick<Interruption, "topic" | "id"> = {
       topic,
       id,
       level: OK,
@@ -83,7 +86,7 @@ export class WakeReader {
       beganMs: toldTime.ms,
       notices: [],
       holders: [],
-      isHeard: false,
+      wasSent: false,
     };
     if (level === OK) {
       this.#end(key);
@@ -95,10 +98,10 @@ export class WakeReader {
     track.beganMs = toldTime.ms;
     if (level > track.level) track.level = level;
     if (taskName !== "") track.taskName = taskName;
-    const notices = this.#noticesOf(event);
+    const notices = this.#notificationsOf(event);
     track.notices.push(...notices);
     track.holders.push(...(event.holders ?? []));
-    track.isHeard ||= event.ends.some((end) => outcomeOf(end) === "told");
+    track.wasSent ||= event.ends.some((end) => outcomeOf(end) === "told");
     if (notices.length > 0 || track.message === "") track.message = event.message;
     if (previousLevel === OK) this.#end(key);
   }
@@ -107,13 +110,13 @@ export class WakeReader {
    * Returns the interruptions, newest first, and the start times of alerts that went only to other
    * handlers.
    */
-  read(): { readonly wakes: readonly Wake[]; readonly others: readonly number[] } {
+  read(): { readonly wakes: readonly Interruption[]; readonly others: readonly number[] } {
     for (const key of [...this.#tracks.keys()]) this.#end(key);
-    const wakes = this.#wakes.toSorted((a, b) => firstOf(b) - firstOf(a));
+    const wakes = this.#interruptions.toSorted((a, b) => firstOf(b) - firstOf(a));
     return { wakes, others: this.#others };
   }
 
-  #noticesOf({ topic, ends }: HistoryEvent): readonly Notice[] {
+  #notificationsOf({ topic, ends }: HistoryEvent): readonly PersonNotification[] {
     return ends.flatMap((end) => {
       const person = outcomeOf(end) === "told" ? this.#personOf(topic, end.handler) : undefined;
       return person === undefined ? [] : [{ ...person, atMs: end.atMs }];
@@ -124,7 +127,7 @@ export class WakeReader {
     const track = this.#tracks.get(key);
     this.#tracks.delete(key);
     if (track === undefined) return;
-    const { notices, holders, isHeard, ...known } = track;
+    const { notices, holders, wasSent: isHeard, ...known } = track;
     const sorted = notices.toSorted((a, b) => a.atMs - b.atMs);
     const [first] = sorted;
     if (first === undefined) {
@@ -132,9 +135,13 @@ export class WakeReader {
       return;
     }
     const holder = joinHolders(holders).find(({ atMs }) => atMs >= first.atMs);
-    this.#wakes.push({ ...known, notices: sorted, ...(holder === undefined ? {} : { holder }) });
+    this.#interruptions.push({
+      ...known,
+      notices: sorted,
+      ...(holder === undefined ? {} : { holder }),
+    });
   }
 }
 
 /** The time of the first notification. */
-export const firstOf = ({ notices }: Wake): number => notices[0]?.atMs ?? 0;
+export const firstOf = ({ notices }: Interruption): number => notices[0]?.atMs ?? 0;

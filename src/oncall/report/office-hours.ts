@@ -4,13 +4,13 @@
  */
 
 import { localTime } from "#lib/zones/wall-time.ts";
-import type { Wake } from "./interruptions.ts";
+import type { Interruption } from "./interruptions.ts";
 
 /** Hours of the day between which people work. */
 export const OFFICE_HOURS = { from: 8, until: 18 } as const;
 
 /** Minimum number of alerts for a suggestion. */
-const WAKES_MIN = 2;
+const INTERRUPTIONS_MIN = 2;
 
 export interface OfficeHours {
   /** Number of alerts that would still have notified someone. */
@@ -21,10 +21,13 @@ export interface OfficeHours {
   readonly idle: number;
 }
 
-type Known = Pick<Wake, "beganMs" | "overMs" | "holder">;
+type Known = Pick<Interruption, "beganMs" | "overMs" | "holder">;
 
 /** `zone` is the team's time zone. Returns `undefined` if office hours would not help. */
-export function officeHoursFor(wakes: readonly Known[], zone: string): OfficeHours | undefined {
+export function officeHoursFor(
+  interruptions: readonly Known[],
+  zone: string,
+): OfficeHours | undefined {
   const isOpen = (ms: number): boolean => {
     const { minute } = localTime(zone, ms);
     return minute >= OFFICE_HOURS.from * 60 && minute < OFFICE_HOURS.until * 60;
@@ -32,8 +35,9 @@ export function officeHoursFor(wakes: readonly Known[], zone: string): OfficeHou
   // True if nobody acted on the alert at night.
   const canWait = ({ holder, overMs }: Known): boolean =>
     holder === undefined ? overMs !== undefined : isOpen(holder.atMs);
-  const idle = wakes.filter(canWait).length;
-  if (wakes.length < WAKES_MIN || idle <= wakes.length / 2) return undefined;
-  const leaves = wakes.filter(({ beganMs }) => isOpen(beganMs)).length;
-  return leaves > wakes.length / 2 ? undefined : { leaves, idle };
+  const idle = interruptions.filter(canWait).length;
+  if (interruptions.length < INTERRUPTIONS_MIN || idle <= interruptions.length / 2)
+    return undefined;
+  const leaves = interruptions.filter(({ beganMs }) => isOpen(beganMs)).length;
+  return leaves > interruptions.length / 2 ? undefined : { leaves, idle };
 }

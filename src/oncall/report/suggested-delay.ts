@@ -6,15 +6,15 @@
  */
 
 import { MINUTE_MS } from "#lib/time-units.ts";
-import type { Wake } from "./interruptions.ts";
+import type { Interruption } from "./interruptions.ts";
 
-export interface Patience {
+export interface SuggestedDelay {
   readonly minutes: number;
   /** Number of alerts that would still have notified someone. */
   readonly leaves: number;
 }
 
-const OFFERS = [1, 2, 5, 10, 15, 30];
+const CANDIDATE_MINUTES = [1, 2, 5, 10, 15, 30];
 
 /**
  * The fraction of alerts that each minute of delay must suppress, since it also delays real
@@ -23,22 +23,24 @@ const OFFERS = [1, 2, 5, 10, 15, 30];
 const PER_MINUTE = 1 / 60;
 
 /** Minimum number of alerts for a suggestion. */
-const WAKES_MIN = 2;
+const INTERRUPTIONS_MIN = 2;
 
 /** `waitedMs` is the rule's current delay. Returns `undefined` if a longer delay would not help. */
-export function patienceFor(
-  wakes: readonly Pick<Wake, "beganMs" | "overMs">[],
+export function suggestDelay(
+  interruptions: readonly Pick<Interruption, "beganMs" | "overMs">[],
   waitedMs = 0,
-): Patience | undefined {
-  if (wakes.length < WAKES_MIN) return undefined;
-  const lengths = wakes.map(({ beganMs, overMs = Number.POSITIVE_INFINITY }) => overMs - beganMs);
-  let best: Patience | undefined;
+): SuggestedDelay | undefined {
+  if (interruptions.length < INTERRUPTIONS_MIN) return undefined;
+  const lengths = interruptions.map(
+    ({ beganMs, overMs = Number.POSITIVE_INFINITY }) => overMs - beganMs,
+  );
+  let best: SuggestedDelay | undefined;
   let most = 0;
-  for (const minutes of OFFERS) {
+  for (const minutes of CANDIDATE_MINUTES) {
     const moreMs = minutes * MINUTE_MS - waitedMs;
     if (moreMs <= 0) continue;
     const leaves = lengths.filter((ms) => ms >= moreMs).length;
-    const spares = 1 - leaves / wakes.length;
+    const spares = 1 - leaves / interruptions.length;
     const worth = spares - minutes * PER_MINUTE;
     if (spares < 0.5 || worth <= most) continue;
     best = { minutes, leaves };

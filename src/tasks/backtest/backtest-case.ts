@@ -7,12 +7,12 @@ import { measurementsOf } from "#engine/runtime/task.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
-import { answeredLine } from "../recordings/batch-line.ts";
+import { endOfResultLine } from "../recordings/batch-line.ts";
 import { openBatchRecording } from "../recordings/batch-reader.ts";
 import type { RecordedBatch } from "../recordings/recorded-batch.ts";
 import { readRecordedLines } from "../recordings/recording-reader.ts";
 import { type CaseFile, formatCase, type Section } from "../test-runner/case-file.ts";
-import type { OfflineSurroundings } from "../test-runner/offline-engine.ts";
+import type { OfflineDeps } from "../test-runner/offline-engine.ts";
 import { updateCase } from "../test-runner/run-case.ts";
 import { type BacktestRun, backtest } from "./backtest.ts";
 import { CASE_LINES_MAX } from "./limits.ts";
@@ -21,41 +21,41 @@ import { CASE_LINES_MAX } from "./limits.ts";
 export async function backtestCase(
   run: BacktestRun,
   vars: unknown,
-  surroundings: OfflineSurroundings,
+  deps: OfflineDeps,
 ): Promise<string> {
-  const { alerts } = await backtest(run, surroundings);
+  const { alerts } = await backtest(run, deps);
   const times = alerts.flatMap(({ events: [first] }) => (first === undefined ? [] : [first.time]));
   const first = times.length === 0 ? 0 : Math.min(...times.map((time) => Date.parse(time)));
-  const { environment } = surroundings;
+  const { environment } = deps;
   const script = evaluateScript(run.script, { environment, vars: run.vars });
-  const stretch = new Stretch(first);
+  const excerpt = new Excerpt(first);
   const sections = new Map<Section, string>([["task", withEnd(run.script)]]);
   if (Object.keys(run.vars).length > 0) sections.set("vars", `${encodeJson(vars)}\n`);
   if (script.type === "batch") {
-    for (const [query, path] of run.files.entries()) await batches(path, query, stretch);
-    sections.set("batch", stretch.text());
+    for (const [query, path] of run.files.entries()) await batches(path, query, excerpt);
+    sections.set("batch", excerpt.text());
   } else {
     const isNamed = script.dbrps.length > 0;
-    await lines(run.files[0] ?? "", measurementsOf(script.nodes), isNamed, stretch);
-    sections.set("in", stretch.text());
+    await lines(run.files[0] ?? "", measurementsOf(script.nodes), isNamed, excerpt);
+    sections.set("in", excerpt.text());
   }
   sections.set("events", "");
-  const made: CaseFile = { comment: commentOf(run.task, stretch), sections };
-  return formatCase(await updateCase(made, { ...surroundings, pathOf: (name) => name }));
+  const made: CaseFile = { comment: commentOf(run.task, excerpt), sections };
+  return formatCase(await updateCase(made, { ...deps, pathOf: (name) => name }));
 }
 
 const withEnd = (text: string): string => (text.endsWith("\n") ? text : `${text}\n`);
 
-function commentOf(task: string, { leftOut }: Stretch): string {
+function commentOf(task: string, { leftOut }: Excerpt): string {
   const what = leftOut ? "Points around the first alert." : "All that was recorded.";
   return `# ${task.replaceAll("\n", " ")}: ${what}\n`;
 }
 
 /** Keeps an equal number of lines before and after a point in time. */
-class Stretch {
+class Excerpt {
   leftOut = false;
   readonly #middle: number;
-  #lines: { readonly order: string; readonly text: string }[] = [];
+  #lines: { readonly directive: string; readonly text: string }[] = [];
   #after = 0;
 
   constructor(middle: number) {
@@ -65,14 +65,14 @@ class Stretch {
   /**
    * `order` is the directive that must precede the line. Returns false once the excerpt is full.
    */
-  add(order: string, text: string, ms: number): boolean {
+  add(directive: string, text: string, ms: number): boolean {
     const isAfter = ms >= this.#middle;
     if (isAfter && this.#after === 0) this.#shorten(CASE_LINES_MAX / 2);
     if (isAfter && ++this.#after > CASE_LINES_MAX / 2) {
       this.leftOut = true;
       return false;
     }
-    this.#lines.push({ order, text });
+    this.#lines.push({ directive, text });
     // Trim only occasionally, to avoid copying the list for every line.
     if (!isAfter && this.#lines.length > 2 * CASE_LINES_MAX) this.#shorten(CASE_LINES_MAX / 2);
     return true;
@@ -87,7 +87,7 @@ class Stretch {
   text(): string {
     let last = "";
     return this.#lines
-      .map(({ order, text }) => {
+      .map(({ directive: order, text }) => {
         const before = order === last ? "" : `${order}\n`;
         last = order;
         return `${before}${text}\n`;
@@ -100,32 +100,32 @@ async function lines(
   path: string,
   wanted: ReadonlySet<string>,
   isNamed: boolean,
-  stretch: Stretch,
+  excerpt: Excerpt,
 ): Promise<void> {
   const decoder = new TextDecoder();
   for await (const { db, rp, body } of readRecordedLines(path)) {
     // If the script has no dbrp, the case's default database is used for both the task and its
     // input.
-    const order = isNamed ? `@from ${db} ${rp}` : "";
+    const directive = isNamed ? `@from ${db} ${rp}` : "";
     for (const line of decoder.decode(body).split("\n")) {
       const name = /^(?:[^\\, ]|\\.)+/.exec(line)?.[0].replace(/\\(.)/g, "$1");
       if (name === undefined || !(wanted.has("") || wanted.has(name))) continue;
       const ms = Number(line.slice(line.lastIndexOf(" ") + 1)) / 1e6;
-      if (!stretch.add(order, line, ms)) return;
+      if (!excerpt.add(directive, line, ms)) return;
     }
   }
 }
 
-async function batches(path: string, from: number, stretch: Stretch): Promise<void> {
+async function batches(path: string, from: number, excerpt: Excerpt): Promise<void> {
   for (const [i, recorded] of (await openBatchRecording(path)).entries()) {
     for await (const batch of recorded) {
-      if (!stretch.add(`@query ${from + i}`, batchText(batch), batch.tmax.ms)) break;
+      if (!excerpt.add(`@query ${from + i}`, batchText(batch), batch.tmax.ms)) break;
     }
   }
 }
 
 function batchText({ name, byName, tags, tmax, points, isEnd }: RecordedBatch): string {
-  if (isEnd === true) return answeredLine(tmax).trimEnd();
+  if (isEnd === true) return endOfResultLine(tmax).trimEnd();
   return encodeJson({
     name,
     tmax: formatTime(tmax.ms, tmax.ns),

@@ -27,8 +27,8 @@ import { checked, maybe } from "../request-body.ts";
 import { aborted } from "../running-jobs.ts";
 import { failed, invalid, notFound, TaskError } from "../task-error.ts";
 import { recordExtremes } from "./history-extremes.ts";
-import { type PastFile, PastFiles } from "./history-files.ts";
-import { type PastStream, recordPastStream } from "./history-stream.ts";
+import { HistoryCache, type HistoryFile } from "./history-files.ts";
+import { type HistoryRequest, recordHistory } from "./history-stream.ts";
 import {
   BACKTEST_MS_MAX,
   BACKTESTS_RUNNING_MAX,
@@ -59,7 +59,7 @@ export const BacktestBody = Type.Object({
 });
 
 /** A report, or `{"case"}`: the text of a test case. */
-export type Wanted = "report" | "case";
+export type BacktestOutput = "report" | "case";
 
 /** The input of the process that runs a backtest, as JSON. */
 export interface BacktestJob {
@@ -68,12 +68,12 @@ export interface BacktestJob {
   readonly dbrps: readonly Dbrp[];
   readonly files: readonly string[];
   readonly task: string;
-  readonly wants: Wanted;
+  readonly wants: BacktestOutput;
   /** The path to which the process writes its gzipped report. */
   readonly report: string;
 }
 
-export interface BacktestServices {
+export interface BacktestDeps {
   readonly recordings: Pick<RecordingService, "get" | "files">;
   readonly language: Pick<Language, "evaluate" | "parseVars">;
   readonly queries: BatchSource;
@@ -81,7 +81,7 @@ export interface BacktestServices {
   readonly clock: Clock;
   readonly random: Random;
   /** Runs a job in a child process. Rejects with the error that the process reports. */
-  runApart(job: BacktestJob, signal: AbortSignal): Promise<Uint8Array<ArrayBuffer>>;
+  runInChildProcess(job: BacktestJob, signal: AbortSignal): Promise<Uint8Array<ArrayBuffer>>;
 }
 
 const TOO_LONG = `it took longer than ${BACKTEST_MS_MAX / 1000} s: choose a shorter time`;
@@ -89,18 +89,18 @@ const TOO_LONG = `it took longer than ${BACKTEST_MS_MAX / 1000} s: choose a shor
 const WITHOUT_INFLUXDB = "add it as [[influxdb]] to the configuration, or choose a recording";
 
 export class BacktestService {
-  readonly #services: BacktestServices;
+  readonly #deps: BacktestDeps;
   readonly #closing = new AbortController();
-  readonly #past: PastFiles;
+  readonly #past: HistoryCache;
   readonly #slots = new Semaphore(BACKTESTS_RUNNING_MAX);
-  #asked = 0;
+  #active = 0;
   /** The share of the data that each named backtest has received, from 0 to 1. */
   readonly #progress = new Map<string, number>();
 
-  constructor(services: BacktestServices) {
+  constructor(services: BacktestDeps) {
     const { clock, recordings } = services;
-    this.#services = services;
-    this.#past = new PastFiles(clock, (path) => void recordings.files.remove(path));
+    this.#deps = services;
+    this.#past = new HistoryCache(clock, (path) => void recordings.files.remove(path));
   }
 
   /** Aborts all running backtests. */
@@ -121,14 +121,18 @@ export class BacktestService {
    * Returns the report as gzipped JSON. Rejects with `TaskError`. Stops early when `gone` is
    * aborted.
    */
-  async run(input: unknown, wants: Wanted, gone: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
+  async run(
+    input: unknown,
+    wants: BacktestOutput,
+    gone: AbortSignal,
+  ): Promise<Uint8Array<ArrayBuffer>> {
     const body = checked(BacktestBody, input);
     const script = this.#evaluated(body);
-    if (this.#asked >= BACKTESTS_RUNNING_MAX + BACKTESTS_WAITING_MAX) {
+    if (this.#active >= BACKTESTS_RUNNING_MAX + BACKTESTS_WAITING_MAX) {
       throw failed(`${BACKTESTS_WAITING_MAX} backtests are waiting: try again in a moment`);
     }
     const signal = AbortSignal.any([gone, this.#closing.signal]);
-    this.#asked++;
+    this.#active++;
     const name = body.name ?? "";
     if (name !== "") this.#progress.set(name, 0);
     try {
@@ -137,30 +141,30 @@ export class BacktestService {
       if (error instanceof UnknownInfluxdb) throw invalid(`${error.message}: ${WITHOUT_INFLUXDB}`);
       throw error instanceof TaskError ? error : failed(errorMessage(error));
     } finally {
-      this.#asked--;
-      this.#ended(name);
+      this.#active--;
+      this.#finishProgress(name);
     }
   }
 
   /** Keeps the progress at 1 for a while, so that a client that is still polling finds it. */
-  #ended(name: string): void {
+  #finishProgress(name: string): void {
     if (name === "") return;
     this.#progress.set(name, 1);
-    this.#services.clock.after(PROGRESS_KEPT_MS, () => this.#progress.delete(name));
+    this.#deps.clock.after(PROGRESS_KEPT_MS, () => this.#progress.delete(name));
   }
 
   async #run(
     body: Static<typeof BacktestBody>,
     script: ScriptResult,
-    wants: Wanted,
+    wants: BacktestOutput,
     gone: AbortSignal,
   ): Promise<Uint8Array<ArrayBuffer>> {
-    const { clock, recordings, random } = this.#services;
+    const { clock, recordings, random } = this.#deps;
     const late = new AbortController();
     const cancel = clock.after(BACKTEST_MS_MAX, () => late.abort(new Error(TOO_LONG)));
     const signal = AbortSignal.any([gone, late.signal]);
     const report = recordings.files.livePathOf(uuid4(random));
-    let data: PastFile | undefined;
+    let data: HistoryFile | undefined;
     try {
       data = await this.#data(body, script, signal);
       const job = {
@@ -172,7 +176,7 @@ export class BacktestService {
         wants,
         report,
       };
-      return await Promise.race([this.#services.runApart(job, signal), aborted(signal)]);
+      return await Promise.race([this.#deps.runInChildProcess(job, signal), aborted(signal)]);
     } catch (error) {
       throw signal.aborted ? signal.reason : error;
     } finally {
@@ -183,7 +187,7 @@ export class BacktestService {
   }
 
   #evaluated({ script, vars }: Static<typeof BacktestBody>): ScriptResult {
-    const { language } = this.#services;
+    const { language } = this.#deps;
     let evaluated: ScriptResult;
     try {
       evaluated = language.evaluate(script, language.parseVars(vars));
@@ -206,8 +210,8 @@ export class BacktestService {
     body: Static<typeof BacktestBody>,
     script: ScriptResult,
     signal: AbortSignal,
-  ): Promise<PastFile> {
-    const { recordings, clock } = this.#services;
+  ): Promise<HistoryFile> {
+    const { recordings, clock } = this.#deps;
     const id = body.recording ?? "";
     if (id !== "") {
       const recording = recordings.get(id);
@@ -235,16 +239,16 @@ export class BacktestService {
     const isQuick = quick === true && script.type === "stream";
     // A quick backtest fetches only the fields that the script names, so its cache key includes the
     // script.
-    const wants = isQuick ? body.script : askedBy(script);
+    const wants = isQuick ? body.script : sourcesReadBy(script);
     const key = encodeJson([script.type, isQuick, dbrps, start, stop, wants]);
     const known = this.#past.find(key);
     if (known !== undefined) return known;
-    const path = recordings.files.livePathOf(uuid4(this.#services.random));
+    const path = recordings.files.livePathOf(uuid4(this.#deps.random));
     try {
       const progress = (share: number): void => {
         if (name != null && this.#progress.has(name)) this.#progress.set(name, share);
       };
-      await this.#ask(script, isQuick, { dbrps, start, stop, path, signal, progress });
+      await this.#fetch(script, isQuick, { dbrps, start, stop, path, signal, progress });
     } catch (error) {
       recordings.files.remove(path);
       throw error;
@@ -252,17 +256,17 @@ export class BacktestService {
     return this.#past.keep(key, path);
   }
 
-  async #ask(
+  async #fetch(
     { type, nodes }: ScriptResult,
     isQuick: boolean,
-    past: Omit<PastStream, "queries">,
+    past: Omit<HistoryRequest, "queries">,
   ): Promise<void> {
-    const { queries, rawQueries, clock } = this.#services;
+    const { queries, rawQueries, clock } = this.#deps;
     if (type === "batch") {
       await recordBatches(nodes, { ...past, queries, now: clock.now() });
       return;
     }
-    const record = isQuick ? recordExtremes : recordPastStream;
+    const record = isQuick ? recordExtremes : recordHistory;
     const points = await record(nodes, { ...past, queries: rawQueries });
     if (points === 0) throw failed("InfluxDB has no points of these measurements in this time");
   }
@@ -272,7 +276,7 @@ export class BacktestService {
  * The measurements or queries that a script reads, which stay the same when only its conditions
  * change.
  */
-function askedBy({ type, nodes }: ScriptResult): readonly unknown[] {
+function sourcesReadBy({ type, nodes }: ScriptResult): readonly unknown[] {
   if (type === "stream") return [...measurementsOf(nodes)];
   const queries = nodes.filter(({ parents }) => parents[0]?.type.method === "batch");
   return queries.map(({ args, calls }) => [args, calls.map((call) => [call.name, call.args])]);

@@ -12,22 +12,22 @@ import type { Dbrp } from "#model/dbrp.ts";
 import type { TaskType, TickValue } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import {
+  type OfflineDeps,
   OfflineEngine,
-  type OfflineSurroundings,
   type RaisedEvent,
 } from "../test-runner/offline-engine.ts";
 import { queriesOf } from "../test-runner/offline-script.ts";
 import { openRecording } from "../test-runner/recording-feed.ts";
 import type { Rule } from "../threshold-rules/rule.ts";
-import { NumberPlaces } from "../threshold-rules/threshold-positions.ts";
-import { thinned } from "./downsample.ts";
+import { ThresholdPositions } from "../threshold-rules/threshold-positions.ts";
+import { downsample } from "./downsample.ts";
 import {
-  type AnsweredSpan,
-  type JudgedGroup,
+  type EvaluatedGroup,
+  instrumentScript,
+  type ResultSpan,
   receiversOf,
   WATCH,
   type WatchedAlert,
-  watchedScript,
 } from "./instrumented-script.ts";
 import {
   BACKTEST_POINTS_MAX,
@@ -110,19 +110,20 @@ export interface BacktestedSeries {
 const SWEEP_POINTS = 10_000;
 
 /** Rejects with a user-facing message if the script or the recordings are invalid. */
-export async function backtest(
-  run: BacktestRun,
-  surroundings: OfflineSurroundings,
-): Promise<BacktestReport> {
-  const { environment, specs, sideloads } = surroundings;
+export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<BacktestReport> {
+  const { environment, specs, sideloads } = deps;
   const { vars, type, task } = run;
   const options = { environment, vars, ...(type === undefined ? {} : { type }) };
   const evaluated = evaluateScript(run.script, options);
-  const heard = new Heard();
-  const { script, alerts, judged, answered, spec } = watchedScript(
-    evaluated,
-    new NumberPlaces(run.script, Object.keys(vars)),
-    () => heard.judged(),
+  const collector = new EventCollector();
+  const {
+    script,
+    alerts,
+    evaluated: judged,
+    answered,
+    spec,
+  } = instrumentScript(evaluated, new ThresholdPositions(run.script, Object.keys(vars)), () =>
+    collector.countPoint(),
   );
   if (alerts.length === 0) {
     throw new Error("the script has no alert node: there is nothing to try");
@@ -136,15 +137,15 @@ export async function backtest(
     throw new Error(`the task has ${queries} queries, the recording ${recording.queries}`);
   }
   const offline = new OfflineEngine(
-    { ...surroundings, specs: new Map([...specs, [WATCH, spec]]) },
+    { ...deps, specs: new Map([...specs, [WATCH, spec]]) },
     {
       start: recording.start,
       takesBatches: true,
       sideloads,
-      raised: (event) => heard.raised(event),
+      raised: (event) => collector.addEvent(event),
     },
   );
-  heard.sweep = () => sweep(offline);
+  collector.sweep = () => sweep(offline);
   const listens = [script.dbrps, run.dbrps, recording.dbrps].find(({ length }) => length > 0) ?? [];
   const definition = { id: task, type: script.type, script: run.script, vars, dbrps: listens };
   const outcome = offline.engine.startScript(definition, script);
@@ -153,13 +154,15 @@ export async function backtest(
   await offline.settle(offline.engine.drain(task));
   await offline.settle(offline.engine.stop(task));
   if (offline.died !== undefined) throw new Error(offline.died);
-  const groups = alerts.map(({ topic }) => judged.get(topic) ?? new Map<string, JudgedGroup>());
+  const groups = alerts.map(({ topic }) => judged.get(topic) ?? new Map<string, EvaluatedGroup>());
   const [first, last] = span(groups, answered);
   return {
     type: script.type,
     start: first === undefined ? "" : formatTime(Math.floor(first), 0),
     stop: last === undefined ? "" : formatTime(Math.floor(last), 0),
-    alerts: alerts.map((alert, i) => shown(alert, groups[i] ?? new Map(), heard, alerts.length)),
+    alerts: alerts.map((alert, i) =>
+      shown(alert, groups[i] ?? new Map(), collector, alerts.length),
+    ),
     measurements: offline.table
       .measurements()
       .filter(({ points }) => points > 0)
@@ -172,25 +175,25 @@ export async function backtest(
   };
 }
 
-interface Told {
+interface TopicEvents {
   readonly events: BacktestedEvent[];
   readonly counts: Record<string, number>;
 }
 
 /** Counts the events of a run, and keeps the first ones of each topic. */
-class Heard {
+class EventCollector {
   sweep = (): void => {};
-  readonly #told = new Map<string, Told>();
+  readonly #byTopic = new Map<string, TopicEvents>();
   #points = 0;
 
-  judged(): void {
+  countPoint(): void {
     if (++this.#points % SWEEP_POINTS === 0) this.sweep();
     if (this.#points > BACKTEST_POINTS_MAX) {
       throw new Error(`more than ${BACKTEST_POINTS_MAX} points: choose a shorter time`);
     }
   }
 
-  raised({ event }: RaisedEvent): void {
+  addEvent({ event }: RaisedEvent): void {
     const { topic, id, time, level, message, group } = event;
     const { events, counts } = this.of(topic);
     counts[levelName(level)] = (counts[levelName(level)] ?? 0) + 1;
@@ -205,13 +208,13 @@ class Heard {
     });
   }
 
-  of(topic: string): Told {
-    let told = this.#told.get(topic);
-    if (told === undefined) {
-      told = { events: [], counts: {} };
-      this.#told.set(topic, told);
+  of(topic: string): TopicEvents {
+    let collected = this.#byTopic.get(topic);
+    if (collected === undefined) {
+      collected = { events: [], counts: {} };
+      this.#byTopic.set(topic, collected);
     }
-    return told;
+    return collected;
   }
 }
 
@@ -227,8 +230,8 @@ function sweep({ outside, errors }: OfflineEngine): void {
 }
 
 function span(
-  all: readonly ReadonlyMap<string, JudgedGroup>[],
-  answered: AnsweredSpan,
+  all: readonly ReadonlyMap<string, EvaluatedGroup>[],
+  answered: ResultSpan,
 ): readonly [number?, number?] {
   const hasAnswers = answered.first <= answered.last;
   let first = hasAnswers ? answered.first : undefined;
@@ -246,12 +249,12 @@ function span(
 
 function shown(
   alert: WatchedAlert,
-  groups: ReadonlyMap<string, JudgedGroup>,
-  heard: Heard,
+  groups: ReadonlyMap<string, EvaluatedGroup>,
+  collector: EventCollector,
   alerts: number,
 ): BacktestedAlert {
   const { node, read, topic } = alert;
-  const { events, counts } = heard.of(topic);
+  const { events, counts } = collector.of(topic);
   const alarming = new Map<string, number>();
   for (const { group, level } of events) {
     if (level !== levelName(OK as Level)) alarming.set(group, (alarming.get(group) ?? 0) + 1);
@@ -275,7 +278,7 @@ function shown(
       group,
       name,
       tags,
-      ...thinned({ times, values }, most),
+      ...downsample({ times, values }, most),
     })),
     "series-left-out": ordered.length - chosen.length,
     thinned: isThinned,

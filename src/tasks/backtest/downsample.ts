@@ -9,7 +9,7 @@ export interface Values {
 }
 
 /** Returns at most about `max` values. A shorter series is returned unchanged. */
-export function thinned(series: Values, max: number): Values {
+export function downsample(series: Values, max: number): Values {
   const { times, values } = series;
   if (times.length <= max) return series;
   const kept: Values & { times: number[]; values: number[] } = { times: [], values: [] };

@@ -12,13 +12,13 @@ import { type FieldValue, internShape, type Shape } from "#model/shape.ts";
 import type { NodeDefinition, TickValue } from "#tick/environment.ts";
 import { referencesOf } from "#tick/syntax/inspect.ts";
 import { StreamRecordingWriter } from "../recordings/recording-writer.ts";
-import { type PastStream, rangeOf, sourcesOf } from "./history-stream.ts";
+import { type HistoryRequest, rangeOf, sourcesOf } from "./history-stream.ts";
 import { EXTREMES_STEPS, STRETCH_POINTS_MAX } from "./limits.ts";
 
 /** Resolves to the number of points. Rejects if the query fails, for example on string fields. */
 export async function recordExtremes(
   nodes: readonly NodeDefinition[],
-  { queries, dbrps, start, stop, path, signal }: PastStream,
+  { queries, dbrps, start, stop, path, signal }: HistoryRequest,
 ): Promise<number> {
   const names = fieldsNamed(nodes);
   if (names.length === 0) throw new Error("the script names no field");

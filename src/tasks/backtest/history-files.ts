@@ -6,31 +6,31 @@
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { PAST_FILES_MAX, PAST_KEPT_MS } from "./limits.ts";
 
-interface Kept {
+interface CacheEntry {
   readonly path: string;
   /** Number of backtests that are reading the file. */
   users: number;
   cancel: Cancel;
 }
 
-export interface PastFile {
+export interface HistoryFile {
   readonly path: string;
   /** Must be called when the file is no longer needed. */
   release(): void;
 }
 
-export class PastFiles {
+export class HistoryCache {
   readonly #clock: Clock;
   readonly #remove: (path: string) => void;
   /** In LRU order: the most recently used entry is last. */
-  readonly #kept = new Map<string, Kept>();
+  readonly #kept = new Map<string, CacheEntry>();
 
   constructor(clock: Clock, remove: (path: string) => void) {
     this.#clock = clock;
     this.#remove = remove;
   }
 
-  find(key: string): PastFile | undefined {
+  find(key: string): HistoryFile | undefined {
     const kept = this.#kept.get(key);
     if (kept === undefined) return undefined;
     this.#kept.delete(key);
@@ -39,9 +39,9 @@ export class PastFiles {
   }
 
   /** Adds a complete file to the cache, which then owns it. */
-  keep(key: string, path: string): PastFile {
+  keep(key: string, path: string): HistoryFile {
     this.#drop(key);
-    const kept: Kept = { path, users: 0, cancel: () => {} };
+    const kept: CacheEntry = { path, users: 0, cancel: () => {} };
     this.#kept.set(key, kept);
     const lent = this.#lend(key, kept);
     for (const [other, { users }] of this.#kept) {
@@ -55,7 +55,7 @@ export class PastFiles {
     for (const key of [...this.#kept.keys()]) this.#drop(key);
   }
 
-  #lend(key: string, kept: Kept): PastFile {
+  #lend(key: string, kept: CacheEntry): HistoryFile {
     kept.cancel();
     kept.users++;
     return {

@@ -17,7 +17,7 @@ import type { RawQueries } from "../recordings/record-query.ts";
 import { StreamRecordingWriter } from "../recordings/recording-writer.ts";
 import { BACKTEST_POINTS_MAX, PAST_STRETCHES, STRETCH_POINTS_MAX } from "./limits.ts";
 
-export interface PastStream {
+export interface HistoryRequest {
   readonly queries: RawQueries;
   readonly dbrps: readonly Dbrp[];
   /** Inclusive. */
@@ -31,9 +31,9 @@ export interface PastStream {
 }
 
 /** Resolves to the number of points. Rejects with the reason of a failure. */
-export async function recordPastStream(
+export async function recordHistory(
   nodes: readonly NodeDefinition[],
-  { queries, dbrps, start, stop, path, signal, progress }: PastStream,
+  { queries, dbrps, start, stop, path, signal, progress }: HistoryRequest,
 ): Promise<number> {
   const sources = sourcesOf(nodes, dbrps);
   const writer = new StreamRecordingWriter(path);

@@ -12,7 +12,7 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { NodeDefinition, PropertyCall, ScriptResult } from "#tick/environment.ts";
 import { type ReadRule, readRule } from "../threshold-rules/from-script.ts";
-import type { NumberPlaces } from "../threshold-rules/threshold-positions.ts";
+import type { ThresholdPositions } from "../threshold-rules/threshold-positions.ts";
 
 export interface WatchedAlert {
   readonly node: NodeDefinition;
@@ -22,7 +22,7 @@ export interface WatchedAlert {
 }
 
 /** The values that an alert node evaluated for one group. */
-export interface JudgedGroup {
+export interface EvaluatedGroup {
   readonly name: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly times: number[];
@@ -34,20 +34,20 @@ export interface JudgedGroup {
 }
 
 /** Keyed by the alert node's topic, and then by group. */
-export type Judged = ReadonlyMap<string, Map<string, JudgedGroup>>;
+export type EvaluatedGroups = ReadonlyMap<string, Map<string, EvaluatedGroup>>;
 
 /** The times of the first and last complete query result, in ms. */
-export interface AnsweredSpan {
+export interface ResultSpan {
   first: number;
   last: number;
 }
 
-export interface WatchedScript {
+export interface InstrumentedScript {
   readonly script: ScriptResult;
   readonly alerts: readonly WatchedAlert[];
-  readonly judged: Judged;
+  readonly evaluated: EvaluatedGroups;
   /** Includes results without any series. */
-  readonly answered: AnsweredSpan;
+  readonly answered: ResultSpan;
   readonly spec: AnyNodeSpec;
 }
 
@@ -56,11 +56,11 @@ export const WATCH = "(watch)";
 const WATCH_ID = 1_000_000;
 
 /** `seen` is called for each point that an alert evaluates. */
-export function watchedScript(
+export function instrumentScript(
   given: ScriptResult,
-  places: NumberPlaces,
+  places: ThresholdPositions,
   seen: () => void,
-): WatchedScript {
+): InstrumentedScript {
   const alerts: WatchedAlert[] = [];
   const nodes = new Map<NodeDefinition, NodeDefinition>();
   for (const node of given.nodes) {
@@ -72,29 +72,29 @@ export function watchedScript(
     nodes.set(node, copy);
     if (isAlert) alerts.push({ node, topic, read: readRule(copy, places) });
   }
-  const judged = new Map(alerts.map(({ topic }) => [topic, new Map<string, JudgedGroup>()]));
+  const evaluated = new Map(alerts.map(({ topic }) => [topic, new Map<string, EvaluatedGroup>()]));
   const answered = { first: Number.POSITIVE_INFINITY, last: Number.NEGATIVE_INFINITY };
   const spec = watchSpec(new Map(alerts.map(({ topic, read }) => [topic, read.rule.field])), {
-    judged,
+    evaluated,
     answered,
     seen,
   });
   const watchers = alerts.flatMap(({ read, topic }, i): NodeDefinition[] => {
-    if (read.judged === undefined || read.rule.field === "") return [];
+    if (read.evaluated === undefined || read.rule.field === "") return [];
     return [
       {
         id: WATCH_ID + i,
         name: topic,
         type: nodeTypeOf(spec),
         args: [],
-        parents: [read.judged],
+        parents: [read.evaluated],
         calls: [],
         position: undefined,
       },
     ];
   });
   const script = { ...given, nodes: [...nodes.values(), ...watchers] };
-  return { script, alerts, judged, answered, spec };
+  return { script, alerts, evaluated, answered, spec };
 }
 
 /** The receivers of the alert: its handlers and its topic. */
@@ -122,8 +122,8 @@ function topicCall(topic: string): PropertyCall {
 }
 
 interface Seeing {
-  readonly judged: Judged;
-  readonly answered: AnsweredSpan;
+  readonly evaluated: EvaluatedGroups;
+  readonly answered: ResultSpan;
   readonly seen: () => void;
 }
 
@@ -138,17 +138,17 @@ function watchSpec(fields: ReadonlyMap<string, string>, seeing: Seeing): AnyNode
     options: ({ name }) => name,
     needs: (topic) => new Set([fields.get(topic) ?? ""]),
     start: (topic) =>
-      watcher(fields.get(topic) ?? "", seeing.judged.get(topic) ?? new Map(), seeing),
+      watcher(fields.get(topic) ?? "", seeing.evaluated.get(topic) ?? new Map(), seeing),
   });
 }
 
 function watcher(
   field: string,
-  groups: Map<string, JudgedGroup>,
+  groups: Map<string, EvaluatedGroup>,
   { answered, seen }: Omit<Seeing, "judged">,
 ): NodeInput {
-  const known = new WeakMap<Group, JudgedGroup>();
-  const groupOf = (group: Group): JudgedGroup => {
+  const known = new WeakMap<Group, EvaluatedGroup>();
+  const groupOf = (group: Group): EvaluatedGroup => {
     const text = groupText(group);
     const found = groups.get(text) ?? {
       name: group.series.name,
@@ -163,7 +163,7 @@ function watcher(
     return found;
   };
   let inBatch = 0;
-  const inAnswer = new Set<JudgedGroup>();
+  const inResult = new Set<EvaluatedGroup>();
   const put = (group: Group, { shape, values, timeMs, timeNs }: Point): void => {
     seen();
     const slot = shape.names.indexOf(field);
@@ -171,7 +171,7 @@ function watcher(
     const value = Number(values[slot]);
     if (!Number.isFinite(value)) return;
     const series = known.get(group) ?? groupOf(group);
-    inAnswer.add(series);
+    inResult.add(series);
     series.times.push(timeMs + timeNs / 1e6);
     series.values.push(value);
   };
@@ -191,8 +191,8 @@ function watcher(
     endResult(ms) {
       answered.first = Math.min(answered.first, ms);
       answered.last = Math.max(answered.last, ms);
-      for (const series of groups.values()) if (!inAnswer.has(series)) series.hasGaps = true;
-      inAnswer.clear();
+      for (const series of groups.values()) if (!inResult.has(series)) series.hasGaps = true;
+      inResult.clear();
     },
     barrier() {},
     deleteGroup() {},

@@ -12,7 +12,7 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
-import type { LocalTasks, TaskMember, TaskQuestion } from "../ports.ts";
+import type { LocalTasks, TaskMember, TaskQuery } from "../ports.ts";
 import { failed } from "../task-error.ts";
 import type { TaskService } from "../task-service.ts";
 import type { StoredTask } from "../task-store.ts";
@@ -20,7 +20,7 @@ import type { TemplateService } from "../template-service.ts";
 import { ofKey, type SharedTasks, taskKey, templateKey } from "./shared-tasks.ts";
 import { type MemberRuns, TaskRuns } from "./task-runs.ts";
 
-export interface ClusterTasksParts {
+export interface ClusterTasksDeps {
   readonly shared: SharedTasks;
   readonly tasks: TaskService;
   readonly templates: TemplateService;
@@ -48,24 +48,24 @@ type View = "attributes" | "labels";
 const ALL = { pattern: "", offset: 0, limit: -1 } as const;
 
 export class ClusterTasks implements LocalTasks {
-  readonly #parts: ClusterTasksParts;
+  readonly #deps: ClusterTasksDeps;
   readonly #runs: TaskRuns;
-  readonly #marked = new Set<string>();
+  readonly #dirty = new Set<string>();
   #pass: Promise<void> | undefined;
   #closed = false;
 
-  constructor(parts: ClusterTasksParts) {
-    this.#parts = parts;
-    this.#runs = new TaskRuns({ ...parts, runners: parts.shared.runners });
+  constructor(deps: ClusterTasksDeps) {
+    this.#deps = deps;
+    this.#runs = new TaskRuns({ ...deps, runners: deps.shared.runners });
   }
 
   /** Starts the cluster tasks assigned to this member, and resolves when they run. */
   async open(): Promise<void> {
-    const { shared } = this.#parts;
+    const { shared } = this.#deps;
     await shared.runners.join(this);
-    shared.table.follow((keys) => this.#mark(keys));
-    shared.runners.onChange(() => void this.#mark(this.#taskKeys()));
-    await this.#mark([...this.#templateKeys(), ...this.#taskKeys()]);
+    shared.table.follow((keys) => this.#markDirty(keys));
+    shared.runners.onChange(() => void this.#markDirty(this.#taskKeys()));
+    await this.#markDirty([...this.#templateKeys(), ...this.#taskKeys()]);
   }
 
   close(): void {
@@ -73,29 +73,29 @@ export class ClusterTasks implements LocalTasks {
   }
 
   running(): readonly string[] {
-    return this.#parts.shared.taskIds().filter((id) => this.runs(id));
+    return this.#deps.shared.taskIds().filter((id) => this.runs(id));
   }
 
   blocked(): readonly string[] {
-    return this.#parts.shared.taskIds().filter((id) => this.owns(id));
+    return this.#deps.shared.taskIds().filter((id) => this.owns(id));
   }
 
   runs(task: string): boolean {
-    return this.#parts.tasks.runsShared(task);
+    return this.#deps.tasks.runsShared(task);
   }
 
   owns(task: string): boolean {
-    const row = this.#parts.tasks.get(task);
+    const row = this.#deps.tasks.get(task);
     return row !== undefined && row.cluster === undefined;
   }
 
   isDivided(id: string): boolean {
-    const task = this.#parts.shared.task(id);
-    return task !== undefined && this.#parts.isDivided?.(task) === true;
+    const task = this.#deps.shared.task(id);
+    return task !== undefined && this.#deps.isDivided?.(task) === true;
   }
 
   show(id: string, view: View): string | undefined {
-    const { tasks } = this.#parts;
+    const { tasks } = this.#deps;
     const task = tasks.get(id);
     const stats = tasks.stats(id) ?? null;
     if (task?.cluster === undefined || (stats === null && task.error === "")) return undefined;
@@ -104,16 +104,16 @@ export class ClusterTasks implements LocalTasks {
 
   endpoint(task: string, endpoint: string): string | undefined {
     if (!this.runs(task)) return undefined;
-    const result = this.#parts.engine.endpoint(task, endpoint);
+    const result = this.#deps.engine.endpoint(task, endpoint);
     return result === undefined ? undefined : encodeJson(result);
   }
 
   runsOf(tasks: readonly string[]): string {
-    return this.#runs.answer(tasks);
+    return this.#runs.localJson(tasks);
   }
 
   resolvedOf(task: string): string | undefined {
-    return this.#parts.resolvedOf?.(task);
+    return this.#deps.resolvedOf?.(task);
   }
 
   /**
@@ -126,7 +126,7 @@ export class ClusterTasks implements LocalTasks {
 
   /** Members that run a cluster task; `undefined` when the cluster has none of this ID. */
   members(task: string): readonly TaskMember[] | undefined {
-    const { table, runners } = this.#parts.shared;
+    const { table, runners } = this.#deps.shared;
     const isKnown = (table.get(taskKey(task)) ?? null) !== null;
     return isKnown ? runners.runners(task) : undefined;
   }
@@ -136,8 +136,8 @@ export class ClusterTasks implements LocalTasks {
    * if none responds.
    */
   async showOf(task: string, view: View): Promise<ShownTask | undefined> {
-    const text = await this.#ask({ what: "show", task, view }).catch((error: unknown) => {
-      this.#parts.log.debug("task not shown", { task, err: errorMessage(error) });
+    const text = await this.#query({ what: "show", task, view }).catch((error: unknown) => {
+      this.#deps.log.debug("task not shown", { task, err: errorMessage(error) });
       return undefined;
     });
     const parsed = text === undefined ? undefined : parseJson(text);
@@ -150,18 +150,18 @@ export class ClusterTasks implements LocalTasks {
    * no such endpoint. Throws a `failed` `TaskError` if the member does not respond.
    */
   endpointOf(task: string, endpoint: string): Promise<string | undefined> {
-    return this.#ask({ what: "endpoint", task, endpoint });
+    return this.#query({ what: "endpoint", task, endpoint });
   }
 
   /** Tries the members that run the task, or are assigned to it, until one responds. */
-  async #ask(question: Exclude<TaskQuestion, { what: "runs" }>): Promise<string | undefined> {
-    const { runners } = this.#parts.shared;
+  async #query(query: Exclude<TaskQuery, { what: "runs" }>): Promise<string | undefined> {
+    const { runners } = this.#deps.shared;
     let failure: Error | undefined;
-    for (const { id, address } of runners.membersToQuery(question.task)) {
+    for (const { id, address } of runners.membersToQuery(query.task)) {
       try {
-        return await runners.ask(id, question);
+        return await runners.ask(id, query);
       } catch (error) {
-        const where = `task ${question.task} is run by member ${id} (${address})`;
+        const where = `task ${query.task} is run by member ${id} (${address})`;
         failure ??= failed(`${where}, which does not answer: ${errorMessage(error)}`);
       }
     }
@@ -170,8 +170,8 @@ export class ClusterTasks implements LocalTasks {
   }
 
   /** Marks keys as dirty. Resolves when all dirty keys have been reconciled. */
-  #mark(keys: readonly string[]): Promise<void> {
-    for (const key of keys) this.#marked.add(key);
+  #markDirty(keys: readonly string[]): Promise<void> {
+    for (const key of keys) this.#dirty.add(key);
     this.#pass ??= this.#run();
     return this.#pass;
   }
@@ -179,18 +179,18 @@ export class ClusterTasks implements LocalTasks {
   async #run(): Promise<void> {
     // Yield first, so that `#pass` is set before the loop runs.
     await Promise.resolve();
-    while (this.#marked.size > 0 && !this.#closed) {
-      const keys = [...this.#marked].map(ofKey);
-      this.#marked.clear();
+    while (this.#dirty.size > 0 && !this.#closed) {
+      const keys = [...this.#dirty].map(ofKey);
+      this.#dirty.clear();
       for (const { kind, id } of keys) if (kind === "template") await this.#followTemplate(id);
       for (const { kind, id } of keys) if (kind === "task") await this.#followTask(id);
-      this.#parts.shared.runners.report();
+      this.#deps.shared.runners.report();
     }
     this.#pass = undefined;
   }
 
   async #followTemplate(id: string): Promise<void> {
-    const { shared, templates, tasks, log } = this.#parts;
+    const { shared, templates, tasks, log } = this.#deps;
     try {
       await templates.followShared(id);
     } catch (error) {
@@ -205,25 +205,25 @@ export class ClusterTasks implements LocalTasks {
   async #followTask(id: string): Promise<void> {
     if (this.#closed) return;
     try {
-      await this.#parts.tasks.followShared(id);
+      await this.#deps.tasks.followShared(id);
     } catch (error) {
-      this.#parts.log.error("cluster task not followed", { task: id, err: errorMessage(error) });
+      this.#deps.log.error("cluster task not followed", { task: id, err: errorMessage(error) });
       this.#retry(taskKey(id));
     }
   }
 
   #retry(key: string): void {
-    this.#parts.clock.after(FOLLOW_RETRY_MS, () => void this.#mark([key]));
+    this.#deps.clock.after(FOLLOW_RETRY_MS, () => void this.#markDirty([key]));
   }
 
   /** The keys of the cluster's tasks, plus local rows that are still marked as cluster tasks. */
   #taskKeys(): readonly string[] {
-    const { shared, tasks } = this.#parts;
+    const { shared, tasks } = this.#deps;
     return [...new Set([...shared.taskIds(), ...tasks.sharedIds()])].map(taskKey);
   }
 
   #templateKeys(): readonly string[] {
-    const { shared, templates } = this.#parts;
+    const { shared, templates } = this.#deps;
     const rows = templates.list(ALL).filter(({ cluster }) => cluster !== undefined);
     return [...new Set([...shared.templateIds(), ...rows.map(({ id }) => id)])].map(templateKey);
   }

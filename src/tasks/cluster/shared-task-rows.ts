@@ -9,7 +9,7 @@
 
 import { uuid4 } from "#lib/uuid.ts";
 import { put, remove } from "#storage/store.ts";
-import type { Spread, StartCheck, TaskServices } from "../ports.ts";
+import type { Replicate, StartCheck, TaskServices } from "../ports.ts";
 import { failed, invalid } from "../task-error.ts";
 import {
   type StoredTask,
@@ -25,10 +25,10 @@ export interface TaskEdit {
   readonly task: StoredTask;
   /** The error that prevented the task from starting, or "". */
   readonly error: string;
-  readonly spread?: Spread;
+  readonly replicate?: Replicate;
 }
 
-export interface SharedTaskRowsParts {
+export interface SharedTaskRowsDeps {
   readonly services: TaskServices;
   /** Must be told about task rows that are committed together with replicated writes. */
   readonly index: Pick<TaskIndex, "written">;
@@ -41,16 +41,16 @@ export interface SharedTaskRowsParts {
 }
 
 export class SharedTaskRows {
-  readonly #parts: SharedTaskRowsParts;
+  readonly #deps: SharedTaskRowsDeps;
   readonly #services: TaskServices;
   /** The run of each cluster task that was last started here, even if the start failed. */
   readonly #started = new Map<string, string>();
   /** Cluster tasks that are shadowed by a local task with the same ID. Each is logged once. */
-  readonly #hidden = new Set<string>();
+  readonly #shadowed = new Set<string>();
 
-  constructor(parts: SharedTaskRowsParts) {
-    this.#parts = parts;
-    this.#services = parts.services;
+  constructor(deps: SharedTaskRowsDeps) {
+    this.#deps = deps;
+    this.#services = deps.services;
   }
 
   /** True if the task was started here and not stopped since, even if it has failed. */
@@ -79,33 +79,33 @@ export class SharedTaskRows {
     const shared = this.shared();
     const renamed = old !== undefined && old.id !== task.id;
     const wasShared = old?.cluster !== undefined;
-    if (!wasShared || renamed) await shared.refuseTaken(task.id);
+    if (!wasShared || renamed) await shared.checkIdIsFree(task.id);
     const starts =
       task.status === "enabled" && (!wasShared || renamed || again || old.status === "disabled");
     const run = starts ? uuid4(this.#services.random) : (old?.cluster?.run ?? "");
     const next: StoredTask = { ...task, error: old?.error ?? "", cluster: { run } };
     if (isUnchanged(old, next)) return { task: next, error: "" };
     if (next.status === "enabled" || old?.script !== next.script || !wasShared) {
-      shared.refuseUnknown(next.script);
+      shared.checkCapabilities(next.script);
     }
     const template = this.#templateToShare(next.templateId);
     const changed = [...(renamed ? [remove(taskKind, old.id)] : []), put(taskKind, next.id, next)];
     const templates = template === undefined ? [] : [template];
     const rows = templates.map((each) => put(templateKind, each.id, templateRow(each)));
-    const spread = await shared.save(
+    const replicate = await shared.save(
       { tasks: [next], templates, deleted: renamed && wasShared ? [taskKey(old.id)] : [] },
       [...changed, ...rows],
     );
-    this.#parts.index.written(changed);
-    if (renamed) await this.#parts.leave(old);
-    return { task: next, error: await this.#carryOut(next, check), spread };
+    this.#deps.index.written(changed);
+    if (renamed) await this.#deps.leave(old);
+    return { task: next, error: await this.#apply(next, check), replicate };
   }
 
   /** Deletes a cluster task for all members, and here. */
-  async delete(id: string): Promise<Spread> {
-    const spread = await this.shared().save({ deleted: [taskKey(id)] }, []);
-    await this.#parts.forget(id);
-    return spread;
+  async delete(id: string): Promise<Replicate> {
+    const replicate = await this.shared().save({ deleted: [taskKey(id)] }, []);
+    await this.#deps.forget(id);
+    return replicate;
   }
 
   /**
@@ -116,16 +116,16 @@ export class SharedTaskRows {
     const row = store.table(taskKind).get(id);
     const task = shared?.task(id);
     if (row !== undefined && row.cluster === undefined) {
-      if (task !== undefined) this.#reportHidden(id);
+      if (task !== undefined) this.#reportShadowed(id);
       return;
     }
     if (task === undefined) {
-      if (row !== undefined) await this.#parts.forget(id);
+      if (row !== undefined) await this.#deps.forget(id);
       return;
     }
     const next = { ...task, ...this.#scriptOf(task), error: row?.error ?? "" };
     if (!Bun.deepEquals(row, next)) await store.commit([put(taskKind, id, next)]);
-    const error = await this.#carryOut(next, "as stored");
+    const error = await this.#apply(next, "as stored");
     if (error !== "") log.error("failed to start cluster task", { task: id, err: error });
   }
 
@@ -163,7 +163,7 @@ export class SharedTaskRows {
    * Starts, restarts or stops a cluster task according to its status and placement. Returns its
    * start error, or "".
    */
-  async #carryOut(task: StoredTask, check: StartCheck): Promise<string> {
+  async #apply(task: StoredTask, check: StartCheck): Promise<string> {
     const { runners } = this.shared();
     const { engine, log } = this.#services;
     const isRunning = engine.isRunning(task.id);
@@ -180,7 +180,7 @@ export class SharedTaskRows {
     if (decision === "keep" && !isRunning) return "";
     await runners.refreshStates();
     await this.stop(task.id);
-    const error = await this.#parts.start(task, check);
+    const error = await this.#deps.start(task, check);
     if (error === "") log.info("cluster task started", { task: task.id });
     return error;
   }
@@ -190,21 +190,21 @@ export class SharedTaskRows {
    * back.
    */
   async #moveAway(task: StoredTask): Promise<void> {
-    await this.#stopForGood(task.id);
+    await this.#stopAndDropSnapshot(task.id);
     if (task.error !== "") {
       await this.#services.store.commit([put(taskKind, task.id, { ...task, error: "" })]);
     }
     this.#services.log.info("cluster task moved to other members", { task: task.id });
   }
 
-  async #stopForGood(id: string): Promise<void> {
+  async #stopAndDropSnapshot(id: string): Promise<void> {
     await this.stop(id);
     await this.#services.snapshots?.delete(id);
   }
 
-  #reportHidden(id: string): void {
-    if (this.#hidden.has(id)) return;
-    this.#hidden.add(id);
+  #reportShadowed(id: string): void {
+    if (this.#shadowed.has(id)) return;
+    this.#shadowed.add(id);
     this.#services.log.warn("a task of this member replaces the cluster's task here", { task: id });
   }
 }

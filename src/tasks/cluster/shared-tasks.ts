@@ -10,8 +10,8 @@ import { Value } from "@sinclair/typebox/value";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { StorageError, type Write } from "#storage/store.ts";
-import type { Language, SharedFields, SharedTable, Spread, TaskRunners } from "../ports.ts";
-import { wordsOfScript } from "../required-capabilities.ts";
+import type { Language, Replicate, SharedFields, SharedTable, TaskRunners } from "../ports.ts";
+import { capabilitiesOfScript } from "../required-capabilities.ts";
 import { failed, invalid, TaskError } from "../task-error.ts";
 import {
   type StoredTask,
@@ -29,7 +29,7 @@ const TemplateFields = Type.Omit(StoredTemplateSchema, ["error", "cluster"]);
 
 export type SharedTemplate = Readonly<Static<typeof TemplateFields>>;
 
-export interface SharedTasksParts {
+export interface SharedTasksDeps {
   readonly table: SharedTable;
   readonly runners: TaskRunners;
   readonly language: Pick<Language, "evaluateTemplate">;
@@ -45,7 +45,7 @@ export class SharedTasks {
   /** Caches parsed definitions by their raw object, which is replaced on every change. */
   readonly #known = new WeakMap<object, unknown>();
 
-  constructor({ table, runners, language, log }: SharedTasksParts) {
+  constructor({ table, runners, language, log }: SharedTasksDeps) {
     this.table = table;
     this.runners = runners;
     this.#language = language;
@@ -85,7 +85,7 @@ export class SharedTasks {
   }
 
   /** Throws an `invalid` `TaskError` when the ID is taken, here or by another member's own task. */
-  async refuseTaken(id: string): Promise<void> {
+  async checkIdIsFree(id: string): Promise<void> {
     if (this.task(id) !== undefined) throw invalid(`task ${id} already exists in the cluster`);
     const [owner] = await this.runners.owners(id);
     if (owner === undefined) return;
@@ -96,15 +96,15 @@ export class SharedTasks {
   }
 
   /** Throws an `invalid` `TaskError` if the script needs a capability that some member lacks. */
-  refuseUnknown(script: string): void {
-    const wrong = this.table.capabilityError(() => this.wordsOf(script));
+  checkCapabilities(script: string): void {
+    const wrong = this.table.capabilityError(() => this.capabilitiesOf(script));
     if (wrong !== undefined) throw invalid(wrong);
   }
 
   /** The capabilities that a script needs. Empty if the script is invalid. */
-  wordsOf(script: string): readonly string[] {
+  capabilitiesOf(script: string): readonly string[] {
     try {
-      return wordsOfScript(this.#language.evaluateTemplate(script));
+      return capabilitiesOfScript(this.#language.evaluateTemplate(script));
     } catch {
       return [];
     }
@@ -118,7 +118,7 @@ export class SharedTasks {
       readonly deleted?: readonly string[];
     },
     more: readonly Write[],
-  ): Promise<Spread> {
+  ): Promise<Replicate> {
     const { tasks = [], templates = [], deleted = [] } = changes;
     const edits = [
       ...deleted.map((key) => ({ key, value: null })),

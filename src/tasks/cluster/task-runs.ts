@@ -32,22 +32,22 @@ export interface MemberRuns {
 /** Maximum number of local tasks returned when no IDs are given. */
 const OWN_MAX = 1_000;
 
-export interface TaskRunsParts {
+export interface TaskRunsDeps {
   readonly tasks: TaskService;
   readonly engine: Pick<EngineHost, "nodeErrors">;
   readonly runners: Pick<TaskRunners, "present" | "ask">;
 }
 
 export class TaskRuns {
-  readonly #parts: TaskRunsParts;
+  readonly #deps: TaskRunsDeps;
 
-  constructor(parts: TaskRunsParts) {
-    this.#parts = parts;
+  constructor(deps: TaskRunsDeps) {
+    this.#deps = deps;
   }
 
   /** Returns the given tasks on this member, or its local tasks if `ids` is empty. */
   local(ids: readonly string[]): readonly TaskRun[] {
-    const { tasks } = this.#parts;
+    const { tasks } = this.#deps;
     const wanted = ids.length === 0 ? this.#own() : ids;
     return wanted.flatMap((id) => {
       const task = tasks.get(id);
@@ -60,14 +60,14 @@ export class TaskRuns {
         isExecuting: tasks.isExecuting(id),
         error,
         ...countsOf(tasks.stats(id)),
-        nodes: this.#parts.engine.nodeErrors(id) ?? [],
+        nodes: this.#deps.engine.nodeErrors(id) ?? [],
       };
     });
   }
 
   /** Like `local`, for all live members, this one first. */
   async everywhere(ids: readonly string[]): Promise<readonly MemberRuns[]> {
-    const { runners } = this.#parts;
+    const { runners } = this.#deps;
     const { self, others } = runners.present();
     const theirs = others.map(async (member) => {
       const text = await runners
@@ -81,12 +81,12 @@ export class TaskRuns {
   }
 
   /** Returns the result of `local` as JSON, for another member. */
-  answer(ids: readonly string[]): string {
+  localJson(ids: readonly string[]): string {
     return encodeJson(this.local(ids));
   }
 
   #own(): readonly string[] {
-    const { tasks } = this.#parts;
+    const { tasks } = this.#deps;
     const shared = new Set(tasks.sharedIds());
     const found: string[] = [];
     for (const rows of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {

@@ -20,7 +20,7 @@ type Script = Pick<StoredTask, "id" | "script" | "type" | "vars">;
  */
 const MAY_HAVE_ANY = /\{\{|post|[=!]~/i;
 
-export function flawAdvice(
+export function errorHints(
   environment: TickEnvironment,
   { id, script, type, vars }: Script,
   endpoint: (name: string) => PostEndpoint | undefined,

@@ -7,7 +7,7 @@ import { evaluateScript } from "#tick/evaluate.ts";
 import { parseVars, varValues } from "#tick/vars.ts";
 import type { StoredTask } from "../task-store.ts";
 
-export function kafkaAdvice(
+export function kafkaHints(
   config: Pick<DaemonConfig, "kafka-input" | "default-retention-policy">,
   environment: TickEnvironment,
   { script, type, vars, dbrps }: StoredTask,
@@ -20,8 +20,13 @@ export function kafkaAdvice(
   try {
     // Only line numbers are reported, so a cached syntax tree can be used.
     const given = { environment, type, vars: varValues(parseVars(vars)), isToRun: true };
-    const advice = partitionWarnings(evaluateScript(script, given).nodes, input["partitioned-by"]);
-    return advice.length === 0 ? [] : [`members share its points by Kafka: ${advice.join(", ")}`];
+    const warnings = partitionWarnings(
+      evaluateScript(script, given).nodes,
+      input["partitioned-by"],
+    );
+    return warnings.length === 0
+      ? []
+      : [`members share its points by Kafka: ${warnings.join(", ")}`];
   } catch {
     // An invalid script can be stored by force. Its error is reported elsewhere.
     return [];

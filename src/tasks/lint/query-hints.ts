@@ -10,23 +10,23 @@ import { evaluateScript } from "#tick/evaluate.ts";
 import { parseVars, varValues } from "#tick/vars.ts";
 import type { StoredTask } from "../task-store.ts";
 
-export async function queryAdvice(
+export async function queryHints(
   environment: TickEnvironment,
   { id, script, type, vars }: Pick<StoredTask, "id" | "script" | "type" | "vars">,
-  mistakeIn: (query: PromSpec) => Promise<string | undefined>,
+  errorIn: (query: PromSpec) => Promise<string | undefined>,
 ): Promise<readonly string[]> {
   if (type !== "batch" || !script.includes("queryProm")) return [];
   try {
     const given = { environment, type, vars: varValues(parseVars(vars)), isToRun: true };
-    const asking = evaluateScript(script, given).nodes.filter(
+    const queryNodes = evaluateScript(script, given).nodes.filter(
       ({ type: { method } }) => method === "queryProm",
     );
     const found = await Promise.all(
-      asking.map(async ({ args, calls, position }) => {
+      queryNodes.map(async ({ args, calls, position }) => {
         const cluster = new Calls(calls).string("cluster") ?? "";
-        const mistake = await mistakeIn({ text: argument(args, 0, "string").value, cluster });
+        const error = await errorIn({ text: argument(args, 0, "string").value, cluster });
         const place = position === undefined ? "" : `, line ${position.line}`;
-        return mistake === undefined ? [] : [`task ${id}${place}: the query is wrong: ${mistake}`];
+        return error === undefined ? [] : [`task ${id}${place}: the query is wrong: ${error}`];
       }),
     );
     return found.flat();

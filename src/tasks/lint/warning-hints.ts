@@ -5,7 +5,7 @@ import { scriptWarnings } from "#tick/lint/warnings.ts";
 import { parseVars, varValues } from "#tick/vars.ts";
 import type { StoredTask } from "../task-store.ts";
 
-export function doubtAdvice(
+export function warningHints(
   environment: TickEnvironment,
   { id, script, type, vars }: Pick<StoredTask, "id" | "script" | "type" | "vars">,
 ): readonly string[] {
@@ -14,10 +14,10 @@ export function doubtAdvice(
   const names = Object.keys(vars);
   const declared = names.length === 0 ? new Set() : new Set(script.match(DECLARED));
   const unknown = names.filter((name) => !declared.has(name));
-  const doubts = scriptWarnings(script, { environment, type, vars: values, isToRun: true });
+  const warnings = scriptWarnings(script, { environment, type, vars: values, isToRun: true });
   return [
     ...unknown.map((name) => `task ${id}: its script has no var ${name}`),
-    ...doubts.map(({ line, message }) => `task ${id}, line ${line}: ${message}`),
+    ...warnings.map(({ line, message }) => `task ${id}, line ${line}: ${message}`),
   ];
 }
 

@@ -30,12 +30,12 @@ import type { TaskService } from "../task-service.ts";
 import { exactJsonKind } from "../task-store.ts";
 import type { TemplateService } from "../template-service.ts";
 import {
+  concurrentBatches,
   handlerOf,
   type LoadFile,
   type NamedFile,
   SCRIPT,
   SETTINGS,
-  sideBySide,
   taskBody,
   withSettings,
 } from "./load-files.ts";
@@ -55,7 +55,7 @@ const LoadItem = Type.Object({ digest: Type.String() });
  */
 export const loadKind = exactJsonKind("load", LoadItem);
 
-export interface LoadServices {
+export interface LoadDeps {
   readonly store: Store;
   readonly tasks: TaskService;
   readonly templates: TemplateService;
@@ -81,7 +81,7 @@ interface Loaded {
 }
 
 export class LoadDirectory {
-  readonly #services: LoadServices;
+  readonly #deps: LoadDeps;
   readonly #path: string;
   readonly #log: Log;
   #running: Promise<unknown> = Promise.resolve();
@@ -90,8 +90,8 @@ export class LoadDirectory {
   #errors = 0;
   #closed = false;
 
-  constructor(services: LoadServices, path: string) {
-    this.#services = services;
+  constructor(services: LoadDeps, path: string) {
+    this.#deps = services;
     this.#path = path;
     this.#log = services.log.with({ service: "load" });
   }
@@ -116,7 +116,7 @@ export class LoadDirectory {
 
   #enqueue(): Promise<LoadReport> {
     const next = this.#running.then(() =>
-      new LoadRun(this.#services, this.#path, () => this.#closed).run(),
+      new LoadRun(this.#deps, this.#path, () => this.#closed).run(),
     );
     this.#running = next;
     return next.then((run) => this.#finish(run));
@@ -131,7 +131,7 @@ export class LoadDirectory {
       const pauseMs = this.#retries < LOAD_RETRIES_MAX ? LOAD_RETRY_MS : LOAD_LATER_MS;
       this.#retries++;
       this.#cancelRetry();
-      this.#cancelRetry = this.#services.clock.after(pauseMs, () => void this.#enqueue());
+      this.#cancelRetry = this.#deps.clock.after(pauseMs, () => void this.#enqueue());
     }
     return { loaded, unchanged, removed, errors: run.errors };
   }
@@ -147,7 +147,7 @@ class LoadRun {
    */
   waitsForMembers = false;
   readonly errors: string[] = [];
-  readonly #services: LoadServices;
+  readonly #deps: LoadDeps;
   readonly #path: string;
   /** The keys of all existing files, valid or not. */
   readonly #present = new Set<string>();
@@ -155,8 +155,8 @@ class LoadRun {
   readonly #unread = new Set<string>();
   readonly #isOver: () => boolean;
 
-  constructor(services: LoadServices, path: string, isOver: () => boolean) {
-    this.#services = services;
+  constructor(services: LoadDeps, path: string, isOver: () => boolean) {
+    this.#deps = services;
     this.#path = path;
     this.#isOver = isOver;
   }
@@ -179,7 +179,7 @@ class LoadRun {
         )),
       );
     }
-    for (const some of sideBySide([...tasks.scripts, ...tasks.others])) {
+    for (const some of concurrentBatches([...tasks.scripts, ...tasks.others])) {
       const loads = some.map((file) =>
         this.#load(file, `tasks/${file.id}`, () => this.#task(file)),
       );
@@ -198,8 +198,8 @@ class LoadRun {
     const { scripts, errors, notes } = rulesIn(files);
     this.errors.push(...errors);
     if (errors.length > 0) this.#unread.add("rules");
-    for (const note of notes) this.#services.log.info(note, { service: "load" });
-    for (const some of sideBySide(scripts)) {
+    for (const note of notes) this.#deps.log.info(note, { service: "load" });
+    for (const some of concurrentBatches(scripts)) {
       const loads = some.map((file) =>
         this.#load(file, `rules/${file.id}`, () => this.#task(file, "rules")),
       );
@@ -256,7 +256,7 @@ class LoadRun {
       if (changed) this.loaded++;
       else this.unchanged++;
       if (this.#remembered(loadedKey)?.digest !== file.digest) {
-        await this.#services.store.commit([put(loadKind, loadedKey, { digest: file.digest })]);
+        await this.#deps.store.commit([put(loadKind, loadedKey, { digest: file.digest })]);
       }
       return [];
     } catch (error) {
@@ -273,7 +273,7 @@ class LoadRun {
     const stored = error instanceof TaskError && error.reason === "failed";
     if (key === undefined || !stored || this.#remembered(key) !== undefined) return [];
     try {
-      await this.#services.store.commit([put(loadKind, key, { digest: "" })]);
+      await this.#deps.store.commit([put(loadKind, key, { digest: "" })]);
       return [];
     } catch (failure) {
       return [`${key}: ${errorMessage(failure)}`];
@@ -281,7 +281,7 @@ class LoadRun {
   }
 
   #remembered(key: string): Static<typeof LoadItem> | undefined {
-    return this.#services.store.table(loadKind).get(key);
+    return this.#deps.store.table(loadKind).get(key);
   }
 
   /**
@@ -289,7 +289,7 @@ class LoadRun {
    * are applied together.
    */
   async #template({ id, content }: NamedFile, tasks: readonly NamedFile[]): Promise<Loaded> {
-    const { templates } = this.#services;
+    const { templates } = this.#deps;
     const key = `templates/${id}`;
     const existing = templates.get(id);
     if (existing?.script === content) return { key, changed: false };
@@ -303,7 +303,7 @@ class LoadRun {
     const all = new Map<string, TaskChange>();
     for (const file of files) {
       try {
-        const change = parseTaskChange(taskBody(file), this.#services.language);
+        const change = parseTaskChange(taskBody(file), this.#deps.language);
         if (change.templateId === template) all.set(file.id, change);
       } catch {
         // The file is reported when its task is loaded.
@@ -313,7 +313,7 @@ class LoadRun {
   }
 
   async #task(file: NamedFile, folder: "tasks" | "rules" = "tasks"): Promise<Loaded> {
-    const { tasks, language } = this.#services;
+    const { tasks, language } = this.#deps;
     const { id } = file;
     const key = `${folder}/${id}`;
     if (folder === "rules" && this.#present.has(`tasks/${id}`))
@@ -339,7 +339,7 @@ class LoadRun {
 
   /** Allows a task file to repeat its template's dbrps, as the examples in upstream's manual do. */
   #withoutRepeats(change: TaskChange): TaskChange {
-    const { templates, language } = this.#services;
+    const { templates, language } = this.#deps;
     const template = change.dbrps.length === 0 ? undefined : templates.get(change.templateId);
     if (template === undefined) return change;
     const named = new Set(language.evaluateTemplate(template.script).dbrps.map(formatDbrp));
@@ -350,13 +350,13 @@ class LoadRun {
   /** Restarts an edited task. This also enables a task that was disabled manually. */
   async #restart(id: string, change: TaskChange): Promise<void> {
     const only = { ...change, id: "", script: "", templateId: "", dbrps: [], vars: {} };
-    await this.#services.tasks.update(id, { ...only, status: "disabled" });
-    await this.#services.tasks.update(id, { ...only, status: "enabled" });
+    await this.#deps.tasks.update(id, { ...only, status: "disabled" });
+    await this.#deps.tasks.update(id, { ...only, status: "enabled" });
   }
 
   async #oncall(folder: OncallFolder): Promise<void> {
     this.errors.push(
-      ...(await untilNothingHelps(this.#files(folder, SETTINGS), (file) => {
+      ...(await retryWhileProgressing(this.#files(folder, SETTINGS), (file) => {
         const key = isShortened(file.stem) ? undefined : `${folder}/${file.stem}`;
         return this.#load(file, key, () => this.#definition(folder, file));
       })),
@@ -367,11 +367,11 @@ class LoadRun {
     const definition = oncallIn(file);
     const key = `${folder}/${definition.id}`;
     this.#present.add(key);
-    return { key, changed: await saveOncall(this.#services.oncall, folder, definition) };
+    return { key, changed: await saveOncall(this.#deps.oncall, folder, definition) };
   }
 
   async #handler(file: LoadFile): Promise<Loaded> {
-    const { handlers } = this.#services;
+    const { handlers } = this.#deps;
     const spec = handlerOf(file);
     const key = `handlers/${spec.topic}/${spec.id}`;
     this.#present.add(key);
@@ -390,7 +390,7 @@ class LoadRun {
 
   async #removeVanished(): Promise<void> {
     if (this.#isOver()) return;
-    const { store } = this.#services;
+    const { store } = this.#deps;
     const vanished = [...store.table(loadKind).entries()]
       .map(([key]) => key)
       .filter((key) => !this.#present.has(key) && !this.#unread.has(key.split("/")[0] ?? ""))
@@ -400,7 +400,7 @@ class LoadRun {
       this.errors.push(`${this.#path} is not there: what its files defined stays`);
       return;
     }
-    const errors = await untilNothingHelps(vanished, async (key) => {
+    const errors = await retryWhileProgressing(vanished, async (key) => {
       const [folder = "", first = "", ...more] = key.split("/");
       try {
         await this.#remove(folder, first, more.join("/"));
@@ -415,7 +415,7 @@ class LoadRun {
   }
 
   async #remove(folder: string, first: string, second: string): Promise<void> {
-    const { tasks, templates, handlers, oncall } = this.#services;
+    const { tasks, templates, handlers, oncall } = this.#deps;
     if (folder === "people" || folder === "rotas") return deleteOncall(oncall, folder, first);
     if (folder === "tasks" || folder === "rules") {
       // The definition has moved between `tasks` and `rules`.
@@ -438,7 +438,7 @@ class LoadRun {
  * Retries failed items for as long as a pass makes progress, because definitions can depend on each
  * other. Resolves with the remaining errors.
  */
-async function untilNothingHelps<T>(
+async function retryWhileProgressing<T>(
   all: readonly T[],
   attempt: (one: T) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {

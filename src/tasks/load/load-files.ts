@@ -53,7 +53,7 @@ export function withSettings(
  * Splits files into batches with distinct task IDs. Each batch is loaded concurrently and shares a
  * disk sync.
  */
-export function sideBySide(files: readonly NamedFile[]): readonly (readonly NamedFile[])[] {
+export function concurrentBatches(files: readonly NamedFile[]): readonly (readonly NamedFile[])[] {
   const lists: NamedFile[][] = [];
   for (const file of files) {
     const last = lists.at(-1) ?? [];
@@ -86,8 +86,8 @@ function idIn(stem: string, settings: LoadFile): string {
  */
 export function taskBody(file: LoadFile): unknown {
   const isScript = SCRIPT.test(file.name);
-  const said = isScript ? file.settings : file;
-  const settings = said === undefined ? {} : readDefinition(said.name, said.content);
+  const source = isScript ? file.settings : file;
+  const settings = source === undefined ? {} : readDefinition(source.name, source.content);
   const { "template-id": templateId, dbrps, vars } = settings;
   const { status } = taskState(settings);
   const script = isScript ? { script: file.content } : { "template-id": templateId };

@@ -18,9 +18,9 @@ export function oncallIn({ name, stem, content }: LoadFile): {
   readonly id: string;
   readonly given: object;
 } {
-  const said = readOncall(name, content);
-  const id = idOfFile(stem, said);
-  return { id, given: { ...said, id } };
+  const parsed = readOncall(name, content);
+  const id = idOfFile(stem, parsed);
+  return { id, given: { ...parsed, id } };
 }
 
 /** Returns true if the definition changed. Rejects if it is invalid. */

@@ -19,23 +19,23 @@ import type { Log } from "#lib/log.ts";
 import { put, remove, type Store } from "#storage/store.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
 import {
+  DELETED_CHECK_MS,
+  DELETED_RULE_STAGGER_MS,
+  DELETED_RULE_WAIT_MAX_MS,
   DELETION_START_MS,
   DELETION_WAIT_MS,
-  GONE_LOOK_MS,
-  GONE_TURN_MS,
-  GONE_WAIT_MAX_MS,
 } from "../limits.ts";
 import type { Language } from "../ports.ts";
 import type { TaskService } from "../task-service.ts";
 import { exactJsonKind, type StoredTask } from "../task-store.ts";
 import type { OpenAlert, OpenAlerts } from "./open-alerts.ts";
-import { asksPrometheus, type RuleReportsParts, ruleReportOf } from "./rule-reports.ts";
+import { type RuleReportsDeps, ruleReportOf, usesPromql } from "./rule-reports.ts";
 
 /** Keyed by task ID: the wall time of the deletion in ms, and whether it was a cluster task. */
-const GoneRule = Type.Object({ at: Type.Number(), isShared: Type.Boolean() });
-export const goneRuleKind = exactJsonKind("gone_rules", GoneRule);
+const DeletedRule = Type.Object({ at: Type.Number(), isShared: Type.Boolean() });
+export const deletedRuleKind = exactJsonKind("gone_rules", DeletedRule);
 
-export interface GoneRulesParts extends RuleReportsParts {
+export interface DeletedRulesDeps extends RuleReportsDeps {
   readonly store: Store;
   readonly tasks: Pick<TaskService, "get" | "slices">;
   readonly shared: Pick<SharedTasks, "task" | "runners">;
@@ -45,79 +45,79 @@ export interface GoneRulesParts extends RuleReportsParts {
   readonly log: Log;
 }
 
-export class GoneRules {
-  readonly #parts: GoneRulesParts;
+export class DeletedRules {
+  readonly #deps: DeletedRulesDeps;
   /** Set while a check is scheduled. */
   #cancel: Cancel | undefined;
-  #looking: Promise<void> = Promise.resolve();
+  #checking: Promise<void> = Promise.resolve();
   /** A queued check that has not started yet. */
   #next: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(parts: GoneRulesParts) {
-    this.#parts = parts;
+  constructor(deps: DeletedRulesDeps) {
+    this.#deps = deps;
   }
 
   /** Resumes the deletions recorded before a restart. */
   open(): void {
-    if (this.#parts.store.table(goneRuleKind).count() > 0) this.#plan(DELETION_START_MS);
+    if (this.#deps.store.table(deletedRuleKind).count() > 0) this.#schedule(DELETION_START_MS);
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancel?.();
-    await this.#looking;
+    await this.#checking;
   }
 
   /** Call before the task is deleted or renamed. */
   async expect(task: StoredTask): Promise<void> {
-    if (!asksPrometheus(task)) return;
-    const { clock, store } = this.#parts;
+    if (!usesPromql(task)) return;
+    const { clock, store } = this.#deps;
     const gone = { at: clock.now().ms, isShared: task.cluster !== undefined };
-    await store.commit([put(goneRuleKind, task.id, gone)]);
-    if (this.#cancel === undefined) this.#plan(GONE_LOOK_MS);
+    await store.commit([put(deletedRuleKind, task.id, gone)]);
+    if (this.#cancel === undefined) this.#schedule(DELETED_CHECK_MS);
   }
 
   /** True if the task's alerts are going to be resolved automatically. */
   isExpected(id: string): boolean {
-    return this.#parts.store.table(goneRuleKind).has(id);
+    return this.#deps.store.table(deletedRuleKind).has(id);
   }
 
-  #plan(afterMs: number): void {
+  #schedule(afterMs: number): void {
     if (this.#isClosed) return;
     this.#cancel?.();
-    this.#cancel = this.#parts.clock.after(afterMs, () => {
+    this.#cancel = this.#deps.clock.after(afterMs, () => {
       this.#cancel = undefined;
-      void this.#lookSoon();
+      void this.#queueCheck();
     });
   }
 
   /** Queues a check after the current one. Concurrent callers share it. Never rejects. */
-  #lookSoon(): Promise<void> {
-    this.#next ??= this.#looking.then(async () => {
+  #queueCheck(): Promise<void> {
+    this.#next ??= this.#checking.then(async () => {
       this.#next = undefined;
       try {
-        if (!this.#isClosed) await this.#look();
+        if (!this.#isClosed) await this.#check();
       } catch (error) {
-        this.#parts.log.error("alerts of deleted rules not ended", { err: errorMessage(error) });
-        this.#plan(GONE_LOOK_MS);
+        this.#deps.log.error("alerts of deleted rules not ended", { err: errorMessage(error) });
+        this.#schedule(DELETED_CHECK_MS);
       }
     });
-    this.#looking = this.#next;
+    this.#checking = this.#next;
     return this.#next;
   }
 
-  async #look(): Promise<void> {
-    const { alerts, log, store } = this.#parts;
-    const { ages, nextMs } = await this.#goneFor();
+  async #check(): Promise<void> {
+    const { alerts, log, store } = this.#deps;
+    const { ages, nextMs } = await this.#dueRules();
     const open = ages.size === 0 ? [] : await alerts.of(new Set(ages.keys()));
     const others = await Promise.all(
       this.#rulesLike(open).map(
-        async ({ task, rule }) => new OtherRule(rule, await ruleReportOf(task, this.#parts)),
+        async ({ task, rule }) => new OtherRule(rule, await ruleReportOf(task, this.#deps)),
       ),
     );
     const over = open.filter((alert) => {
-      const isNew = (ages.get(alert.state.task ?? "") ?? 0) < GONE_WAIT_MAX_MS;
+      const isNew = (ages.get(alert.state.task ?? "") ?? 0) < DELETED_RULE_WAIT_MAX_MS;
       return !others.some((rule) => rule.has(alert) || (isNew && rule.mayHave(alert)));
     });
     if (over.length > 0) {
@@ -126,54 +126,54 @@ export class GoneRules {
     }
     const isOpen = new Set(open.map(({ state }) => state.task));
     await this.#forget([...ages.keys()].filter((id) => !isOpen.has(id)));
-    if (store.table(goneRuleKind).count() > 0) this.#plan(nextMs);
+    if (store.table(deletedRuleKind).count() > 0) this.#schedule(nextMs);
   }
 
   /**
    * Returns the rules whose alerts are due to be resolved, with how long each is overdue in ms, and
    * the delay until the next check.
    */
-  async #goneFor(): Promise<{
+  async #dueRules(): Promise<{
     readonly ages: ReadonlyMap<string, number>;
     readonly nextMs: number;
   }> {
-    const { clock, store } = this.#parts;
+    const { clock, store } = this.#deps;
     const ages = new Map<string, number>();
-    let nextMs = GONE_LOOK_MS;
+    let nextMs = DELETED_CHECK_MS;
     const back: string[] = [];
-    const look = async (id: string, ageMs: number): Promise<void> => {
+    const check = async (id: string, ageMs: number): Promise<void> => {
       if (await this.#isThere(id)) back.push(id);
       else ages.set(id, ageMs);
     };
-    const looks: Promise<void>[] = [];
-    for (const [id, { at, isShared }] of store.table(goneRuleKind).entries()) {
+    const checks: Promise<void>[] = [];
+    for (const [id, { at, isShared }] of store.table(deletedRuleKind).entries()) {
       // The clock may have been set back.
       const ageMs = Math.abs(clock.now().ms - at) - DELETION_WAIT_MS;
-      const waitMs = (isShared ? 0 : this.#turnMs()) - ageMs;
-      if (waitMs <= 0) looks.push(look(id, ageMs));
+      const waitMs = (isShared ? 0 : this.#staggerMs()) - ageMs;
+      if (waitMs <= 0) checks.push(check(id, ageMs));
       else nextMs = Math.min(nextMs, waitMs);
     }
-    await Promise.all(looks);
+    await Promise.all(checks);
     await this.#forget(back);
     return { ages, nextMs };
   }
 
   async #forget(ids: readonly string[]): Promise<void> {
-    const { store } = this.#parts;
-    if (ids.length > 0) await store.commit(ids.map((id) => remove(goneRuleKind, id)));
+    const { store } = this.#deps;
+    if (ids.length > 0) await store.commit(ids.map((id) => remove(deletedRuleKind, id)));
   }
 
   /** This member's delay, which staggers members that delete the same rule at the same time. */
-  #turnMs(): number {
-    const { self, others } = this.#parts.shared.runners.present();
-    return GONE_TURN_MS * others.filter(({ id }) => id < self.id).length;
+  #staggerMs(): number {
+    const { self, others } = this.#deps.shared.runners.present();
+    return DELETED_RULE_STAGGER_MS * others.filter(({ id }) => id < self.id).length;
   }
 
   /**
    * True if the task was defined again or exists on another member, which then handles its alerts.
    */
   async #isThere(id: string): Promise<boolean> {
-    const { shared, tasks } = this.#parts;
+    const { shared, tasks } = this.#deps;
     if (tasks.get(id) !== undefined || shared.task(id) !== undefined) return true;
     return (await shared.runners.owners(id)).length > 0;
   }
@@ -184,9 +184,9 @@ export class GoneRules {
     const names = new Set(alerts.map(nameOf));
     const texts = [...names].map((name) => tickString(name).slice(1, -1));
     const found: RuleOfTask[] = [];
-    for (const rows of this.#parts.tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
+    for (const rows of this.#deps.tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
       for (const task of rows) {
-        const isRule = task.status === "enabled" && asksPrometheus(task);
+        const isRule = task.status === "enabled" && usesPromql(task);
         if (!isRule || !texts.some((text) => task.script.includes(text))) continue;
         const rules = this.#rulesOf(task).filter(({ name }) => names.has(name));
         found.push(...rules.map((rule) => ({ task, rule })));
@@ -196,7 +196,7 @@ export class GoneRules {
   }
 
   #rulesOf({ script, vars }: StoredTask): readonly ScriptRule[] {
-    const { language } = this.#parts;
+    const { language } = this.#deps;
     try {
       return rulesOfScript(language.evaluate(script, language.parseVars(vars)).nodes);
     } catch {
@@ -241,7 +241,7 @@ class OtherRule {
 
   /** True if the rule could match the alert but has no successful evaluation yet. */
   mayHave(alert: OpenAlert): boolean {
-    const isAnswered = this.#report.evaluations.get(this.#rule.queryNode)?.error === "";
-    return !isAnswered && alert.topic === this.#rule.topic && isLike(this.#rule, alert);
+    const isEvaluated = this.#report.evaluations.get(this.#rule.queryNode)?.error === "";
+    return !isEvaluated && alert.topic === this.#rule.topic && isLike(this.#rule, alert);
   }
 }

@@ -22,20 +22,20 @@ import type { Log } from "#lib/log.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
 import {
+  DELETED_CHECK_MS,
+  DELETED_DISCOVERY_MS,
+  DELETED_LOGGED_MAX,
+  DELETED_SEND_MAX_MS,
   DELETION_KEPT_MS,
+  DELETION_STAGGER_MS,
   DELETION_START_MS,
-  DELETION_TURN_MS,
   DELETION_WAIT_MS,
-  GONE_LOOK_MS,
-  GONE_MEET_MS,
-  GONE_NAMED_MAX,
   GONE_POLL_MS,
-  GONE_TELL_MAX_MS,
 } from "../limits.ts";
 import type { TaskService } from "../task-service.ts";
 import { exactJsonKind, type StoredTask } from "../task-store.ts";
 import { type InlineHandlersDeps, type InlineNode, inlineNodesOf } from "./inline-handlers.ts";
-import { ownTopics } from "./inline-topics.ts";
+import { inlineTopics } from "./inline-topics.ts";
 import type { OpenAlert } from "./open-alerts.ts";
 
 /** The data time of each alert's last event, ms, by inline topic and alert ID. */
@@ -142,7 +142,7 @@ export class DeletedTasks {
   }
 
   #topicsOf(task: string): readonly string[] {
-    return ownTopics(this.#deps.topics, { engine: "main", task });
+    return inlineTopics(this.#deps.topics, { engine: "main", task });
   }
 
   #isUnfinished(topic: string): boolean {
@@ -162,7 +162,7 @@ export class DeletedTasks {
       const work = resolved === undefined ? this.#resolve(job) : this.#finish(job, undefined);
       work.catch((error: unknown) => {
         log.error("alerts of a deleted task not resolved", { task: id, err: errorMessage(error) });
-        if (this.#isCurrent(job)) this.#schedule(id, deletion, GONE_LOOK_MS);
+        if (this.#isCurrent(job)) this.#schedule(id, deletion, DELETED_CHECK_MS);
       });
     });
     this.#jobs.set(id, job);
@@ -197,8 +197,8 @@ export class DeletedTasks {
     this.#openHandlers(job, nodes);
     const { self, others } = runners.present();
     if (others.length > 0) {
-      const turn = others.filter((other) => other.id < self.id).length;
-      await this.#pause(job, GONE_MEET_MS + turn * DELETION_TURN_MS);
+      const rank = others.filter((other) => other.id < self.id).length;
+      await this.#pause(job, DELETED_DISCOVERY_MS + rank * DELETION_STAGGER_MS);
     }
     const byOthers = await this.#resolvedByOthers(id);
     if (!this.#isCurrent(job)) return;
@@ -213,7 +213,8 @@ export class DeletedTasks {
     }
     job.resolved = Object.fromEntries(abandoned.map((one) => [keyOf(one), one.state.time.ms]));
     // This member may be the one that sends the recoveries of the others.
-    if (others.length > 0) await this.#pause(job, GONE_MEET_MS + others.length * DELETION_TURN_MS);
+    if (others.length > 0)
+      await this.#pause(job, DELETED_DISCOVERY_MS + others.length * DELETION_STAGGER_MS);
     await this.#awaitDelivery(job, abandoned);
     const count = abandoned.length;
     if (count > 0) log.info("alerts of a deleted task resolved", { task: id, count });
@@ -241,12 +242,12 @@ export class DeletedTasks {
 
   async #resolvedByOthers(task: string): Promise<readonly Resolved[]> {
     const { runners } = this.#deps;
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       runners
         .present()
         .others.map(({ id }) => runners.ask(id, { what: "resolved", task }).catch(() => undefined)),
     );
-    return answers.flatMap((text) => {
+    return responses.flatMap((text) => {
       const parsed = parseJson(text ?? "{}");
       return parsed.ok && Value.Check(Resolved, parsed.value) ? [parsed.value] : [];
     });
@@ -298,11 +299,11 @@ export class DeletedTasks {
   async #awaitDelivery(job: Job, alerts: readonly OpenAlert[]): Promise<void> {
     const { clock, log, pending } = this.#deps;
     const isSending = (): boolean => [...job.opened].some((topic) => pending(topic) > 0);
-    const deadline = clock.monoMs() + GONE_TELL_MAX_MS;
+    const deadline = clock.monoMs() + DELETED_SEND_MAX_MS;
     do await this.#pause(job, GONE_POLL_MS);
     while (isSending() && clock.monoMs() < deadline);
     if (!isSending()) return;
-    const events = alerts.slice(0, GONE_NAMED_MAX).map(({ state }) => state.id);
+    const events = alerts.slice(0, DELETED_LOGGED_MAX).map(({ state }) => state.id);
     const what = "a receiver did not accept the recoveries of a deleted task";
     log.warn(what, { task: job.id, events, count: alerts.length });
   }

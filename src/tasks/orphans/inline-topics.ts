@@ -8,15 +8,15 @@ import type { Topics } from "#alert/ports.ts";
 import { GLOB_LENGTH_MAX } from "#lib/limits.ts";
 
 /** The engine of live tasks is `main`, that of a replay has the replay's name. */
-interface Whose {
+interface TopicOwner {
   readonly engine: string;
   readonly task: string;
 }
 
 /** Returns the inline topics that have events. */
-export function ownTopics(
+export function inlineTopics(
   topics: Pick<Topics, "list">,
-  { engine, task }: Whose,
+  { engine, task }: TopicOwner,
 ): readonly string[] {
   const prefix = `${engine}:${task}:`;
   // Filter by pattern, because there can be as many topics as tasks. A pattern that is too long
@@ -27,9 +27,9 @@ export function ownTopics(
 }
 
 /** Deletes the task's inline topics and their events. */
-export async function deleteOwnTopics(
+export async function deleteInlineTopics(
   topics: Pick<Topics, "list" | "delete">,
-  whose: Whose,
+  owner: TopicOwner,
 ): Promise<void> {
-  for (const topic of ownTopics(topics, whose)) await topics.delete(topic);
+  for (const topic of inlineTopics(topics, owner)) await topics.delete(topic);
 }

@@ -9,14 +9,14 @@ import type { TopicReads, Topics } from "#alert/ports.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import { isOwnTopic } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
-import { ownTopics } from "./inline-topics.ts";
+import { inlineTopics } from "./inline-topics.ts";
 
 export interface OpenAlert {
   readonly topic: string;
   readonly state: EventState;
 }
 
-export interface OpenAlertsParts {
+export interface OpenAlertsDeps {
   readonly clock: Clock;
   /** Reads topics across the cluster. */
   readonly reads: Pick<TopicReads, "list" | "events">;
@@ -33,10 +33,10 @@ export interface OpenAlertsParts {
 }
 
 export class OpenAlerts {
-  readonly #parts: OpenAlertsParts;
+  readonly #deps: OpenAlertsDeps;
 
-  constructor(parts: OpenAlertsParts) {
-    this.#parts = parts;
+  constructor(deps: OpenAlertsDeps) {
+    this.#deps = deps;
   }
 
   /** Returns the firing alerts that one of the given tasks raised last. */
@@ -45,7 +45,7 @@ export class OpenAlerts {
   }
 
   async all(): Promise<readonly OpenAlert[]> {
-    const { reads } = this.#parts;
+    const { reads } = this.#deps;
     const topics = (await reads.list("", INFO)).filter(({ id }) => !isOwnTopic(id));
     const found = await Promise.all(
       topics.map(async ({ id }) =>
@@ -58,7 +58,7 @@ export class OpenAlerts {
   /** Fills in the task, tags and name from this member's copy of the alert. */
   whole({ topic, state }: OpenAlert): OpenAlert {
     if (state.task !== undefined) return { topic, state };
-    const { task, tags, name } = this.#parts.local.event(topic, state.id) ?? {};
+    const { task, tags, name } = this.#deps.local.event(topic, state.id) ?? {};
     const known = Object.entries({ task, tags, name }).filter(([, value]) => value !== undefined);
     return { topic, state: { ...state, ...Object.fromEntries(known) } };
   }
@@ -68,7 +68,7 @@ export class OpenAlerts {
    * so that copies are deduplicated. Returns when they are durable.
    */
   async end(alerts: readonly OpenAlert[], why: string): Promise<void> {
-    const { clock, publish, settled } = this.#parts;
+    const { clock, publish, settled } = this.#deps;
     const at = clock.now();
     for (const alert of alerts) {
       for (const { topic, state } of [...this.#inNodes(alert), alert]) {
@@ -81,14 +81,14 @@ export class OpenAlerts {
 
   /** Returns the copies of the alert in the task's inline topics. */
   #inNodes({ topic, state: { id, task = "" } }: OpenAlert): readonly OpenAlert[] {
-    if (task === "" || isOwnTopic(topic) || this.#parts.isDeleted(task)) return [];
+    if (task === "" || isOwnTopic(topic) || this.#deps.isDeleted(task)) return [];
     return this.#own(task).filter(({ state }) => state.id === id && state.shownIn === topic);
   }
 
   /** Returns the firing alerts in a task's inline topics on this member. */
   #own(task: string): readonly OpenAlert[] {
-    const { local } = this.#parts;
-    return ownTopics(local, { engine: "main", task }).flatMap((topic) =>
+    const { local } = this.#deps;
+    return inlineTopics(local, { engine: "main", task }).flatMap((topic) =>
       (local.events(topic, INFO) ?? []).map((state) => ({ topic, state })),
     );
   }

@@ -14,16 +14,16 @@ import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { Clock } from "#lib/clock.ts";
 import { Pace } from "#lib/yield.ts";
 import type { SharedTasks } from "../cluster/shared-tasks.ts";
-import { STUCK_FRESH_MS, STUCK_TASKS_MAX } from "../limits.ts";
+import { ORPHAN_CACHE_MAX, ORPHAN_CACHE_MS } from "../limits.ts";
 import type { Language } from "../ports.ts";
 import type { TaskService } from "../task-service.ts";
 import type { StoredTask } from "../task-store.ts";
-import type { GoneRules } from "./deleted-rules.ts";
+import type { DeletedRules } from "./deleted-rules.ts";
 import type { OpenAlert } from "./open-alerts.ts";
 
-export interface StuckAlertsParts {
+export interface OrphanedAlertsDeps {
   readonly tasks: Pick<TaskService, "get" | "isExecuting" | "slices">;
-  readonly gone: Pick<GoneRules, "isExpected">;
+  readonly gone: Pick<DeletedRules, "isExpected">;
   readonly received: { silentSender(alert: OpenAlert): string | undefined };
   readonly runners: Pick<SharedTasks["runners"], "owners">;
   readonly handlers: Pick<HandlerDefinitions, "list" | "topics">;
@@ -57,20 +57,20 @@ interface Elsewhere {
 }
 
 export class StuckAlerts {
-  readonly #parts: StuckAlertsParts;
+  readonly #deps: OrphanedAlertsDeps;
   readonly #elsewhere = new Map<string, Elsewhere>();
   /** Scripts and vars of deleted tasks. */
   readonly #deleted = new Map<string, Pick<StoredTask, "script" | "vars">>();
   /** Caches each task's alert nodes. */
   readonly #sending = new Map<string, Sending>();
 
-  constructor(parts: StuckAlertsParts) {
-    this.#parts = parts;
+  constructor(deps: OrphanedAlertsDeps) {
+    this.#deps = deps;
   }
 
   /** Call before a task is deleted or renamed. */
   deleted({ id, script, vars }: Pick<StoredTask, "id" | "script" | "vars">): void {
-    if (this.#deleted.size >= STUCK_TASKS_MAX) this.#deleted.clear();
+    if (this.#deleted.size >= ORPHAN_CACHE_MAX) this.#deleted.clear();
     this.#deleted.set(id, { script, vars });
     this.#elsewhere.delete(id);
   }
@@ -81,17 +81,17 @@ export class StuckAlerts {
    */
   why(alert: OpenAlert): string {
     const { task = "" } = alert.state;
-    const silent = this.#parts.received.silentSender(alert);
+    const silent = this.#deps.received.silentSender(alert);
     if (silent !== undefined) return `${silent} sends no alerts any more`;
     const reason = this.#reason(alert);
-    const willEnd = reason?.kind === "gone" && this.#parts.gone.isExpected(task);
+    const willEnd = reason?.kind === "gone" && this.#deps.gone.isExpected(task);
     return reason === undefined || willEnd ? "" : this.#confirmed(task, reason);
   }
 
   /** The text of the reason, once it is known that no other member continues the task. */
   #confirmed(task: string, reason: Reason): string {
     const known = this.#elsewhere.get(task);
-    if (known === undefined || this.#isOld(known)) void this.#ask(task);
+    if (known === undefined || this.#isOld(known)) void this.#queryMembers(task);
     return this.#elsewhere.get(task)?.has === false ? reason.text : "";
   }
 
@@ -113,17 +113,17 @@ export class StuckAlerts {
       const isKnown = known?.has !== undefined && !this.#isOld(known);
       if (!isKnown && this.#reason(alert) !== undefined) tasks.add(alert.state.task ?? "");
     }
-    await Promise.all([...tasks].map((task) => this.#ask(task)));
+    await Promise.all([...tasks].map((task) => this.#queryMembers(task)));
   }
 
   #isOld({ at }: Elsewhere): boolean {
-    return this.#parts.clock.monoMs() - at >= STUCK_FRESH_MS;
+    return this.#deps.clock.monoMs() - at >= ORPHAN_CACHE_MS;
   }
 
-  async #ask(task: string): Promise<void> {
-    const { clock, runners } = this.#parts;
+  async #queryMembers(task: string): Promise<void> {
+    const { clock, runners } = this.#deps;
     const asked: Elsewhere = { at: clock.monoMs(), has: this.#elsewhere.get(task)?.has };
-    if (this.#elsewhere.size >= STUCK_TASKS_MAX) this.#elsewhere.clear();
+    if (this.#elsewhere.size >= ORPHAN_CACHE_MAX) this.#elsewhere.clear();
     this.#elsewhere.set(task, asked);
     const isThere = (await runners.owners(task)).length > 0;
     const before = this.#deleted.get(task);
@@ -135,7 +135,7 @@ export class StuckAlerts {
    * the new one first.
    */
   async #isRenamed(id: string, before: Pick<StoredTask, "script" | "vars">): Promise<boolean> {
-    const { clock, tasks } = this.#parts;
+    const { clock, tasks } = this.#deps;
     if (tasks.get(id) !== undefined) return false;
     const pace = new Pace(clock);
     for (const rows of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
@@ -151,11 +151,11 @@ export class StuckAlerts {
 
   /** Determines the reason from this member's data alone. */
   #reason({ topic, state }: OpenAlert): Reason | undefined {
-    const { tasks } = this.#parts;
+    const { tasks } = this.#deps;
     const { task: id = "" } = state;
     // Health alerts are raised and resolved by Kapacitor itself.
-    const isTrouble = topic === TROUBLE_TOPIC && id === TROUBLE_TOPIC;
-    if (id === "" || isTrouble || isOwnTopic(topic)) return undefined;
+    const isHealthAlert = topic === TROUBLE_TOPIC && id === TROUBLE_TOPIC;
+    if (id === "" || isHealthAlert || isOwnTopic(topic)) return undefined;
     const task = tasks.get(id);
     if (task === undefined) return { kind: "gone", text: `task ${id} is gone` };
     if (!this.#sendsTo(task, topic)) {
@@ -164,7 +164,7 @@ export class StuckAlerts {
     if (task.status === "disabled") return { kind: "paused", text: `task ${id} is disabled` };
     const hasFailed = task.error !== "" && !tasks.isExecuting(id);
     if (hasFailed) return { kind: "paused", text: `task ${id} has failed` };
-    if (this.#calls(task, { topic, state })) return undefined;
+    if (this.#producesId(task, { topic, state })) return undefined;
     return { kind: "moved", text: `task ${id} calls its alerts otherwise now` };
   }
 
@@ -179,7 +179,7 @@ export class StuckAlerts {
    * True if the task's script can still produce this alert ID. That is certain for alerts raised
    * since its last change.
    */
-  #calls(task: StoredTask, { topic, state }: OpenAlert): boolean {
+  #producesId(task: StoredTask, { topic, state }: OpenAlert): boolean {
     const { id, name, tags, time } = state;
     if (tags === undefined || name === undefined) return true;
     if (time.ms > Date.parse(task.modified) || this.#isCopied(topic)) return true;
@@ -195,14 +195,14 @@ export class StuckAlerts {
   #nodesOf({ id, script, vars }: StoredTask): readonly Sender[] | undefined {
     const known = this.#sending.get(id);
     if (known?.script === script && Bun.deepEquals(known.vars, vars)) return known.nodes;
-    if (this.#sending.size >= STUCK_TASKS_MAX) this.#sending.clear();
+    if (this.#sending.size >= ORPHAN_CACHE_MAX) this.#sending.clear();
     const nodes = this.#read(script, vars);
     this.#sending.set(id, { script, vars, nodes });
     return nodes;
   }
 
   #read(script: string, vars: StoredTask["vars"]): readonly Sender[] | undefined {
-    const { language } = this.#parts;
+    const { language } = this.#deps;
     try {
       const { nodes } = language.evaluate(script, language.parseVars(vars));
       return nodes
@@ -218,7 +218,7 @@ export class StuckAlerts {
 
   /** True if a `publish` or `aggregate` handler sends to this topic. */
   #isCopied(topic: string): boolean {
-    const { handlers } = this.#parts;
+    const { handlers } = this.#deps;
     return handlers.topics().some((from) =>
       handlers.list(from).some(({ kind, options }) => {
         const isInside = kind === "publish" || kind === "aggregate";

@@ -10,19 +10,19 @@ import type { Result } from "#model/result.ts";
 import type { ClusterTasks } from "../cluster/cluster-tasks.ts";
 import type { StoredTask } from "../task-store.ts";
 
-export interface RuleReportsParts {
+export interface RuleReportsDeps {
   readonly engine: Pick<EngineHost, "endpoint">;
   readonly clusterTasks: Pick<ClusterTasks, "endpointOf">;
 }
 
 /** True if the script may contain a PromQL query. */
-export function asksPrometheus({ type, script }: Pick<StoredTask, "type" | "script">): boolean {
+export function usesPromql({ type, script }: Pick<StoredTask, "type" | "script">): boolean {
   return type === "batch" && script.includes("queryProm");
 }
 
 export async function ruleReportOf(
   { id, cluster }: Pick<StoredTask, "id" | "cluster">,
-  { engine, clusterTasks }: RuleReportsParts,
+  { engine, clusterTasks }: RuleReportsDeps,
 ): Promise<RuleReport> {
   const here = engine.endpoint(id, RULE_REPORT);
   if (here !== undefined || cluster === undefined) return readRuleReport(here ?? { series: null });

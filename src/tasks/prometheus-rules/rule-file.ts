@@ -36,9 +36,9 @@ export interface RuleFile {
 
 /** Throws `Error` that names every error, each with the file and its line. */
 export function readRuleFile(path: string, text: string): RuleFile {
-  const reading = new Reading(path);
-  const file = reading.run(text);
-  const { errors } = reading;
+  const parser = new RuleFileParser(path);
+  const file = parser.run(text);
+  const { errors } = parser;
   if (errors.length === 0) return file;
   const lines = errors
     .toSorted((a, b) => a.line - b.line)
@@ -46,7 +46,7 @@ export function readRuleFile(path: string, text: string): RuleFile {
   throw new Error(lines.join("\n"));
 }
 
-type Members = ReadonlyMap<string, YamlTree>;
+type Properties = ReadonlyMap<string, YamlTree>;
 
 const GROUP_KEYS = ["name", "interval", "limit", "query_offset", "labels", "rules"];
 const ALERT_KEYS = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
@@ -55,9 +55,9 @@ const RECORD_KEYS = ["record", "expr", "labels"];
 /** Prometheus's default `evaluation_interval`. */
 const INTERVAL_NS = 60_000_000_000;
 
-const NO_MEMBERS: Members = new Map();
+const NO_PROPERTIES: Properties = new Map();
 
-class Reading {
+class RuleFileParser {
   readonly errors: LineError[] = [];
   readonly #path: string;
   readonly #rules: AlertingRule[] = [];
@@ -81,20 +81,20 @@ class Reading {
   }
 
   /** Returns the top-level mapping, and unwraps a Kubernetes `PrometheusRule`. */
-  #top(tree: YamlTree): Members {
-    const members = membersOf(tree, "the file");
-    const isWrapped = textIn(members, "kind") === "PrometheusRule";
-    const spec = isWrapped ? members.get("spec") : undefined;
-    const top = spec === undefined ? members : membersOf(spec, "spec");
+  #top(tree: YamlTree): Properties {
+    const properties = propertiesOf(tree, "the file");
+    const isWrapped = textIn(properties, "kind") === "PrometheusRule";
+    const spec = isWrapped ? properties.get("spec") : undefined;
+    const top = spec === undefined ? properties : propertiesOf(spec, "spec");
     this.#checkKeys(top, ["groups"], "a rule file");
     return top;
   }
 
-  #groups(top: Members): void {
+  #groups(top: Properties): void {
     const names = new Set<string>();
     for (const tree of itemsOf(top.get("groups"), "groups")) {
       this.#try(() => {
-        const group = membersOf(tree, "a group");
+        const group = propertiesOf(tree, "a group");
         this.#checkKeys(group, GROUP_KEYS, "a group");
         const name = textIn(group, "name");
         if (name === "") throw new LineError(tree.line, "a group needs a name");
@@ -105,8 +105,8 @@ class Reading {
     }
   }
 
-  #group(name: string, group: Members): void {
-    const around = {
+  #group(name: string, group: Properties): void {
+    const settings = {
       group: name,
       interval: this.#duration(group, "interval") || INTERVAL_NS,
       offset: this.#duration(group, "query_offset"),
@@ -114,17 +114,17 @@ class Reading {
     };
     const labels = this.#texts(group, "labels");
     for (const tree of itemsOf(group.get("rules"), "rules")) {
-      this.#try(() => this.#rule(tree, around, labels));
+      this.#try(() => this.#rule(tree, settings, labels));
     }
   }
 
   #rule(
     tree: YamlTree,
-    around: Pick<AlertingRule, "group" | "interval" | "offset" | "limit">,
+    settings: Pick<AlertingRule, "group" | "interval" | "offset" | "limit">,
     shared: ReadonlyMap<string, string>,
   ): void {
     const { line } = tree;
-    const rule = membersOf(tree, "a rule");
+    const rule = propertiesOf(tree, "a rule");
     const [alert, record] = [textIn(rule, "alert"), textIn(rule, "record")];
     if (alert !== "" && record !== "")
       throw new LineError(line, "a rule has alert or record, not both");
@@ -140,7 +140,7 @@ class Reading {
       return;
     }
     this.#rules.push({
-      ...around,
+      ...settings,
       name,
       line,
       expr,
@@ -152,11 +152,11 @@ class Reading {
   }
 
   /** Reads a `labels` or `annotations` mapping and validates its templates. */
-  #texts(members: Members, key: string): ReadonlyMap<string, string> {
-    const tree = members.get(key);
+  #texts(properties: Properties, key: string): ReadonlyMap<string, string> {
+    const tree = properties.get(key);
     const texts = new Map<string, string>();
     if (tree === undefined || isNothing(tree)) return texts;
-    for (const [name, value] of membersOf(tree, key)) {
+    for (const [name, value] of propertiesOf(tree, key)) {
       this.#try(() => {
         if (value.kind !== "text") throw new LineError(value.line, `${name} must be a text`);
         // Prometheus 3 allows any other string as a name, such as `service.name`.
@@ -165,36 +165,36 @@ class Reading {
             value.line,
             `${JSON.stringify(name)} is no name that ${key} may have`,
           );
-        const mistake = labelTemplateError(value.text);
-        if (mistake !== undefined) throw new LineError(value.line, `${name}: ${mistake}`);
+        const error = labelTemplateError(value.text);
+        if (error !== undefined) throw new LineError(value.line, `${name}: ${error}`);
         texts.set(name, value.text);
       });
     }
     return texts;
   }
 
-  #duration(members: Members, key: string): DurationNs {
-    const text = textIn(members, key);
+  #duration(properties: Properties, key: string): DurationNs {
+    const text = textIn(properties, key);
     if (text === "") return 0;
     const duration = parsePrometheusDuration(text);
     if (duration !== undefined) return duration;
-    const line = members.get(key)?.line ?? 1;
+    const line = properties.get(key)?.line ?? 1;
     throw new LineError(line, `${key} must be a duration such as 5m or 1h30m, not ${text}`);
   }
 
-  #limit(members: Members): number {
-    const text = textIn(members, "limit");
+  #limit(properties: Properties): number {
+    const text = textIn(properties, "limit");
     const limit = Number(text.replaceAll("_", ""));
     if (Number.isSafeInteger(limit)) return Math.max(0, limit);
-    throw new LineError(members.get("limit")?.line ?? 1, `limit must be a number, not ${text}`);
+    throw new LineError(properties.get("limit")?.line ?? 1, `limit must be a number, not ${text}`);
   }
 
-  #checkKeys(members: Members, known: readonly string[], what: string): void {
-    for (const [key, { line }] of members) {
+  #checkKeys(properties: Properties, known: readonly string[], what: string): void {
+    for (const [key, { line }] of properties) {
       if (known.includes(key)) continue;
       const near = nearestName(key, known);
-      const advice = near === undefined ? `expected one of ${known.join(", ")}` : `write ${near}`;
-      this.errors.push(new LineError(line, `${what} has no key ${key}; ${advice}`));
+      const hint = near === undefined ? `expected one of ${known.join(", ")}` : `write ${near}`;
+      this.errors.push(new LineError(line, `${what} has no key ${key}; ${hint}`));
     }
   }
 
@@ -211,9 +211,9 @@ class Reading {
 
 const isNothing = (tree: YamlTree): boolean => tree.kind === "text" && tree.text === "";
 
-function membersOf(tree: YamlTree, what: string): Members {
+function propertiesOf(tree: YamlTree, what: string): Properties {
   if (tree.kind === "map") return tree.members;
-  if (isNothing(tree)) return NO_MEMBERS;
+  if (isNothing(tree)) return NO_PROPERTIES;
   throw new LineError(tree.line, `${what} must have keys and values`);
 }
 
@@ -223,8 +223,8 @@ function itemsOf(tree: YamlTree | undefined, what: string): readonly YamlTree[] 
   throw new LineError(tree.line, `${what} must be a list`);
 }
 
-function textIn(members: Members, key: string): string {
-  const tree = members.get(key);
+function textIn(properties: Properties, key: string): string {
+  const tree = properties.get(key);
   if (tree === undefined) return "";
   if (tree.kind === "text") return tree.text;
   throw new LineError(tree.line, `${key} must be a text`);

@@ -9,7 +9,12 @@ import { formatTickDuration } from "#lib/duration.ts";
 import { tickString } from "#lib/formats/tick-text.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { AlertingRule } from "./rule-file.ts";
-import { CRITICAL_WORDS, INFO_WORDS, levelOfSeverity, TELLING_ANNOTATIONS } from "./severity.ts";
+import {
+  CRITICAL_WORDS,
+  DESCRIPTIVE_ANNOTATIONS,
+  INFO_WORDS,
+  levelOfSeverity,
+} from "./severity.ts";
 
 /** The topic for the events of all rules. Handlers select events by their labels. */
 export const RULES_TOPIC = "prometheus";
@@ -61,11 +66,11 @@ const plainTemplate = (text: string): string => text.replaceAll("{{", '{{"{{"}}'
  * series.
  */
 function messageOf(annotations: ReadonlyMap<string, string>): string {
-  const named = TELLING_ANNOTATIONS.filter((name) => annotations.has(name));
+  const named = DESCRIPTIVE_ANNOTATIONS.filter((name) => annotations.has(name));
   const [first = ""] = named;
   const isEnough = annotations.get(first)?.includes("{{") === true;
-  const told = named.slice(0, isEnough ? 1 : 2).map((name) => `{{ index .Fields "${name}" }}`);
-  return `{{ .Level }}: ${told.length === 0 ? "{{ .ID }}" : told.join(" ")}`;
+  const parts = named.slice(0, isEnough ? 1 : 2).map((name) => `{{ index .Fields "${name}" }}`);
+  return `{{ .Level }}: ${parts.length === 0 ? "{{ .ID }}" : parts.join(" ")}`;
 }
 
 function levelsOf(severity: string): readonly string[] {

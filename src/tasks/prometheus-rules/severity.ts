@@ -13,4 +13,4 @@ export function levelOfSeverity(severity: string): Level {
 }
 
 /** Annotations that describe an alert, in order of preference. */
-export const TELLING_ANNOTATIONS = ["summary", "message", "description", "title"] as const;
+export const DESCRIPTIVE_ANNOTATIONS = ["summary", "message", "description", "title"] as const;

@@ -12,7 +12,7 @@ import { groupIdOf } from "#model/group.ts";
 import { makeSeries } from "#model/series.ts";
 
 /** The marker line that follows a complete query result. */
-export function answeredLine({ ms, ns }: Time): string {
+export function endOfResultLine({ ms, ns }: Time): string {
   return `${encodeJson({ tmax: formatTime(ms, ns), answered: true })}\n`;
 }
 

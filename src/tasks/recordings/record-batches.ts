@@ -11,7 +11,7 @@ import { AsyncChannel } from "#lib/async-channel.ts";
 import type { Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
-import { answeredLine, batchLine } from "./batch-line.ts";
+import { batchLine, endOfResultLine } from "./batch-line.ts";
 import { FROM_LAST_QUERY } from "./batch-reader.ts";
 import { pack } from "./recording-writer.ts";
 import { zip } from "./zip-writer.ts";
@@ -36,21 +36,21 @@ export async function recordBatches(
   const histories = queryHistory(nodes, { queries, dbrps, range: { start, stop, now } });
   const entries = histories.toReversed().map((history, i) => ({
     name: String(i),
-    content: answersOf(history, signal),
+    content: resultLinesOf(history, signal),
   }));
   await pack(zip(entries, FROM_LAST_QUERY), path);
 }
 
-function answersOf(history: QueryHistory, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+function resultLinesOf(history: QueryHistory, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   return handedOver(async (take) => {
-    for (const ask of history.queries()) {
+    for (const query of history.queries()) {
       signal.throwIfAborted();
-      await ask.run((series) => {
+      await query.run((series) => {
         const { byName } = history;
-        return take(encoded(batchLine(series, { byName, tmax: ask.tmax(series) })));
+        return take(encoded(batchLine(series, { byName, tmax: query.tmax(series) })));
       }, signal);
-      const end = ask.end?.();
-      if (end?.isWhole === true) await take(encoded(answeredLine(end)));
+      const end = query.end?.();
+      if (end?.isWhole === true) await take(encoded(endOfResultLine(end)));
     }
   });
 }

@@ -43,7 +43,7 @@ export interface PointTap {
   tap(target: ForkTarget): Cancel;
 }
 
-export interface RecordingServices {
+export interface RecordingDeps {
   readonly store: Store;
   readonly tasks: Pick<TaskService, "get">;
   readonly language: Pick<Language, "evaluate" | "parseVars">;
@@ -79,12 +79,12 @@ const DELETED = "the recording was deleted";
 
 export class RecordingService {
   readonly files: RecordingFiles;
-  readonly #services: RecordingServices;
+  readonly #deps: RecordingDeps;
   readonly #jobs = new RunningJobs("recordings", RECORDINGS_RUNNING_MAX);
 
   /** `dir` is the `[replay]` directory; nothing is touched before `open`. */
-  constructor(services: RecordingServices, dir: string) {
-    this.#services = services;
+  constructor(services: RecordingDeps, dir: string) {
+    this.#deps = services;
     this.files = new RecordingFiles(dir);
   }
 
@@ -93,7 +93,7 @@ export class RecordingService {
    * fails.
    */
   async open(): Promise<void> {
-    const { store, log } = this.#services;
+    const { store, log } = this.#deps;
     const found = this.files.scan((name) => {
       log.warn("ignoring file in replay directory", { file: name });
     });
@@ -120,11 +120,11 @@ export class RecordingService {
   }
 
   get(id: string): StoredRecording | undefined {
-    return this.#services.store.table(recordingKind).get(id);
+    return this.#deps.store.table(recordingKind).get(id);
   }
 
   list(page: Page): readonly StoredRecording[] {
-    return pageByDate(allRecordings(this.#services.store), page);
+    return pageByDate(allRecordings(this.#deps.store), page);
   }
 
   /** Records what a stream task would get. Rejects with `TaskError`, `StorageError`. */
@@ -162,7 +162,7 @@ export class RecordingService {
     path: string,
     signal: AbortSignal,
   ): Promise<void> {
-    const { queries, clock } = this.#services;
+    const { queries, clock } = this.#deps;
     if (task.type !== "batch") throw new Error("wrong task type");
     const { nodes } = this.#script(task);
     const { dbrps } = task;
@@ -171,7 +171,7 @@ export class RecordingService {
 
   /** Writes the result of a query to `path`. */
   async writeQuery(query: QueryRecording, path: string, signal: AbortSignal): Promise<void> {
-    await recordQuery(query, this.#services.rawQueries, path, signal);
+    await recordQuery(query, this.#deps.rawQueries, path, signal);
   }
 
   /**
@@ -181,7 +181,7 @@ export class RecordingService {
   async delete(id: string): Promise<void> {
     const recording = this.get(id);
     if (recording === undefined) return;
-    await this.#services.store.commit([remove(recordingKind, id)]);
+    await this.#deps.store.commit([remove(recordingKind, id)]);
     await this.#jobs.end(id, DELETED);
     const path = this.files.pathOf(recording);
     const removed = this.files.remove(path);
@@ -191,16 +191,16 @@ export class RecordingService {
 
   /** Stores the recording as running and starts `work`, before the returned promise resolves. */
   async #begin(
-    asked: { readonly id: string; readonly type: RecordingType; readonly task?: string },
+    request: { readonly id: string; readonly type: RecordingType; readonly task?: string },
     work: (path: string, signal: AbortSignal) => Promise<void>,
   ): Promise<StoredRecording> {
-    const { store, clock, random } = this.#services;
-    const id = asked.id === "" ? uuid4(random) : asked.id;
+    const { store, clock, random } = this.#deps;
+    const id = request.id === "" ? uuid4(random) : request.id;
     if (this.get(id) !== undefined || this.#jobs.has(id)) throw failed("recording already exists");
-    this.#jobs.checkRoom();
+    this.#jobs.checkCapacity();
     const started = stamp(clock.now());
     const recording: StoredRecording = {
-      ...asked,
+      ...request,
       id,
       size: 0,
       started,
@@ -222,7 +222,7 @@ export class RecordingService {
     work: (path: string, signal: AbortSignal) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, clock, log } = this.#services;
+    const { store, clock, log } = this.#deps;
     const { id } = recording;
     const path = this.files.pathOf(recording);
     let error = "";
@@ -254,7 +254,7 @@ export class RecordingService {
     const writer = new StreamRecordingWriter(path);
     const stopped = Promise.withResolvers<void>();
     let isOver = false;
-    const untap = this.#services.points.tap({
+    const untap = this.#deps.points.tap({
       dbrps: task.dbrps,
       // Listing both "" and named measurements would deliver their points twice.
       measurements: wanted.has("") ? new Set([""]) : wanted,
@@ -274,7 +274,7 @@ export class RecordingService {
       await writer.end();
     }
     if (writer.leftOut > 0) {
-      this.#services.log.warn("points left out of a recording: the format cannot hold them", {
+      this.#deps.log.warn("points left out of a recording: the format cannot hold them", {
         task: task.id,
         points: writer.leftOut,
         err: writer.reason,
@@ -283,12 +283,12 @@ export class RecordingService {
   }
 
   #script(task: StoredTask) {
-    const { language } = this.#services;
+    const { language } = this.#deps;
     return language.evaluate(task.script, language.parseVars(task.vars));
   }
 
   #task(id: string): StoredTask {
-    const task = this.#services.tasks.get(id);
+    const task = this.#deps.tasks.get(id);
     if (task === undefined) throw notFound("no task exists");
     return task;
   }

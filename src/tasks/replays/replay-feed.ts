@@ -41,7 +41,7 @@ export async function feedStream(
   push: (point: Point) => void,
 ): Promise<void> {
   const reader = new LineProtocolReader(new SeriesTable());
-  const pace = new Pace(options);
+  const pace = new ReplayPacer(options);
   let shift: Shift | undefined;
   for await (const { db, rp, body } of recorded) {
     const now = options.clock.now();
@@ -62,7 +62,7 @@ export async function feedBatches(
   options: FeedOptions,
   push: (query: number, batch: TaskBatch | Time) => void,
 ): Promise<void> {
-  const pace = new Pace(options);
+  const pace = new ReplayPacer(options);
   const queues = await Promise.all(queries.map((batches) => BatchQueue.open(batches)));
   const feeds = queues.map((queue, query) => new BatchFeed(queue, query, options));
   try {
@@ -154,7 +154,7 @@ function at({ series, shape, values }: Point, { ms, ns }: Time): Point {
 }
 
 /** Waits until points are due, and yields to the event loop regularly. */
-class Pace {
+class ReplayPacer {
   readonly #options: FeedOptions;
   #sliceEndMs: number;
 

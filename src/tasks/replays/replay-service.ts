@@ -21,7 +21,7 @@ import type { Result } from "#model/result.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import { varValues } from "#tick/vars.ts";
 import { checkId, isAllowedId } from "../ids.ts";
-import { deleteOwnTopics } from "../orphans/inline-topics.ts";
+import { deleteInlineTopics } from "../orphans/inline-topics.ts";
 import type { Language } from "../ports.ts";
 import { REPLAYS_RUNNING_MAX } from "../recordings/limits.ts";
 import type { RecordingService } from "../recordings/recording-service.ts";
@@ -67,7 +67,7 @@ export type MakeReplayEngine = (
   taskFailed: (task: string, error: string) => void,
 ) => ReplayEngine;
 
-export interface ReplayServices {
+export interface ReplayDeps {
   readonly store: Store;
   readonly tasks: Pick<TaskService, "get">;
   readonly topics: Pick<Topics, "list" | "delete">;
@@ -110,17 +110,17 @@ export interface RunningReplay {
 const QUERIES: ReadonlySet<string> = new Set(["query", "queryFlux", "queryProm"]);
 
 export class ReplayService {
-  readonly #services: ReplayServices;
+  readonly #deps: ReplayDeps;
   readonly #jobs = new RunningJobs("replays", REPLAYS_RUNNING_MAX);
   readonly #running = new Map<string, RunningReplay>();
 
-  constructor(services: ReplayServices) {
-    this.#services = services;
+  constructor(services: ReplayDeps) {
+    this.#deps = services;
   }
 
   /** Marks replays that were running at shutdown as failed. Rejects if the store fails. */
   async open(): Promise<void> {
-    const { store } = this.#services;
+    const { store } = this.#deps;
     const writes = allReplays(store)
       .filter(({ status }) => status === "running")
       .map((replay) => putReplay({ ...replay, status: "failed", error: SHUTDOWN_ERROR }));
@@ -133,11 +133,11 @@ export class ReplayService {
   }
 
   get(id: string): StoredReplay | undefined {
-    return this.#services.store.table(replayKind).get(id);
+    return this.#deps.store.table(replayKind).get(id);
   }
 
   list(page: Page): readonly StoredReplay[] {
-    return pageByDate(allReplays(this.#services.store), page);
+    return pageByDate(allReplays(this.#deps.store), page);
   }
 
   /** Returns a running replay, for its live statistics. */
@@ -159,7 +159,7 @@ export class ReplayService {
   async replay(request: ReplayRequest): Promise<StoredReplay> {
     if (request.id !== "") checkId("replay", request.id);
     const task = this.#task(request.task, "task load: ");
-    const { recordings } = this.#services;
+    const { recordings } = this.#deps;
     const recording = recordings.get(request.recording);
     if (recording === undefined) throw notFound("recording not found: no recording exists");
     const running = this.#jobs.has(request.id) ? this.get(request.id) : undefined;
@@ -176,7 +176,7 @@ export class ReplayService {
     if (task.type !== "batch") throw invalid(`cannot replay batch against stream task: ${task.id}`);
     const { start, stop } = request;
     return this.#beginLive(request, task, (path, signal) =>
-      this.#services.recordings.writeBatches(task, { start, stop }, path, signal),
+      this.#deps.recordings.writeBatches(task, { start, stop }, path, signal),
     );
   }
 
@@ -187,7 +187,7 @@ export class ReplayService {
     const { query, cluster } = request;
     const type: RecordingType = task.type;
     return this.#beginLive(request, task, (path, signal) =>
-      this.#services.recordings.writeQuery({ query, cluster, type }, path, signal),
+      this.#deps.recordings.writeQuery({ query, cluster, type }, path, signal),
     );
   }
 
@@ -196,7 +196,7 @@ export class ReplayService {
    * is ignored.
    */
   async delete(id: string): Promise<void> {
-    if (this.get(id) !== undefined) await this.#services.store.commit([remove(replayKind, id)]);
+    if (this.get(id) !== undefined) await this.#deps.store.commit([remove(replayKind, id)]);
   }
 
   async #beginLive(
@@ -205,7 +205,7 @@ export class ReplayService {
     write: (path: string, signal: AbortSignal) => Promise<void>,
   ): Promise<StoredReplay> {
     if (this.get(request.id) !== undefined) throw failed("replay already exists");
-    const { files } = this.#services.recordings;
+    const { files } = this.#deps.recordings;
     const replay = this.#stored(request, "");
     const path = files.livePathOf(replay.id);
     return this.#begin(replay, task, async (signal) => {
@@ -224,9 +224,9 @@ export class ReplayService {
     task: StoredTask,
     open: (signal: AbortSignal) => Promise<ReplayData>,
   ): Promise<StoredReplay> {
-    const { store, clock } = this.#services;
+    const { store, clock } = this.#deps;
     if (this.#jobs.has(replay.id)) throw failed("replay already exists");
-    this.#jobs.checkRoom();
+    this.#jobs.checkCapacity();
     const zero = clock.now();
     const isKnown = this.get(replay.id) !== undefined;
     if (!isKnown) await store.commit([putReplay(replay)]);
@@ -244,7 +244,7 @@ export class ReplayService {
       readonly open: (signal: AbortSignal) => Promise<ReplayData>;
     },
   ): Promise<void> {
-    const { store, clock, log } = this.#services;
+    const { store, clock, log } = this.#deps;
     let error = "";
     let stats: TaskStats | undefined;
     try {
@@ -280,7 +280,7 @@ export class ReplayService {
       readonly data: ReplayData;
     },
   ): Promise<TaskStats> {
-    const { clock, replayEngine } = this.#services;
+    const { clock, replayEngine } = this.#deps;
     const died = new AbortController();
     const engine = replayEngine(replay.id, (_task, error) => {
       died.abort(new Error(`task run: ${error}`));
@@ -302,13 +302,13 @@ export class ReplayService {
     } finally {
       this.#running.delete(replay.id);
       await engine.close();
-      await deleteOwnTopics(this.#services.topics, { engine: replay.id, task: run.task.id });
+      await deleteInlineTopics(this.#deps.topics, { engine: replay.id, task: run.task.id });
     }
   }
 
   /** Returns how many query nodes the task has. */
   #start(task: StoredTask, engine: ReplayEngine): number {
-    const { language } = this.#services;
+    const { language } = this.#deps;
     const { id, type, script, dbrps } = task;
     const vars = language.parseVars(task.vars);
     const { nodes } = language.evaluate(script, vars);
@@ -318,7 +318,7 @@ export class ReplayService {
   }
 
   #stored(request: CommonRequest, recording: string): StoredReplay {
-    const { clock, random } = this.#services;
+    const { clock, random } = this.#deps;
     const started = stamp(clock.now());
     return {
       id: request.id === "" ? uuid4(random) : request.id,
@@ -335,7 +335,7 @@ export class ReplayService {
   }
 
   #task(id: string, prefix: string): StoredTask {
-    const task = this.#services.tasks.get(id);
+    const task = this.#deps.tasks.get(id);
     if (task === undefined) throw notFound(`${prefix}no task exists`);
     return task;
   }

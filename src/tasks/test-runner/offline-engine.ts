@@ -24,10 +24,10 @@ import type { Time } from "#lib/time.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { NULL_TOPIC_STORE } from "#storage/topic-states.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
-import { OfflineOutside } from "./offline-outside.ts";
+import { OfflinePorts } from "./offline-outside.ts";
 
 /** The registries and functions that offline runs need. They can be reused across runs. */
-export interface OfflineSurroundings {
+export interface OfflineDeps {
   /** `handlers/kinds/registry.ts`. */
   readonly kinds: readonly HandlerKind[];
   /** The nodes and functions that scripts may use. */
@@ -71,29 +71,29 @@ export interface RunError {
 export const OFFLINE_TASK = "t";
 
 /** Number of microtasks in the longest promise chain from a response to the task. */
-const PROMISES_PER_TURN = 20;
+const MICROTASKS_PER_FLUSH = 20;
 
 export class OfflineEngine {
   readonly clock: VirtualClock;
   readonly table = new SeriesTable();
   readonly engine: InProcessEngine;
   readonly alerts: AlertService;
-  readonly outside: OfflineOutside;
+  readonly outside: OfflinePorts;
   readonly events: RaisedEvent[] = [];
   readonly errors: RunError[] = [];
   /** The error that stopped the task; `undefined` while it runs. */
   died: string | undefined;
   readonly #raised: (event: RaisedEvent) => void;
 
-  constructor(surroundings: OfflineSurroundings, options: OfflineOptions = {}) {
-    const { kinds, environment, specs } = surroundings;
+  constructor(deps: OfflineDeps, options: OfflineOptions = {}) {
+    const { kinds, environment, specs } = deps;
     this.clock = new VirtualClock(options.start);
     const { clock } = this;
     this.#raised = options.raised ?? ((event) => void this.events.push(event));
     const random = new SeededRandom(1);
     const log = logTo((entry) => this.#note(entry));
     const server = { hostname: "localhost", clusterId: "cluster", serverId: "server" };
-    this.outside = new OfflineOutside(options.isStrict === true);
+    this.outside = new OfflinePorts(options.isStrict === true);
     this.alerts = new AlertService({
       kinds: kinds.map(muted),
       services: { clock, log, server, section: () => undefined },
@@ -111,7 +111,7 @@ export class OfflineEngine {
       log,
       alerts: this.alerts,
       server,
-      zoneOffsetMs: (ms) => surroundings.zoneOffsetMs?.(ms) ?? 0,
+      zoneOffsetMs: (ms) => deps.zoneOffsetMs?.(ms) ?? 0,
       taskFailed: (_task, error) => {
         this.died = error;
       },
@@ -140,8 +140,8 @@ export class OfflineEngine {
   }
 
   /** Flushes pending microtasks, so that responses to posts and queries reach the task. */
-  async turn(): Promise<void> {
-    for (let i = 0; i < PROMISES_PER_TURN; i++) await Promise.resolve();
+  async flushMicrotasks(): Promise<void> {
+    for (let i = 0; i < MICROTASKS_PER_FLUSH; i++) await Promise.resolve();
   }
 
   #ownership(): Ownership {

@@ -45,7 +45,7 @@ const NO_UDFS: UdfSource = {
   caughtUp: () => undefined,
 };
 
-export class OfflineOutside implements IoPorts {
+export class OfflinePorts implements IoPorts {
   readonly queries: OfflineQueries;
   readonly points: OfflinePoints;
   readonly posts: OfflinePosts;
@@ -154,7 +154,7 @@ function targetText({ db, rp, precision, consistency }: PointTarget): string {
 class OfflinePosts implements HttpPoster {
   readonly requests: PostRequest[] = [];
   /** The response to every request. */
-  answer: PostResponse = { status: 204, body: "" };
+  response: PostResponse = { status: 204, body: "" };
   readonly #isStrict: boolean;
 
   constructor(isStrict: boolean) {
@@ -167,13 +167,13 @@ class OfflinePosts implements HttpPoster {
 
   post(request: PostRequest): Promise<PostResponse> {
     this.requests.push(request);
-    return Promise.resolve(this.answer);
+    return Promise.resolve(this.response);
   }
 }
 
 /** Reports the same replica count for every resource. */
 class OfflineScalers implements ScalerSource {
-  copies = 1;
+  replicas = 1;
   readonly #isStrict: boolean;
 
   constructor(isStrict: boolean) {
@@ -186,7 +186,7 @@ class OfflineScalers implements ScalerSource {
     }
     return {
       duty: () => "alone",
-      size: () => Promise.resolve(this.copies),
+      size: () => Promise.resolve(this.replicas),
       resize: () => Promise.resolve(),
       done() {},
       times: () => Promise.resolve(new Map()),

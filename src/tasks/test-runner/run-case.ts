@@ -35,9 +35,9 @@ import { readBatches } from "../recordings/recorded-batch.ts";
 import { CaseError, type CaseFile, CHECKS, type Section } from "./case-file.ts";
 import {
   OFFLINE_TASK,
+  type OfflineDeps,
   OfflineEngine,
   type OfflineOptions,
-  type OfflineSurroundings,
   type RaisedEvent,
 } from "./offline-engine.ts";
 import { postLine } from "./offline-outside.ts";
@@ -46,7 +46,7 @@ import { openRecording, pushBatch, type RecordingFeed } from "./recording-feed.t
 import { batchLine, eventLine, nanosOf, pointLine, timeText } from "./text-forms.ts";
 
 /** The dependencies of an offline run, plus access to the files that the case names. */
-export interface CaseSurroundings extends OfflineSurroundings {
+export interface CaseDeps extends OfflineDeps {
   /** Resolves a file name in the case to a path. */
   pathOf(name: string): string;
 }
@@ -58,9 +58,9 @@ export interface CaseSurroundings extends OfflineSurroundings {
  */
 export async function runCase(
   testCase: CaseFile,
-  surroundings: CaseSurroundings,
+  deps: CaseDeps,
 ): Promise<ReadonlyMap<Section, string>> {
-  const run = new CaseRun(testCase, surroundings);
+  const run = new CaseRun(testCase, deps);
   await run.execute();
   const unseen = run.unseenFailure();
   if (unseen !== undefined) throw new CaseError(unseen);
@@ -73,12 +73,9 @@ export async function runCase(
 }
 
 /** The case with its outputs as they are now. */
-export async function updateCase(
-  testCase: CaseFile,
-  surroundings: CaseSurroundings,
-): Promise<CaseFile> {
+export async function updateCase(testCase: CaseFile, deps: CaseDeps): Promise<CaseFile> {
   const sections = new Map(testCase.sections);
-  for (const [name, body] of await runCase(testCase, surroundings)) sections.set(name, body);
+  for (const [name, body] of await runCase(testCase, deps)) sections.set(name, body);
   return { ...testCase, sections };
 }
 
@@ -90,7 +87,7 @@ const CAPTURE_ID = 1_000_000;
 
 class CaseRun {
   readonly #sections: ReadonlyMap<Section, string>;
-  readonly #surroundings: CaseSurroundings;
+  readonly #deps: CaseDeps;
   readonly #out: string[] = [];
   readonly #groups = new Set<string>();
   #offline: OfflineEngine | undefined;
@@ -98,9 +95,9 @@ class CaseRun {
   #json: Readonly<Record<string, unknown>> = {};
   #stats: Readonly<Record<string, Readonly<Record<string, number>>>> = {};
 
-  constructor({ sections }: CaseFile, surroundings: CaseSurroundings) {
+  constructor({ sections }: CaseFile, deps: CaseDeps) {
     this.#sections = sections;
-    this.#surroundings = surroundings;
+    this.#deps = deps;
   }
 
   async execute(): Promise<void> {
@@ -108,14 +105,14 @@ class CaseRun {
     const vars = this.#vars();
     let script: ScriptResult;
     try {
-      script = evaluateScript(text, { environment: this.#surroundings.environment, vars });
+      script = evaluateScript(text, { environment: this.#deps.environment, vars });
     } catch (error) {
       this.#refused = errorMessage(error);
       if (error instanceof TickSyntaxError) throw new CaseError(this.#refused);
       return;
     }
     const recording = await this.#recording(script);
-    const { specs } = this.#surroundings;
+    const { specs } = this.#deps;
     const capture = this.#captureSpec();
     const options: OfflineOptions = {
       isStrict: true,
@@ -123,7 +120,7 @@ class CaseRun {
       ...(recording === undefined ? {} : { start: recording.start }),
     };
     const offline = new OfflineEngine(
-      { ...this.#surroundings, specs: new Map([...specs, [CAPTURE, capture]]) },
+      { ...this.#deps, specs: new Map([...specs, [CAPTURE, capture]]) },
       options,
     );
     this.#offline = offline;
@@ -217,10 +214,10 @@ class CaseRun {
     let from: Time | undefined;
     let precision: LinePrecision = "ns";
     for (const line of linesOf(text)) {
-      const [order, given = ""] = line.split(" ");
-      if (order === "@start") from = timeOf(given);
-      else if (order === "@precision") precision = precisionOf(given);
-      else files.push(this.#surroundings.pathOf(line));
+      const [directive, given = ""] = line.split(" ");
+      if (directive === "@start") from = timeOf(given);
+      else if (directive === "@precision") precision = precisionOf(given);
+      else files.push(this.#deps.pathOf(line));
     }
     const recording = await openRecording(script.type, files, { from, precision });
     const queries = queriesOf(script);
@@ -246,8 +243,8 @@ class CaseRun {
     for (const content of (this.#sections.get("handlers") ?? "").split(/^---$/m)) {
       if (content.trim() === "") continue;
       const spec = definedHandler(content);
-      const fault = alerts.handlers.check(spec, true);
-      if (fault !== undefined) throw new CaseError(`handler ${spec.id}: ${fault}`);
+      const error = alerts.handlers.check(spec, true);
+      if (error !== undefined) throw new CaseError(`handler ${spec.id}: ${error}`);
       alerts.handlers.set(spec);
     }
   }
@@ -257,17 +254,17 @@ class CaseRun {
     const feeder = new Feeder(offline, queriesOf(script));
     await feeder.batches(this.#sections.get("batch") ?? "");
     await feeder.lines(this.#sections.get("in") ?? "");
-    this.#look(offline);
+    this.#captureState(offline);
     if (!feeder.drains) return;
     await offline.settle(engine.drain(OFFLINE_TASK));
-    this.#look(offline);
+    this.#captureState(offline);
     await offline.settle(engine.stop(OFFLINE_TASK));
   }
 
   /**
    * Captures the endpoints and statistics. If the task has failed, the previous capture is kept.
    */
-  #look({ engine }: OfflineEngine): void {
+  #captureState({ engine }: OfflineEngine): void {
     const stats = engine.stats(OFFLINE_TASK)?.nodeStats;
     if (stats === undefined) return;
     this.#stats = stats;
@@ -372,9 +369,9 @@ class Feeder {
         continue;
       }
       await send();
-      const [order, first = "", second = ""] = line.split(" ");
-      if (order === "@from") where = { db: first, rp: second };
-      else await this.#order(line);
+      const [directive, first = "", second = ""] = line.split(" ");
+      if (directive === "@from") where = { db: first, rp: second };
+      else await this.#runDirective(line);
     }
     await send();
   }
@@ -383,7 +380,7 @@ class Feeder {
     let query = 0;
     for (const line of linesOf(text)) {
       if (line.startsWith("@query ")) query = Number(line.slice(7));
-      else if (line.startsWith("@")) await this.#order(line);
+      else if (line.startsWith("@")) await this.#runDirective(line);
       else await this.#push(query, line);
     }
   }
@@ -393,27 +390,27 @@ class Feeder {
     if (table === undefined) throw new CaseError(`the task has no query ${query}`);
     for (const batch of readBatches(line, "the batches")) {
       pushBatch(this.#offline, { task: OFFLINE_TASK, query, batch, table, shift: 0 });
-      await this.#offline.turn();
+      await this.#offline.flushMicrotasks();
     }
   }
 
-  async #order(line: string): Promise<void> {
-    const [order, given = ""] = line.split(" ");
+  async #runDirective(line: string): Promise<void> {
+    const [directive, given = ""] = line.split(" ");
     const { clock, outside } = this.#offline;
-    if (order === "@running") {
+    if (directive === "@running") {
       this.drains = false;
-    } else if (order === "@status") {
-      outside.posts.answer = { status: Number(given), body: "said" };
-    } else if (order === "@replicas") {
-      outside.scalers.copies = Number(given);
-    } else if (order === "@advance") {
+    } else if (directive === "@status") {
+      outside.posts.response = { status: Number(given), body: "said" };
+    } else if (directive === "@replicas") {
+      outside.scalers.replicas = Number(given);
+    } else if (directive === "@advance") {
       const nanos = nanosOf(given);
       if (nanos === undefined) throw new CaseError(`bad duration in "${line}"`);
       clock.advance(Number(nanos) / 1e6);
     } else {
       throw new CaseError(`unknown order "${line}"`);
     }
-    await this.#offline.turn();
+    await this.#offline.flushMicrotasks();
   }
 
   async #write(lines: readonly string[], where: { db: string; rp: string }): Promise<void> {
@@ -421,7 +418,7 @@ class Feeder {
     const { engine } = this.#offline;
     const written = engine.write({ ...where, precision: "ns", body });
     const outcome = await this.#offline.settle(written);
-    await this.#offline.turn();
+    await this.#offline.flushMicrotasks();
     if (outcome.kind === "malformed") throw new CaseError(`bad input: ${outcome.errors[0]}`);
     if (outcome.kind !== "written") throw new CaseError("the input is too large for one write");
   }

@@ -11,7 +11,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import type { LinePrecision } from "#model/line-protocol/format.ts";
 import type { ScriptResult, TaskType, TickValue } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
-import { OFFLINE_TASK, OfflineEngine, type OfflineSurroundings } from "./offline-engine.ts";
+import { OFFLINE_TASK, type OfflineDeps, OfflineEngine } from "./offline-engine.ts";
 import { queriesOf } from "./offline-script.ts";
 import { openRecording } from "./recording-feed.ts";
 
@@ -50,11 +50,8 @@ export interface RunEvent {
  * Throws `TickError` for a script that cannot be read, `RecordingError` for files, `Error` when it
  * cannot start.
  */
-export async function runRecording(
-  run: RecordedRun,
-  surroundings: OfflineSurroundings,
-): Promise<RunReport> {
-  const { environment } = surroundings;
+export async function runRecording(run: RecordedRun, deps: OfflineDeps): Promise<RunReport> {
+  const { environment } = deps;
   const { type, vars } = run;
   const script = evaluateScript(run.script, {
     environment,
@@ -72,8 +69,8 @@ export async function runRecording(
     throw new Error(`the task has ${queries} queries, the recordings ${recording.queries}`);
   }
   const { start } = recording;
-  const { sideloads } = surroundings;
-  const offline = new OfflineEngine(surroundings, { start, takesBatches: true, sideloads });
+  const { sideloads } = deps;
+  const offline = new OfflineEngine(deps, { start, takesBatches: true, sideloads });
   const id = run.task ?? OFFLINE_TASK;
   const definition = {
     id,
@@ -106,9 +103,9 @@ async function finished(offline: OfflineEngine, id: string): Promise<RunReport> 
     outputs: Object.fromEntries(outputs),
     events: events.flatMap((raised) => {
       const { event, previousLevel, handlers } = raised;
-      const told = handlers.length === 0 ? [""] : handlers;
+      const receivers = handlers.length === 0 ? [""] : handlers;
       const data = alertData({ event, previousLevel });
-      return told.map((handler) => ({ topic: event.topic, handler, data }));
+      return receivers.map((handler) => ({ topic: event.topic, handler, data }));
     }),
     stats: engine.stats(id)?.nodeStats ?? {},
     errors: errors.map(({ node, message, error }) => ({

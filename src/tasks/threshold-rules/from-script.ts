@@ -15,7 +15,7 @@ import type { NodeDefinition } from "#tick/environment.ts";
 import type { Binary, Expression } from "#tick/syntax/ast.ts";
 import { children, referencesOf } from "#tick/syntax/inspect.ts";
 import type { Held, Operator, Rule, Threshold } from "./rule.ts";
-import type { NumberPlaces } from "./threshold-positions.ts";
+import type { ThresholdPositions } from "./threshold-positions.ts";
 
 export interface ReadRule {
   readonly rule: Rule;
@@ -25,7 +25,7 @@ export interface ReadRule {
    */
   readonly isWhole: boolean;
   /** The node whose output is evaluated. */
-  readonly judged: NodeDefinition | undefined;
+  readonly evaluated: NodeDefinition | undefined;
 }
 
 interface Comparison {
@@ -37,7 +37,7 @@ const MIRRORED = { ">": "<", ">=": "<=", "<": ">", "<=": ">=" } as const;
 
 const isOperator = (word: string): word is Operator => Object.hasOwn(MIRRORED, word);
 
-export function readRule(alert: NodeDefinition, places: NumberPlaces): ReadRule {
+export function readRule(alert: NodeDefinition, places: ThresholdPositions): ReadRule {
   const options = readAlertOptions(alert);
   const compared = options.levels.flatMap((expression, level) =>
     expression === undefined
@@ -72,7 +72,7 @@ export function readRule(alert: NodeDefinition, places: NumberPlaces): ReadRule 
       new Set(compared.map((one) => one.field)).size === 1 &&
       isUnconditional(options) &&
       (options.forRule === undefined || waiting !== undefined),
-    judged: state === undefined ? parent : parent?.parents[0],
+    evaluated: state === undefined ? parent : parent?.parents[0],
   };
 }
 
@@ -105,7 +105,7 @@ function waitOf({ forRule: hold }: AlertOptions) {
 function stateBefore(
   node: NodeDefinition,
   levels: readonly Comparison[],
-  places: NumberPlaces,
+  places: ThresholdPositions,
 ): { readonly field: string; readonly held: Held } | undefined {
   const { method } = node.type;
   if (method !== "stateDuration" && method !== "stateCount") return undefined;
@@ -123,17 +123,17 @@ function stateBefore(
   return { field, held: { ...threshold, ...counted } };
 }
 
-const isComparison = (expression: Expression, places: NumberPlaces): boolean =>
+const isComparison = (expression: Expression, places: ThresholdPositions): boolean =>
   comparisonOf(expression, places) !== undefined;
 
 /** Every comparison of a field with a number, however deep. */
-function comparisonsIn(expression: Expression, places: NumberPlaces): readonly Comparison[] {
+function comparisonsIn(expression: Expression, places: ThresholdPositions): readonly Comparison[] {
   const found = comparisonOf(expression, places);
   if (found !== undefined) return [found];
   return children(expression).flatMap((child) => comparisonsIn(child, places));
 }
 
-function comparisonOf(expression: Expression, places: NumberPlaces): Comparison | undefined {
+function comparisonOf(expression: Expression, places: ThresholdPositions): Comparison | undefined {
   if (expression.kind === "lambda") return comparisonOf(expression.body, places);
   if (expression.kind !== "binary" || !isOperator(expression.operator)) return undefined;
   const { left, right } = expression as Binary;
@@ -147,7 +147,7 @@ function compared(
   field: string,
   operator: Operator,
   number: Expression,
-  places: NumberPlaces,
+  places: ThresholdPositions,
 ): Comparison | undefined {
   const value = numberOf(number);
   if (value === undefined) return undefined;

@@ -19,13 +19,15 @@ export const OPERATOR_WORDS: Readonly<Record<Operator, string>> = {
 };
 
 /** UTF-16 indices in the script, or the name of a var whose value comes from outside. */
-export type NumberPlace = { readonly from: number; readonly to: number } | { readonly var: string };
+export type NumberPosition =
+  | { readonly from: number; readonly to: number }
+  | { readonly var: string };
 
 export interface Threshold {
   readonly operator: Operator;
   readonly value: number;
   /** Where the number can be edited, or null if it is not in the script. */
-  readonly place: NumberPlace | null;
+  readonly place: NumberPosition | null;
 }
 
 export interface LevelThreshold extends Threshold {
@@ -74,35 +76,35 @@ function testOf({ operator, value }: Threshold): Test {
 }
 
 /** Evaluates the points of one group, one at a time. */
-export class RuleJudge {
+export class RuleEvaluator {
   /** The level that the last point reached. */
   level: Level = OK;
   /** Sorted from most to least severe. */
   readonly #levels: readonly { readonly level: Level; readonly test: Test }[];
-  readonly #judged: (at: number, value: number) => number;
-  readonly #isEachTold: boolean;
+  readonly #measure: (at: number, value: number) => number;
+  readonly #notifiesEachPoint: boolean;
   readonly #repeatsMs: number;
-  #toldAt = Number.NEGATIVE_INFINITY;
+  #notifiedAt = Number.NEGATIVE_INFINITY;
 
   constructor({ levels, held, "changes-only": changesOnly, "repeats-ms": repeatsMs }: Rule) {
     this.#levels = levels
       .map((one) => ({ level: LEVEL_NAMES.indexOf(one.level) as Level, test: testOf(one) }))
       .sort((a, b) => b.level - a.level);
-    this.#judged = held === null ? (_at, value) => value : heldFor(held);
-    this.#isEachTold = !changesOnly;
+    this.#measure = held === null ? (_at, value) => value : heldFor(held);
+    this.#notifiesEachPoint = !changesOnly;
     this.#repeatsMs = repeatsMs ?? Number.POSITIVE_INFINITY;
   }
 
   /** Returns true if this point causes a notification. `at` is in ms. */
-  tells(at: number, value: number): boolean {
-    const judged = this.#judged(at, value);
+  notifies(at: number, value: number): boolean {
+    const measured = this.#measure(at, value);
     const before = this.level;
-    this.level = this.#levels.find(({ test }) => test(judged))?.level ?? OK;
+    this.level = this.#levels.find(({ test }) => test(measured))?.level ?? OK;
     if (this.level === before) {
-      const isDue = this.#isEachTold || at - this.#toldAt >= this.#repeatsMs;
+      const isDue = this.#notifiesEachPoint || at - this.#notifiedAt >= this.#repeatsMs;
       if (this.level === OK || !isDue) return false;
     }
-    this.#toldAt = Math.max(this.#toldAt, at);
+    this.#notifiedAt = Math.max(this.#notifiedAt, at);
     return true;
   }
 }

@@ -6,12 +6,12 @@
 import type { Position } from "#tick/environment.ts";
 import type { Statement } from "#tick/syntax/ast.ts";
 import { parseScript } from "#tick/syntax/parser.ts";
-import type { NumberPlace } from "./rule.ts";
+import type { NumberPosition } from "./rule.ts";
 
 const NUMBER = /-?[\d.]+/y;
 const NAME = /[\p{L}_][\p{L}\p{N}_]*/uy;
 
-export class NumberPlaces {
+export class ThresholdPositions {
   readonly #script: string;
   readonly #given: ReadonlySet<string>;
   readonly #starts: readonly number[];
@@ -24,7 +24,7 @@ export class NumberPlaces {
     this.#starts = lineStarts(script);
   }
 
-  of(position: Position): NumberPlace | undefined {
+  of(position: Position): NumberPosition | undefined {
     const at = this.#indexOf(position);
     const written = this.#numberAt(at);
     if (written !== undefined) return written;
@@ -42,7 +42,7 @@ export class NumberPlaces {
     return undefined;
   }
 
-  #numberAt(from: number): NumberPlace | undefined {
+  #numberAt(from: number): NumberPosition | undefined {
     NUMBER.lastIndex = from;
     const text = NUMBER.exec(this.#script)?.[0];
     return text === undefined ? undefined : { from, to: from + text.length };

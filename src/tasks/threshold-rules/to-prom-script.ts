@@ -3,9 +3,9 @@
 import { formatTickDuration, SECOND } from "#lib/duration.ts";
 import { tickString } from "#lib/formats/tick-text.ts";
 import type { Rule } from "./rule.ts";
-import { numberText, PROPERTIES, tellsAs } from "./to-script.ts";
+import { numberText, PROPERTIES, receiverProperty } from "./to-script.ts";
 
-export interface PromSurroundings {
+export interface PromRuleOptions {
   /** Name of the [[prometheus]]; empty: the default one. */
   readonly database: string;
   readonly metric: string;
@@ -20,12 +20,12 @@ export interface PromSurroundings {
  */
 export function writePromRule(
   { held, levels: [level] }: Pick<Rule, "held" | "levels">,
-  { database, metric, label, tell }: PromSurroundings,
+  { database, metric, label, tell }: PromRuleOptions,
 ): string {
   const { operator, value } = held ?? level ?? { operator: ">", value: 0 };
   const isBelow = operator.startsWith("<");
   const by = label === "" ? "" : ` by (${label})`;
-  const question = isCounter(metric)
+  const query = isCounter(metric)
     ? `sum${by} (rate(${metric}[5m]))`
     : `${isBelow ? "min" : "max"}${by} (${metric})`;
   const who = label === "" ? "" : `{{ index .Tags ${JSON.stringify(label)} }}: `;
@@ -39,7 +39,7 @@ export function writePromRule(
     `var limit = ${numberText(value, true)}`,
     "",
     "batch",
-    `    |queryProm(${tickString(question)})`,
+    `    |queryProm(${tickString(query)})`,
     ...(database === "" ? [] : [`        .cluster(${tickString(database)})`]),
     "        .every(1m)",
     "    |alert()",
@@ -49,7 +49,7 @@ export function writePromRule(
       : []),
     `        .message(${tickString(`${who}${what} is {{ index .Fields "value" }}`)})`,
     "        .stateChangesOnly()",
-    `        .${tellsAs(tell)}(${tickString(tell)})`,
+    `        .${receiverProperty(tell)}(${tickString(tell)})`,
   ];
   return `${lines.join("\n")}\n`;
 }

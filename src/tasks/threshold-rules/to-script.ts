@@ -8,7 +8,7 @@ import { tickReference, tickString } from "#lib/formats/tick-text.ts";
 import { type Held, type LevelThreshold, OPERATOR_WORDS, type Rule } from "./rule.ts";
 
 /** The parts of a script that a rule does not contain: its data and the receiver of its alerts. */
-export interface RuleSurroundings {
+export interface RuleOptions {
   readonly db: string;
   readonly rp: string;
   readonly measurement: string;
@@ -36,7 +36,7 @@ const plain = (text: string): string => text.replaceAll("{{", '{{"{{"}}');
 const named = (text: string): string => JSON.stringify(text);
 const duration = (ms: number): string => formatTickDuration(ms * MILLISECOND);
 
-export function tellsAs(address: string): "post" | "email" | "topic" {
+export function receiverProperty(address: string): "post" | "email" | "topic" {
   if (/^https?:\/\/\S+$/.test(address)) return "post";
   return /^[^\s@]+@[^\s@]+\.[^\s@]+$/.test(address) ? "email" : "topic";
 }
@@ -90,10 +90,10 @@ function repeatsOf({ "changes-only": changesOnly, "repeats-ms": ms }: Rule): rea
 }
 
 /** The rule must have each level at most once. */
-export function writeRule(rule: Rule, surroundings: RuleSurroundings): string {
+export function writeRule(rule: Rule, options: RuleOptions): string {
   const { field, levels } = rule;
-  const { db, rp, measurement, tag, tell } = surroundings;
-  const [state, judged] = stateOf(rule);
+  const { db, rp, measurement, tag, tell } = options;
+  const [state, evaluated] = stateOf(rule);
   const who = tag === "" ? "{{ .Name }}" : `{{ index .Tags ${named(tag)} }}`;
   const lines = [
     `dbrp ${tickReference(db)}.${tickReference(rp)}`,
@@ -111,11 +111,11 @@ export function writeRule(rule: Rule, surroundings: RuleSurroundings): string {
     "    |alert()",
     ...levels.map(({ level, operator }) => {
       const name = PROPERTIES[level];
-      return `        .${name}(lambda: ${tickReference(judged)} ${operator} ${name})`;
+      return `        .${name}(lambda: ${tickReference(evaluated)} ${operator} ${name})`;
     }),
     `        .message(${tickString(`${who}: ${plain(field)} is {{ index .Fields ${named(field)} }}`)})`,
     ...repeatsOf(rule),
-    `        .${tellsAs(tell)}(${tickString(tell)})`,
+    `        .${receiverProperty(tell)}(${tickString(tell)})`,
   ];
   return `${lines.join("\n")}\n`;
 }

@@ -1,7 +1,7 @@
 /** Converts between the rota form and a rota definition. */
 
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { readTurn } from "#oncall/handoff-rule.ts";
+import { readHandoffRule } from "#oncall/handoff-rule.ts";
 import type { RotaDefinition, Shift } from "../oncall/responses.ts";
 import { browserZone } from "../oncall/zone.ts";
 
@@ -28,7 +28,7 @@ export function draftOf(known: RotaDefinition | undefined): Draft {
     return { id: "", zone: browserZone(), people: [], ...usual };
   }
   const { id, zone, people, turn, hours = "", rest = "" } = known;
-  const { days, weekday, minute } = readTurn(turn);
+  const { days, weekday, minute } = readHandoffRule(turn);
   const time = [Math.floor(minute / 60), minute % 60]
     .map((part) => String(part).padStart(2, "0"))
     .join(":");

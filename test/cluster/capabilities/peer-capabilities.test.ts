@@ -8,7 +8,7 @@ import {
   withCapabilityRole,
 } from "#cluster/capabilities/peer-capabilities.ts";
 import type { MemberView } from "#cluster/ports.ts";
-import { unknownWords } from "#health/doctor/missing-capabilities.ts";
+import { missingCapabilityProblems } from "#health/doctor/missing-capabilities.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 
 const member = (n: number, words: number): MemberView => ({
@@ -99,7 +99,10 @@ test("a check-up names what a member does not understand", () => {
       name: `handler t/${id}`,
       words: handlerWords(handler({ id, kind: "ntfy" })),
     }));
-  const [found, ...others] = unknownWords([member(1, CAPABILITIES.length), member(2, 0)], defined);
+  const [found, ...others] = missingCapabilityProblems(
+    [member(1, CAPABILITIES.length), member(2, 0)],
+    defined,
+  );
   expect(others).toEqual([]);
   expect(found).toMatchObject({
     to: "host2:9092",

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { MemberId } from "#cluster/ports.ts";
-import { findingAlerts, stuckFindings } from "#health/doctor/alert-findings.ts";
+import { orphanFindings, withAlertFindings } from "#health/doctor/alert-findings.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 
 function alert(id: string, task: string): OpenAlert {
@@ -19,7 +19,7 @@ test("a task that is gone is named once, with its first alerts and what ends the
     alert("db1", "disk"),
   ];
   let learned = 0;
-  const findings = await stuckFindings(open, {
+  const findings = await orphanFindings(open, {
     learn: async (alerts) => {
       learned = alerts.length;
     },
@@ -49,7 +49,7 @@ test("a check-up says what alerts about alerting say, and repeats nothing that i
     alert("disk:a", "disk"),
   ];
   const nothing = { clusterId: "", localId: "a", members: [], checks: [], clocks: [] } as const;
-  const doctor = findingAlerts(
+  const doctor = withAlertFindings(
     { examine: async () => ({ ...nothing, localId: "a" as MemberId, problems: [] }) },
     { openAlerts: { all: async () => open }, stuck: { learn: async () => {}, why: () => "" } },
   );

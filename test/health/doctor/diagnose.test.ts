@@ -7,7 +7,7 @@ import { describe, expect, test } from "bun:test";
 import type { ClusterView, MemberId, MemberStatus, MemberView } from "#cluster/ports.ts";
 import { diagnose, type Gathered } from "#health/doctor/diagnose.ts";
 import type { MemberFacts, MemberReport, PathCheck, PathCheckName } from "#health/doctor/report.ts";
-import { sharedFate } from "#health/doctor/single-failure-domain.ts";
+import { singleFailureDomain } from "#health/doctor/single-failure-domain.ts";
 
 const [A, B, C] = ["a", "b", "c"].map((letter) => letter.repeat(8) as MemberId) as [
   MemberId,
@@ -277,7 +277,7 @@ describe("members that share their fate", () => {
     redundancy,
   });
   const said = (...members: MemberView[]): readonly string[] =>
-    sharedFate(view(...members)).map(({ check, problem }) => `${check}: ${problem}`);
+    singleFailureDomain(view(...members)).map(({ check, problem }) => `${check}: ${problem}`);
 
   test("are named where topics are to have several owners", () => {
     expect(said(at(A, "h1", ""), at(B, "h1", ""))).toEqual([

@@ -3,17 +3,17 @@
  */
 
 import { expect, test } from "bun:test";
-import { type Holdings, holdingProblems } from "#health/doctor/inventory.ts";
+import { type Inventory, inventoryProblems } from "#health/doctor/inventory.ts";
 
-const same: Holdings = {
+const same: Inventory = {
   tasks: ["cpu", "mem"],
   handlers: ["cpu/slack"],
   sections: { slack: "1", influxdb: "2" },
   waiting: [],
 };
 
-const told = (...members: readonly Partial<Holdings>[]): readonly string[] =>
-  holdingProblems(
+const told = (...members: readonly Partial<Inventory>[]): readonly string[] =>
+  inventoryProblems(
     members.map((one, i) => ({ name: "abc".charAt(i), holdings: { ...same, ...one } })),
   ).map(({ from, to, check, problem }) => `${from}→${to} ${check}: ${problem}`);
 
@@ -40,7 +40,7 @@ test("too many tasks to compare are not compared", () => {
     name: `${i}`,
     holdings,
   }));
-  expect(holdingProblems(members)).toEqual([]);
+  expect(inventoryProblems(members)).toEqual([]);
 });
 
 test("services that only some may use, or that say something else", () => {

@@ -31,7 +31,7 @@ async function open(influxdb: Partial<BatchSource & RawQueries> = {}) {
     queries: Object.assign(new FakeQueries(), influxdb),
     rawQueries: { run: async () => {}, ...influxdb },
     random: new SeededRandom(1),
-    runApart: (_job, signal) => {
+    runInChildProcess: (_job, signal) => {
       running.add(signal);
       signal.addEventListener("abort", () => running.delete(signal));
       return new Promise(() => {});

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { backtestOffline, caseOffline } from "#daemon/offline/offline-backtest.ts";
 import { runCases } from "#daemon/offline/offline-cases.ts";
-import { thinned } from "#tasks/backtest/downsample.ts";
+import { downsample } from "#tasks/backtest/downsample.ts";
 import { CASE_LINES_MAX } from "#tasks/backtest/limits.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import fc from "#test/support/fc.ts";
@@ -195,7 +195,7 @@ test("thinned series keep their extremes, their order and their ends in time", (
       fc.integer({ min: 2, max: 100 }),
       (values, max) => {
         const times = values.map((_, i) => i);
-        const thin = thinned({ times, values }, max);
+        const thin = downsample({ times, values }, max);
         expect(thin.times.length).toBeLessThanOrEqual(max);
         expect(Math.max(...thin.values)).toBe(Math.max(...values));
         expect(Math.min(...thin.values)).toBe(Math.min(...values));

@@ -10,8 +10,13 @@ import { type ActiveAlert, alertRow, evaluationRow } from "#engine/prometheus/ru
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { MemoryStore } from "#storage/memory.ts";
-import { DELETION_WAIT_MS, GONE_LOOK_MS, GONE_TURN_MS, GONE_WAIT_MAX_MS } from "#tasks/limits.ts";
-import { GoneRules, type GoneRulesParts } from "#tasks/orphans/deleted-rules.ts";
+import {
+  DELETED_CHECK_MS,
+  DELETED_RULE_STAGGER_MS,
+  DELETED_RULE_WAIT_MAX_MS,
+  DELETION_WAIT_MS,
+} from "#tasks/limits.ts";
+import { DeletedRules, type DeletedRulesDeps } from "#tasks/orphans/deleted-rules.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
 import { ruleTasksOf } from "#tasks/prometheus-rules/rule-tasks.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
@@ -40,13 +45,13 @@ class Site {
   readonly owners: { readonly id: string; readonly address: string }[] = [];
   open: OpenAlert[] = [];
   ended: string[] = [];
-  rules: GoneRules;
+  rules: DeletedRules;
 
   constructor(others: readonly string[] = []) {
     this.rules = this.start(others);
   }
 
-  start(others: readonly string[] = []): GoneRules {
+  start(others: readonly string[] = []): DeletedRules {
     const members = others.map((id) => ({ id, address: "" }));
     const runners = {
       present: () => ({ self: { id: "m", address: "" }, others: members }),
@@ -70,7 +75,7 @@ class Site {
         },
       },
     };
-    this.rules = new GoneRules(parts as unknown as GoneRulesParts);
+    this.rules = new DeletedRules(parts as unknown as DeletedRulesDeps);
     this.rules.open();
     return this.rules;
   }
@@ -106,7 +111,7 @@ test("an alert ends when the deletion of its rule has lasted", async () => {
   expect(site.ended).toEqual([]);
   await site.pass(1);
   expect(site.ended).toEqual(["Down node"]);
-  await site.pass(GONE_LOOK_MS);
+  await site.pass(DELETED_CHECK_MS);
   expect(site.rules.isExpected(task.id)).toBe(false);
 });
 
@@ -115,12 +120,12 @@ test("an alert goes on while the rule has it that took its place", async () => {
   const moved = taskOf("b");
   site.tasks.set(moved.id, moved);
   await site.drop(taskOf("a"));
-  await site.pass(GONE_LOOK_MS);
+  await site.pass(DELETED_CHECK_MS);
   site.says(moved, [{}]);
-  await site.pass(GONE_WAIT_MAX_MS);
+  await site.pass(DELETED_RULE_WAIT_MAX_MS);
   expect(site.ended).toEqual([]);
   site.says(moved, [{ tags: { ...TAGS, job: "other" } }]);
-  await site.pass(GONE_LOOK_MS);
+  await site.pass(DELETED_CHECK_MS);
   expect(site.ended).toEqual(["Down node"]);
 });
 
@@ -130,9 +135,9 @@ test("it does not wait for ever for a rule that gets no answer, nor for one with
   site.tasks.set(failing.id, failing);
   site.says(failing, [], "no answer");
   await site.drop(taskOf("a"));
-  await site.pass(GONE_WAIT_MAX_MS - GONE_LOOK_MS);
+  await site.pass(DELETED_RULE_WAIT_MAX_MS - DELETED_CHECK_MS);
   expect(site.ended).toEqual([]);
-  await site.pass(2 * GONE_LOOK_MS);
+  await site.pass(2 * DELETED_CHECK_MS);
   expect(site.ended).toEqual(["Down node"]);
 
   const second = new Site();
@@ -150,7 +155,7 @@ test("a restart forgets no rule", async () => {
   await site.rules.close();
   site.tasks.clear();
   site.start();
-  await site.pass(GONE_LOOK_MS);
+  await site.pass(DELETED_CHECK_MS);
   expect(site.ended).toEqual(["Down node"]);
 });
 
@@ -162,7 +167,7 @@ test("a rule that is back, or that another member has, keeps its alerts", async 
   elsewhere.owners.push({ id: "z", address: "" });
   await elsewhere.drop(taskOf("a"));
   for (const site of [back, elsewhere]) {
-    await site.pass(10 * GONE_LOOK_MS);
+    await site.pass(10 * DELETED_CHECK_MS);
     expect(site.ended).toEqual([]);
     expect(site.rules.isExpected("a.g.Down")).toBe(false);
   }
@@ -172,13 +177,13 @@ test("members that delete the same rule at one time take turns", async () => {
   const site = new Site(["a", "z"]);
   await site.drop(taskOf("a"));
   expect(site.ended).toEqual([]);
-  await site.pass(GONE_TURN_MS);
+  await site.pass(DELETED_RULE_STAGGER_MS);
   expect(site.ended).toEqual(["Down node"]);
 });
 
 test("what is no rule keeps its alerts", async () => {
   const site = new Site();
   await site.drop({ ...taskOf("a"), type: "stream", script: "stream|from()" });
-  await site.pass(GONE_LOOK_MS);
+  await site.pass(DELETED_CHECK_MS);
   expect(site.ended).toEqual([]);
 });

@@ -4,9 +4,9 @@ import { expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { STUCK_FRESH_MS } from "#tasks/limits.ts";
+import { ORPHAN_CACHE_MS } from "#tasks/limits.ts";
 import type { OpenAlert } from "#tasks/orphans/open-alerts.ts";
-import { StuckAlerts, type StuckAlertsParts } from "#tasks/orphans/orphaned-alerts.ts";
+import { type OrphanedAlertsDeps, StuckAlerts } from "#tasks/orphans/orphaned-alerts.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 
@@ -45,7 +45,7 @@ function siteOf(site: Site) {
     language,
     clock,
   };
-  return { had, clock, stuck: new StuckAlerts(parts as unknown as StuckAlertsParts) };
+  return { had, clock, stuck: new StuckAlerts(parts as unknown as OrphanedAlertsDeps) };
 }
 
 function alertIn(topic: string, task?: string) {
@@ -140,7 +140,7 @@ test("other members are asked before anything is said, and now and then again", 
   await Promise.resolve();
   expect(stuck.why(alert)).toBe("task cpu is gone");
   had.owners = ["b"];
-  clock.advance(STUCK_FRESH_MS);
+  clock.advance(ORPHAN_CACHE_MS);
   await stuck.learn([alert]);
   expect(stuck.why(alert)).toBe("");
 });

@@ -3,14 +3,14 @@
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { readRule } from "#tasks/threshold-rules/from-script.ts";
-import { NumberPlaces } from "#tasks/threshold-rules/threshold-positions.ts";
-import { type PromSurroundings, writePromRule } from "#tasks/threshold-rules/to-prom-script.ts";
+import { ThresholdPositions } from "#tasks/threshold-rules/threshold-positions.ts";
+import { type PromRuleOptions, writePromRule } from "#tasks/threshold-rules/to-prom-script.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { formatScript } from "#tick/syntax/format.ts";
 
 const environment = offlineEnvironment();
 const bad = { operator: ">", value: 90, place: null } as const;
-const AROUND: PromSurroundings = { database: "", metric: "m", label: "host", tell: "ops" };
+const AROUND: PromRuleOptions = { database: "", metric: "m", label: "host", tell: "ops" };
 
 test("a value that must last becomes for, and its threshold a var", () => {
   const script = writePromRule(
@@ -39,7 +39,7 @@ batch
   expect(formatScript(script)).toBe(script);
   const alert = evaluateScript(script, { environment }).nodes.at(-1);
   if (alert === undefined) throw new Error("there is no alert");
-  const { isWhole, rule } = readRule(alert, new NumberPlaces(script, []));
+  const { isWhole, rule } = readRule(alert, new ThresholdPositions(script, []));
   expect(isWhole).toBe(true);
   expect(rule.held).toMatchObject({ ...bad, place: { from: script.indexOf("90.0") } });
 });

@@ -6,9 +6,9 @@
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { readRule } from "#tasks/threshold-rules/from-script.ts";
-import type { NumberPlace, Rule } from "#tasks/threshold-rules/rule.ts";
-import { NumberPlaces } from "#tasks/threshold-rules/threshold-positions.ts";
-import { type RuleSurroundings, writeRule } from "#tasks/threshold-rules/to-script.ts";
+import type { NumberPosition, Rule } from "#tasks/threshold-rules/rule.ts";
+import { ThresholdPositions } from "#tasks/threshold-rules/threshold-positions.ts";
+import { type RuleOptions, writeRule } from "#tasks/threshold-rules/to-script.ts";
 import { parseTextTemplate } from "#template/template.ts";
 import fc from "#test/support/fc.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
@@ -21,7 +21,7 @@ const name = fc
   .string({ minLength: 1, unit: fc.oneof(fc.constantFrom("\\", "'", '"', "{{"), graphemes) })
   .filter((text) => !/[\r\n]|\\$/.test(text));
 
-const surroundings: fc.Arbitrary<RuleSurroundings> = fc.record({
+const surroundings: fc.Arbitrary<RuleOptions> = fc.record({
   db: name,
   rp: name,
   measurement: name,
@@ -33,7 +33,7 @@ function read(script: string) {
   const { nodes, dbrps } = evaluateScript(script, { environment });
   const alert = nodes.at(-1);
   if (alert?.type.method !== "alert") throw new Error("the last node is no alert");
-  return { dbrps, ...readRule(alert, new NumberPlaces(script, [])) };
+  return { dbrps, ...readRule(alert, new ThresholdPositions(script, [])) };
 }
 
 test("a rule of anybody's words is read as it was written", () => {
@@ -43,7 +43,7 @@ test("a rule of anybody's words is read as it was written", () => {
       const found = read(script);
       expect(found.dbrps).toEqual([{ db: around.db, rp: around.rp }]);
       expect(found.isWhole).toBe(true);
-      const number = (place: NumberPlace | null): number =>
+      const number = (place: NumberPosition | null): number =>
         place !== null && "from" in place ? Number(script.slice(place.from, place.to)) : Number.NaN;
       const { held, levels } = found.rule;
       for (const { place, value } of held === null ? levels : [held, ...levels]) {
@@ -67,7 +67,7 @@ const RULE: Rule = {
   "changes-only": false,
   "repeats-ms": null,
 };
-const AROUND: RuleSurroundings = { db: "d", rp: "r", measurement: "m", tag: "", tell: "t" };
+const AROUND: RuleOptions = { db: "d", rp: "r", measurement: "m", tag: "", tell: "t" };
 
 test("numbers of any size are written so that the language reads them", () => {
   fc.assert(

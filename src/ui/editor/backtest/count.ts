@@ -4,7 +4,7 @@
  */
 
 import { type LevelName, levelName, OK } from "#alert/level.ts";
-import { RuleJudge } from "#tasks/threshold-rules/rule.ts";
+import { RuleEvaluator } from "#tasks/threshold-rules/rule.ts";
 import type { BacktestAlert, BacktestReport, Series } from "../responses.ts";
 
 /** An interval in which a group was firing. */
@@ -36,7 +36,7 @@ export function evaluateLocally(alert: BacktestAlert): BacktestOutcome {
 
 function judge(alert: BacktestAlert, series: Series, firings: Firing[], spans: Span[]): void {
   const { group, times, values } = series;
-  const judge = new RuleJudge(alert);
+  const judge = new RuleEvaluator(alert);
   let level = OK;
   let since = 0;
   const end = (to: number): void => {
@@ -44,7 +44,7 @@ function judge(alert: BacktestAlert, series: Series, firings: Firing[], spans: S
   };
   for (let i = 0; i < times.length; i++) {
     const at = times[i] as number;
-    const isSent = judge.tells(at, values[i] as number);
+    const isSent = judge.notifies(at, values[i] as number);
     if (judge.level !== level) {
       end(at);
       since = at;

@@ -2,7 +2,7 @@
 
 import {
   type LevelThreshold,
-  type NumberPlace,
+  type NumberPosition,
   OPERATOR_WORDS,
   type Threshold,
 } from "#tasks/threshold-rules/rule.ts";
@@ -21,7 +21,7 @@ export interface Handle {
 
 const VAR = "var ";
 
-function nameOf(place: NumberPlace | null): string {
+function nameOf(place: NumberPosition | null): string {
   if (place === null) return "";
   return "var" in place ? VAR + place.var : String(place.from);
 }
