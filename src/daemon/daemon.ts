@@ -1,8 +1,8 @@
 /**
- * One daemon from open to close.
+ * The daemon's lifecycle.
  *
- * Opening wires everything; a failure unwinds what was opened and rejects with one line. Subscriptions are
- * linked in the background, because an InfluxDB that is down must not keep the API from answering.
+ * If startup fails, everything opened so far is closed. Subscriptions are created in the
+ * background, so that an unavailable InfluxDB does not delay the API.
  */
 
 import { Closers } from "#lib/closers.ts";

@@ -1,4 +1,6 @@
-/** Checks the templates of `[[httppost]]` endpoints, so that an error shows before the first alert. */
+/**
+ * Checks the templates of `[[httppost]]` endpoints, so that an error shows before the first alert.
+ */
 
 import { BODY_SAMPLE, templateFlaws } from "#alert/handler-templates.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";

@@ -1,10 +1,9 @@
 /**
- * The daemon's own statistics as points in its own stream: database `_kapacitor`, so that tasks can watch it.
+ * Writes the daemon's own statistics to the database `_kapacitor`, so that tasks can monitor them.
  *
- * Every interval the same counters that `debug/vars` shows become points and go into the engine like any write. Measurements that
- * no running task wants are not even made into points. Rounds do not overlap: when one is still being processed the next is left
- * out (`rounds_skipped`), and when the engine's backlog is full the rest of a round is dropped (`points_dropped`); the next round
- * has the same counters. Counters are integers; only `uptime` is a float.
+ * At each interval, the counters of `debug/vars` that some task reads are written as points. A
+ * round is skipped while the previous one is running (`rounds_skipped`), and cut short if the write
+ * queue is full (`points_dropped`). All values are integers except `uptime`.
  */
 
 import type { RefusedPoints, SentChunk, WriteOutcome } from "#engine/ports.ts";
@@ -45,7 +44,7 @@ export interface InternalStatsParts {
     /** The fields of a series that running tasks use; `true` = all, `false` = none. */
     wantsOf(series: Series): boolean | readonly string[];
   };
-  /** Read at every round: the cluster ID changes. */
+  /** Read on every round, because the cluster ID can change. */
   readonly server: {
     readonly hostname: string;
     readonly clusterId: string;
@@ -53,7 +52,7 @@ export interface InternalStatsParts {
   };
   overview(): Overview;
   memory(): ProcessMemory;
-  /** Everything else, without the tags of this member; what is not wanted may be missing. */
+  /** All other statistics, without this member's tags. Unwanted ones may be omitted. */
   statistics(isWanted: (name: string) => boolean): readonly Statistic[];
 }
 
@@ -68,7 +67,7 @@ export class InternalStats {
   readonly #parts: InternalStatsParts;
   readonly #settings: InternalStatsSettings;
   readonly #startMs: number;
-  /** One series per measurement, to ask the engine with; as many as there are names of statistics. */
+  /** One probe series per measurement, used to ask the engine whether any task reads it. */
   readonly #probes = new Map<string, Series>();
   #cancel: Cancel = () => {};
   #round: Promise<void> | undefined;
@@ -86,7 +85,7 @@ export class InternalStats {
     });
   }
 
-  /** Ends the rounds; resolves when the one under way is through. */
+  /** Stops the timer, and waits for the current round. */
   async close(): Promise<void> {
     this.#cancel();
     await this.#round;
@@ -130,7 +129,7 @@ export class InternalStats {
     }
   }
 
-  /** Names of topics and tasks are tags, and may be too long. */
+  /** Points can be rejected because topic and task names are tags and may be too long. */
   #refused({ count, errors }: Pick<RefusedPoints, "count" | "errors">): void {
     if (this.counters.points_dropped === 0) {
       this.#parts.log.error("failed to write statistics", { err: errors[0] });
@@ -151,7 +150,7 @@ export class InternalStats {
     return points;
   }
 
-  /** The statistics that some task takes, with all their tags. */
+  /** Yields the statistics that some task reads, with all their tags. */
   *#wanted(): Iterable<Statistic> {
     const { server, overview, memory, statistics, clock } = this.#parts;
     const own = {
@@ -221,7 +220,7 @@ function fieldOf(
   }
 }
 
-/** The fields of `runtime`, one of which is spelt in another way than in `memstats`. */
+/** The fields of `runtime`. It spells `HeapInUse` differently from `memstats`. */
 function runtimeOf(memory: ProcessMemory): Record<string, number> {
   const { HeapInuse: HeapInUse, ...others } = goMemory(memory);
   return { ...others, HeapInUse, NumGoroutine: 0 };

@@ -1,12 +1,15 @@
-/** Sizes and times of the daemon's base, each with its reason. */
+/** The daemon's limits and timeouts. */
 
-/** Log text waiting to be written, bytes. Beyond it lines are dropped and counted: a stuck pipe must not stop alerts. */
+/**
+ * Log text waiting to be written, bytes. Beyond it lines are dropped and counted: a stuck pipe must
+ * not stop alerts.
+ */
 export const LOG_BUFFER_BYTES_MAX = 8 * 1024 * 1024;
 
 /** One write to the log file, bytes. */
 export const LOG_CHUNK_BYTES_MAX = 256 * 1024;
 
-/** The time that a line waits for more lines, so that one write takes them all, ms. */
+/** How long log lines are buffered so that they can be written together, in ms. */
 export const LOG_FLUSH_MS = 10;
 
 /** The longest time that closing the log waits for a write that hangs, ms. */
@@ -18,25 +21,41 @@ export const LOG_VALUE_LENGTH_MAX = 64 * 1024;
 /** The longest time for a clean stop, ms; after it the process ends anyway. */
 export const STOP_TIME_MAX_MS = 30_000;
 
-/** Statistics in one write to the engine: enough to be cheap, few enough to fit between other writes. */
+/**
+ * Statistics per write to the engine: large enough to be cheap, small enough not to delay other
+ * writes.
+ */
 export const STATISTICS_PER_WRITE = 1000;
 
-/** Time limit of an httpPost node's request that names none, ms; without one, a receiver that hangs stops its group. */
+/**
+ * The default timeout of an httpPost request, in ms. Without it, a hanging server would block its
+ * group.
+ */
 export const POST_MS_MAX = 60_000;
 
-/** Bytes of an answer to a post that are read, for error texts. */
+/** Maximum bytes read from a response to a post, for error messages. */
 export const POST_ANSWER_BYTES_MAX = 16_384;
 
-/** Bytes of a file with a row template. */
+/** Maximum size of a row template file. */
 export const ROW_TEMPLATE_BYTES_MAX = 1_048_576;
 
-/** Log entries kept of each level, and of requests, for who opens the log later: some minutes of a busy server. */
+/**
+ * Number of recent log entries kept per level, and for requests. That is a few minutes on a busy
+ * server.
+ */
 export const LOG_RECENT_MAX = 200;
 
-/** One value of those, UTF-16 units: together they take a few megabytes at most. */
+/**
+ * Maximum length of a value in a recent log entry, which keeps the total within a few megabytes.
+ */
 export const LOG_RECENT_LENGTH_MAX = 1_000;
 
-/** The time in which a database reads a query that somebody saves, ms: people wait for the answer … */
+/**
+ * Timeout for validating a PromQL query when a task is saved, in ms. The user is waiting for it.
+ */
 export const PROM_CHECK_MS = 1_000;
-/** … and thousands of rules can be saved one after the other, so a database that is away is not asked again for so long, ms. */
+/**
+ * After such a timeout, validation is skipped for this long, in ms, because thousands of rules may
+ * be saved in a row.
+ */
 export const PROM_CHECK_PAUSE_MS = 30_000;

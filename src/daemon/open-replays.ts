@@ -1,8 +1,9 @@
 /**
- * Opens recordings, replays and backtests, and makes the engines in which replays run.
+ * Opens the recording, replay and backtest services.
  *
- * A replay's engine shares everything with the main one but its tasks, its series and its name, which stands before
- * its anonymous topics. Its log lines and errors are its own; a task that dies there is no task's failure.
+ * A replay's engine shares the main engine's services, but has its own tasks, series and name. The
+ * name is the prefix of its inline topics. A failure in a replay does not mark the real task as
+ * failed.
  */
 
 import { InProcessEngine } from "#engine/engine-host.ts";

@@ -1,6 +1,6 @@
 /**
- * Finds mistakes that keep a daemon from starting although its configuration can be read: parts that are not built, and
- * unusable certificate files.
+ * Finds errors that would stop the daemon from starting although its configuration parses:
+ * unsupported features and invalid certificates.
  */
 
 import { rpcTlsFiles } from "#config/cluster-settings.ts";
@@ -9,7 +9,7 @@ import { findUnavailable, type LoadedConfig } from "#config/load.ts";
 import { serverTls } from "#http/tls.ts";
 import { readRpcTls } from "./cluster/rpc-tls.ts";
 
-/** Returns each mistake with the place of its key, in the words of a start. Opens no port. */
+/** Returns each error with its position in the file, worded as at startup. Opens no port. */
 export function startMistakes({ config, positionOf }: LoadedConfig): readonly ConfigError[] {
   const rpcTls = rpcTlsFiles(config.rpc);
   const found = [

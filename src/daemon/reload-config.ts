@@ -1,9 +1,9 @@
 /**
- * Applies the changes of the configuration file that a running daemon accepts on SIGHUP: the sections that the API may
- * change, and keys that a part of the daemon follows (`live-settings.ts`).
+ * Reloads the configuration file on SIGHUP. It applies the overridable sections and the keys in
+ * `live-settings.ts`.
  *
- * A file that cannot be read, or has a mistake anywhere, is reported and changes nothing. Changes that need a restart are
- * logged with their places, so that nobody believes that they hold.
+ * A file with any error is reported and changes nothing. Changes that need a restart are logged
+ * with their positions.
  */
 
 import { ConfigError } from "#config/config-error.ts";
@@ -18,9 +18,11 @@ export interface ReloadParts extends LiveParts {
   /** Throws `ConfigError`. */
   readonly reread: () => LoadedConfig;
   readonly overrides: Pick<ConfigService, "rebase">;
-  /** Called after each reload with the settings that wait for a restart, also when there are none. */
+  /**
+   * Called after each reload with the settings that wait for a restart, also when there are none.
+   */
   readonly waitForRestart: (settings: readonly string[]) => void;
-  /** Told why the file was refused after each reload; nothing when it was not. */
+  /** Called after each reload with the errors in the file, or an empty list. */
   readonly refused: (mistakes: readonly string[]) => void;
   readonly log: Log;
 }
@@ -29,7 +31,7 @@ export class ConfigReload {
   /** The configuration with which the daemon was started. */
   readonly #started: DaemonConfig;
   readonly #parts: ReloadParts;
-  /** The file as it was taken over last. */
+  /** The configuration from the last successful reload. */
   #known: DaemonConfig;
   #notes: readonly string[] = [];
 
@@ -66,7 +68,8 @@ export class ConfigReload {
   #take(loaded: LoadedConfig, changed: readonly string[]): void {
     const { log } = this.#parts;
     const { config, notes } = loaded;
-    // A value that the API has set stays, unless the file has a new one.
+    // Compare with the previous file, so that a value set through the API stays unless the file
+    // changes it.
     for (const setting of LIVE_SETTINGS) setting.take(config, this.#known, this.#parts);
     this.#known = config;
     for (const note of notes) if (!this.#notes.includes(note)) log.info(note);
@@ -85,7 +88,7 @@ export class ConfigReload {
 
 const REFUSED = "configuration not reloaded, nothing was changed";
 
-/** `section.key (FILE:LINE:COLUMN)` of what differs from the start and needs another one. */
+/** Returns `section.key (FILE:LINE:COLUMN)` for each changed setting that needs a restart. */
 function waitingKeys(
   started: DaemonConfig,
   { config, positionOf: placeOf }: LoadedConfig,
@@ -96,7 +99,7 @@ function waitingKeys(
       const value: unknown = name === "" ? whole : Reflect.get(whole, name);
       return Array.isArray(value) ? value : Reflect.get(Object(value), key);
     };
-    // Of a list, its elements are compared as a whole.
+    // A list section is compared as a whole.
     const keys = section.list === undefined ? Object.keys(fields) : Object.keys(fields).slice(0, 1);
     return keys
       .filter((key) => !isLive(section, key))

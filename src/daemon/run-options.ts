@@ -1,7 +1,4 @@
-/**
- * The contract between the `run` command and the daemon: what a start gets, and what a running daemon offers.
- * `daemon/daemon.ts` exports `runDaemon: RunDaemon`.
- */
+/** The interface between the `run` command and the daemon, which `daemon/daemon.ts` implements. */
 
 import type { BlockList } from "node:net";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -17,35 +14,35 @@ export interface RunOptions {
   readonly logWriter: LogWriter;
   /** The file the configuration came from, or undefined for defaults. */
   readonly configPath: string | undefined;
-  /** The configuration read anew, as a start would; throws `ConfigError`. */
+  /** The configuration read again, as a start would; throws `ConfigError`. */
   readonly reread: () => LoadedConfig;
-  /** Does somebody say anything of this section of the configuration, or are all its values assumed? */
+  /** True if the user set anything in this section, false if it has only defaults. */
   readonly isConfigured: (section: string) => boolean;
   /** Addresses that outgoing HTTP must not reach; undefined = no limit. */
   readonly blockedAddresses: BlockList | undefined;
-  /** Alert handler kinds that are refused. */
+  /** Alert handler kinds that are rejected. */
   readonly disabledHandlers: ReadonlySet<string>;
   /**
-   * Called at once with the reason when the start fails; closing what was opened can take as long as a hand-over to other
+   * Called as soon as startup fails, because closing can take as long as a handoff to other
    * members.
    */
   readonly startFailed: (error: unknown) => void;
   /** Called before a task is started. */
   readonly taskStarting?: () => void;
-  /** Called for what is written to tasks, bytes of line protocol. */
+  /** Called with the size of each write, in bytes. */
   readonly written?: (bytes: number) => void;
 }
 
 export interface RunningDaemon {
   /** Resolves when the load directory was read for the first time. */
   readonly loaded: Promise<unknown>;
-  /** Takes over what may change while it runs from the configuration, and runs the load directory again. */
+  /** Reloads the configuration and the load directory. */
   reload(): Promise<void>;
   /** Stops everything in reverse order of the start. */
   close(): Promise<void>;
-  /** Resolves, never rejects, when something happened that the daemon cannot go on with. */
+  /** Resolves with a fatal error, if one occurs. Never rejects. */
   readonly ended: Promise<Error>;
 }
 
-/** Starts the daemon; rejects with an error whose message is one line, everything opened is closed again. */
+/** Starts the daemon. On failure, closes everything and rejects with a one-line error. */
 export type RunDaemon = (config: DaemonConfig, options: RunOptions) => Promise<RunningDaemon>;

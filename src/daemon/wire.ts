@@ -1,8 +1,8 @@
 /**
- * Builds the parts of a running daemon and connects them; `start/` has a file for each step.
+ * Builds and connects the daemon's components. `start/` has a file for each step.
  *
- * The order of the start is the order of the lines: what is opened first is closed last, and whatever fails
- * half-way unwinds what was opened. The API listens last, so that whoever gets an answer gets a true one.
+ * Components are closed in reverse order, also if startup fails midway. The API starts listening
+ * last, so that it never responds from a half-started daemon.
  */
 
 import { TROUBLE_TOPIC } from "#alert/topic-table.ts";
@@ -43,11 +43,11 @@ export interface Wired {
   readonly load: LoadDirectory | undefined;
   readonly sideloads: HttpServices["sideloads"];
   readonly overrides: ConfigService;
-  /** Gets the settings of the file that take effect only after a restart; check-ups show them. */
+  /** Receives the settings that need a restart, for the doctor. */
   readonly waitForRestart: (settings: readonly string[]) => void;
-  /** Mistakes for which the file was refused; check-ups tell them. */
+  /** Receives the errors of the last reload, for the doctor. */
   readonly refused: (mistakes: readonly string[]) => void;
-  /** Takes over settings of the cluster that may change while the daemon runs. */
+  /** Applies the cluster settings that can change at run time. */
   readonly cluster: Pick<OpenCluster, "reload">;
 }
 
@@ -174,7 +174,7 @@ function relink({ log }: Base, { subscriptions }: Subscribing): void {
   });
 }
 
-/** Nobody waits for it: lists of alerts know more when it is done. */
+/** Runs in the background, and adds delivery details from the history to firing alerts. */
 function recallAlerts({ log }: Base, { alerts, history }: Alerting): void {
   history
     .recall((topic, id, events) => alerts.recall(topic, id, events))

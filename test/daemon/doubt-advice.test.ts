@@ -1,4 +1,6 @@
-/** The definition of a task warns of conditions, alerts and vars that are valid, but have no effect. */
+/**
+ * The definition of a task warns of conditions, alerts and vars that are valid, but have no effect.
+ */
 
 import { expect, test } from "bun:test";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";

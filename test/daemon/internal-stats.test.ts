@@ -1,4 +1,7 @@
-/** Statistics in the stream: what a task on `_kapacitor` sees, and what happens when the engine has no room. */
+/**
+ * Statistics in the stream: what a task on `_kapacitor` sees, and what happens when the engine has
+ * no room.
+ */
 
 import { expect, test } from "bun:test";
 import { InternalStats, type InternalStatsParts } from "#daemon/internal-stats.ts";

@@ -1,4 +1,7 @@
-/** The engine's outside made of a configuration: which InfluxDB, posts and their endpoints, Flux, databases to make. */
+/**
+ * The engine's outside made of a configuration: which InfluxDB, posts and their endpoints, Flux,
+ * databases to make.
+ */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** People who save a script are shown mistakes in its PromQL, and do not wait for a database that is away. */
+/**
+ * People who save a script are shown errors in its PromQL, and do not wait for a database that is
+ * away.
+ */
 
 import { afterAll, expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";

@@ -1,4 +1,7 @@
-/** Autoscale nodes read and change the number of copies at a local server that answers as the real APIs do. */
+/**
+ * Autoscale nodes read and change the number of copies at a local server that answers as the real
+ * APIs do.
+ */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

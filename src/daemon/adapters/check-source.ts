@@ -1,4 +1,7 @@
-/** Self-tests of databases that speak PromQL, clouds, orchestrators and places where scrapers find targets: does it let us in? */
+/**
+ * Service tests that check access to PromQL databases, cloud providers, orchestrators and service
+ * discovery.
+ */
 
 import type { RequestContext } from "#clients/cloud/request.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -11,7 +14,8 @@ import { prometheusChecks } from "./prometheus-queries.ts";
 type Check = () => Promise<void>;
 
 /**
- * `name`: the section; `id`: its element, or that scraper; "" = all that are enabled. Rejects with why one cannot be used.
+ * `name` is the section. `id` selects an entry or scraper, and "" means all enabled ones. Rejects
+ * with the first failure.
  */
 export async function checkSource(
   { name, id }: { readonly name: string; readonly id: string },
@@ -31,14 +35,14 @@ export async function checkSource(
   }
 }
 
-/** The reason why nothing was checked; for orchestrators in the words that clients know. */
+/** The error when there is nothing to check. For orchestrators, it matches upstream's message. */
 function absent(name: string, id: string): string {
   if (name === "kubernetes") return `unknown kubernetes cluster ${JSON.stringify(id || "default")}`;
   if (name === "swarm") return `unknown swarm cluster ${JSON.stringify(id)}`;
   return `no [[${name}]] ${id === "" ? "" : `${JSON.stringify(id)} `}is enabled`;
 }
 
-/** Of each enabled element. */
+/** Returns one check per enabled entry. */
 function checksOf(
   name: string,
   config: DaemonConfig,

@@ -2,7 +2,10 @@
 
 import { BlockList, isIP } from "node:net";
 
-/** The ranges that the word `private` stands for. Source: RFC 1918, RFC 4193, RFC 6598, RFC 3927, RFC 4291. */
+/**
+ * The ranges that the word `private` stands for. Source: RFC 1918, RFC 4193, RFC 6598, RFC 3927,
+ * RFC 4291.
+ */
 const PRIVATE = [
   "10.0.0.0/8",
   "172.16.0.0/12",
@@ -16,7 +19,10 @@ const PRIVATE = [
   "fe80::/10",
 ];
 
-/** Parses a comma-separated list of `address/bits`, or `private`. Throws `Error` naming the bad part. */
+/**
+ * Parses a comma-separated list of `address/bits`, or `private`. Throws `Error` naming the bad
+ * part.
+ */
 export function parseCidrs(text: string): BlockList {
   const list = new BlockList();
   for (const part of text.split(",")) {
@@ -41,7 +47,7 @@ function addRange(list: BlockList, range: string): void {
   list.addSubnet(address, Number(bits), version === 4 ? "ipv4" : "ipv6");
 }
 
-/** True when an address literal lies in the list; IPv4 addresses written as IPv6 are seen through. */
+/** True if an IP address is in the list. IPv4-mapped IPv6 addresses are checked as IPv4. */
 export function isBlocked(list: BlockList, address: string): boolean {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1];
   const literal = mapped ?? address;

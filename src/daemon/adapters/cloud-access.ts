@@ -1,4 +1,7 @@
-/** Opens the APIs of clouds and orchestrators by their sections, for scaling and for finding targets. */
+/**
+ * Creates the cloud and orchestrator API clients from the configuration, for autoscaling and
+ * service discovery.
+ */
 
 import { type AwsAccess, AwsApi } from "#clients/cloud/aws.ts";
 import {
@@ -17,7 +20,7 @@ import { tlsOf } from "./tls-of.ts";
 
 type Element<N extends "kubernetes" | "swarm" | "ec2"> = DaemonConfig[N][number];
 
-/** Rejects when what it needs cannot be read. */
+/** Rejects if the credentials or TLS files cannot be read. */
 export async function kubernetesOf(element: Element<"kubernetes">): Promise<KubernetesApi> {
   if (element["in-cluster"]) return new KubernetesApi(await accessFromPod(process.env));
   const files = { ca: element["ca-path"], cert: "", key: "", insecureSkipVerify: false };
@@ -41,7 +44,10 @@ export function awsOf(element: Element<"ec2">): AwsApi {
   return new AwsApi(access);
 }
 
-/** Credentials of the section come first; the rest follows the order of Amazon's own programs. */
+/**
+ * Credentials in the section take precedence. The other sources are tried in the order of the AWS
+ * SDKs.
+ */
 export function awsCredentials(
   element: Pick<
     Element<"ec2">,

@@ -1,10 +1,10 @@
 /**
- * The engine's outside, made of the configuration and the clients: queries, point writers, posts, sideload files, UDFs,
- * clusters to scale.
+ * Implements the engine's I/O ports: queries, InfluxDB writes, posts, sideload files, UDFs and
+ * autoscalers.
  *
- * Everything is looked up in the configuration in force when it is used, so a change through the API counts
- * with the next query or write. Queries of all tasks to one database share a number of places (`[task]
- * batch-query-concurrency`), because each costs it a scan; one that hangs holds up none to others.
+ * The configuration is read on each use, so an API override applies to the next query or write.
+ * Each database has its own concurrency limit (`[task] batch-query-concurrency`), so one that hangs
+ * does not block queries to others.
  */
 
 import type { BlockList } from "node:net";
@@ -53,7 +53,7 @@ import { Scalers } from "./scalers.ts";
 import { sideloadDocument } from "./sideload-document.ts";
 
 export interface OutsideOptions {
-  /** The configuration in force; sections that change come as new objects. */
+  /** Returns the current configuration. A changed section is a new object. */
   config(): DaemonConfig;
   readonly clock: Clock;
   readonly random: Random;
@@ -102,7 +102,9 @@ class InfluxClients {
     this.#options = options;
   }
 
-  /** "" = the default one. Throws `Error` when there is none, or its TLS files are unreadable. */
+  /**
+   * "" selects the default InfluxDB. Throws if it does not exist or its TLS files are unreadable.
+   */
   get(name: string): InfluxClient {
     const element = this.#element(name);
     let client = this.#known.get(element);

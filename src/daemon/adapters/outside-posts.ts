@@ -1,8 +1,8 @@
 /**
- * Posts of httpPost nodes: endpoints out of the configuration, requests with a time limit.
+ * Sends the requests of httpPost nodes, with a timeout.
  *
- * Endpoints are read from the configuration in force, so a change through the API counts at once. Blocked
- * addresses are not reached, and no error text holds what a URL or a header keeps secret.
+ * Endpoints are read from the current configuration, so an API override applies immediately.
+ * Blocked addresses are rejected, and secrets are redacted from errors.
  */
 
 import { readFileSync, statSync } from "node:fs";
@@ -17,7 +17,7 @@ import { mergeHeaders } from "#lib/http/http-headers.ts";
 import { POST_ANSWER_BYTES_MAX, POST_MS_MAX, ROW_TEMPLATE_BYTES_MAX } from "../limits.ts";
 
 export interface PostOptions {
-  /** The `[[httppost]]` elements in force. */
+  /** Returns the current `[[httppost]]` entries. */
   endpoints(): readonly HttppostConfig[];
   readonly clock: Clock;
   readonly guard: AddressGuard;
@@ -25,7 +25,7 @@ export interface PostOptions {
 
 export class OutsidePosts implements HttpPoster {
   readonly #options: PostOptions;
-  /** Made once per element; a changed element is another object. */
+  /** Cached per entry. A changed entry is a new object. */
   readonly #known = new WeakMap<HttppostConfig, PostEndpoint>();
 
   constructor(options: PostOptions) {

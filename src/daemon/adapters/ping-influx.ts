@@ -1,4 +1,7 @@
-/** The self-test of an InfluxDB: is it there? With the client that subscriptions use, so TLS and secrets count. */
+/**
+ * The service test for InfluxDB. It uses the same client as subscriptions, so it also tests TLS and
+ * credentials.
+ */
 
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { influxClientOf } from "#ingest/subscriptions/config.ts";

@@ -1,7 +1,8 @@
 /**
- * The `[[prometheus]]` elements as queryProm nodes ask them.
+ * Runs the queries of queryProm nodes against the `[[prometheus]]` entries.
  *
- * Each has places of its own (`[task] batch-query-concurrency`), so that one that hangs holds up no question to another.
+ * Each entry has its own concurrency limit (`[task] batch-query-concurrency`), so one that hangs
+ * does not block the others.
  */
 
 import {
@@ -21,7 +22,7 @@ import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "../limits.ts";
 import { tlsOf } from "./tls-of.ts";
 
 export interface PrometheusOptions {
-  /** The configuration in force. */
+  /** Returns the current configuration. */
   config(): DaemonConfig;
   readonly clock: Clock;
 }
@@ -29,7 +30,7 @@ export interface PrometheusOptions {
 export class PrometheusQueries {
   readonly #options: PrometheusOptions;
   readonly #slots = new Map<string, Semaphore>();
-  /** Databases that did not answer a check are not asked for a while. */
+  /** After a database fails to respond to a query check, it is skipped until this time. */
   readonly #silentUntilMs = new Map<string, number>();
 
   constructor(options: PrometheusOptions) {
@@ -52,7 +53,10 @@ export class PrometheusQueries {
     };
   }
 
-  /** The mistake that the database finds in a query. `undefined`: it finds none, or does not answer in time. */
+  /**
+   * Has the database validate a query. Returns `undefined` if the query is valid or the check times
+   * out.
+   */
   async mistakeIn({ text, cluster }: PromSpec): Promise<string | undefined> {
     const { clock, config } = this.#options;
     const element = prometheusOf(config(), cluster);
@@ -67,7 +71,7 @@ export class PrometheusQueries {
     }
   }
 
-  /** Names of those that are enabled, the default one first. */
+  /** The names of the enabled entries, the default first. */
   get databases(): readonly string[] {
     const { prometheus } = this.#options.config();
     const first = defaultPrometheus(prometheus)?.name;
@@ -75,7 +79,7 @@ export class PrometheusQueries {
     return names.sort((a, b) => Number(b === first) - Number(a === first));
   }
 
-  /** Metrics that a database has, or labels of one. Rejects with `Error`. */
+  /** Lists a database's metric names, or the label names of `metric`. */
   async names(database: string, metric: string | undefined, signal: AbortSignal) {
     const access = await accessOf(prometheusOf(this.#options.config(), database));
     return listPrometheusNames(access, metric, { clock: this.#options.clock, signal });
@@ -91,7 +95,7 @@ export class PrometheusQueries {
   }
 }
 
-/** By name; "" = the default one. Throws `Error` when there is none. */
+/** "" selects the default entry. Throws if there is none. */
 function prometheusOf({ prometheus }: DaemonConfig, name: string): PrometheusConfig {
   const element =
     name === ""
@@ -124,17 +128,18 @@ function questionOf(
   const length = -(count - 1) * Number(distance);
   const start = addDuration(time.ms, time.ns, length);
   const step = String(Number(distance) / 1e9);
-  // VictoriaMetrics would move the times for its cache. Other databases pass over the parameter.
+  // `nocache` stops VictoriaMetrics from shifting the steps to fit its cache. Other databases
+  // ignore it.
   const params = { query, start: seconds(start), end: seconds(time), step, nocache: "1" };
   return { path: "/api/v1/query_range", params };
 }
 
-/** Since 1970. */
+/** Formats a time as Unix seconds. */
 function seconds({ ms }: Time): string {
   return (ms / 1000).toFixed(3);
 }
 
-/** Asks each enabled element, or that of this name, for a number. Rejects with why it does not give it. */
+/** Returns a check for each enabled entry, which runs a trivial query and rejects if it fails. */
 export function prometheusChecks(
   { prometheus }: DaemonConfig,
   clock: Clock,

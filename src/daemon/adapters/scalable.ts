@@ -1,4 +1,4 @@
-/** Changes what autoscale nodes name, in the terms of each API. Loaded when a node asks first. */
+/** Adapts each platform's API to the autoscale nodes. Loaded on first use. */
 
 import { xmlAt, xmlTextAt } from "#clients/cloud/aws.ts";
 import type { RequestContext } from "#clients/cloud/request.ts";
@@ -50,7 +50,7 @@ export async function groupsOf(element: DaemonConfig["ec2"][number]): Promise<Sc
         Action: "SetDesiredCapacity",
         AutoScalingGroupName: name,
         DesiredCapacity: String(copies),
-        // The node has cool-downs of its own.
+        // The autoscale node applies its own cooldowns.
         HonorCooldown: "false",
       };
       await api.call("autoscaling", parameters, asking);

@@ -1,8 +1,8 @@
 /**
- * Reads and changes the sizes that autoscale nodes control: workloads of `[kubernetes]`, services of `[[swarm]]`, groups
- * of `[[ec2]]`.
+ * Reads and sets replica counts for autoscale nodes: Kubernetes workloads, Swarm services and EC2
+ * Auto Scaling groups.
  *
- * Each request looks up its element in the configuration in force, so a change through the API holds at once.
+ * Each request reads the current configuration, so an API override applies immediately.
  */
 
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -29,7 +29,7 @@ type Apis = typeof import("./scalable.ts");
 
 export class Scalers implements ScalerSource {
   readonly #options: ScalerOptions;
-  /** By element; a changed one is another object. */
+  /** Cached per entry. A changed entry is a new object. */
   readonly #known = new WeakMap<object, Promise<Scalable>>();
 
   constructor(options: ScalerOptions) {
@@ -78,7 +78,7 @@ export class Scalers implements ScalerSource {
       if (api === undefined) {
         api = import("./scalable.ts").then((apis) => make(apis, element));
         this.#known.set(element, api);
-        // A file that is missing may be there next time.
+        // Do not cache a failure, because a missing file may exist next time.
         api.catch(() => this.#known.delete(element));
       }
       return api;
@@ -86,7 +86,7 @@ export class Scalers implements ScalerSource {
   }
 }
 
-/** "" = the one without an ID, or the only one. Throws `Error` when there is none. */
+/** "" selects the entry without an ID, or the only entry. Throws if there is none. */
 function elementOf<E extends { readonly enabled: boolean; readonly id: string }>(
   elements: readonly E[],
   section: string,

@@ -1,4 +1,4 @@
-/** Documents of sideload sources that are no files: a URL, or an endpoint of `[[httppost]]` by its name. */
+/** Fetches sideload data over HTTP, from a URL or a named `[[httppost]]` endpoint. */
 
 import { SIDELOAD_FILE_BYTES_MAX } from "#clients/limits.ts";
 import type { PostEndpoint } from "#engine/io-ports.ts";
@@ -14,7 +14,7 @@ export interface DocumentOptions {
   readonly guard: AddressGuard;
 }
 
-/** Asks once. Rejects with a reason that holds no secrets. */
+/** Makes one request. Errors have their secrets redacted. */
 export async function sideloadDocument(
   source: string,
   options: DocumentOptions,

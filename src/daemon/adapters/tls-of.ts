@@ -1,8 +1,11 @@
-/** The TLS files that a section names. In a file of its own: what reaches clouds is loaded only where one is configured. */
+/**
+ * Reads the TLS files that a section names. It is a separate file so that using it does not load
+ * the cloud clients.
+ */
 
 import { readTlsFiles, type TlsContents } from "#clients/tls-files.ts";
 
-/** The client side of TLS, as sections spell it. */
+/** The TLS client keys that configuration sections share. */
 interface TlsSection {
   readonly "ssl-ca": string;
   readonly "ssl-cert": string;

@@ -1,4 +1,6 @@
-/** Membership state as files of the data directory, each replaced as a whole and on disk before it counts. */
+/**
+ * Stores the membership state in the data directory. Each file is replaced atomically and synced.
+ */
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -23,7 +25,7 @@ export class ClusterFiles implements ClusterStore {
     }
   }
 
-  /** Membership goes on meanwhile, and what it decides goes into the next write. */
+  /** Asynchronous: membership changes during the write go into the next one. */
   replace(file: string, bytes: Uint8Array): Promise<void> {
     return replaceFileDurably(join(this.#directory, file), bytes, FILE_MODE);
   }

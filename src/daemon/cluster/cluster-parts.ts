@@ -1,6 +1,6 @@
 /**
- * Makes the parts that members share, over the calls of one member: the choice of the member that sends an alert,
- * definitions of handlers, states of topics, silences, cluster tasks. They neither send nor receive before `openParts`.
+ * Creates the cluster services: alert ownership, and the replication of handlers, topic states,
+ * silences and cluster tasks. They do not communicate until `openParts` is called.
  */
 
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
@@ -47,7 +47,7 @@ import { RETURN_DELAYS } from "#tasks/cluster/limits.ts";
 import { TaskReplication } from "#tasks/cluster/task-replication.ts";
 import { TaskRunners } from "#tasks/cluster/task-runners.ts";
 
-/** Topics of a task's own (`main:<task>:<node>`) belong to the member that runs it. */
+/** Inline topics (`main:<task>:<node>`) belong to the member that runs the task. */
 const ANONYMOUS_PREFIX = "main:";
 const isInline = (topic: string): boolean => topic.startsWith(ANONYMOUS_PREFIX);
 const isShared = (topic: string): boolean => !isInline(topic);
@@ -198,7 +198,10 @@ export function makeParts(
   };
 }
 
-/** A member of an earlier release would take a notice for an alert. */
+/**
+ * Sends shift notifications only when all members support them, because an older release would
+ * treat them as alerts.
+ */
 function noticeSender({
   alerts: { people: handlers },
   membership,
@@ -211,7 +214,7 @@ function noticeSender({
   };
 }
 
-/** From here on they answer calls and follow the members. */
+/** Makes the services handle RPC calls and membership changes. */
 export function openParts(parts: ClusterParts): void {
   parts.alerts.setOwnership(parts.ownership);
   for (const part of [
@@ -244,7 +247,7 @@ function ownersOf({ members }: ClusterView, { acting, home }: TopicOwners) {
     .map(({ apiAddress, status }) => ({ apiAddress, isThere: status === "alive" }));
 }
 
-/** Do all live members know the word? */
+/** True if all live members have the capability. */
 function isKnownToAll(membership: Cluster, word: string): boolean {
   const there = membership.view().members.filter(({ status }) => status === "alive");
   return missingCapabilityError(there, () => [word]) === undefined;

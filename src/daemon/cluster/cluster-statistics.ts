@@ -28,7 +28,10 @@ export function clusterStatistics(parts: ClusterParts, keys: KeyReport): readonl
   ];
 }
 
-/** The original's counters under its names, and all of ours: everything sent, received, and dropped by reason. */
+/**
+ * Upstream's counters under their original names, plus our own for sent, received and dropped
+ * messages.
+ */
 function gossipStatistics(
   counters: Readonly<Record<string, number>>,
   clock: Readonly<Record<string, number>>,
@@ -44,7 +47,10 @@ function gossipStatistics(
   ];
 }
 
-/** The number of members of each status, and the time since this member last learned the completions of each other one. */
+/**
+ * The number of members by status, and the time since the notification log was last synced with
+ * each other member.
+ */
 function memberStatistics(
   { members, localId }: ClusterView,
   ages: ReadonlyMap<MemberId, number>,

@@ -1,8 +1,8 @@
 /**
- * A database that comes from another member: a backup that was put into a new data directory.
+ * Prepares a database that was restored into a new data directory.
  *
- * Cluster tasks are dropped when a member leaves its cluster, which it notices by its cluster's ID. A restored database has
- * left none: it forgets which cluster it was of, and keeps what it holds.
+ * A member drops its cluster tasks when its cluster ID changes. Removing the stored ID prevents
+ * that, so the restored tasks are kept.
  */
 
 import { REPLICATION_STATE, sharedState } from "#cluster/replication/tables.ts";

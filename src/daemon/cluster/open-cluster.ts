@@ -1,9 +1,9 @@
 /**
- * Opens the cluster's parts in their order: membership from disk, calls between members, ownership, replication. Then all
- * of them start to communicate at once.
+ * Opens the cluster services in order: membership, RPC, ownership and replication.
  *
- * Parts that answer calls are registered before calls are accepted, so that other members never meet a half-open member.
- * A stand-alone daemon opens the same parts; they are silent until a member is added.
+ * All RPC handlers are registered before connections are accepted, so peers never see a
+ * half-started member. A standalone daemon opens the same services, which stay idle until a member
+ * is added.
  */
 
 import type { AckDefinitions } from "#alert/acks/ack-service.ts";
@@ -56,7 +56,7 @@ import { REPLICATION_KINDS } from "./replication-tables.ts";
 import { CALLS } from "./rpc-calls.ts";
 import { readRpcTls } from "./rpc-tls.ts";
 
-/** The kinds of rows that the cluster keeps in the store. */
+/** The cluster's storage tables. */
 export const CLUSTER_KINDS: readonly AnyTableCodec[] = [
   ...OWNERSHIP_KINDS,
   ...REPLICATION_KINDS,
@@ -65,7 +65,7 @@ export const CLUSTER_KINDS: readonly AnyTableCodec[] = [
 
 export interface OpenClusterOptions {
   readonly settings: ClusterSettings;
-  /** Where InfluxDBs send this member their points. */
+  /** The addresses at which this member receives InfluxDB subscriptions. */
   readonly dataAddresses: readonly string[];
   /** Where `cluster.members` lives. */
   readonly dataDir: string;
@@ -81,71 +81,88 @@ export interface OpenClusterOptions {
   readonly apiTls: boolean;
   /** The API asks for credentials. */
   readonly apiAuth: boolean;
-  /** The cluster ID on disk has changed; subscriptions hang on it. */
+  /** Called when the cluster ID changes. Subscription names depend on it. */
   readonly onClusterId: () => void;
-  /** The description of this member that other members get in a check-up; called when everything is open. */
+  /** Returns this member's inventory for the doctor. Called only after startup. */
   readonly holdings: () => Inventory;
-  /** Another member passes on a change of the configuration; resolves with why it was not taken, or an empty text. */
+  /**
+   * Applies a configuration override forwarded by another member. Resolves with the error, or "".
+   */
   readonly changeSettings: SettingsDeps["change"];
-  /** The definitions that all members share, with the words that they use; called when everything is open. */
+  /**
+   * Returns the replicated definitions with the capabilities that they need. Called only after
+   * startup.
+   */
   readonly defined: () => Iterable<Defined>;
 }
 
-/** Something that one of the members that run a task does for all, named as the topics of its alert nodes are. */
+/**
+ * Coordinates work that only one of the members running a task should do, such as autoscaling. Each
+ * duty is named like an inline topic.
+ */
 export interface SharedDuties {
   share(topic: string): void;
   end(topic: string): void;
   actingFor(topic: string): "alone" | "first" | "other";
-  /** This member did it: when, by the data's time, ms. */
+  /** Records that this member performed an action, at `at` ms of data time. */
   done(topic: string, what: string, at: number): void;
-  /** When any member last did what. Does not reject. */
+  /** The time of each action's last execution on any member. Never rejects. */
   times(topic: string): Promise<ReadonlyMap<string, number>>;
 }
 
 export interface OpenCluster {
   readonly membership: Membership;
   readonly joinTokens: JoinTokens;
-  /** Was this member removed, so that it sends no alerts? */
+  /**
+   * Whether this member is suspended, which stops its notifications after it was removed from the
+   * cluster.
+   */
   readonly aside: SetAside;
   readonly ownership: Ownership;
   readonly handlers: HandlerDefinitions;
   readonly topics: Topics;
-  /** Check-ups of the ways between members. */
+  /** Checks the connectivity between members. */
   readonly doctor: ClusterDoctor;
-  /** Alerts about alerting itself, raised by one member for all. */
+  /** Coordinates health alerts across the cluster. */
   readonly troubles: HealthReporter;
-  /** Notices missing members, members that do not reach each other, and clocks that differ. */
+  /** Detects members that are down, unreachable, or have clock skew. */
   readonly watch: MemberWatch;
-  /** Topics for the API: asks owners where this member is none. */
+  /** Reads topics for the API, from their owners if this member is not one. */
   readonly topicReads: TopicReads;
   /** The history of alerts of all members. */
   readonly history: HistoryReads;
   /** Definitions of cluster tasks, and who runs them. */
   readonly tasks: { readonly table: TaskReplication; readonly runners: TaskRunners };
-  /** Records that all members share: `of(kind)` gives the table of a kind. */
+  /** Replicated records. `of(kind)` returns the table for a record kind. */
   readonly shared: Pick<SharedRecords, "of">;
   /** The acknowledgements of alerts by people. */
   readonly acks: AckDefinitions;
   readonly oncall: OncallService;
-  /** The plans that repeat silences each week. */
+  /** Recurring silences. */
   readonly plans: PlanService;
-  /** Passes changes of the configuration on to the other members. */
+  /** Forwards configuration overrides to the other members. */
   readonly settingsChanges: SettingsChanges;
   /** The work that one of the members that run a task does for all. */
   readonly duties: SharedDuties;
-  /** Resolves, within a second, when topic states were taken over from another member; tasks may start then. */
+  /**
+   * Resolves, within a second, when topic states have been fetched from another member. Tasks can
+   * start then.
+   */
   statesTaken(): Promise<void>;
-  /** The same for a task that starts later. */
+  /** Like `statesTaken`, for a task that starts later. */
   refreshStates(): Promise<void>;
-  /** Takes up what an earlier run left unsettled; call it when tasks run. */
+  /**
+   * Resumes the notifications that were pending before the restart. Call it after the tasks have
+   * started.
+   */
   recover(): void;
   statistics(): readonly Statistic[];
   /** The encryption keys, and whether other members were seen to use them. */
   keyReport(): KeyReport;
-  /** InfluxDBs send this member their points elsewhere from now on. */
+  /** Advertises new addresses for InfluxDB subscriptions to the other members. */
   tellDataAddresses(addresses: readonly string[]): void;
   reload(settings: LiveClusterSettings): void;
-  /** Leaves gracefully: hands over, says so, closes. */
+  /** Leaves gracefully: hands off ownership, announces the departure, and closes. */
   close(): Promise<void>;
 }
 
@@ -206,7 +223,10 @@ export async function openCluster(options: OpenClusterOptions): Promise<OpenClus
   }
 }
 
-/** Stops the alerts of a member that was removed from its cluster, until it is in a cluster again or an operator resumes it. */
+/**
+ * Stops the alerts of a member that was removed from its cluster, until it is in a cluster again or
+ * an operator resumes it.
+ */
 function followAside(aside: SetAside, membership: Cluster, alerts: AlertService): void {
   alerts.setAside(aside.isSo, "removed");
   aside.onChange((isSo, why) => alerts.setAside(isSo, why));
@@ -217,7 +237,7 @@ function followAside(aside: SetAside, membership: Cluster, alerts: AlertService)
   look();
 }
 
-/** `parts` is asked when something happens, which is after they were made. */
+/** `parts` is a callback, because the services are created after the membership. */
 function loadMembership(
   { settings, dataAddresses, run, identity, dataDir, onClusterId, defined }: OpenClusterOptions,
   log: Log,
@@ -236,7 +256,8 @@ function loadMembership(
       onClusterId();
     },
     onRemoved: () => aside.begin(),
-    // Tasks go on; calls of the others must reach the process that keeps the identity.
+    // Keep running tasks, but close RPC, so that calls reach the process that keeps this member's
+    // ID.
     onDuplicate: () => void parts().rpc.close(),
     async handOver(why) {
       const { runners, ownership } = parts();
@@ -263,7 +284,7 @@ function makeJoinTokens({ settings, apiAuth, run }: OpenClusterOptions): JoinTok
   return new JoinTokens(apiAuth && !isProven, run.clock, run.random);
 }
 
-/** Rejects when a new member has not learnt in time what all members know. */
+/** Waits for a new member to sync the replicated definitions. Rejects on timeout. */
 async function untilEqual(
   { replication, taskTable, shared }: ClusterParts,
   member: MemberId,
@@ -280,7 +301,7 @@ async function untilEqual(
   throw new Error(`member ${member} was added but lacks ${lacks.join(" and ")} after ${seconds}s`);
 }
 
-/** Throws when a new member is of a release that does not know what the cluster's definitions say. */
+/** Throws if a new member's release lacks a capability that the cluster's definitions need. */
 function refuseMisunderstood(
   { membership }: ClusterParts,
   member: MemberId,
@@ -291,7 +312,10 @@ function refuseMisunderstood(
   if (wrong !== undefined) throw new Error(`member ${member} was added, but ${wrong}: upgrade it`);
 }
 
-/** Returns the reason why others could not reach this member when it is alone, and throws it otherwise. */
+/**
+ * Checks the advertised RPC address. A problem is returned while this member is alone, and thrown
+ * in a cluster.
+ */
 function addressProblem(settings: ClusterSettings, membership: Cluster): Error | undefined {
   const text = rpcAddressProblem(settings, membership.view());
   const problem = text === undefined ? undefined : new Error(text);

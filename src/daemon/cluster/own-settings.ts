@@ -1,10 +1,10 @@
-/** A change of the configuration that an operator has made on all members, carried out on this one. */
+/** Applies a configuration override that an operator made for all members. */
 
 import type { SettingsChange } from "#cluster/calls/change-settings.ts";
 import { readAction } from "#config/overrides/override-action.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 
-/** Resolves with why it was not taken; empty when it was. */
+/** Resolves with the error, or "" on success. */
 export async function changeOwnSettings(
   overrides: ConfigService,
   { section, element, action: given }: SettingsChange,

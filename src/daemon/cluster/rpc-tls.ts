@@ -1,5 +1,6 @@
 /**
- * The files of `[rpc] tls-…`: read and checked before anything listens, so that a wrong one is one clear line.
+ * Reads and validates the `[rpc]` TLS files before any port is opened, so that a bad file gives one
+ * clear error.
  */
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";

@@ -1,4 +1,4 @@
-/** The `[collectd]` section as a listener, with the files that it names. */
+/** Creates the `[collectd]` listener, and reads its types and auth files. */
 
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -34,7 +34,7 @@ function securityOf(section: DaemonConfig["collectd"]): PacketSecurity {
   const file = section["auth-file"];
   const level =
     SECURITY_LEVELS.find((known) => known === section["security-level"]) ?? SECURITY_LEVELS[0];
-  // Where nothing is demanded, encrypted packets can be read if there are passwords.
+  // Even with level `none`, encrypted packets can be read if the auth file exists.
   const isNeeded = level !== "none" || existsSync(file);
   return new PacketSecurity(level, readAuthFile(isNeeded ? filesAt(file).join("\n") : ""));
 }

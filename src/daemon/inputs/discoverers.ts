@@ -1,4 +1,4 @@
-/** Where scrapers find their targets, out of the sections that they name. Loaded when there is a scraper. */
+/** Service discovery for scrapers. Loaded only if a scraper is configured. */
 
 import { Resolver } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
@@ -43,7 +43,9 @@ type Find = (
 
 const GOOGLE_SCOPE = "https://www.googleapis.com/auth/compute.readonly";
 
-/** Opens an element: what is asked again and again, with what it needs read once. */
+/**
+ * For each discovery service, its default refresh interval and a factory for its lookup function.
+ */
 const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S> } = {
   "file-discovery": {
     refreshMs: 300_000,
@@ -163,13 +165,13 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
 };
 
 interface Finder<S extends Service> {
-  /** Where the element names no time, ms. */
+  /** The default refresh interval, in ms. */
   readonly refreshMs: number;
-  /** Rejects when what it needs cannot be read. */
+  /** Rejects if the credentials or TLS files cannot be read. */
   open(element: Element<S>, clock: Clock): Promise<Find>;
 }
 
-/** Throws `Error` when there is no such element, or it lacks something. */
+/** Throws if the entry does not exist or is incomplete. */
 export async function discovererOf(
   { service, id }: { readonly service: string; readonly id: string },
   config: DiscoveryConfig,
@@ -210,13 +212,13 @@ function elementOf<S extends Service>(service: S, id: string, config: DiscoveryC
   return found;
 }
 
-/** A tag without value is none. */
+/** Drops labels with empty values. */
 function withoutEmpty({ targets, labels }: TargetGroup): TargetGroup {
   const said = Object.entries(labels).filter(([, value]) => value !== "");
   return { targets, labels: Object.fromEntries(said) };
 }
 
-/** Paths, perhaps with `*` in them. */
+/** Expands `*` in file patterns. */
 async function pathsOf(patterns: readonly string[]): Promise<readonly string[]> {
   const paths = patterns.map(async (pattern) => {
     if (!pattern.includes("*")) return [pattern];
@@ -229,7 +231,7 @@ async function pathsOf(patterns: readonly string[]): Promise<readonly string[]> 
 async function targetsIn(path: string): Promise<readonly TargetGroup[]> {
   const text = readUserText(await readFile(path), path);
   if (!path.endsWith(".json")) return readTargetFile(parseYaml(text));
-  // The reader of YAML knows JSON, too, but needs seconds for a large list.
+  // The YAML parser also reads JSON, but takes seconds for a large list.
   const read = parseJson(text);
   if (!read.ok) throw new Error(read.error);
   return readTargetFile(read.value);

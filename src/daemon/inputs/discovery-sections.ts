@@ -1,4 +1,4 @@
-/** Sections that know targets of scrapers. */
+/** The configuration sections for service discovery. */
 
 import type { DaemonConfig } from "#config/daemon-config.ts";
 

@@ -1,8 +1,8 @@
 /**
- * A `[[kafka-input]]` element as a listener: records of its topics are points.
+ * The `[[kafka-input]]` listener, which turns Kafka records into points.
  *
- * It takes part in its group while tasks run here that want the points. A member that has just started and waits for the tasks
- * of its cluster would commit what nobody has looked at.
+ * It joins its consumer group only while a running task reads its database. Otherwise a member that
+ * is still waiting for its cluster tasks would commit offsets for unprocessed records.
  */
 
 import { KafkaConsumer } from "#clients/kafka/consumer.ts";
@@ -26,19 +26,25 @@ export interface KafkaInputParts {
   readonly log: Log;
   readonly rp: string;
   readonly engine: PartitionedEngine;
-  /** Is this member to take part in groups? */
+  /** False while this member must not join consumer groups. */
   readonly takesPart: () => boolean;
 }
 
-/** Of connecting and of each request when the section says 0, ms. */
+/** The default timeout for connections and requests, in ms. */
 const TIMEOUT_DEFAULT_MS = 10_000;
 
-/** Of a partition that is read so late a check-up speaks, ms. */
+/** The lag at which the doctor reports a partition, in ms. */
 const BEHIND_MS = 60_000;
 
-/** Between looks whether tasks want the points, ms; two in a row count, since tasks start one after the other. */
+/**
+ * The interval for checking whether a task reads the database, in ms. Joining needs two checks in a
+ * row, because tasks start one by one.
+ */
 const LOOK_MS = 1_000;
-/** A task that is defined anew is gone for a moment: so many looks without one, and the member leaves the group. */
+/**
+ * Number of checks without a task before leaving the group. A task that is redefined is gone only
+ * briefly.
+ */
 const UNWANTED_LOOKS = 10;
 
 export class KafkaInput {
@@ -49,12 +55,11 @@ export class KafkaInput {
   #consumer: KafkaConsumer | undefined;
   #leaving: Promise<void> | undefined;
   #cancelLooks: Cancel = () => {};
-  /** Looks in a row that found a task (above 0) or none. */
+  /** Consecutive checks with a task (positive) or without one (negative). */
   #looks = 0;
   /** `undefined` until the first attempt has ended. */
   #isConnected: boolean | undefined;
 
-  /** Throws `Error` for settings that mean nothing. */
   readonly #problems = new InputProblems();
 
   constructor(section: KafkaInputConfig, parts: KafkaInputParts) {
@@ -131,7 +136,7 @@ export class KafkaInput {
     consumer.open().catch((error: unknown) => this.#tell(errorMessage(error)));
   }
 
-  /** Calls during a close wait for the same close. */
+  /** Concurrent calls share one close. */
   #leave(): Promise<void> {
     this.#leaving ??= this.#end().finally(() => {
       this.#leaving = undefined;
@@ -195,7 +200,7 @@ export class KafkaInput {
       log.warn(`a ${what} is not read and is tried again, the others are read`, { ...place, err });
   }
 
-  /** Logs only changes: an attempt every few seconds is no news. */
+  /** Logs only state changes, not every reconnection attempt. */
   #tell(problem: string | undefined): void {
     const isConnected = problem === undefined;
     this.#problems.set(`Kafka group ${this.#section.group}`, problem);

@@ -1,4 +1,4 @@
-/** An `[[mqtt-input]]` element as a listener: messages of its topics are points. */
+/** The `[[mqtt-input]]` listener, which turns MQTT messages into points. */
 
 import { MqttSubscription } from "#clients/mqtt-subscription.ts";
 import type { MqttInputConfig } from "#config/sections/inputs.ts";
@@ -11,7 +11,7 @@ import { messageFormat } from "#ingest/messages/message-format.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 
-/** Messages of one write, how many writes may wait, and how long a message waits for others, ms. */
+/** The batch size, the maximum number of pending batches, and the batch timeout in ms. */
 const [MESSAGES, PENDING, WAIT_MS] = [1_000, 10, 100];
 
 export interface MqttInputParts {
@@ -19,7 +19,7 @@ export interface MqttInputParts {
   readonly log: Log;
   readonly rp: string;
   readonly engine: PartitionedEngine;
-  /** For elements that name none. */
+  /** The default client ID. */
   readonly clientId: string;
 }
 
@@ -97,7 +97,9 @@ export class MqttInput {
     await this.#messages.capacity();
   }
 
-  /** Senders repeat their mistakes: only the first one is logged, all are counted. */
+  /**
+   * Logs only the first oversized message, because senders tend to repeat them. All are counted.
+   */
   #tooLarge(topic: string, bytes: number): void {
     if (this.#counters.messages_too_large++ > 0) return;
     const err = `it has ${bytes} bytes, at most ${MQTT_MESSAGE_BYTES_MAX} are taken`;
@@ -111,7 +113,7 @@ export class MqttInput {
     else log.warn("a topic is refused and asked for again, the others are read", { topic, err });
   }
 
-  /** Logs only changes: an attempt every few seconds is no news. */
+  /** Logs only state changes, not every reconnection attempt. */
   #tell(problem: string | undefined): void {
     const isConnected = problem === undefined;
     this.#problems.set(`MQTT broker ${URL.parse(this.#section.url)?.host ?? ""}`, problem);

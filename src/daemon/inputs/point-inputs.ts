@@ -1,8 +1,7 @@
 /**
- * Listeners for points in foreign protocols: `[collectd]`, `[[graphite]]` and `[opentsdb]`.
+ * Opens the collectd, Graphite, OpenTSDB, MQTT and Kafka inputs.
  *
- * One whose port is taken, or whose files cannot be read, is reported and left out: it stops no other. Closing hands on what
- * waits.
+ * An input that cannot be opened is logged and skipped. Closing flushes the buffered points.
  */
 
 import { readFileSync } from "node:fs";
@@ -19,17 +18,17 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
 export interface PointInputParts {
-  /** Names this daemon to others. */
+  /** Used for default client IDs. */
   readonly memberId: string;
   readonly clock: Clock;
   readonly log: Log;
   readonly engine: PartitionedEngine;
-  /** Is this member to take its share of what members divide among them? */
+  /** False while this member must not consume partitioned sources. */
   readonly takesPart: () => boolean;
 }
 
 export interface PointInputs {
-  /** The sources that are read far too late, in words. */
+  /** Descriptions of the sources that are lagging. */
   behind?(): readonly string[];
   /** Sources that cannot be read at present. */
   problems?(): readonly InputProblem[];
@@ -56,7 +55,7 @@ type Batching = Pick<
   "database" | "retention-policy" | "batch-size" | "batch-pending" | "batch-timeout"
 >;
 
-/** Throws `Error` for settings that mean nothing. */
+/** Throws for invalid settings. */
 export async function openPointInputs(
   sections: Sections,
   parts: PointInputParts,
@@ -90,7 +89,7 @@ export async function openPointInputs(
 interface Wanted {
   readonly name: string;
   readonly bind: string;
-  /** Loads its code, which few need. Rejects when what it needs cannot be read. */
+  /** Imports the listener's code on demand and creates it. Rejects if a file cannot be read. */
   readonly make: (log: Log) => Promise<Listener>;
 }
 
@@ -183,7 +182,7 @@ function enabled<S extends { readonly enabled: boolean }>(
   return sections.filter((section) => section.enabled).map(listenerOf);
 }
 
-/** A sender repeats what is wrong for ever. */
+/** Logs only the first errors, because a sender can repeat bad points forever. */
 function firstFew(log: Log): (error: string) => void {
   let left = 10;
   return (err) => {

@@ -1,7 +1,8 @@
 /**
- * `[[scraper]]`: metrics of Prometheus' targets, found by the section that it names (discoverers.ts).
+ * Implements `[[scraper]]`, which scrapes Prometheus targets found by service discovery
+ * (discoverers.ts).
  *
- * At most so many targets are asked at once, of all scrapers together, and each answer is bounded in time and size.
+ * All scrapers share one concurrency limit, and each response has a timeout and a size limit.
  */
 
 import { boundedText } from "#clients/bounded-text.ts";
@@ -21,17 +22,17 @@ import type { PointInputParts, PointInputs } from "./point-inputs.ts";
 
 type Section = DaemonConfig["scraper"][number];
 
-/** Where an element names no time. */
+/** The default scrape interval and timeout. */
 const INTERVAL_MS = 60_000;
 const TIMEOUT_MS = 10_000;
 
-/** Before the name of a parameter that a label holds. */
+/** The prefix of labels that set URL parameters. */
 const PARAMETER = "__param_";
 
 const ACCEPT =
   "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1";
 
-/** Opens those of the configuration in force, and anew when that changes. */
+/** Opens the configured scrapers, and reopens them when the configuration changes. */
 export async function openScrapers(
   overrides: ConfigService,
   parts: PointInputParts,
@@ -39,7 +40,7 @@ export async function openScrapers(
 ): Promise<PointInputs> {
   const scrapers = new Scrapers(parts);
   closers.push(() => scrapers.close());
-  // A scraper and the section with its targets can change at the same time.
+  // Reopen all, because a scraper and its discovery section can change together.
   overrides.onCurrent((changed) => {
     const names: readonly string[] = SECTIONS;
     if (changed.some((name) => names.includes(name))) void scrapers.reopen(overrides.current());
@@ -62,7 +63,9 @@ class Scrapers implements PointInputs {
     this.#parts = parts;
   }
 
-  /** One that cannot work is reported and left out. Changes are taken over one after the other. */
+  /**
+   * Restarts all scrapers, one call at a time. A scraper that cannot start is logged and skipped.
+   */
   reopen(config: Sections): Promise<void> {
     this.#turn = this.#turn.then(async () => {
       await this.#closeAll();
@@ -125,7 +128,10 @@ class Scrapers implements PointInputs {
   }
 }
 
-/** Makes the function that asks a target. The target's labels, such as `__scheme__`, override the section, as in Prometheus. */
+/**
+ * Creates the function that scrapes a target. As in Prometheus, labels such as `__scheme__`
+ * override the section.
+ */
 async function asking(section: Section): Promise<ScraperOptions["ask"]> {
   const { username, password, "bearer-token": bearer, "proxy-url": proxy } = section;
   const tls = await readTlsFiles({
@@ -146,7 +152,7 @@ async function asking(section: Section): Promise<ScraperOptions["ask"]> {
     const answer = await fetch(urlOf(section, target, labels), {
       headers: {
         Accept: ACCEPT,
-        // Exporters that ask others themselves answer before we stop waiting.
+        // Lets exporters that query other systems respond before our timeout.
         "X-Prometheus-Scrape-Timeout-Seconds": String(timeoutMs / 1_000),
         ...(authorization === "" ? {} : { Authorization: authorization }),
       },

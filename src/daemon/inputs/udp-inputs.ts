@@ -1,8 +1,8 @@
 /**
- * The `[[udp]]` listeners: datagrams of line protocol go straight into the engine.
+ * The `[[udp]]` listeners, which write line protocol datagrams to the engine.
  *
- * A listener that cannot be opened ends the start, since points would be lost without anybody knowing. Closing
- * hands on what waits.
+ * If one cannot be opened, startup fails, because points would be lost unnoticed. Closing flushes
+ * the buffered points.
  */
 
 import type { UdpConfig } from "#config/sections/inputs.ts";
@@ -14,7 +14,7 @@ import type { Log } from "#lib/log.ts";
 
 export interface UdpInputParts {
   readonly write: (chunk: WriteChunk) => Promise<WriteOutcome>;
-  /** Used where an element names none. */
+  /** Used for entries that set no retention policy. */
   readonly defaultRetentionPolicy: string;
   readonly log: Log;
 }

@@ -1,8 +1,8 @@
 /**
- * Log entries as text, in the original's two forms: `key=value` lines and JSON lines.
+ * Formats log entries like upstream, as logfmt or JSON lines.
  *
- * Order: ts, lvl, msg, context, fields. A value is quoted when it holds a space, a control character, `=`, `"`
- * or a broken character; that is the rule of logfmt, so people's log pipelines go on working.
+ * The order is ts, lvl, msg, context, fields. Following logfmt, a value is quoted if it contains a
+ * space, a control character, `=`, `"` or invalid Unicode.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -27,7 +27,9 @@ export function formatLogfmt(entry: StampedEntry): string {
   return line;
 }
 
-/** One JSON object without a newline; all values are strings, in groups also numbers and booleans. */
+/**
+ * One JSON object without a newline; all values are strings, in groups also numbers and booleans.
+ */
 export function formatJsonLine(entry: StampedEntry): string {
   const values = [...members(entry)].map(([key, value]) => [key, jsonValue(value)]);
   return JSON.stringify(Object.fromEntries(values));
@@ -92,7 +94,10 @@ let zoneText = "Z";
 let zoneUntilMs = Number.NEGATIVE_INFINITY;
 let offsetMs = 0;
 
-/** Zone offsets change at quarter hours only; looking one up costs more than the rest of a stamp. */
+/**
+ * The UTC offset is cached per quarter hour, because looking it up costs more than formatting the
+ * time.
+ */
 const ZONE_CHECK_MS = 15 * 60 * 1000;
 
 /** RFC 3339 with milliseconds in the machine's zone. */

@@ -1,10 +1,10 @@
 /**
- * Where log entries go: standard error, standard output or a file, and to log sessions.
+ * Writes log entries to standard error, standard output or a file, and to log sessions.
  *
- * Lines are collected for a few milliseconds and written by the thread pool, one write at a time, so a slow
- * disk or a full pipe never stalls the daemon. The buffer is bounded: when it is full, new lines are dropped
- * and counted, and the count is logged once there is room. `flush` writes what waits, synchronously, for the
- * end of the process. Sessions see every entry, whatever the threshold.
+ * Lines are buffered for a few milliseconds and written asynchronously, so a slow disk or a full
+ * pipe never stalls the daemon. When the buffer is full, lines are dropped, and their count is
+ * logged later. `flush` writes synchronously at exit. Sessions get every entry, regardless of the
+ * log level.
  */
 
 import { closeSync, mkdirSync, openSync, write, writeSync } from "node:fs";
@@ -30,7 +30,7 @@ export function parseLogLevel(text: string): LogLevel | undefined {
   return Object.hasOwn(RANK, name) ? (name as LogLevel) : undefined;
 }
 
-/** At least as severe as. */
+/** True if `level` is at least as severe as `minimum`. */
 export function levelAtLeast(level: LogLevel, minimum: LogLevel): boolean {
   return RANK[level] >= RANK[minimum];
 }
@@ -54,7 +54,10 @@ export class LogWriter {
   #lines: string[] = [];
   #bytes = 0;
   #droppedSince = 0;
-  /** The text that the thread pool is writing now, and the number of its bytes that are already written. */
+  /**
+   * The text that the thread pool is writing now, and the number of its bytes that are already
+   * written.
+   */
   #writing: Buffer | undefined;
   #written = 0;
   #cancelFlush: Cancel | undefined;
@@ -70,8 +73,8 @@ export class LogWriter {
   }
 
   /**
-   * Opens the output: `STDERR`, `STDOUT`, or a path whose directory is made when missing. An unknown level
-   * means debug. Throws the system's error when the file cannot be opened.
+   * Opens the output: `STDERR`, `STDOUT`, or a path whose directory is made when missing. An
+   * unknown level means debug. Throws the system's error when the file cannot be opened.
    */
   static open(clock: Clock, destination: string, level: string): LogWriter {
     const threshold = parseLogLevel(level) ?? "debug";
@@ -91,7 +94,10 @@ export class LogWriter {
     this.#threshold = level;
   }
 
-  /** Calls `listener` with every entry, below the threshold too, until the returned function is called. */
+  /**
+   * Calls `listener` with every entry, below the threshold too, until the returned function is
+   * called.
+   */
   subscribe(listener: (entry: StampedEntry) => void): () => void {
     this.#sessions.add(listener);
     return () => this.#sessions.delete(listener);
@@ -106,12 +112,12 @@ export class LogWriter {
     return { ...this.#counters };
   }
 
-  /** Writes everything that waits before it returns. For the end of the process. */
+  /** Writes all buffered lines synchronously. Used at exit. */
   flush(): void {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
     if (this.#writing !== undefined) {
-      // The thread pool may still finish this piece: a line written twice is better than one lost.
+      // The pending write may still complete, but a duplicate line is better than a lost one.
       this.#writeNow(this.#writing.subarray(this.#written));
       this.#writing = undefined;
     }
@@ -119,7 +125,8 @@ export class LogWriter {
   }
 
   /**
-   * Writes everything, waits at most `LOG_CLOSE_MS` for a write under way, closes. Later entries go nowhere.
+   * Flushes and closes, waiting at most `LOG_CLOSE_MS` for a pending write. Later entries are
+   * discarded.
    */
   async close(): Promise<void> {
     if (this.#closed) return;
@@ -218,7 +225,7 @@ export class LogWriter {
     try {
       for (let at = 0; at < chunk.length; ) at += writeSync(this.#file, chunk, at);
     } catch {
-      // At the end of the process nobody can be warned any more, and a full pipe must not keep it from ending.
+      // At exit there is nowhere to report the error, and a full pipe must not block the exit.
       this.#counters.writeErrors++;
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The last entries of the log, for people who open it after something has happened. Each level keeps its own, and so do
- * requests: the many of one kind do not push out the few that matter.
+ * Keeps the latest log entries for users who open the log later. Each level has its own buffer, and
+ * so do requests, so frequent entries do not push out rare ones.
  */
 
 import { LogGroup } from "#lib/log.ts";
@@ -34,7 +34,7 @@ export class RecentEntries {
   }
 }
 
-/** Values as short texts: errors and others may hold on to much. */
+/** Converts values to short strings, because objects such as errors can retain a lot of memory. */
 function small(fields: StampedEntry["fields"]): StampedEntry["fields"] {
   const entries = Object.entries(fields).map(([name, value]) => {
     const isSmall = typeof value === "object" ? value instanceof LogGroup : !isLong(value);

@@ -1,8 +1,8 @@
 /**
- * Reads the definitions of users from a backup, without a daemon: a daemon that started from it would send alerts and
+ * Reads the user's definitions from a backup. Starting a daemon on it instead would send alerts and
  * join its cluster.
  *
- * The rows have the fields that the API shows. Silences are left out, because they were for their time.
+ * The rows have the API's fields. One-off silences are omitted, because they are temporary.
  */
 
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
@@ -33,7 +33,10 @@ export interface BackupDefinitions {
   readonly rotas: readonly Row[];
 }
 
-/** Reads a copy, as opening a database may write to it. Throws `Error` with one line for the operator. */
+/**
+ * Reads a copy, as opening a database may write to it. Throws `Error` with one line for the
+ * operator.
+ */
 export async function readBackup(backup: string): Promise<BackupDefinitions> {
   checkReadable(backup);
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-backup-"));

@@ -1,4 +1,7 @@
-/** Runs a script over recordings and reports the alerts that it would have raised: the entrance for `kapacitor backtest`. */
+/**
+ * The entry point of `kapacitor backtest`, which reports the alerts that a script would have raised
+ * on recordings.
+ */
 
 import type { Dbrp } from "#model/dbrp.ts";
 import { type BacktestReport, backtest } from "#tasks/backtest/backtest.ts";
@@ -18,13 +21,13 @@ export interface OfflineBacktest {
   readonly task: string;
 }
 
-/** Hours are those of this machine, as for the daemon. Rejects with whatever is wrong with the script or the files, in words for people. */
+/** Uses this machine's time zone, like the daemon. Rejects with a user-facing message. */
 export function backtestOffline({ vars, type, ...run }: OfflineBacktest): Promise<BacktestReport> {
   const surroundings = { ...offlineSurroundings(), zoneOffsetMs };
   return backtest({ ...run, type, vars: varsFromJson(vars) }, surroundings);
 }
 
-/** The text of a test case, made of the data around the first alert. Rejects alike. */
+/** Returns a test case made of the data around the first alert. Rejects like `backtestOffline`. */
 export function caseOffline({ vars, type, ...run }: OfflineBacktest): Promise<string> {
   return backtestCase({ ...run, type, vars: varsFromJson(vars) }, vars, offlineSurroundings());
 }

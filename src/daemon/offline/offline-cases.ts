@@ -1,8 +1,8 @@
 /**
  * Finds and runs test cases, and scripts over recordings, without a daemon, for `kapacitor test`.
  *
- * All cases share one table of the nodes that scripts may use; each case gets an engine of its own. Cases run one after
- * the other in order of their paths.
+ * All cases share one table of the nodes that scripts may use; each case gets an engine of its own.
+ * Cases run one after the other in order of their paths.
  */
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
@@ -37,11 +37,11 @@ export interface CaseOutcome {
 
 export interface CaseDifference {
   readonly section: Section;
-  /** With a sign in front: − was expected and is missing, + came out and was not expected. */
+  /** Diff lines: − marks an expected line that is missing, and + an unexpected one. */
   readonly lines: readonly string[];
 }
 
-/** Parts for offline runs; build them once. Times are in UTC whatever the machine's zone is. */
+/** Creates the dependencies of offline runs, which can be reused. Times are always in UTC. */
 export function offlineSurroundings(): OfflineDeps {
   return {
     kinds: HANDLER_KINDS,
@@ -63,7 +63,7 @@ export async function* runCases(paths: readonly string[]): AsyncGenerator<CaseOu
 
 const CASE_END = ".case";
 
-/** Throws `Error` in the words of Go's errors, which people of this tool know. */
+/** Runs `call`, and rewrites a file error in Go's format, which Kapacitor users know. */
 function named<T>(path: string, call: () => T): T {
   try {
     return call();
@@ -107,7 +107,7 @@ function compared(
   const sections = new Map(testCase.sections);
   for (const [section, body] of actual) {
     const expected = sections.get(section) ?? "";
-    // Nobody sees spaces at the end of a line.
+    // Ignore trailing whitespace, which is invisible.
     if (withoutEnds(expected) === withoutEnds(body)) continue;
     const lines = diffLines(expected, body);
     differences.push({ section, lines });

@@ -1,4 +1,4 @@
-/** Runs a script over recordings without a daemon: the door to `kapacitor test -run`. */
+/** The entry point of `kapacitor test -run`, which runs a script on recordings without a daemon. */
 
 import { type LinePrecision, PRECISION_NS } from "#model/line-protocol/format.ts";
 import { type RunReport, runRecording } from "#tasks/test-runner/run-recording.ts";
@@ -20,7 +20,7 @@ export interface RecordingRun {
   readonly task: string;
 }
 
-/** Throws whatever is wrong with the script, the files or the options, in words for people. */
+/** Throws a user-facing error if the script, the files or the options are invalid. */
 export function runOverRecordings(run: RecordingRun): Promise<RunReport> {
   const { script, type, from, task } = run;
   return runRecording(

@@ -1,8 +1,8 @@
 /**
- * The nodes and properties that scripts may use, for tools that read scripts without a running daemon.
+ * The TICKscript environment for tools that read scripts without a daemon.
  *
- * The tables are the same as a daemon's, with the texts of the default configuration: every node, and the property of
- * every handler kind, whether it is enabled somewhere or not.
+ * It has every node and every handler kind, whether enabled or not, and uses the default
+ * configuration.
  */
 
 import { HandlerKinds } from "#alert/handler-kinds.ts";
@@ -12,17 +12,17 @@ import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import type { NodeType, TickEnvironment } from "#tick/environment.ts";
 
-/** A user-defined function of which only the name is known, and perhaps what it gives. */
+/** A UDF of which only the name and output type are known. */
 export interface NamedUdf {
   readonly name: string;
-  /** `same`: what it gets. */
+  /** `same` means the same type as its input. */
   readonly provides: "stream" | "batch" | "same";
 }
 
 /** A daemon's description of a user-defined function. */
 export type KnownUdf = UdfInfo & { readonly name: string };
 
-/** Built anew on each call. */
+/** Built again on each call. */
 export function offlineEnvironment(
   named: readonly NamedUdf[] = [],
   known: readonly KnownUdf[] = [],

@@ -1,8 +1,8 @@
 /**
- * Puts a backup in the place of a lost database: the door to `kapacitor restore`.
+ * The entry point of `kapacitor restore`, which replaces a lost database with a backup.
  *
- * The copy is opened once and checked before it gets the name, so that a damaged backup never becomes a data directory.
- * It belongs to whom the directory belongs to: a restore is mostly run by root, and the daemon is not.
+ * The copy is verified before it is renamed into place. It gets the directory's owner, because a
+ * restore usually runs as root and the daemon does not.
  */
 
 import {
@@ -31,11 +31,11 @@ export interface Restored {
   readonly database: string;
   readonly tasks: number;
   readonly templates: number;
-  /** Tasks and templates of the cluster that the backup's member belonged to. */
+  /** Number of cluster tasks and templates in the backup. */
   readonly shared: number;
 }
 
-/** Throws `Error` with one line for the operator; the backup and what is there already stay untouched. */
+/** Throws a one-line error for the operator, and leaves the backup and existing files unchanged. */
 export async function restoreBackup(backup: string, database: string): Promise<Restored> {
   checkBackup(backup, database);
   const directory = dirname(database);
@@ -61,7 +61,7 @@ export async function restoreBackup(backup: string, database: string): Promise<R
   }
 }
 
-/** Throws `Error` when there is nothing to restore, or it is damaged, or something is in its place. */
+/** Throws if the backup is missing or corrupt, or if a database already exists. */
 export function checkBackup(backup: string, database: string): void {
   checkReadable(backup);
   for (const path of [database, `${database}-wal`]) {
@@ -70,7 +70,7 @@ export function checkBackup(backup: string, database: string): void {
   }
 }
 
-/** Throws `Error` for what is no backup, or a damaged one. */
+/** Throws if the file is not a backup or is corrupt. */
 export function checkReadable(backup: string): void {
   if (!isOurDatabase(backup)) throw new Error(`${backup} is no backup: it is empty or missing`);
   const damage = findCorruption(backup);

@@ -1,4 +1,4 @@
-/** Prometheus' rule files for the command line, which reads them where no server does. */
+/** Lets the command line read Prometheus rule files without a server. */
 
 import {
   type RuleFolder,

@@ -1,4 +1,4 @@
-/** Sends a test message as a configuration says it, without a daemon. */
+/** Sends a test notification with the given configuration, without a daemon. */
 
 import type { HandlerServices } from "#alert/handler.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -7,7 +7,10 @@ import { handlerTests } from "#handlers/self-test.ts";
 import { silentLog } from "#lib/log.ts";
 import { systemClock } from "../process/system.ts";
 
-/** Returns the reason why a receiver did not accept the message, or `undefined`. Bounded in time; never rejects. */
+/**
+ * Returns the reason why a receiver did not accept the message, or `undefined`. Bounded in time;
+ * never rejects.
+ */
 export async function tryReceiver(
   config: DaemonConfig,
   service: string,

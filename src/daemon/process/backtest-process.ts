@@ -1,6 +1,6 @@
 /**
- * Runs a backtest in a process of its own, which is this program again: it is given less of the processor than the daemon, and
- * ended when it holds too much memory or nobody waits for it.
+ * Runs a backtest in a child process with low CPU priority. The process is killed if it uses too
+ * much memory or the request is aborted.
  */
 
 import { readFileSync, statSync } from "node:fs";
@@ -11,9 +11,9 @@ import type { BacktestDeps, BacktestJob } from "#tasks/backtest/backtest-service
 import { BACKTEST_MEMORY_BYTES_MAX, REPORT_BYTES_MAX } from "#tasks/backtest/limits.ts";
 import { thisProgram } from "./this-program.ts";
 
-/** As `nice` counts: the least of 19 steps down would starve beside a busy daemon. */
+/** The niceness of the child. At 19, it would starve next to a busy daemon. */
 const NICE = 10;
-/** Between two looks at its memory, ms. */
+/** The interval between memory checks, in ms. */
 const LOOK_MS = 100;
 const PAGE_BYTES = 4096;
 
@@ -25,7 +25,7 @@ export function backtestProcess(clock: Clock): BacktestDeps["runInChildProcess"]
       stdin: new Blob([encodeJson(job)]),
       stdout: "ignore",
       stderr: "pipe",
-      // The rest of the daemon's environment is not its business.
+      // Do not pass on the daemon's other environment variables.
       env: { PATH: process.env["PATH"] ?? "", ...(TZ === undefined ? {} : { TZ }) },
     });
     const end = (): void => child.kill("SIGKILL");
@@ -62,11 +62,11 @@ function quieten(pid: number): void {
   try {
     setPriority(pid, NICE);
   } catch {
-    // It has ended already, or the system does not let us.
+    // The process has already exited, or the system does not allow it.
   }
 }
 
-/** 0 where the system does not say. */
+/** Returns 0 if the system does not report it. */
 function residentBytes(pid: number): number {
   try {
     return Number(readFileSync(`/proc/${pid}/statm`, "utf8").split(" ")[1]) * PAGE_BYTES;
@@ -81,7 +81,7 @@ function reasonIn(said: string): string {
     const { error } = JSON.parse(line) as { readonly error?: unknown };
     if (typeof error === "string") return error;
   } catch {
-    // Not its own words: it was ended from outside, or the runtime failed.
+    // The output is not JSON, so the process was killed or the runtime crashed.
   }
   return line === "" ? "its process was ended" : line;
 }

@@ -1,4 +1,4 @@
-/** The picture on standard output that says: the daemon starts now. Our own drawing. */
+/** The banner printed at startup. */
 
 import { zoneOffsetMs } from "./machine-zone.ts";
 
@@ -10,7 +10,10 @@ export const BANNER = `
            |_|
 `;
 
-/** \`2026/11/22 06:26:41 TEXT\`: lines of the start that come before the log exists. Local time. */
+/**
+ * Formats a line such as `2026/11/22 06:26:41 TEXT` in local time, for messages before the log is
+ * open.
+ */
 export function startupLine(ms: number, text: string): string {
   const [date = "", time = ""] = new Date(ms + zoneOffsetMs(ms)).toISOString().split("T");
   return `${date.replaceAll("-", "/")} ${time.slice(0, 8)} ${text}`;

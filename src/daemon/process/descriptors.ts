@@ -1,7 +1,8 @@
 /**
- * Warns before this process may open no more files and connections.
+ * Warns before the process runs out of file descriptors.
  *
- * The system then refuses connections silently, so nothing else would show why alerts and writes fail.
+ * The system would then reject connections silently, so nothing else would show why alerts and
+ * writes fail.
  */
 
 import { readdirSync, readFileSync } from "node:fs";
@@ -10,12 +11,12 @@ import { errorCode } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 
 const LOOK_MS = 10_000;
-/** Warned of above this share of the limit, and again after it was below the lower one. */
+/** Warn above `HIGH` of the limit, and again only after usage has dropped below `LOW`. */
 const HIGH = 0.9;
 const LOW = 0.7;
 
 export interface Descriptors {
-  /** The number of descriptors that this process may have; `undefined` where the system does not say. */
+  /** The descriptor limit, or `undefined` if the system does not report it. */
   limit(): number | undefined;
   /** The number of descriptors that it has now. */
   used(): number;
@@ -32,7 +33,7 @@ export function watchDescriptors(
     const used = descriptors.used();
     if (!isHigh && used >= HIGH * limit) {
       log.error("hardly any file descriptors are left: connections and files will be refused", {
-        // Counting them takes one, too.
+        // Counting uses a descriptor too, so the count can exceed the limit.
         used: Math.min(used, limit),
         limit,
         advice: "raise LimitNOFILE= of the service, or ulimit -n before the start",

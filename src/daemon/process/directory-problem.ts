@@ -20,7 +20,7 @@ export function directoryProblem(directory: string, error: unknown, user = userN
   return errorMessage(error);
 }
 
-/** In containers a user may be a number alone. */
+/** In a container, the user may have an ID but no name. */
 function userName(): string {
   try {
     return userInfo().username;

@@ -1,9 +1,9 @@
 /**
- * The identity of this daemon: two UUIDs in the data directory.
+ * The daemon's identity: two UUIDs stored in the data directory.
  *
- * The server ID is made once and never changes: all that the cluster knows of this member belongs to it. The cluster ID
- * changes when the member joins or leaves. Both are on disk before other members learn of them, so the start fails when
- * they cannot be saved. A damaged file is an error, because a new ID would make this daemon another member.
+ * The server ID is created once and never changes. The cluster ID changes when the member joins or
+ * leaves. Both are on disk before other members see them. A corrupt file is an error, because a new
+ * ID would make this daemon a different member.
  */
 
 import { mkdirSync, readFileSync } from "node:fs";
@@ -22,7 +22,10 @@ const DIRECTORY_MODE = 0o755;
 export class Identity {
   readonly #directory: string;
   readonly serverId: string;
-  /** Made by this start: whatever else the directory holds came from elsewhere. */
+  /**
+   * True if the server ID was created by this start, so any existing database was copied from
+   * elsewhere.
+   */
   readonly isNew: boolean;
   #clusterId: string;
 
@@ -38,8 +41,8 @@ export class Identity {
   }
 
   /**
-   * Reads or makes both IDs; creates the directory when only its last part is missing. Throws `Error` with one
-   * line for the operator.
+   * Reads or makes both IDs; creates the directory when only its last part is missing. Throws
+   * `Error` with one line for the operator.
    */
   static open(directory: string, random: Random): Identity {
     createDirectory(directory);
@@ -54,7 +57,10 @@ export class Identity {
     return this.#clusterId;
   }
 
-  /** Changes the cluster ID, on disk first. Throws when it cannot be saved; the old one then still holds. */
+  /**
+   * Changes the cluster ID, on disk first. Throws when it cannot be saved; the old one then still
+   * holds.
+   */
   setClusterId(id: string): void {
     const text = id.toLowerCase();
     if (!UUID.test(text)) throw new Error(`invalid cluster ID ${JSON.stringify(id)}`);
@@ -63,7 +69,7 @@ export class Identity {
   }
 }
 
-/** One that is there is fine; throws `Error` with one line for the operator. */
+/** Creates the directory if it does not exist. Throws a one-line error for the operator. */
 export function createDirectory(directory: string): void {
   try {
     mkdirSync(directory, { mode: DIRECTORY_MODE });

@@ -1,9 +1,9 @@
-/** The names under which this machine is known: its own, and those that it has for the network's DNS. */
+/** Finds this machine's host names, including fully qualified ones. */
 
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 
-/** `configured` is the name under which other members reach this one. Read anew with each call. */
+/** `configured` is the name under which other members reach this one. Read again with each call. */
 export function machineNames(configured: string): readonly string[] {
   return namesOf([configured, hostname()], {
     hosts: read("/etc/hosts"),
@@ -12,9 +12,9 @@ export function machineNames(configured: string): readonly string[] {
 }
 
 /**
- * Whole names stand in the line of `/etc/hosts` that has the short one (`127.0.1.1 db1.corp.example db1`), or end with a
- * domain that the resolver searches. Other lines are no names of this machine, whatever address they have: lists of
- * advertisers are kept like that.
+ * Fully qualified names come from the `/etc/hosts` line with the short name (`127.0.1.1
+ * db1.corp.example db1`) and from the resolver's search domains. Other loopback lines are ignored,
+ * because ad blockers use them.
  */
 export function namesOf(
   own: readonly string[],
@@ -40,7 +40,7 @@ function lines(text: string): readonly (readonly string[])[] {
   return text.split("\n").map((line) => line.replace(/#.*/, "").trim().split(/\s+/));
 }
 
-/** Empty where there is none. */
+/** Returns "" if the file cannot be read. */
 function read(path: string): string {
   try {
     return readFileSync(path, "utf8");

@@ -1,8 +1,9 @@
 /**
- * The time zone of this machine: offsets from the runtime, names from the system's zone files.
+ * The machine's time zone: offsets from the runtime, and abbreviations from the system's zone
+ * files.
  *
- * The runtime knows few names (`GMT+9` for JST). The last line of a zone file says by which rule and under which names
- * time goes on: `CET-1CEST,M3.5.0,M10.5.0/3`. Source: RFC 8536, 3.3.
+ * The runtime knows few abbreviations (`GMT+9` for JST). The last line of a zone file has them, as
+ * in `CET-1CEST,M3.5.0,M10.5.0/3`. Source: RFC 8536, 3.3.
  */
 
 import { readFileSync } from "node:fs";
@@ -22,11 +23,11 @@ export function zoneOffsetMs(ms: number): number {
 let only: { readonly offsetMs: number | undefined } | undefined;
 
 /**
- * The offset of a zone that has never had another, as most servers' UTC. The runtime takes a tenth of a start and 3 MB to
- * learn of any zone.
+ * Returns the offset of a zone without transitions, such as UTC. This avoids loading the runtime's
+ * zone data, which costs 3 MB and a tenth of the startup time.
  */
 export function onlyOffsetMs(file: Buffer): number | undefined {
-  // The second header belongs to the part that has all changes.
+  // The second header describes the complete list of transitions.
   const header = file.lastIndexOf("TZif");
   const changes = header > 0 ? file.readUInt32BE(header + CHANGES_AT) : Number.NaN;
   const [offsetMs, ...more] = zoneNames(lastLine(file)).keys();
@@ -48,7 +49,7 @@ export function machineZone(zone: string | undefined): TimeZone {
   };
 }
 
-/** Empty where there is none. */
+/** Returns an empty buffer if the file cannot be read. */
 function zoneFile(zone: string | undefined): Buffer {
   const name = zone?.replace(/^:/, "");
   const path =
@@ -67,7 +68,10 @@ function lastLine(file: Buffer): string {
 const RULE =
   /^(<[^>]+>|[A-Za-z]+)([-+]?\d+)(?::(\d+))?(?:(<[^>]+>|[A-Za-z]+)(?:([-+]?\d+)(?::(\d+))?)?)?/;
 
-/** Names by offset. The rule counts hours that must be added to get UTC, so its signs are the other way round. */
+/**
+ * Returns the abbreviations by offset. POSIX rules count hours west of UTC, so their signs are
+ * inverted.
+ */
 export function zoneNames(rule: string): ReadonlyMap<number, string> {
   const [, name = "", hours = "0", minutes, summerName, summerHours, summerMinutes] =
     RULE.exec(rule) ?? [];

@@ -1,11 +1,11 @@
-/** The file in which service managers find our process number. */
+/** Writes the PID file for service managers. */
 
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
- * Writes the number, without a newline; directories are made as needed. Returns the undo for a clean stop: a
- * start that fails leaves the file behind, as the original does. Throws the system's error.
+ * Writes the PID, creating directories as needed, and returns a function that removes the file. As
+ * in upstream, a failed start leaves the file behind.
  */
 export function writePidFile(path: string, pid: number): () => void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o777 });

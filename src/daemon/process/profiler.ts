@@ -1,7 +1,7 @@
 /**
- * Profiles of this process, taken with the runtime's own means: its sampling profiler and its heap.
+ * Takes CPU and heap profiles with the runtime's profiler.
  *
- * One CPU profile at a time. The sampler costs a few percent while it runs and nothing afterwards.
+ * Only one CPU profile runs at a time. Sampling costs a few percent while it runs.
  */
 
 import { heapStats } from "bun:jsc";
@@ -47,7 +47,7 @@ async function sampled(whileRunning: () => Promise<void>): Promise<CpuProfile> {
   }
 }
 
-/** The time has passed, or the signal came. */
+/** Resolves after the duration, or when the signal is aborted. */
 function elapsed(clock: Clock, durationMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((done) => {
     const cancel = clock.after(durationMs, done);

@@ -1,9 +1,9 @@
 /**
  * Handles the signals of the operating system.
  *
- * TERM and INT stop the daemon cleanly within a time limit; a second one, or the limit, stops it at once. HUP reloads the
- * settings that may change while the daemon runs, sideload sources and the load directory, one reload at a time: a HUP
- * during a reload asks for one more.
+ * TERM and INT stop the daemon cleanly within a time limit; a second one, or the limit, stops it
+ * immediately. HUP reloads the settings that may change while the daemon runs, sideload sources and
+ * the load directory, one reload at a time: a HUP during a reload asks for one more.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -26,8 +26,8 @@ export interface SignalActions {
 }
 
 /**
- * Listens until the daemon is to end; resolves with the exit code. After a hard stop the caller ends the
- * process without waiting for anything. `ended` resolves when the daemon stops by itself.
+ * Listens until the daemon is to end; resolves with the exit code. After a hard stop the caller
+ * ends the process without waiting for anything. `ended` resolves when the daemon stops by itself.
  */
 export function untilStopped(
   source: SignalSource,

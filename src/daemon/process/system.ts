@@ -5,21 +5,21 @@ import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Random } from "#lib/random.ts";
 import { NS_PER_MS, type Time } from "#lib/time.ts";
 
-/** The longest delay a runtime timer takes; a longer one would fire at once. */
+/** The longest delay a runtime timer takes; a longer one would fire immediately. */
 const TIMER_MS_MAX = 0x7fffffff;
 
 /** Random bytes are fetched in blocks: one system call per draw would be slow. */
 const RANDOM_BLOCK_BYTES = 4096;
 
 /**
- * The largest difference between the smooth wall clock and the system's, ms; after a larger one it takes over the
- * system's time.
+ * Maximum drift of the high-resolution wall clock from the system clock, in ms, before it is
+ * resynced.
  */
 const WALL_STEP_MS = 2;
 
 /**
- * Wall and monotonic time of this machine. Wall time has the resolution of the monotonic source and never goes
- * back by itself; a system clock that was set is followed at the next call.
+ * Wall and monotonic time of this machine. Wall time has the resolution of the monotonic source and
+ * never goes back by itself; a system clock that was set is followed at the next call.
  */
 export const systemClock: Clock = { monoMs: () => performance.now(), now: readWallClock, after };
 
@@ -37,13 +37,14 @@ function readWallClock(): Time {
 }
 
 function after(delayMs: number, run: () => void): Cancel {
-  // A runtime timer waits a millisecond at least; without delay the next turn of the loop is meant.
+  // Timers wait at least a millisecond, so use `setImmediate` for a zero delay.
   if (!(delayMs > 0)) {
     const soon = setImmediate(run);
     return () => clearImmediate(soon);
   }
   let handle: ReturnType<typeof setTimeout>;
-  // Rounded up: the runtime cuts fractions off, and who is woken early finds nothing due and waits a second time.
+  // Round up, because the runtime truncates, and a timer that fires early would have to be set
+  // again.
   const arm = (leftMs: number): void => {
     handle =
       leftMs > TIMER_MS_MAX
@@ -69,7 +70,7 @@ export class SystemRandom implements Random {
     return value;
   }
 
-  /** Exactly uniform: draws in the last, incomplete stretch of 2^32 are thrown away. */
+  /** Uses rejection sampling, so the result is exactly uniform. */
   below(n: number): number {
     if (n > 0x1_0000_0000) return Math.floor(this.float() * n);
     const fair = 0x1_0000_0000 - (0x1_0000_0000 % n);
@@ -88,7 +89,7 @@ export class SystemRandom implements Random {
   }
 }
 
-/** The command line of this process, without the words that the runtime adds in a compiled binary. */
+/** The process's command line, without the arguments that the runtime adds in a compiled binary. */
 export function commandLine(): readonly string[] {
   const [, script = "", ...words] = process.argv;
   return script.startsWith("/$bunfs/") ? [process.execPath, ...words] : process.argv;

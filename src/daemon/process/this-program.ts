@@ -4,7 +4,10 @@ import { join } from "node:path";
 
 declare const BUILD_BUNDLED: boolean | undefined;
 
-/** The words before a role's name, whichever way this one was started. */
+/**
+ * Returns the command without its arguments, both for a compiled binary and for running from
+ * source.
+ */
 export function thisProgram(): readonly string[] {
   const runtime = [process.execPath, ...process.execArgv];
   if (typeof BUILD_BUNDLED === "undefined") {

@@ -1,6 +1,6 @@
 /**
- * The names and versions by which this program identifies itself. The build sets version and commit; from source they are
- * "dev" and "unknown".
+ * The names and versions by which this program identifies itself. The build sets version and
+ * commit; from source they are "dev" and "unknown".
  */
 
 declare const BUILD_VERSION: string | undefined;
@@ -14,14 +14,14 @@ export const COMMIT: string = typeof BUILD_COMMIT === "string" ? BUILD_COMMIT : 
 
 export const BRANCH = "main";
 
-/** Shown where the original shows its edition. */
+/** Shown where upstream shows its edition. */
 export const PLATFORM = "OSS";
 
 /**
- * The version of the original whose API this is. Clients compare the `X-Kapacitor-Version` header, so it is
- * not our own version.
+ * The upstream version whose API this implements. Clients compare the `X-Kapacitor-Version` header
+ * against it.
  */
 export const API_LEVEL = "1.8.3";
 
-/** The branch and commit of this build, and the version of the original, which scripts look for. */
+/** The branch and commit of this build, and the version of upstream, which scripts look for. */
 export const ORIGIN = `(git: ${BRANCH} ${COMMIT}, API ${API_LEVEL})`;

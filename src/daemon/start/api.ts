@@ -1,4 +1,4 @@
-/** The API: what it needs of the daemon's parts, its listener, and the statistics that tasks can watch. */
+/** Opens the HTTP API and the internal statistics. */
 
 import { UserService } from "#auth/user-service.ts";
 import { advertisedApiAddress, milliseconds } from "#config/cluster-settings.ts";
@@ -39,7 +39,7 @@ import type { Engine } from "./engine.ts";
 import type { Subscribing } from "./subscriptions.ts";
 import type { Tasks } from "./tasks.ts";
 
-/** Everything that a running daemon consists of, before anybody can ask for it. */
+/** All components of the daemon that the API uses. */
 export interface Parts {
   readonly base: Base;
   readonly alerting: Alerting;

@@ -33,7 +33,7 @@ import { Identity } from "../process/identity.ts";
 import { machineZone } from "../process/machine-zone.ts";
 import type { RunOptions } from "../run-options.ts";
 
-/** The kinds of rows that hold definitions of users; `KINDS` and `CLUSTER_KINDS` are those of lower rooms. */
+/** The tables of user definitions. `KINDS` and `CLUSTER_KINDS` are those of the lower modules. */
 const DEFINITION_KINDS: readonly AnyTableCodec[] = [
   configOverrides,
   deletedTaskKind,
@@ -59,7 +59,7 @@ export interface Base {
   readonly log: Log;
   readonly identity: Identity;
   readonly store: SqliteStore;
-  /** As it was at the start; what may change while the daemon runs is asked of `overrides`. */
+  /** The configuration at startup. Read settings that can change from `overrides`. */
   readonly config: DaemonConfig;
   readonly overrides: ConfigService;
   readonly server: ServerNames;
@@ -131,7 +131,10 @@ function serverNames(config: DaemonConfig, identity: Identity): ServerNames {
 
 const ANY_ADDRESS: readonly string[] = ["", "0.0.0.0", "::"];
 
-/** Where the API is advertised or listens; under the host's name where that is every address. */
+/**
+ * The API's URL from its advertise or bind address. A wildcard address is replaced by the host
+ * name.
+ */
 export function apiUrlOf({ http, hostname }: Pick<DaemonConfig, "http" | "hostname">): string {
   const { host, port } = splitAddress(http["advertise-address"] || http["bind-address"]);
   const scheme = http["https-enabled"] ? "https" : "http";

@@ -1,4 +1,7 @@
-/** The engine with its outside and with what scripts may call: built-in nodes, handlers, functions of the user. */
+/**
+ * Opens the engine with its I/O adapters and its script environment: built-in nodes, handlers and
+ * UDFs.
+ */
 
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -23,15 +26,15 @@ import { zoneOffsetMs } from "../process/machine-zone.ts";
 import type { Alerting } from "./alerting.ts";
 import type { Base } from "./base.ts";
 
-/** Functions of the user, and the nodes they are in scripts. */
+/** The user-defined functions and their node specs. */
 export interface UserFunctions {
   readonly udfs: Udfs;
   readonly nodes: ReadonlyMap<string, AnyNodeSpec>;
-  /** The functions' descriptions of themselves. */
+  /** The info that each UDF reports. */
   readonly infos: ReadonlyMap<string, UdfInfo>;
 }
 
-/** Scripts are checked by what functions say of themselves; a daemon that lacks one would refuse its tasks. */
+/** Fetches each UDF's info, which is needed to validate the scripts that use it. */
 export async function askUserFunctions({ config, run, log }: Base): Promise<UserFunctions> {
   const functions = Object.entries(config.udf.functions).map(([name, { timeout, ...how }]) => {
     return [name, { ...how, timeoutMs: milliseconds(timeout) }] as const;
@@ -111,7 +114,7 @@ export function openEngine(
   return { engine, outside, udfs: infos, snapshots, services, options };
 }
 
-/** The databases whose points members divide among themselves: those that Kafka fills. */
+/** The databases fed by Kafka, whose points are partitioned among members. */
 function dividedDatabases(config: DaemonConfig): readonly Dbrp[] {
   return config["kafka-input"]
     .filter(({ enabled }) => enabled)
@@ -121,7 +124,10 @@ function dividedDatabases(config: DaemonConfig): readonly Dbrp[] {
     }));
 }
 
-/** The limits for one task's memory: its groups, its waiting points, and the time that it keeps idle groups. */
+/**
+ * The limits for one task's memory: its groups, its waiting points, and the time that it keeps idle
+ * groups.
+ */
 function memoryOptions({ task }: DaemonConfig): Pick<TaskMasterOptions, "limits" | "groupIdleMs"> {
   return {
     limits: { groupsMax: task["groups-max"], bufferedPointsMax: task["buffered-points-max"] },

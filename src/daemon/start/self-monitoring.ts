@@ -1,4 +1,4 @@
-/** Opens the parts that watch alerting itself: alerts on the topic `kapacitor`, and the calls to an outside service. */
+/** Opens self-monitoring: health alerts on the topic `kapacitor`, and the heartbeat. */
 
 import { dirname } from "node:path";
 import { INFO } from "#alert/level.ts";
@@ -71,7 +71,7 @@ export function openSelfAlerts(parts: WatchedParts, closers: Closers): void {
   openHeartbeat(parts, inputs, lateMs, closers);
 }
 
-/** Each member says which ways do not work from where it is. */
+/** Each member reports the contact methods that fail from its own position. */
 function rotaSources({ alerting, cluster: { oncall } }: WatchedParts): RotaCheckDeps {
   return {
     rotas: () => oncall.rotas(),

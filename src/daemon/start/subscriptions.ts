@@ -1,4 +1,7 @@
-/** Subscriptions of the InfluxDBs that are to send their writes here, following the configuration and the members. */
+/**
+ * Opens the InfluxDB subscriptions, and keeps them in sync with the configuration and the
+ * membership.
+ */
 
 import { SubscriptionTokenStore } from "#auth/subscription-tokens.ts";
 import { onDeparture } from "#cluster/departures.ts";

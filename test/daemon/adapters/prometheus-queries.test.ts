@@ -1,4 +1,7 @@
-/** Each query goes to its database with the credentials of that database, and a database that hangs delays no other. */
+/**
+ * Each query goes to its database with the credentials of that database, and a database that hangs
+ * delays no other.
+ */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";

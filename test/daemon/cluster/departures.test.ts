@@ -1,4 +1,6 @@
-/** `onDeparture` distinguishes removed members from those that died and from a change of cluster. */
+/**
+ * `onDeparture` distinguishes removed members from those that died and from a change of cluster.
+ */
 
 import { expect, test } from "bun:test";
 import { onDeparture } from "#cluster/departures.ts";

@@ -1,4 +1,7 @@
-/** A member that was removed from its cluster sends nothing until an operator wants it to, or it is in a cluster again. */
+/**
+ * A member that was removed from its cluster sends nothing until an operator wants it to, or it is
+ * in a cluster again.
+ */
 
 import { expect, test } from "bun:test";
 import { SetAside } from "#delivery/ownership/suspension.ts";
