@@ -121,7 +121,7 @@ describeFull("on a fresh host", "debootstrap", () => {
     const host = fresh();
     host.fetch(made["deb"] ?? "");
     host.type(printed("apt install"));
-    expect(await begin(host)).toContain("\n/etc/kapacitor/kapacitor.conf is written\n");
+    expect(await begin(host)).toContain("\nwrote /etc/kapacitor/kapacitor.conf\n");
     expect(await job(host)).toBe("CRITICAL");
     host.type("rm *.deb");
     host.fetch(later(makeDeb));

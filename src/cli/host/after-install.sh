@@ -20,10 +20,10 @@ if command -v systemctl >/dev/null 2>&1; then
   if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
     systemctl enable kapacitor.service
-    systemctl restart kapacitor.service || echo "kapacitor does not start; see: journalctl -u kapacitor" >&2
+    systemctl restart kapacitor.service || echo "kapacitor failed to start; see journalctl -u kapacitor" >&2
     # Further members of this host, one after the other.
     for member in $(systemctl list-units --plain --no-legend --state=active 'kapacitor@*.service' | cut -d ' ' -f 1); do
-      systemctl restart "$member" || echo "$member does not start; see: journalctl -u $member" >&2
+      systemctl restart "$member" || echo "$member failed to start; see journalctl -u $member" >&2
     done
   else
     systemctl enable kapacitor.service >/dev/null 2>&1 || true
